@@ -196,22 +196,6 @@ func (e *Env) sayWait(w *evidence.Wait, kind, format string, args ...any) {
 	e.t.Log(e.timeline.AddWait(w, kind, format, args...))
 }
 
-// beforeFault is how many times its budget a wait may take before the first fault: it judges
-// nobody then, and a broker that has just started answers late on a busy machine.
-const beforeFault = 3
-
-// budget is how long a wait may take. One that is listed to fail is not given more time on
-// a slow machine: the defect may be over by then.
-func (e *Env) budget(claim string, d time.Duration) time.Duration {
-	if bad, is := e.knownBad(); is && bad.Fails == claim {
-		return d
-	}
-	if e.injected == 0 {
-		d *= beforeFault
-	}
-	return e.scaled(d)
-}
-
 func (e *Env) scaled(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * e.settings.Scale)
 }
