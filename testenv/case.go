@@ -96,8 +96,17 @@ type Combination struct {
 	// A claim that holds although it is listed fails, for the entry is wrong.
 	Open string `json:"open,omitempty"`
 	// Sometimes says that the claim fails in some runs and holds in others: neither is a surprise then.
-	// It needs Fails.
+	// It needs Check or Fails.
 	Sometimes bool `json:"sometimes,omitempty"`
+	// Check is the ID of the check that fails (see [Env.Named]). It takes precedence over Fails.
+	// A version that fails several checks has one entry for each.
+	Check string `json:"check,omitempty"`
+	// Symptom is how the check fails. Any other symptom is a new failure. Empty is any symptom.
+	Symptom Symptom `json:"symptom,omitempty"`
+	// Versions is the range of affected client versions: ">=v1.19.0 <v1.22.4", with "||" between
+	// several intervals. It must contain Client, the version that was tested. The others are
+	// inferred, so the test passes if the claim holds with one of them. Empty is Client alone.
+	Versions string `json:"versions,omitempty"`
 }
 
 // listed finds the combination that covers these versions.

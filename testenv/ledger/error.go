@@ -12,6 +12,9 @@ type Error struct {
 	Repeated  []Message // came more often than allowed
 	Late      []Late    // came out of order
 	NeverSent []Message // came, and are not in the ledger
+	// Unread is how many of Lost the reader has not reached: a reader that is behind may still get
+	// them. It skipped the others.
+	Unread int
 }
 
 // Late is a message that came for the first time after a greater number of its key.

@@ -9,37 +9,6 @@ import (
 	"strings"
 )
 
-// Combination is a client and a broker version of which a case says that it fails or
-// holds there. An empty version stands for any.
-type Combination struct {
-	Client   string `json:"client,omitempty"`
-	Broker   string `json:"broker,omitempty"`
-	Evidence string `json:"evidence,omitempty"`
-	// Helps is what a service can do about it with these versions.
-	Helps string `json:"helps,omitempty"`
-	// Fails is the claim of the wait that fails; empty is any.
-	Fails string `json:"fails,omitempty"`
-	// Open says that no release fixes it, or go.mod does not select the one that does, and where that is reported.
-	Open string `json:"open,omitempty"`
-	// Sometimes says that it fails in some runs only.
-	Sometimes bool `json:"sometimes,omitempty"`
-}
-
-// String is "client v0.17.0 on broker 3.0.2".
-func (c Combination) String() string {
-	var words []string
-	if c.Client != "" {
-		words = append(words, "client "+c.Client)
-	}
-	if c.Broker != "" {
-		words = append(words, "broker "+c.Broker)
-	}
-	if len(words) == 0 {
-		return "any client on any broker"
-	}
-	return strings.Join(words, " on ")
-}
-
 // Entry is a case of the catalogue.
 type Entry struct {
 	Case    string   `json:"case"`

@@ -66,6 +66,28 @@ type Comparison struct {
 	Changes []Change `json:"changes"`
 	// Other is what failed under head beside the cases, and kept verdicts from being reached.
 	Other []Failure `json:"other"`
+	// Untested are the changed clients without a verdict. With any, the comparison does not allow.
+	Untested []Untested `json:"untested,omitempty"`
+}
+
+// Untested is a changed client for which no case reached a verdict.
+type Untested struct {
+	Module string `json:"module"`
+	// Base and Head are its versions; empty means that this side does not use it.
+	Base   string `json:"base"`
+	Head   string `json:"head"`
+	Reason string `json:"reason"`
+}
+
+// Unsettled returns the names of the cases that need one more run on both sides.
+func (c *Comparison) Unsettled() []string {
+	var names []string
+	for _, ch := range c.Changes {
+		if ch.mayNotWork() && ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 {
+			names = append(names, ch.Case)
+		}
+	}
+	return slices.Compact(names)
 }
 
 // CompareFailures is [Compare] with a base that ran only the cases that [Report.Failing] names of head.
@@ -243,7 +265,7 @@ func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return ExitFailed
-	case len(c.Other) > 0 || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment }):
+	case len(c.Other) > 0 || len(c.Untested) > 0 || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment }):
 		return ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return ExitNothingRan

@@ -11,6 +11,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
+// Combination is an entry of a case's KnownBad or KnownGood.
+type Combination = evidence.Combination
+
 // Control is a combination that a case lists, and what a run of it showed.
 type Control struct {
 	Case string      `json:"case"`

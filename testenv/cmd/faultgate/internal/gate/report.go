@@ -20,6 +20,8 @@ type Cell struct {
 	Test          string `json:"test"`
 	Client        string `json:"client"`
 	ClientVersion string `json:"client_version"`
+	// BuiltOn names the libraries under a wrapper: "MODULE VERSION", joined by ", ".
+	BuiltOn       string `json:"built_on,omitempty"`
 	Broker        string `json:"broker"`
 	BrokerVersion string `json:"broker_version"`
 	Runtime       string `json:"runtime"`

@@ -134,7 +134,7 @@ func (c *Collector) wasCutOff(t *test) bool {
 func (c *Collector) cell(t *test) (Cell, []Failure) {
 	cell := Cell{
 		Case: t.attrs["case"], Issue: t.attrs["issue"], Package: t.pkg, Test: t.name,
-		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"],
+		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"], BuiltOn: t.attrs["built_on"],
 		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
 		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),
 		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"],

@@ -1,0 +1,78 @@
+package evidence
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/versionrange"
+)
+
+// Combination is testenv.Combination, which documents the fields and converts to this type.
+type Combination struct {
+	Client    string  `json:"client,omitempty"`
+	Broker    string  `json:"broker,omitempty"`
+	Evidence  string  `json:"evidence,omitempty"`
+	Helps     string  `json:"helps,omitempty"`
+	Fails     string  `json:"fails,omitempty"`
+	Open      string  `json:"open,omitempty"`
+	Sometimes bool    `json:"sometimes,omitempty"`
+	Check     string  `json:"check,omitempty"`
+	Symptom   Symptom `json:"symptom,omitempty"`
+	Versions  string  `json:"versions,omitempty"`
+}
+
+// String returns "client v0.17.0 on broker 3.0.2".
+func (c Combination) String() string {
+	var words []string
+	if c.Client != "" {
+		words = append(words, "client "+c.Client)
+	}
+	if c.Broker != "" {
+		words = append(words, "broker "+c.Broker)
+	}
+	if len(words) == 0 {
+		return "any client on any broker"
+	}
+	return strings.Join(words, " on ")
+}
+
+// Validate returns an error if a field is invalid or contradicts another.
+func (c Combination) Validate() error {
+	versions, err := versionrange.Parse(c.Versions)
+	switch {
+	case err != nil:
+		return err
+	case c.Versions != "" && !versions.Contains(c.Client):
+		return fmt.Errorf("the version %q is not in the range %q: set Client to a tested version within Versions", c.Client, c.Versions)
+	case c.Symptom != "" && !slices.Contains(Symptoms, c.Symptom):
+		return fmt.Errorf("unknown symptom %q: use one of %v", c.Symptom, Symptoms)
+	case c.Sometimes && !c.NamesCheck():
+		return errors.New("it is listed with Sometimes and without Fails or Check: name the check that fails")
+	}
+	return nil
+}
+
+// Tested reports whether the entry states this client version, or holds for any.
+func (c Combination) Tested(client string) bool { return c.Client == "" || c.Client == client }
+
+// Covers reports whether the client version is tested, or inferred from the range.
+func (c Combination) Covers(client string) bool {
+	versions, err := versionrange.Parse(c.Versions)
+	return c.Tested(client) || err == nil && versions.Contains(client)
+}
+
+// NamesCheck reports whether the entry says which check fails.
+func (c Combination) NamesCheck() bool { return c.Check != "" || c.Fails != "" }
+
+// Describes reports whether a failure has the entry's check and symptom, as far as it states them.
+func (c Combination) Describes(f FailedCheck) bool {
+	switch {
+	case c.Symptom != "" && c.Symptom != f.Symptom:
+		return false
+	case c.Check != "":
+		return c.Check == f.Check
+	}
+	return c.Fails == "" || FailsAt(c.Fails, f.Claim, f.Reason)
+}

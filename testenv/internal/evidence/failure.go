@@ -1,0 +1,60 @@
+package evidence
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// Symptom is how a check failed. Package testenv documents the values.
+type Symptom string
+
+// The symptoms.
+const (
+	Loss       Symptom = "loss"
+	Duplicates Symptom = "duplicates"
+	Order      Symptom = "order"
+	Phantom    Symptom = "phantom"
+	Panic      Symptom = "panic"
+	Stall      Symptom = "stall"
+	Violation  Symptom = "violation"
+)
+
+// Symptoms lists all symptoms, the worst first.
+var Symptoms = []Symptom{Loss, Duplicates, Order, Phantom, Panic, Stall, Violation}
+
+// Conclusive reports whether one observation proves a bug, because a busy machine cannot cause it.
+func (s Symptom) Conclusive() bool { return s != "" && s != Stall && s != Violation }
+
+// ScenarioCheck is the check ID of a failure outside any wait, such as an assertion of the test.
+const ScenarioCheck = "(scenario)"
+
+// FailedCheck is one symptom of one check in one run.
+type FailedCheck struct {
+	Check   string  `json:"check"`
+	Symptom Symptom `json:"symptom"`
+	// Claim is the text of the wait, or empty for a failure outside any wait.
+	Claim  string `json:"claim,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// Listed says that a KnownBad entry describes the failure, and Sometimes that it is listed as flaky.
+	Listed    bool `json:"listed,omitempty"`
+	Sometimes bool `json:"sometimes,omitempty"`
+	// Follows is the ID of an earlier failed check that explains this failure, or empty.
+	Follows string `json:"follows,omitempty"`
+}
+
+// String returns "loss in topic/stored".
+func (f FailedCheck) String() string {
+	if f.Symptom == "" {
+		return f.Check
+	}
+	return fmt.Sprintf("%s in %s", f.Symptom, f.Check)
+}
+
+// CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
+// joined by dashes.
+func CheckID(claim string) string {
+	return strings.Join(strings.FieldsFunc(strings.ToLower(claim), func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	}), "-")
+}
