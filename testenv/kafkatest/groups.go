@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -99,7 +98,7 @@ var handlerHangs = claim{
 		}.Lasting())
 		// Clients commit every five seconds by default.
 		s.env.Holds("neither this record nor a later one is committed", 7*time.Second, s.withOther(func(ctx context.Context, c *kgo.Client) error {
-			at, err := committedOffset(ctx, kadm.NewClient(c), m.group, orders)
+			at, err := committedOffset(ctx, c, m.group, orders)
 			if err == nil && at > hung {
 				err = fmt.Errorf("the group has committed up to offset %d, and offset %d is being handled", at, hung)
 			}

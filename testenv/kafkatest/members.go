@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -192,16 +191,4 @@ func (g *group) repeatsNothing(context.Context) error {
 	g.lock.Lock()
 	defer g.lock.Unlock()
 	return g.repeated
-}
-
-// hasMembers returns an error unless the coordinator knows so many members of a group.
-func hasMembers(ctx context.Context, c *kgo.Client, name string, want int) error {
-	all, err := kadm.NewClient(c).DescribeGroups(ctx, name)
-	if err != nil {
-		return err
-	}
-	if members := len(all[name].Members); members != want {
-		return fmt.Errorf("the group has %d members, not %d", members, want)
-	}
-	return all[name].Err
 }

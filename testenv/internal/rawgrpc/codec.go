@@ -1,9 +1,8 @@
 package rawgrpc
 
 import (
+	"bytes"
 	"fmt"
-
-	"google.golang.org/grpc/mem"
 )
 
 // Codec passes gRPC messages as *[]byte, without decoding them. Its name is proto, because that
@@ -14,20 +13,20 @@ type Codec struct{}
 func (Codec) Name() string { return "proto" }
 
 // Marshal returns the bytes unchanged.
-func (Codec) Marshal(v any) (mem.BufferSlice, error) {
+func (Codec) Marshal(v any) ([]byte, error) {
 	b, is := v.(*[]byte)
 	if !is {
 		return nil, fmt.Errorf("encode %T: want *[]byte", v)
 	}
-	return mem.BufferSlice{mem.SliceBuffer(*b)}, nil
+	return *b, nil
 }
 
 // Unmarshal copies the bytes, which belong to the connection.
-func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
+func (Codec) Unmarshal(data []byte, v any) error {
 	b, is := v.(*[]byte)
 	if !is {
 		return fmt.Errorf("decode into %T: want *[]byte", v)
 	}
-	*b = data.Materialize()
+	*b = bytes.Clone(data)
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 )
@@ -43,9 +42,7 @@ type Relay struct {
 // sends more than one message: their messages are forwarded as they arrive, and no rule applies
 // to them. The certificate is for clients that connect with TLS.
 func Listen(target string, certificate tls.Certificate, streams ...string) (*Relay, error) {
-	conn, err := grpc.NewClient("passthrough:///"+target,
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32)))
+	conn, err := Dial(target)
 	if err != nil {
 		return nil, fmt.Errorf("make the relay's connection: %w", err)
 	}
@@ -55,7 +52,7 @@ func Listen(target string, certificate tls.Certificate, streams ...string) (*Rel
 	}
 	r := &Relay{streams: streams, listener: listener, conn: conn}
 	// The size of messages is limited by the server behind the relay, not by gRPC's default of 4 MiB.
-	r.server = grpc.NewServer(grpc.ForceServerCodecV2(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(r.handle))
+	r.server = grpc.NewServer(grpc.ForceServerCodec(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(r.handle))
 	either := tlsOrPlain{listener, &tls.Config{
 		Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"},
 	}}

@@ -40,14 +40,14 @@ func newFixture(t *testing.T) *fixture {
 	f := &fixture{limit: 30 * time.Second}
 	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
-	server := grpc.NewServer(grpc.ForceServerCodecV2(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(f.echo))
+	server := grpc.NewServer(grpc.ForceServerCodec(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(f.echo))
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)
 	f.relay, err = Listen(listener.Addr().String(), certificate(t), "Talk")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, f.relay.Close()) })
 	f.conn, err = grpc.NewClient("passthrough:///"+f.relay.Address(), grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32)))
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32)))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = f.conn.Close() })
 	return f
@@ -200,7 +200,7 @@ func TestRelayAcceptsClientsWithTLS(t *testing.T) {
 	f := newFixture(t)
 	encrypted, err := grpc.NewClient("passthrough:///"+f.relay.Address(),
 		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{InsecureSkipVerify: true})),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(Codec{})))
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(Codec{})))
 	require.NoError(t, err)
 	defer encrypted.Close()
 	// A connection that never says anything keeps nobody waiting.

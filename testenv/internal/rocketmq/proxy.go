@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
@@ -97,8 +96,7 @@ type ProxyClient struct {
 
 // Connect makes a client, which connects with its first call.
 func Connect(address string, to Destination) (*ProxyClient, error) {
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(rawgrpc.Codec{})))
+	conn, err := rawgrpc.Dial(address)
 	if err != nil {
 		return nil, fmt.Errorf("make a connection: %w", err)
 	}
