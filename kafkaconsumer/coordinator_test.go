@@ -26,7 +26,7 @@ func TestMemberThatCommitsEachRecordReadsOnAfterItsCoordinatorMoved(t *testing.T
 		Issue:  "https://github.com/twmb/franz-go/pull/650",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.15.3", Fails: readsOn, Evidence: leaves, Sometimes: true}, // not if a heartbeat is the first to find the coordinator gone
+			{Client: "v1.15.3", Fails: readsOn, Evidence: leaves, Sometimes: true, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.15.4"}, // not if a heartbeat is the first to find the coordinator gone
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.15.4"}, {Client: "v1.22.3"}},
 		Shares:    true,

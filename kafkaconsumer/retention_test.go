@@ -26,8 +26,8 @@ func TestConsumerReadsWhatRetentionHasLeft(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/pull/1416",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.15.3", Fails: readsOn, Evidence: skips},
-			{Client: "v1.21.6", Fails: readsOn, Evidence: skips},
+			{Client: "v1.15.3", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.21.7"},
+			{Client: "v1.21.6", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}},
 		Shares:    true,

@@ -43,7 +43,10 @@ var badNameAlone = testenv.Case{
 	Issue:  "https://issues.apache.org/jira/browse/KAFKA-1884",
 	Client: underTest,
 	KnownBad: []testenv.Combination{
-		{Broker: "0.8.2.1", Evidence: "of a mixed flush a good topic's record fails with INVALID_TOPIC_EXCEPTION; a client that asks for a good topic beside a bad one gets metadata of neither"},
+		{
+			Broker: "0.8.2.1", Evidence: "of a mixed flush a good topic's record fails with INVALID_TOPIC_EXCEPTION; a client that asks for a good topic beside a bad one gets metadata of neither",
+			Fails: "of a mixed flush the bad names fail promptly and the good ones do not", Symptom: testenv.Violation,
+		},
 	},
 	KnownGood: []testenv.Combination{
 		{Broker: "1.0.0"}, {Broker: "3.9.2"}, {Broker: "4.4.0"},

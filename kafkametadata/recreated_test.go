@@ -20,12 +20,17 @@ var recreatedProducer = testenv.Case{
 		Client:   "v1.21.5",
 		Broker:   "4.4.0",
 		Evidence: "silent: neither an acknowledgement nor an error of the new topic within 10 s; 3.9.2 takes the records, by the topic's name",
+		Fails:    "a record to the new topic is taken or fails",
+		Symptom:  testenv.Stall,
 	}, {
 		Client:   "v1.20.0",
 		Broker:   "4.4.0",
 		Evidence: "silent within 10 s, as v1.21.5",
+		Fails:    "a record to the new topic is taken or fails",
+		Symptom:  testenv.Stall,
+		Versions: ">=v1.20.0 <v1.22.3",
 	}},
-	KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.19.5", Broker: "4.4.0"}},
+	KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "4.4.0"}, {Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.19.5", Broker: "4.4.0"}},
 }
 
 var recreatedConsumer = testenv.Case{
@@ -37,12 +42,18 @@ var recreatedConsumer = testenv.Case{
 	KnownBad: []testenv.Combination{{
 		Client:   "v1.21.5",
 		Evidence: "silent: on 3.9.2 neither an error nor a new record within 15 s",
+		Fails:    "the consumer has an error or the new records",
+		Symptom:  testenv.Stall,
+		Versions: ">=v1.21.5 <v1.22.3",
 	}, {
 		Client:   "v1.20.7",
 		Broker:   "3.5.1",
 		Evidence: "silent within 15 s; it fetches again and again, and is answered INCONSISTENT_TOPIC_ID",
+		Fails:    "the consumer has an error or the new records",
+		Symptom:  testenv.Stall,
+		Versions: ">=v1.20.7 <v1.22.3",
 	}},
-	KnownGood: []testenv.Combination{{Client: "v1.22.3"}},
+	KnownGood: []testenv.Combination{{Client: "v1.22.3"}, {Client: "v1.22.4"}},
 }
 
 var recreatedOffsets = testenv.Case{
@@ -54,8 +65,11 @@ var recreatedOffsets = testenv.Case{
 	KnownBad: []testenv.Combination{{
 		Client:   "v1.21.5",
 		Evidence: "on 3.9.2 the offset 310 of the old topic is stored for the new one, which ends at 20",
+		Fails:    noOldOffset,
+		Symptom:  testenv.Violation,
+		Versions: ">=v1.21.5 <v1.22.3",
 	}},
-	KnownGood: []testenv.Combination{{Client: "v1.22.3"}},
+	KnownGood: []testenv.Combination{{Client: "v1.22.3"}, {Client: "v1.22.4"}},
 }
 
 // noOldOffset is the claim that fails if a commit does not contain the topic's ID.
@@ -73,16 +87,31 @@ var pausedOffsets = testenv.Case{
 		Evidence: "the offset 310 of the old topic is stored for the new one, which ends at 20; from 4.4.0 on the commit names the topic's ID and is refused with UNKNOWN_TOPIC_ID",
 		Fails:    noOldOffset,
 		Open:     "https://github.com/twmb/franz-go/issues/908",
+		Symptom:  testenv.Violation,
+		Versions: ">=v1.22.3",
+	}, {
+		Client:   "v1.22.4",
+		Broker:   "3.9.2",
+		Evidence: "the offset of the old topic is stored for the new one, as with v1.22.3",
+		Fails:    noOldOffset,
+		Open:     "https://github.com/twmb/franz-go/issues/908",
+		Symptom:  testenv.Violation,
 	}, {
 		Client:   "v1.21.5",
 		Broker:   "3.9.2",
 		Evidence: "the offset of the old topic is stored for the new one, as with v1.22.3",
+		Fails:    noOldOffset,
+		Symptom:  testenv.Violation,
+		Versions: ">=v1.21.5 <v1.22.3",
 	}, {
 		Client:   "v1.16.1",
 		Broker:   "4.4.0",
 		Evidence: "the offset 310 of the old topic is stored for the new one, which ends at 20: this client commits by the topic's name",
+		Fails:    noOldOffset,
+		Symptom:  testenv.Violation,
+		Versions: ">=v1.16.1 <v1.21.5",
 	}},
-	KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.21.5", Broker: "4.4.0"}},
+	KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "4.4.0"}, {Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.21.5", Broker: "4.4.0"}},
 }
 
 func TestProducerOfARecreatedTopicIsToldAndItsOtherTopicGoesOn(t *testing.T) {

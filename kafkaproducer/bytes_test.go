@@ -27,8 +27,8 @@ func TestEverySendThatWaitedForBytesGoesOnAfterBrokerHung(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/issues/777",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.16.1", Fails: goesOn, Evidence: stuck},
-			{Client: "v1.17.0", Fails: goesOn, Evidence: stuck},
+			{Client: "v1.16.1", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall, Versions: ">=v1.16.1 <v1.17.1"},
+			{Client: "v1.17.0", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.17.1"}, {Client: "v1.22.3"}},
 		Shares:    true,

@@ -23,7 +23,10 @@ func TestProducerGoesOnAfterSendsThatWaitedForRoomWereCanceled(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/issues/831",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.17.1", Fails: goesOn, Evidence: "no send returns for the 30 s that were watched, and contexts that end do not help"},
+			{
+				Client: "v1.17.1", Fails: goesOn, Evidence: "no send returns for the 30 s that were watched, and contexts that end do not help",
+				Symptom: testenv.Stall, Versions: ">=v1.17.1 <v1.18.0",
+			},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.17.0"}, {Client: "v1.18.0"}, {Client: "v1.22.3"}},
 		Shares:    true,

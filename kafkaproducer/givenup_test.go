@@ -26,8 +26,8 @@ func TestRecordsAfterAGivenUpOneAreStored(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.20.7", Fails: stored, Evidence: lost},
-			{Client: "v1.22.1", Fails: stored, Evidence: lost},
+			{Client: "v1.20.7", Fails: stored, Evidence: lost, Symptom: testenv.Loss, Versions: ">=v1.20.7 <v1.22.2"},
+			{Client: "v1.22.1", Fails: stored, Evidence: lost, Symptom: testenv.Loss},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.2"}, {Client: "v1.22.3"}},
 		Shares:    true,
@@ -84,7 +84,8 @@ func (o orders) stores(client *kgo.Client) testenv.Probe {
 			return err
 		}
 		if got := string(found.Records()[0].Value); got != order {
-			return testenv.Permanent(fmt.Errorf("%s was acknowledged at offset %d, where %q is stored", order, sent.Offset, got))
+			lost := fmt.Errorf("%s was acknowledged at offset %d, where %q is stored", order, sent.Offset, got)
+			return testenv.Permanent(testenv.WithSymptom(testenv.Loss, lost))
 		}
 		return nil
 	}

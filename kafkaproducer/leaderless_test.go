@@ -21,7 +21,10 @@ func TestRecordsWaitForALeader(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.21.2", Fails: delivered, Evidence: "records fail at once: unable to partition record due to no usable partitions"},
+			{
+				Client: "v1.21.2", Fails: delivered, Evidence: "records fail at once: unable to partition record due to no usable partitions",
+				Symptom: testenv.Violation, Versions: ">=v1.21.2 <v1.21.3",
+			},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.3"}},
 		Shares:    true,

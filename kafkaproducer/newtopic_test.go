@@ -24,8 +24,8 @@ func TestClientOfAPatternSendsToANewTopicAfterAnOutage(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.19.5", Fails: delivered, Evidence: never},
-			{Client: "v1.22.3", Fails: delivered, Evidence: never, Open: "fixed in v1.22.4, which go.mod does not select yet"},
+			{Client: "v1.19.5", Fails: delivered, Evidence: never, Symptom: testenv.Stall, Versions: ">=v1.19.5 <v1.22.4"},
+			{Client: "v1.22.3", Fails: delivered, Evidence: never, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.4"}},
 		Shares:    true,

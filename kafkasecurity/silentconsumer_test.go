@@ -27,6 +27,8 @@ func silent(client string) testenv.Combination {
 		Evidence: "PollFetches returned nothing for the 20 s that were watched; the client's log has SASL_AUTHENTICATION_FAILED",
 		Helps:    "call Client.Ping now and then: it returns the error; consumers of a group return it by themselves",
 		Fails:    consumerReports,
+		Symptom:  testenv.Stall,
+		Versions: ">=v1.21.5",
 		Open:     "seen here, no report of it was found",
 	}
 }

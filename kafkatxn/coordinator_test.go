@@ -63,9 +63,9 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Open: fixedLater},
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Open: fixedLater},
-			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Open: fixedLater},
+			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}},
 	})
@@ -139,10 +139,6 @@ func TestCommitGoesToCoordinatorThatTakesOver(t *testing.T) {
 	c.settles()
 }
 
-// fixedLater marks entries that are fixed in a release that go.mod does not select yet. Remove
-// their Open text with the upgrade.
-const fixedLater = "fixed in v1.22.4, which go.mod does not select yet"
-
 // notReported marks entries for which a search found no public report.
 const notReported = "seen here, no report of it was found"
 
@@ -165,8 +161,8 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Open: fixedLater},
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Open: fixedLater},
+			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.22.4", Broker: "3.9.2"}},
 	})

@@ -21,6 +21,8 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 		KnownBad: []testenv.Combination{{
 			Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: goesOn, Open: notReported,
 			Evidence: "in one of ten runs no record came out for 60 s while the coordinator of the transactions hung",
+			Symptom:  testenv.Stall,
+			Versions: ">=v1.22.4",
 		}},
 	})
 	s := newScene(t, env, threeBrokers(env))

@@ -71,7 +71,10 @@ var hanging = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "3.5.1", Evidence: "accepted; the last stable offset stays behind past the transaction's timeout and the abort interval"},
+		{
+			Broker: "3.5.1", Evidence: "accepted; the last stable offset stays behind past the transaction's timeout and the abort interval",
+			Fails: "the read_committed consumer moves on by itself", Symptom: testenv.Stall,
+		},
 	},
 	KnownGood: []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},
 }

@@ -107,7 +107,10 @@ func TestLateBatchOfAbortedTransactionStarvesNobody(t *testing.T) {
 				Client:     underTest,
 				Concurrent: true,
 				KnownBad: []testenv.Combination{
-					{Broker: "3.5.1", Evidence: "the batch is stored; end offset 5, last stable offset 3 for as long as was looked"},
+					{
+						Broker: "3.5.1", Evidence: "the batch is stored; end offset 5, last stable offset 3 for as long as was looked",
+						Fails: "the read_committed consumer reads on", Symptom: testenv.Stall,
+					},
 				},
 				KnownGood: []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},
 			})

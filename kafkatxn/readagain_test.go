@@ -28,8 +28,8 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.17.1", Fails: again, Evidence: skips},
-			{Client: "v1.21.3", Fails: again, Evidence: skips},
+			{Client: "v1.17.1", Fails: again, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.17.1 <v1.21.4"},
+			{Client: "v1.21.3", Fails: again, Evidence: skips, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.3"}},
 		Shares:    true,

@@ -61,11 +61,29 @@ func (r *reader) hasRead(want ...string) testenv.Probe {
 		if r.last != nil {
 			err = fmt.Errorf("%w; its last error: %w", err, r.last)
 		}
-		if len(r.values) > len(want) || !slices.Equal(r.values, want[:len(r.values)]) {
-			return testenv.Permanent(err)
+		if symptom := deviation(r.values, want); symptom != "" {
+			return testenv.Permanent(testenv.WithSymptom(symptom, err))
 		}
 		return err
 	}
+}
+
+// deviation classifies the first unexpected value. It is empty if got is a prefix of want.
+func deviation(got, want []string) testenv.Symptom {
+	for i, value := range got {
+		switch {
+		case i < len(want) && value == want[i]:
+		case slices.Contains(got[:i], value):
+			return testenv.Duplicates
+		case !slices.Contains(want, value):
+			return testenv.Phantom
+		case slices.Contains(got, want[i]):
+			return testenv.Order
+		default:
+			return testenv.Loss
+		}
+	}
+	return ""
 }
 
 // onlyRead succeeds as long as the reader has read these values and nothing else.

@@ -21,8 +21,8 @@ func TestConsumerGoesOnAfterItsAcknowledgementsWereLostWithTheBroker(t *testing.
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/1180",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v0.11.1", Fails: goesOn, Evidence: starves},
-			{Client: "v0.12.0", Fails: goesOn, Evidence: starves},
+			{Client: "v0.11.1", Fails: goesOn, Evidence: starves, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.13.0"},
+			{Client: "v0.12.0", Fails: goesOn, Evidence: starves, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.13.0"}, {Client: "v0.21.0"}},
 	})

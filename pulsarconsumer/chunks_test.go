@@ -27,8 +27,8 @@ func TestConsumerGetsAMessageThatWasInterrupted(t *testing.T) {
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/1446",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v0.11.1", Fails: getsIt, Evidence: never},
-			{Client: "v0.18.0", Fails: getsIt, Evidence: never},
+			{Client: "v0.11.1", Fails: getsIt, Evidence: never, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.19.0"},
+			{Client: "v0.18.0", Fails: getsIt, Evidence: never, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.19.0"}, {Client: "v0.21.0"}},
 		Shares:    true,

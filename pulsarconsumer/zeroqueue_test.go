@@ -26,6 +26,8 @@ func TestWaitingZeroQueueConsumerGoesOnAfterBrokerWasKilled(t *testing.T) {
 		KnownBad: []testenv.Combination{{
 			Client: "v0.16.0", Fails: "the same consumer gets the next message",
 			Evidence: "no message for the 30 s that were watched; a fresh consumer gets one within a second",
+			Symptom:  testenv.Stall,
+			Versions: ">=v0.16.0 <v0.17.0",
 		}},
 		KnownGood: []testenv.Combination{{Client: "v0.17.0"}, {Client: "v0.21.0"}},
 	})

@@ -27,11 +27,14 @@ func TestExclusiveAccessIsFreeAfterCloseWhileReconnecting(t *testing.T) {
 		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v0.17.0", Evidence: fenced},
-			{Client: "v0.18.0", Evidence: fenced},
-			{Client: "v0.19.0", Evidence: fenced},
-			{Client: "v0.20.0", Evidence: fenced},
-			{Client: "v0.21.0", Evidence: fenced, Fails: getsAccess, Open: "https://github.com/milvus-io/milvus/issues/53492"},
+			{Client: "v0.17.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall, Versions: ">=v0.17.0 <v0.21.0"},
+			{Client: "v0.18.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall},
+			{Client: "v0.19.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall},
+			{Client: "v0.20.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall},
+			{
+				Client: "v0.21.0", Evidence: fenced, Fails: getsAccess, Open: "https://github.com/milvus-io/milvus/issues/53492",
+				Symptom: testenv.Stall, Versions: ">=v0.21.0",
+			},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.14.0"}, {Client: "v0.16.0"}},
 	})

@@ -23,6 +23,9 @@ func TestExclusiveAccessIsFreeAfterACreationThatTimedOut(t *testing.T) {
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
 			Client: "v0.11.0", Evidence: "the client is refused with ProducerFenced for the 10 s that were watched; a fresh one gets access once it is closed",
+			Fails:    "the same client gets exclusive access",
+			Symptom:  testenv.Stall,
+			Versions: ">=v0.11.0 <v0.11.1",
 		}},
 		KnownGood: []testenv.Combination{{Client: "v0.11.1"}, {Client: "v0.12.0"}, {Client: "v0.21.0"}},
 	})

@@ -21,7 +21,10 @@ func TestProducerGoesOnAfterAPartitionCouldNotBeAdded(t *testing.T) {
 		Issue:  "https://github.com/apache/pulsar-client-go/pull/1437",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v0.17.0", Fails: goesOn, Evidence: "all sends fail with ProducerClosed, also after the broker answers again"},
+			{
+				Client: "v0.17.0", Fails: goesOn, Evidence: "all sends fail with ProducerClosed, also after the broker answers again",
+				Symptom: testenv.Stall, Versions: ">=v0.17.0 <v0.18.0",
+			},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.18.0"}, {Client: "v0.21.0"}},
 		Shares:    true,

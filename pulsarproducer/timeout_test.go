@@ -24,8 +24,8 @@ func TestSendsEndWithinTheirTimeoutWhileBrokerIsGone(t *testing.T) {
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/515",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v0.11.1", Fails: ends, Evidence: hangs},
-			{Client: "v0.16.0", Fails: ends, Evidence: hangs},
+			{Client: "v0.11.1", Fails: ends, Evidence: hangs, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.17.0"},
+			{Client: "v0.16.0", Fails: ends, Evidence: hangs, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.17.0"}, {Client: "v0.21.0"}},
 		Shares:    true,
@@ -66,6 +66,6 @@ func failsInTime(producer pulsar.Producer) error {
 		}
 		return nil
 	case <-time.After(2 * timeout):
-		return errors.New("a send has not returned after twice its timeout")
+		return testenv.WithSymptom(testenv.Stall, errors.New("a send has not returned after twice its timeout"))
 	}
 }

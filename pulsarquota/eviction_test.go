@@ -37,6 +37,7 @@ var preciseEviction = testenv.Case{
 		Open:  "no public report was found; seen in the thread dump of the broker",
 		// It depends on the thread that completes the read.
 		Sometimes: true,
+		Symptom:   testenv.Stall,
 	}},
 	KnownGood: []testenv.Combination{{Broker: "3.0.2"}},
 }

@@ -18,11 +18,14 @@ var maxReconnect = testenv.Case{
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
 		Evidence: "stops reconnecting at the first refusal, so that the tries never run out",
+		Fails:    "the reconnects have run out",
 	}, {
 		Client:   "v0.21.0",
 		Evidence: "after its three reconnects every send ends in a timeout, also 20 s after the clearing; a fresh producer sends",
 		Fails:    "the same producer sends, or says at once that it is dead",
 		Open:     "https://github.com/apache/pulsar-client-go/issues/458",
+		Symptom:  testenv.Stall,
+		Versions: ">=v0.19.0",
 	}},
 }
 

@@ -40,11 +40,16 @@ var newProducerTyped = testenv.Case{
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
 		Evidence: "a plain error whose text names ProducerBlockedQuotaExceededException",
+		Fails:    "the refusal is the quota error by its type",
+		Symptom:  testenv.Violation,
+		Versions: ">=v0.18.0 <v0.21.0",
 	}, {
 		Client:   "v0.21.0",
 		Evidence: "the error is a plain one whose text names ProducerBlockedQuotaExceededException; errors.Is does not find it",
 		Fails:    "the refusal is the quota error by its type",
 		Open:     "no public report was found; described in this package's documentation",
+		Symptom:  testenv.Violation,
+		Versions: ">=v0.21.0",
 	}},
 }
 

@@ -19,7 +19,10 @@ var pendingSends = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v0.18.0", Evidence: "sends during the block end in timeouts, not in the quota error"},
+		{
+			Client: "v0.18.0", Evidence: "sends during the block end in timeouts, not in the quota error",
+			Fails: "twenty sends during the block are taken", Symptom: testenv.Stall, Versions: quotaBug,
+		},
 	},
 }
 

@@ -25,8 +25,11 @@ var readerReconnects = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v0.11.1", Evidence: restIsSkipped, Fails: readsOthers},
-		{Client: "v0.21.0", Evidence: restIsSkipped, Fails: readsOthers, Open: "no public report was found; described in this package's documentation"},
+		{Client: "v0.11.1", Evidence: restIsSkipped, Fails: readsOthers, Symptom: testenv.Loss, Versions: ">=v0.11.1 <v0.21.0"},
+		{
+			Client: "v0.21.0", Evidence: restIsSkipped, Fails: readsOthers, Open: "no public report was found; described in this package's documentation",
+			Symptom: testenv.Loss, Versions: ">=v0.21.0",
+		},
 	},
 }
 
@@ -122,7 +125,11 @@ func readsInOrder(r pulsar.Reader, from, to uint64) testenv.Probe {
 				return fmt.Errorf("wait for message %d: %w", want, err)
 			}
 			if got := number(m); got != want {
-				return fmt.Errorf("message %d came, not %d, and then %v", got, want, rest(ctx, r))
+				symptom := testenv.Loss
+				if got < want {
+					symptom = testenv.Duplicates
+				}
+				return testenv.WithSymptom(symptom, fmt.Errorf("message %d came, not %d, and then %v", got, want, rest(ctx, r)))
 			}
 		}
 		return nil

@@ -7,6 +7,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
+// quotaBug is the range of clients that stop reconnecting when a backlog quota rejects the producer.
+const quotaBug = ">=v0.12.0 <v0.19.0"
+
 // countsOfIncident are the log lines that distinguished the bad client from the good one.
 var countsOfIncident = map[string]string{
 	"stop_reconnecting":       "stop reconnecting",
@@ -21,9 +24,18 @@ var selfHeal = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v0.12.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends"},
-		{Client: "v0.17.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends"},
-		{Client: "v0.18.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends"},
+		{
+			Client: "v0.12.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Fails: "the same producer sends again", Symptom: testenv.Stall, Versions: quotaBug,
+		},
+		{
+			Client: "v0.17.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Fails: "the same producer sends again", Symptom: testenv.Stall,
+		},
+		{
+			Client: "v0.18.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Fails: "the same producer sends again", Symptom: testenv.Stall,
+		},
 	},
 	KnownGood: []testenv.Combination{{Client: "v0.11.1"}, {Client: "v0.19.0"}, {Client: "v0.20.0"}, {Client: "v0.21.0"}},
 }

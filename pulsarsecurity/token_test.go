@@ -98,8 +98,8 @@ var typed = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v0.18.0", Evidence: onlyInLog, Helps: readLog, Fails: saysWhy, Open: notReported},
-		{Client: "v0.21.0", Evidence: onlyInLog, Helps: readLog, Fails: saysWhy, Open: notReported},
+		{Client: "v0.18.0", Evidence: onlyInLog, Helps: readLog, Fails: saysWhy, Open: notReported, Symptom: testenv.Violation, Versions: ">=v0.18.0"},
+		{Client: "v0.21.0", Evidence: onlyInLog, Helps: readLog, Fails: saysWhy, Open: notReported, Symptom: testenv.Violation},
 	},
 }
 
@@ -114,7 +114,7 @@ func TestNewProducerSaysThatItsLoginIsRefused(t *testing.T) {
 		_, err := client.CreateProducer(s.options())
 		var refused *pulsar.Error
 		if !errors.As(err, &refused) || refused.Result() != pulsar.AuthenticationError {
-			return fmt.Errorf("it returned another error: %w", err)
+			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("it returned another error: %w", err))
 		}
 		return nil
 	}))

@@ -25,8 +25,8 @@ func TestClientCommitsTransactionsAfterItsBrokerWasKilled(t *testing.T) {
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/1227",
 		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		KnownBad: []testenv.Combination{
-			{Client: "v0.11.1", Fails: goesOn, Evidence: fails},
-			{Client: "v0.12.1", Fails: goesOn, Evidence: fails},
+			{Client: "v0.11.1", Fails: goesOn, Evidence: fails, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.13.0"},
+			{Client: "v0.12.1", Fails: goesOn, Evidence: fails, Symptom: testenv.Stall},
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.13.0"}, {Client: "v0.21.0"}},
 	})

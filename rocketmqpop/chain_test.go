@@ -17,10 +17,13 @@ var chain = testenv.Case{
 	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.5.0", Evidence: "a retry that collides is answered empty, the next attempt finds nothing until the invisible time ends"},
-		{Broker: "5.4.0", Evidence: "107 of 200 colliding retries were answered empty"},
-		{Broker: "5.3.3", Evidence: "93 of 200 colliding retries were answered empty"},
-		{Broker: "5.2.0", Evidence: "59 of 200 colliding retries were answered empty"},
+		{
+			Broker: "5.5.0", Evidence: "a retry that collides is answered empty, the next attempt finds nothing until the invisible time ends",
+			Fails: "the retry finds the lost messages", Symptom: testenv.Violation,
+		},
+		{Broker: "5.4.0", Evidence: "107 of 200 colliding retries were answered empty", Fails: "the retry finds the lost messages", Symptom: testenv.Violation},
+		{Broker: "5.3.3", Evidence: "93 of 200 colliding retries were answered empty", Fails: "the retry finds the lost messages", Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: "59 of 200 colliding retries were answered empty", Fails: "the retry finds the lost messages", Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Broker: "5.5.1"}},
 }

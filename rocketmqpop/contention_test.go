@@ -23,10 +23,13 @@ var contention = testenv.Case{
 	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.5.0", Evidence: "428 and 598 of 1080 retries were answered empty, in five rounds of 16 and five of 200 at a time"},
-		{Broker: "5.4.0", Evidence: "593 of 1080 retries were answered empty"},
-		{Broker: "5.3.3", Evidence: "743 of 1080 retries were answered empty"},
-		{Broker: "5.2.0", Evidence: "258 of 1080 retries were answered empty"},
+		{
+			Broker: "5.5.0", Evidence: "428 and 598 of 1080 retries were answered empty, in five rounds of 16 and five of 200 at a time",
+			Fails: noneEmpty, Symptom: testenv.Violation,
+		},
+		{Broker: "5.4.0", Evidence: "593 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.3.3", Evidence: "743 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: "258 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Broker: "5.5.1"}},
 }

@@ -99,6 +99,9 @@ var forwardFails = testenv.Case{
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client: "v5.1.3", Evidence: "20 s later the message is in no queue: the second try to forward it is an acknowledgement, so it is lost",
+		Fails:    "it is in the dead-letter queue",
+		Symptom:  testenv.Stall,
+		Versions: ">=v5.1.3 <v5.1.4",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v5.1.4"}},
 }

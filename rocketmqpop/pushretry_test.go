@@ -29,8 +29,8 @@ var pushRetry = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Evidence: newAttempt, Fails: sameAttempt, Open: onlyJava},
-		{Client: "v5.1.4", Evidence: newAttempt, Fails: sameAttempt, Open: onlyJava},
+		{Client: "v5.1.3", Evidence: newAttempt, Fails: sameAttempt, Open: onlyJava, Symptom: testenv.Violation, Versions: ">=v5.1.3"},
+		{Client: "v5.1.4", Evidence: newAttempt, Fails: sameAttempt, Open: onlyJava, Symptom: testenv.Violation},
 	},
 }
 
@@ -51,12 +51,12 @@ var pushBlocked = testenv.Case{
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Broker: "5.5.1", Evidence: blocked, Fails: backSoon, Open: onlyJava},
-		{Client: "v5.1.3", Broker: "5.5.0", Evidence: blocked, Fails: backSoon, Open: onlyJava},
-		{Client: "v5.1.3", Broker: "5.4.0", Evidence: blocked, Fails: backSoon, Open: onlyJava},
-		{Client: "v5.1.4", Broker: "5.5.1", Evidence: blocked, Fails: backSoon, Open: onlyJava},
-		{Client: "v5.1.4", Broker: "5.5.0", Evidence: blocked, Fails: backSoon, Open: onlyJava},
-		{Client: "v5.1.4", Broker: "5.4.0", Evidence: blocked, Fails: backSoon, Open: onlyJava},
+		{Client: "v5.1.3", Broker: "5.5.1", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
+		{Client: "v5.1.3", Broker: "5.5.0", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
+		{Client: "v5.1.3", Broker: "5.4.0", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
+		{Client: "v5.1.4", Broker: "5.5.1", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall},
+		{Client: "v5.1.4", Broker: "5.5.0", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall},
+		{Client: "v5.1.4", Broker: "5.4.0", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall},
 	},
 	// The proxies of these versions do not renew (renewal_test.go), so the messages are available
 	// again in time.

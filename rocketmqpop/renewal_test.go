@@ -17,8 +17,8 @@ var renewal = testenv.Case{
 	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.3.3", Evidence: renewsNothing},
-		{Broker: "5.2.0", Evidence: renewsNothing},
+		{Broker: "5.3.3", Evidence: renewsNothing, Fails: "the queue is blocked", Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: renewsNothing, Fails: "the queue is blocked", Symptom: testenv.Violation},
 	},
 }
 

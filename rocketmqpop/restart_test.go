@@ -29,8 +29,8 @@ var proxyRestartPush = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport},
-		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport},
+		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
+		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport, Symptom: testenv.Stall},
 	},
 }
 
@@ -48,8 +48,8 @@ var proxyRestartSimple = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport},
-		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport},
+		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
+		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall},
 	},
 }
 

@@ -22,8 +22,8 @@ var groupForgotten = testenv.Case{
 	Claim:  "an orderly group keeps its order when the proxy has forgotten it in an outage of the broker",
 	Client: testenv.NoClient,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.5.1", Evidence: forgets, Fails: orderKept, Open: noReport},
-		{Broker: "5.5.0", Evidence: forgets, Fails: orderKept, Open: noReport},
+		{Broker: "5.5.1", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
+		{Broker: "5.5.0", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
 	},
 }
 

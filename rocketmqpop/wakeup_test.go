@@ -31,8 +31,8 @@ var wakesNormal = testenv.Case{
 	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.3.3", Evidence: notWoken},
-		{Broker: "5.2.0", Evidence: notWoken},
+		{Broker: "5.3.3", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Broker: "5.4.0"}},
 }
@@ -51,8 +51,8 @@ var wakesWithoutKV = testenv.Case{
 	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.3.3", Evidence: notWoken},
-		{Broker: "5.2.0", Evidence: notWoken},
+		{Broker: "5.3.3", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Broker: "5.4.0"}},
 }
