@@ -20,8 +20,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// clientGo is pulsar-client-go with its default settings, but for a keep-alive that notices a silent
-// connection after ten seconds instead of a minute.
 var clientGo = pulsartest.Client{
 	Client:  testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 	Produce: produce,
@@ -58,7 +56,8 @@ func startsBrokers(t *testing.T) {
 	}
 }
 
-// connect makes a client that outlives its producers and consumers, as that of a service does.
+// connect makes a client that outlives its producers and consumers, as in a service. Its keep-alive
+// detects a silent connection after 10 s; the default takes a minute.
 func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 	logger := logrus.New()
 	logger.SetOutput(at.Log)

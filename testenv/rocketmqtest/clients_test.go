@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,32 +18,30 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// logFile is the log of all clients of the process.
-var logFile string
-
 func TestMain(m *testing.M) {
 	testenv.SetParallel(2)
+	os.Exit(m.Run())
+}
+
+// logFile redirects the log that all clients of the process share, and returns its path.
+var logFile = sync.OnceValue(func() string {
 	dir, err := testenv.ProcessDir()
-	if err != nil {
-		panic(err)
-	}
-	logFile = filepath.Join(dir, "client.log")
-	err = errors.Join(os.Setenv("rocketmq.client.logRoot", dir), os.Setenv("rocketmq.client.logFileName", filepath.Base(logFile)))
+	err = errors.Join(err, os.Setenv("rocketmq.client.logRoot", dir), os.Setenv("rocketmq.client.logFileName", "client.log"))
 	if err != nil {
 		panic(err)
 	}
 	rmq.ResetLogger()
-	os.Exit(m.Run())
-}
+	return filepath.Join(dir, "client.log")
+})
 
 // copyLog returns a function that copies what the clients of the process have logged since.
 func copyLog(to io.Writer) func() {
 	from := int64(0)
-	if info, err := os.Stat(logFile); err == nil {
+	if info, err := os.Stat(logFile()); err == nil {
 		from = info.Size()
 	}
 	return func() {
-		f, err := os.Open(logFile)
+		f, err := os.Open(logFile())
 		if err != nil {
 			return
 		}
@@ -114,6 +113,7 @@ func TestRocketMQClientsSimple(t *testing.T) {
 }
 
 func config(at rocketmqtest.Cluster, group string) *rmq.Config {
+	logFile() // before the first client logs
 	return &rmq.Config{Endpoint: at.Endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
 }
 

@@ -55,6 +55,6 @@ func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
 		return nil
 	})
 	gone.Heal()
-	env.Witness("a fresh producer sends", impatient.freshProducerSends(at, topic, "order"))
+	env.Witness("a fresh producer sends", freshProducerSends(impatient, at, topic, "order"))
 	env.Recovers("the same client's producer sends again", 30*time.Second, testenv.InARow(3, sends))
 }

@@ -18,16 +18,18 @@ func TestKafkaGoReadme(t *testing.T) {
 		Client: kafkaGoClient,
 		Name:   "kafka-go-readme",
 		Produce: func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-			w := &kafka.Writer{Addr: kafka.TCP(at.Addresses...), BatchTimeout: 5 * time.Millisecond}
+			write, stop := kafkaGoSend(func() *kafka.Writer {
+				return &kafka.Writer{Addr: kafka.TCP(at.Addresses...), BatchTimeout: 5 * time.Millisecond}
+			})
 			send := func(ctx context.Context, topic string, values ...string) error {
 				for _, v := range values {
-					if err := w.WriteMessages(ctx, kafka.Message{Topic: topic, Value: []byte(v)}); err != nil {
+					if err := write(ctx, topic, v); err != nil {
 						return err
 					}
 				}
 				return nil
 			}
-			return send, func() { _ = w.Close() }, nil
+			return send, stop, nil
 		},
 		Consume: func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 			r := kafka.NewReader(kafka.ReaderConfig{Brokers: at.Addresses, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset})

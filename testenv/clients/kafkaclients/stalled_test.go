@@ -53,7 +53,7 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 	sends := func(ctx context.Context) error { return send(ctx, topic, batch...) }
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends)
-	env.Witness("a fresh producer sends a batch", set.freshProducerSends(at, topic, batch...))
+	env.Witness("a fresh producer sends a batch", freshProducerSends(set, at, topic, batch...))
 	// The client sends the first record, finds the connection closed, and retries. The other records stall
 	// if they are ready before the retry is acknowledged, so the brokers are slow to acknowledge.
 	env.Inject(kafka.Delay(testenv.KafkaResponses(kmsg.Produce.Int16()), 500*time.Millisecond).Lasting().Then(sends))

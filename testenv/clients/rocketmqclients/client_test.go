@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"testing"
+	"sync"
 
 	rocketmq "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
@@ -21,20 +21,18 @@ var underTest = testenv.Client{Module: "github.com/apache/rocketmq-client-go/v2"
 // unreleased is the newest commit of the client that was tested. There is no release after v2.1.2.
 const unreleased = "v2.1.3-0.20251226070945-2173d070fd1b"
 
-// logFile is the client's log. There is one for the whole process.
-var logFile string
-
-func TestMain(m *testing.M) {
+// logFile redirects the log that all clients of the process share, and returns its path.
+var logFile = sync.OnceValue(func() string {
 	dir, err := testenv.ProcessDir()
 	if err != nil {
 		panic(err)
 	}
-	logFile = filepath.Join(dir, "client.log")
-	if err := rlog.SetOutputPath(logFile); err != nil {
+	file := filepath.Join(dir, "client.log")
+	if err := rlog.SetOutputPath(file); err != nil {
 		panic(err)
 	}
-	os.Exit(m.Run())
-}
+	return file
+})
 
 // keepLog adds the client's log, from now on, to the evidence.
 func keepLog(env *testenv.Env) {
@@ -43,9 +41,9 @@ func keepLog(env *testenv.Env) {
 
 // copyLog returns a function that copies what the clients of the process have logged since.
 func copyLog(to io.Writer) func() {
-	before, _ := os.ReadFile(logFile) // there is none before the first line
+	before, _ := os.ReadFile(logFile()) // there is none before the first line
 	return func() {
-		text, err := os.ReadFile(logFile)
+		text, err := os.ReadFile(logFile())
 		if err != nil || len(text) < len(before) {
 			_, _ = fmt.Fprintf(to, "there is no log of the client: %v\n", err)
 			return
@@ -69,10 +67,19 @@ func startProducer(env *testenv.Env, broker *testenv.RocketMQ, options ...produc
 	return p, p.Start()
 }
 
+// sendSync sends one message. The client reports a failed flush or replication as a status, without an error.
+func sendSync(ctx context.Context, p rocketmq.Producer, topic, value string) (*primitive.SendResult, error) {
+	result, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte(value)))
+	if err == nil && result.Status != primitive.SendOK {
+		err = fmt.Errorf("message not acknowledged: send status %d", result.Status)
+	}
+	return result, err
+}
+
 // sends returns the probe that sends one message.
 func sends(p rocketmq.Producer, topic string) testenv.Probe {
 	return func(ctx context.Context) error {
-		_, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte("order")))
+		_, err := sendSync(ctx, p, topic, "order")
 		return err
 	}
 }

@@ -112,7 +112,7 @@ func (o orders) arriveFrom(brokers int, by *received) testenv.Probe {
 		sentTo := map[string][]string{} // messages by broker
 		for range brokers * queues {
 			id := o.env.UniqueName("order")
-			r, err := p.SendSync(ctx, primitive.NewMessage(o.topic, []byte(id)))
+			r, err := sendSync(ctx, p, o.topic, id)
 			if err != nil {
 				return err
 			}

@@ -13,7 +13,12 @@ import (
 )
 
 func TestRocketMQClientGo(t *testing.T) {
-	rocketmqtest.Test(t, rocketmqtest.Client{Client: underTest, Remoting: true, Produce: produce, Consume: consume})
+	rocketmqtest.Test(t, rocketmqtest.Client{
+		Client:   underTest,
+		Remoting: true, // it connects to the name server and the brokers, not to a proxy
+		Produce:  produce,
+		Consume:  consume,
+	})
 }
 
 func TestRocketMQClientGoOrdered(t *testing.T) {
@@ -28,21 +33,21 @@ func resolver(at rocketmqtest.Cluster) primitive.NsResolver {
 
 // produce makes a producer. The topics have one queue, so that its messages are stored in order.
 func produce(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
-	keepLog := copyLog(at.Log)
+	saveLog := copyLog(at.Log)
 	p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(topic))
 	if err != nil {
 		return nil, nil, err
 	}
 	return func(ctx context.Context, values ...string) error {
 			for _, value := range values {
-				if _, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte(value))); err != nil {
+				if _, err := sendSync(ctx, p, topic, value); err != nil {
 					return err
 				}
 			}
 			return nil
 		}, func() {
 			_ = p.Shutdown()
-			keepLog()
+			saveLog()
 		}, p.Start()
 }
 

@@ -1,46 +1,29 @@
 package scaffold
 
 import (
-	"bytes"
 	"cmp"
-	"embed"
 	"errors"
 	"fmt"
 	"go/build"
-	"go/format"
 	"go/token"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-	"text/template"
 
 	gomodule "golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
-
-//go:embed clients/*.tmpl
-var clientTests embed.FS
-
-var clientTemplates = template.Must(template.ParseFS(clientTests, "clients/*.tmpl"))
-
-// clients are the modules that there is a test for, by the name of its template.
-var clients = map[string]string{
-	"franz-go":           "github.com/twmb/franz-go",
-	"sarama":             "github.com/IBM/sarama",
-	"kafka-go":           "github.com/segmentio/kafka-go",
-	"confluent-kafka-go": "github.com/confluentinc/confluent-kafka-go/v2",
-	"pulsar-client-go":   "github.com/apache/pulsar-client-go",
-	"rocketmq-clients":   "github.com/apache/rocketmq-clients/golang/v5",
-	"rocketmq-client-go": "github.com/apache/rocketmq-client-go/v2",
-}
 
 // Clients returns the modules that ClientTest takes.
 func Clients() []string {
 	var all []string
-	for _, module := range clients {
-		all = append(all, module)
+	for _, lib := range library.All {
+		all = append(all, lib.Paths()...)
 	}
 	slices.Sort(all)
 	return all
@@ -62,11 +45,11 @@ type WrittenTest struct{ File, Test string }
 
 // Write writes the test. It never replaces a file.
 func (c ClientTest) Write() (WrittenTest, error) {
-	client, err := c.client()
+	module, err := c.Module()
 	if err != nil {
 		return WrittenTest{}, err
 	}
-	name := cmp.Or(c.Name, client)
+	name := cmp.Or(c.Name, evidence.LibraryName(module))
 	if err := checkName(name, "a client", "orders-bus"); err != nil {
 		return WrittenTest{}, err
 	}
@@ -78,18 +61,15 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}
-	if there, err := readPackage(c.Dir); err == nil && there.names[w.Test] != "" {
+	there, _ := readPackage(c.Dir) // a new package has no names
+	if there.names[w.Test] != "" {
 		return WrittenTest{}, fmt.Errorf("%s has a %s already: give the client another name with --name", there.names[w.Test], w.Test)
 	}
-	var b bytes.Buffer
-	if err := clientTemplates.ExecuteTemplate(&b, client+".tmpl", map[string]string{
-		"Package": in, "Testenv": testenvPath(), "Test": w.Test, "Name": c.Name, "Var": camel(name, false),
-	}); err != nil {
-		return WrittenTest{}, fmt.Errorf("write the test of %s: %w", client, err)
-	}
-	text, err := format.Source(b.Bytes())
+	text, err := adapters.Standalone{
+		Module: module, Package: in, Test: w.Test, Name: c.Name, Prefix: camel(name, false), Declared: there.declared,
+	}.Source()
 	if err != nil {
-		return WrittenTest{}, fmt.Errorf("write the test of %s: %w", client, err)
+		return WrittenTest{}, err
 	}
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
 		return WrittenTest{}, fmt.Errorf("make the package's directory: %w", err)
@@ -97,23 +77,20 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	return w, create(w.File, text)
 }
 
-// client returns the name of the client's template.
-func (c ClientTest) client() (string, error) {
+// Module returns the module path that the test imports. A library's name stands for its current path.
+func (c ClientTest) Module() (string, error) {
+	if _, ok := library.Of(c.Client); ok {
+		return c.Client, nil
+	}
 	given, _, _ := gomodule.SplitPathVersion(c.Client)
-	for name, module := range clients {
-		prefix, _, _ := gomodule.SplitPathVersion(module)
-		if given == name || given == prefix {
-			return name, nil
+	for _, lib := range library.All {
+		prefix, _, _ := gomodule.SplitPathVersion(lib.Module)
+		if given == prefix || given == evidence.LibraryName(lib.Module) {
+			return lib.Module, nil
 		}
 	}
 	return "", fmt.Errorf("there is no test for the client %q; there are tests for %s: take the one of the same broker, and call your client in its Produce and Consume",
 		c.Client, strings.Join(Clients(), ", "))
-}
-
-// testenvPath returns the import path of testenv, which is another one in a fork.
-func testenvPath() string {
-	at, _, _ := strings.Cut(reflect.TypeFor[ClientTest]().PkgPath(), "/cmd/")
-	return at
 }
 
 // checkPath refuses a directory in which go test finds no package.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
 // service is a module of a service, built on the testenv of this checkout.
@@ -24,6 +26,7 @@ go 1.26
 require (
 	github.com/brokerfault/brokerfault v0.0.0
 	github.com/IBM/sarama v1.62.0
+	github.com/Shopify/sarama v1.26.1
 	github.com/apache/rocketmq-client-go/v2 v2.1.2
 	github.com/confluentinc/confluent-kafka-go/v2 v2.14.1
 	github.com/segmentio/kafka-go v0.4.51
@@ -40,16 +43,30 @@ func TestTestOfEachClientCompilesInAnotherModule(t *testing.T) {
 		t.Skip("it builds each client")
 	}
 	dir := service(t)
-	for _, module := range Clients() {
-		_, err := ClientTest{Dir: filepath.Join(dir, "brokertests"), Client: module}.Write()
-		require.NoError(t, err)
-		_, err = ClientTest{Dir: filepath.Join(dir, "wrappers", filepath.Base(filepath.Dir(module))), Client: module, Name: "orders-bus"}.Write()
+	// All tests share one package, which has names that the adapters use as well.
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "shop.go"), []byte("package shop\n\nvar log, consumer, saramaConfig int\n"), 0o600))
+	tests := []ClientTest{{Dir: dir, Client: "github.com/Shopify/sarama", Name: "legacy"}}
+	for i, lib := range library.All {
+		tests = append(tests, ClientTest{Dir: dir, Client: lib.Module}, ClientTest{Dir: dir, Client: lib.Module, Name: fmt.Sprint("orders-bus", i)})
+	}
+	for _, test := range tests {
+		_, err := test.Write()
 		require.NoError(t, err)
 	}
 	vet := exec.CommandContext(t.Context(), "go", "vet", "-mod=mod", "./...")
 	vet.Dir, vet.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=")
 	out, err := vet.CombinedOutput()
 	require.NoError(t, err, string(out))
+}
+
+func TestClientTestUsesTheGivenModulePath(t *testing.T) {
+	for _, module := range Clients() {
+		w, err := ClientTest{Dir: t.TempDir(), Client: module}.Write()
+		require.NoError(t, err)
+		text, err := os.ReadFile(w.File)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), fmt.Sprintf("Module: %q", module))
+	}
 }
 
 func TestClientIsFoundByItsModuleOrItsName(t *testing.T) {
@@ -117,7 +134,7 @@ func TestClientTestThatCannotBeWrittenIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "bus_test.go"), []byte("package orders\n\nfunc TestKafkaGo() {}\n"), 0o600))
 	for want, c := range map[string]ClientTest{
-		`there is no test for the client "github.com/Shopify/sarama"; there are tests for github.com/IBM/sarama, `: {Client: "github.com/Shopify/sarama"},
+		`there is no test for the client "example.com/sarama"; there are tests for github.com/IBM/sarama, `: {Client: "example.com/sarama"},
 		`"Orders" is no name of a client`:                       {Client: "sarama", Name: "Orders"},
 		`"1x" is no name of a client: it begins with a letter`:  {Client: "sarama", Name: "1x"},
 		"bus_test.go has a TestKafkaGo already":                 {Client: "kafka-go"},

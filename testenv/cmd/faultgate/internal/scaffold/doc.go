@@ -3,4 +3,6 @@
 //
 // There is one skeleton for each scenario package, in the folder skeletons, in the shape of
 // that package's cases.
+//
+// [ClientTest] writes a conformance test of a client, which is a copy of the client's adapter.
 package scaffold

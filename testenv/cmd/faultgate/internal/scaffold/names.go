@@ -15,12 +15,14 @@ import (
 type taken struct {
 	// names are those of its own and of its imports.
 	names map[string]string
+	// declared are the names without those of imports.
+	declared map[string]bool
 	// texts are its string literals, which the names of its cases are among.
 	texts map[string]string
 }
 
 func readPackage(dir string) (taken, error) {
-	t := taken{map[string]string{}, map[string]string{}}
+	t := taken{map[string]string{}, map[string]bool{}, map[string]string{}}
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err == nil && len(paths) == 0 {
 		err = fmt.Errorf("there is no Go file in %s", dir)
@@ -50,16 +52,16 @@ func (t taken) read(file *ast.File, in string) {
 		switch d := d.(type) {
 		case *ast.FuncDecl:
 			if d.Recv == nil {
-				t.names[d.Name.Name] = in
+				t.names[d.Name.Name], t.declared[d.Name.Name] = in, true
 			}
 		case *ast.GenDecl:
 			for _, s := range d.Specs {
 				switch s := s.(type) {
 				case *ast.TypeSpec:
-					t.names[s.Name.Name] = in
+					t.names[s.Name.Name], t.declared[s.Name.Name] = in, true
 				case *ast.ValueSpec:
 					for _, name := range s.Names {
-						t.names[name.Name] = in
+						t.names[name.Name], t.declared[name.Name] = in, true
 					}
 				}
 			}

@@ -1,0 +1,100 @@
+package adapters
+
+import (
+	"fmt"
+	"go/format"
+	"reflect"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+// location says where the adapter of a library is.
+type location struct {
+	// dir is the directory in the archive.
+	dir string
+	// declaration contains the adapter: a literal of its suite's Client that uses no local variables.
+	declaration string
+	// prefix is the start of the names that belong to this adapter alone, or empty.
+	prefix string
+}
+
+// locations has each adapter, by the name of its library.
+var locations = map[string]location{
+	"franz-go":           {"kafkatest", "TestFranzGo", "franzGo"},
+	"sarama":             {"clients/kafkaclients", "TestSarama", "sarama"},
+	"kafka-go":           {"clients/kafkaclients", "TestKafkaGo", "kafkaGo"},
+	"confluent-kafka-go": {"clients/kafkaclients", "TestConfluentKafkaGo", "confluent"},
+	"pulsar-client-go":   {"pulsartest", "clientGo", ""},
+	"rocketmq-clients":   {"rocketmqtest", "official", ""},
+	"rocketmq-client-go": {"clients/rocketmqclients", "TestRocketMQClientGo", ""},
+}
+
+// Standalone is a test file that runs a conformance suite with a copy of an adapter.
+type Standalone struct {
+	// Module is the current or the former module path of the library.
+	Module string
+	// Package and Test are the names of the package and of the test function.
+	Package, Test string
+	// Name is the client's name in the names of the cases. Empty is the library's name.
+	Name string
+	// Prefix starts the names of the file's other declarations.
+	Prefix string
+	// Declared has the names that the package declares already, which the file avoids.
+	Declared map[string]bool
+}
+
+// standaloneFile takes package, imports, test, suite, library, adapter and declarations.
+const standaloneFile = `package %[1]s
+
+import (
+%[2]s
+)
+
+// %[3]s runs every claim of %[4]s with %[5]s. To test your own wrapper, call it in
+// Produce and Consume, with the settings of your service.
+func %[3]s(t *testing.T) {
+	%[4]s.Test(t, %[6]s)
+}
+
+%[7]s
+`
+
+// Source returns the text of the file.
+func (s Standalone) Source() ([]byte, error) {
+	lib, ok := library.Of(s.Module)
+	if !ok {
+		return nil, fmt.Errorf("there is no adapter for %q", s.Module)
+	}
+	name, suite := evidence.LibraryName(lib.Module), lib.Broker+"test"
+	at := locations[name]
+	files, err := sources(at.dir, lib, s.Module)
+	if err != nil {
+		return nil, err
+	}
+	e, err := newExtractor(files, at.prefix, s.Prefix, s.Declared)
+	if err != nil {
+		return nil, err
+	}
+	literal := e.literal(at.declaration, suite+".Client")
+	if literal == nil {
+		return nil, fmt.Errorf("%s in testenv/%s has no literal of %s.Client", at.declaration, at.dir, suite)
+	}
+	adapter := e.extract(literal)
+	if s.Name != "" {
+		adapter = strings.Replace(adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
+	}
+	e.use("testing")
+	text, err := format.Source(fmt.Appendf(nil, standaloneFile, s.Package, e.importBlock(), s.Test, e.use(suite), name, adapter, e.declarations()))
+	if err != nil {
+		return nil, fmt.Errorf("format the test of %s: %w", name, err)
+	}
+	return text, nil
+}
+
+// testenvPath returns the import path of testenv, which differs in a fork.
+func testenvPath() string {
+	at, _, _ := strings.Cut(reflect.TypeFor[Standalone]().PkgPath(), "/cmd/")
+	return at
+}
