@@ -1,18 +1,24 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /.ci/typecheck]
+    # testenv/clients builds on the root module, so a group bumps a shared module in both with one pull request.
+    directories: [/, /testenv/clients, /.ci/typecheck]
     schedule:
       interval: weekly
     # Each client comes alone, so that the gate judges one bump at a time. The rest comes together.
+    # A bump of a client of testenv/clients also needs go generate ./testenv/cmd/faultgate/internal/adapters.
     groups:
       franz-go:
         patterns: ["github.com/twmb/franz-go*"]
       other-modules:
         patterns: ["*"]
         exclude-patterns:
+          - github.com/IBM/sarama
           - github.com/apache/pulsar-client-go
+          - github.com/apache/rocketmq-client-go/v2
           - github.com/apache/rocketmq-clients/golang/v5
+          - github.com/confluentinc/confluent-kafka-go/v2
+          - github.com/segmentio/kafka-go
           - github.com/twmb/franz-go*
   - package-ecosystem: github-actions
     directory: /

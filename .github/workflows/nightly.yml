@@ -19,7 +19,14 @@ jobs:
       fail-fast: false
       matrix:
         runtime: [process, container]
-        package: [pulsarquota, pulsarexclusive, pulsarconsumer, pulsarproducer, pulsarsecurity, pulsartxn, kafkatxn, kafkametadata, kafkaproducer, kafkaconsumer, kafkasecurity, rocketmqpop, rocketmqlogin]
+        package: [pulsarquota, pulsarexclusive, pulsarconsumer, pulsarproducer, pulsarsecurity, pulsartxn, kafkatxn, kafkametadata, kafkaproducer, kafkaconsumer, kafkasecurity, rocketmqpop, rocketmqlogin, kafkatest, pulsartest, rocketmqtest, kafkaclients, rocketmqclients]
+        # The packages that are not at the top of the root module.
+        include:
+          - {package: kafkatest, parent: testenv/}
+          - {package: pulsartest, parent: testenv/}
+          - {package: rocketmqtest, parent: testenv/}
+          - {package: kafkaclients, module: testenv/clients, flags: -own}
+          - {package: rocketmqclients, module: testenv/clients, flags: -own}
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
@@ -30,7 +37,8 @@ jobs:
           distribution: temurin
           java-version: "17"
       - run: >
-          go tool faultgate controls -packages ./${{ matrix.package }} -runtime ${{ matrix.runtime }}
+          go -C ${{ matrix.module || '.' }} tool faultgate controls ${{ matrix.flags }}
+          -packages ./${{ matrix.parent }}${{ matrix.package }} -runtime ${{ matrix.runtime }}
           -artifacts "$RUNNER_TEMP/evidence" -record "$RUNNER_TEMP/trackrecord.json"
       - uses: actions/upload-artifact@v7
         if: failure()
@@ -139,6 +147,10 @@ jobs:
           - github.com/apache/pulsar-client-go
           - github.com/twmb/franz-go
           - github.com/apache/rocketmq-clients/golang/v5
+          - github.com/IBM/sarama
+          - github.com/segmentio/kafka-go
+          - github.com/confluentinc/confluent-kafka-go/v2
+          - github.com/apache/rocketmq-client-go/v2
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7

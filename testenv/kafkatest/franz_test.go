@@ -36,16 +36,24 @@ func TestFranzGo(t *testing.T) {
 		Client: franzGo, Produce: produce, Consume: consume, Transact: transact,
 		KnownBad: map[string][]testenv.Combination{
 			"callers-give-up": {{
-				Client: "v1.20.6", Fails: "what was acknowledged of orders is stored once and in order",
+				Client: "v1.20.6", Check: "topic/stored", Symptom: testenv.Loss,
+				Fails:    "what was acknowledged of orders is stored once and in order",
 				Evidence: "5 records were acknowledged and are not stored: they have the sequence numbers of records that callers had given up, so the broker drops them as repeated",
 			}},
-			"coordinator-hangs": {{
-				Client: "v1.22.3", Broker: "3.9.2", Fails: "its group commits through the broker that takes over", Open: "seen here, no report of it was found",
-				Evidence: "nothing is committed for the two minutes that were watched, and nothing read for 50 s of them; a fresh member reads and commits at once",
-			}},
+			"coordinator-hangs": {waitsForCoordinator("v1.22.3"), waitsForCoordinator("v1.22.4")},
 		},
 		KnownGood: map[string][]testenv.Combination{"callers-give-up": {{Client: "v1.20.7"}}},
 	})
+}
+
+// waitsForCoordinator describes an open bug as seen with a version.
+func waitsForCoordinator(version string) testenv.Combination {
+	return testenv.Combination{
+		Client: version, Versions: ">=v1.22.3", Check: "consumer/commits", Symptom: testenv.Stall,
+		Fails: "its group commits through the broker that takes over", Open: "no public report was found",
+		Evidence: "the client keeps sending its commits to the broker that hangs: they resumed after 101 s in one run, and not within 120 s in another",
+		Helps:    "kgo.RequestTimeoutOverhead(5*time.Second) and kgo.SessionTimeout(10*time.Second): 21 s and 36 s in two runs",
+	}
 }
 
 func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
@@ -62,6 +70,7 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 	return append(all, more...)
 }
 
+// produce keeps the defaults: the producer is idempotent, waits for the whole ISR, and retries without a deadline.
 func produce(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	c, err := kgo.NewClient(options(at, kgo.AllowAutoTopicCreation())...)
 	if err != nil {
@@ -112,8 +121,7 @@ func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, han
 	return ctx.Err()
 }
 
-// findNewTopic has a client consume a topic that was deleted and created again, which it leaves to its
-// caller.
+// findNewTopic resumes consuming a topic that was deleted and recreated. The client only reports an error.
 func findNewTopic(c *kgo.Client, fetches kgo.Fetches, topic string) {
 	if errors.Is(fetches.Err(), kerr.UnknownTopicID) {
 		c.PurgeTopicsFromClient(topic)

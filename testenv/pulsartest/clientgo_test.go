@@ -26,18 +26,24 @@ var clientGo = pulsartest.Client{
 	Consume: consume,
 	Read:    read,
 	KnownBad: map[string][]testenv.Combination{
-		"quota-exception": {{Client: "v0.18.0", Evidence: "all sends time out for the 30 s that were watched; a fresh client sends"}},
+		"quota-exception": {{
+			Client: "v0.18.0", Check: "producer/resumes", Symptom: testenv.Stall,
+			Evidence: "all sends time out for the 30 s that were watched; a fresh client sends",
+		}},
 		"connections-silent": {{
-			Client: "v0.21.0", Broker: "2.11.0", Fails: "the same consumer reads on", Open: "no public report was found",
+			Client: "v0.21.0", Versions: ">=v0.21.0", Broker: "2.11.0", Check: "consumer/resumes", Symptom: testenv.Stall,
+			Fails: "the same consumer reads on", Open: "no public report was found",
 			Evidence: "the broker still has the old connection, and refuses the new one with ConsumerBusy; the client takes that for final and closes the consumer",
 			Helps:    "subscribe again when Receive returns ConsumerClosed, or use a broker that asks whether the old connection is alive, as 3.0.2 does",
 		}},
 		"reader-queue": {{
-			Client: "v0.21.0", Fails: "the same reader reads the others", Open: "no public report was found",
+			Client: "v0.21.0", Versions: ">=v0.21.0", Check: "consumer/complete", Symptom: testenv.Loss,
+			Fails: "the same reader reads the others", Open: "no public report was found",
 			Evidence: "the message after the one that was being handled never comes; a fresh reader reads them all",
 		}},
 		"closed-while-reconnecting": {{
-			Client: "v0.21.0", Fails: "the broker has no producer", Open: "https://github.com/milvus-io/milvus/issues/53492",
+			Client: "v0.21.0", Versions: ">=v0.21.0", Check: "broker/no-producer", Symptom: testenv.Stall,
+			Fails: "the broker has no producer", Open: "https://github.com/milvus-io/milvus/issues/53492",
 			Evidence: "a closed producer is registered on the broker until the client's connections are closed",
 		}},
 	},

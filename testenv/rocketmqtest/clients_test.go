@@ -77,15 +77,17 @@ func official() rocketmqtest.Client {
 const consumerGoesOn = "the same consumer gets all that was acknowledged"
 
 var heldForLostReceive = testenv.Combination{
-	Client: "v5.1.4", Fails: consumerGoesOn,
-	Open: "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client and ordered groups; no report of the Go client was found",
+	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
+	Fails: consumerGoesOn,
+	Open:  "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client and ordered groups; no report of the Go client was found",
 	Evidence: "the messages of the lost answer, up to 32, do not come in the 30 s that are watched: the proxy extends the time in which they are invisible. " +
 		"The simple consumer, for which it does not, gets them after 12 s",
 }
 
 var refusedByNewProxy = testenv.Combination{
-	Client: "v5.1.4", Fails: consumerGoesOn,
-	Open: "https://github.com/apache/rocketmq-clients/issues/1137",
+	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
+	Fails: consumerGoesOn,
+	Open:  "https://github.com/apache/rocketmq-clients/issues/1137",
 	Evidence: "nothing comes for the 30 s that are watched, and a fresh client receives at once: the new proxy refuses the consumer's calls " +
 		"with UNRECOGNIZED_CLIENT_TYPE until the client sends its settings again, which it does every five minutes",
 }

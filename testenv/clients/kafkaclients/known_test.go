@@ -13,5 +13,4 @@ const (
 	unreported     = "no public report was found"
 	keepsOldOffset = "the consumer goes on at the offset that it had in the old topic, and skips the records before"
 	newGroup       = "after a topic was created again, start the consumers with a new group, or the old one's offsets reset"
-	newConsumer    = "close the consumer and create it again: a new one commits at once"
 )

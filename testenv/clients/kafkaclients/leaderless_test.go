@@ -13,6 +13,7 @@ import (
 )
 
 func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
+	const returnsError = "RefreshMetadata returns an error while the partition has no leader"
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaclients/leaderless-refresh",
 		Claim:  "RefreshMetadata returns an error while a partition of the topic has no leader, and the same client sends once it has one",
@@ -20,7 +21,8 @@ func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
 		Client: saramaClient,
 		Broker: "kafka",
 		KnownBad: []testenv.Combination{{
-			Client: "v1.48.0", Evidence: "RefreshMetadata returned nil while each running broker reported LEADER_NOT_AVAILABLE",
+			Client: "v1.48.0", Symptom: testenv.Violation, Fails: returnsError,
+			Evidence: "RefreshMetadata returned nil while each running broker reported LEADER_NOT_AVAILABLE",
 		}},
 		KnownGood: []testenv.Combination{{Client: "v1.48.1"}, {Client: "v1.61.1"}},
 	})
@@ -48,7 +50,7 @@ func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
 	away.Bites = func(ctx context.Context) error { return errors.Join(killed(ctx), leaderless(ctx)) }
 	gone := env.Inject(away)
 	env.WitnessUnderFault("the brokers report that the partition has no leader", leaderless)
-	env.Check("RefreshMetadata returns an error while the partition has no leader", func(context.Context) error {
+	env.Check(returnsError, func(context.Context) error {
 		if client.RefreshMetadata(topic) == nil {
 			return errors.New("it returned nil")
 		}

@@ -28,10 +28,10 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 		Client: saramaClient,
 		Broker: "kafka",
 		KnownBad: []testenv.Combination{
-			{Client: "v1.45.1", Fails: readsBoth, Evidence: neverAgain},
-			{Client: "v1.48.0", Fails: readsBoth, Evidence: neverAgain},
-			{Client: "v1.48.1", Fails: readsOther, Evidence: refuses},
-			{Client: "v1.62.0", Fails: readsOther, Evidence: refuses, Open: unreported},
+			{Client: "v1.45.1", Versions: ">=v1.45.1 <v1.48.1", Symptom: testenv.Stall, Fails: readsBoth, Evidence: neverAgain},
+			{Client: "v1.48.0", Symptom: testenv.Stall, Fails: readsBoth, Evidence: neverAgain},
+			{Client: "v1.48.1", Symptom: testenv.Stall, Fails: readsOther, Evidence: refuses, Open: unreported},
+			{Client: "v1.62.0", Versions: ">=v1.48.1", Symptom: testenv.Stall, Fails: readsOther, Evidence: refuses, Open: unreported},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.45.0"}},
 	})

@@ -46,17 +46,20 @@ func TestKafkaGoReadme(t *testing.T) {
 		Claims:  []string{"followers-hang", "handler-hangs", "connections-reset"},
 		KnownBad: map[string][]testenv.Combination{
 			"followers-hang": {{
-				Client: "v0.4.51", Fails: acknowledgesNone, Open: "so by design",
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "producer/withholds-ack", Symptom: testenv.Violation,
+				Fails: acknowledgesNone, Open: "so by design",
 				Evidence: "no broker acknowledges; when a leader was killed, 5 to 484 records were lost",
 				Helps:    "Writer.RequiredAcks: kafka.RequireAll",
 			}},
 			"handler-hangs": {{
-				Client: "v0.4.51", Fails: "neither this record nor a later one is committed", Open: "so by design",
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/withholds-commit", Symptom: testenv.Violation,
+				Fails: "neither this record nor a later one is committed", Open: "so by design",
 				Evidence: "ReadMessage commits a record before the service has handled it",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",
 			}},
 			"connections-reset": {{
-				Client: "v0.4.51", Fails: "the same member reads on", Open: "so by design",
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/resumes", Symptom: testenv.Stall,
+				Fails: "the same member reads on", Open: "so by design",
 				Evidence: "ReadMessage returns the error of a commit that failed, and the loop ends",
 				Helps:    "end the loop only when its context ends",
 			}},

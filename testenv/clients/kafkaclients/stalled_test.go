@@ -13,22 +13,28 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-const stalls = "SendMessages neither sent the rest of the batch nor returned for the 30 s that were watched"
+const (
+	sendsBatch = "the same producer sends a batch"
+	stalls     = "SendMessages neither sent the rest of the batch nor returned for the 30 s that were watched"
+)
 
 func TestSaramaSendsABatchAfterItsConnectionsWereClosed(t *testing.T) {
 	sendsAfterClose(t, testenv.Case{
 		Name:      "kafkaclients/stalled-batch",
 		Claim:     "after its connections were closed while it was idle, the same producer sends a batch of records",
-		KnownBad:  []testenv.Combination{{Client: "v1.60.0", Evidence: stalls}},
+		KnownBad:  []testenv.Combination{{Client: "v1.60.0", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls}},
 		KnownGood: []testenv.Combination{{Client: "v1.50.3"}, {Client: "v1.60.1"}},
 	}, func(*sarama.Config) {})
 }
 
 func TestIdempotentSaramaSendsABatchAfterItsConnectionsWereClosed(t *testing.T) {
 	sendsAfterClose(t, testenv.Case{
-		Name:      "kafkaclients/stalled-idempotent-batch",
-		Claim:     "after its connections were closed while it was idle, the same idempotent producer sends a batch of records",
-		KnownBad:  []testenv.Combination{{Client: "v1.48.0", Evidence: stalls}, {Client: "v1.60.0", Evidence: stalls}},
+		Name:  "kafkaclients/stalled-idempotent-batch",
+		Claim: "after its connections were closed while it was idle, the same idempotent producer sends a batch of records",
+		KnownBad: []testenv.Combination{
+			{Client: "v1.48.0", Versions: ">=v1.48.0 <v1.60.1", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls},
+			{Client: "v1.60.0", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls},
+		},
 		KnownGood: []testenv.Combination{{Client: "v1.47.0"}, {Client: "v1.60.1"}},
 	}, func(c *sarama.Config) {
 		c.Producer.Idempotent, c.Producer.RequiredAcks, c.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
@@ -61,6 +67,6 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 	// The client asks any of the three brokers, so one round may show nothing.
 	for range 6 {
 		env.Inject(kafka.CloseConnections())
-		env.Recovers("the same producer sends a batch", 30*time.Second, sends)
+		env.Recovers(sendsBatch, 30*time.Second, sends)
 	}
 }

@@ -62,8 +62,8 @@ var secondProducer = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v2.1.2", Evidence: keepsFormer, Helps: ownInstance, Fails: nextSends, Open: notReported},
-		{Client: unreleased, Evidence: keepsFormer, Helps: ownInstance, Fails: nextSends, Open: notReported},
+		{Client: "v2.1.2", Versions: ">=v2.1.0", Evidence: keepsFormer, Helps: ownInstance, Symptom: testenv.Stall, Fails: nextSends, Open: notReported},
+		{Client: unreleased, Evidence: keepsFormer, Helps: ownInstance, Symptom: testenv.Stall, Fails: nextSends, Open: notReported},
 	},
 }
 
@@ -84,8 +84,8 @@ var formerSecret = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v2.1.2", Evidence: onlyText, Helps: readText, Fails: typedError, Open: notReported},
-		{Client: unreleased, Evidence: onlyText, Helps: readText, Fails: typedError, Open: notReported},
+		{Client: "v2.1.2", Versions: ">=v2.1.0", Evidence: onlyText, Helps: readText, Symptom: testenv.Violation, Fails: typedError, Open: notReported},
+		{Client: unreleased, Evidence: onlyText, Helps: readText, Symptom: testenv.Violation, Fails: typedError, Open: notReported},
 	},
 }
 
