@@ -35,7 +35,7 @@ type Case struct {
 	// Shares.
 	Concurrent bool
 	// Help is the address of a page with what helps clients in which the claim does not hold, or empty. A
-	// message that blames the client ends with it, unless what helps is listed in KnownBad.
+	// message that blames the client ends with it, unless the failure is listed in KnownBad.
 	Help string
 	// KnownBad are combinations in which the claim was seen to fail. A test
 	// run with one of them is red.
@@ -53,16 +53,6 @@ func (e *Env) checkBroker() {
 		}
 	}
 	e.endUnproven(evidence.BadScenario, "Case.Broker is %q; it takes kafka, pulsar or rocketmq", e.c.Broker)
-}
-
-// checkListed refuses a failure that comes at times without the wait that it is known by.
-func (e *Env) checkListed() {
-	e.t.Helper()
-	for _, bad := range e.c.KnownBad {
-		if bad.Sometimes && bad.Fails == "" {
-			e.endUnproven(evidence.BadScenario, "KnownBad has a combination with Sometimes and without Fails (%s): set Fails to the claim of the wait that fails", bad.Evidence)
-		}
-	}
 }
 
 // list records for the catalogue what New does not record anyway.
@@ -87,8 +77,8 @@ type Combination struct {
 	// version.
 	Helps string `json:"helps,omitempty"`
 	// Fails is the claim of the one wait that fails, as it is given to Within,
-	// Holds or Recovers. An open combination needs it: what fails elsewhere is
-	// not what is listed. This wait's budget is not scaled.
+	// Holds or Recovers. An open combination needs it or Check: a failure elsewhere is
+	// a new one. This wait's budget is not scaled.
 	Fails string `json:"fails,omitempty"`
 	// Open says that no release fixes this, or that go.mod does not select the one that does, and
 	// where it is reported. The test runs and its verdict is recorded, but a claim that fails as
@@ -102,19 +92,12 @@ type Combination struct {
 	// A version that fails several checks has one entry for each.
 	Check string `json:"check,omitempty"`
 	// Symptom is how the check fails. Any other symptom is a new failure. Empty is any symptom.
+	//
+	// With Check or Symptom, or if the wait is named, the scenario runs its remaining checks after
+	// the listed failure. Otherwise it ends there.
 	Symptom Symptom `json:"symptom,omitempty"`
 	// Versions is the range of affected client versions: ">=v1.19.0 <v1.22.4", with "||" between
 	// several intervals. It must contain Client, the version that was tested. The others are
 	// inferred, so the test passes if the claim holds with one of them. Empty is Client alone.
 	Versions string `json:"versions,omitempty"`
-}
-
-// listed finds the combination that covers these versions.
-func listed(all []Combination, client, broker string) (Combination, bool) {
-	for _, c := range all {
-		if (c.Client == "" || c.Client == client) && (c.Broker == "" || c.Broker == broker) {
-			return c, true
-		}
-	}
-	return Combination{}, false
 }

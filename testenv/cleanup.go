@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -32,6 +33,13 @@ func (e *Env) cleanup() {
 	if where, is := panicking.Where(); is {
 		e.t.Fail()
 		e.decide(result{verdict: evidence.NotRecovered, atFault: evidence.Unknown, kind: evidence.Panicked, reason: "the test panicked at " + where})
+		if e.failures.continued() {
+			// The code may rely on the wait that failed. FailNow ends the panic, which would
+			// take the package's other cases with it.
+			e.failScenario(Panic, "the test panicked at "+where)
+			e.t.Logf("%s", debug.Stack())
+			defer e.t.FailNow()
+		}
 	}
 	if e.t.Failed() {
 		e.preserve()
@@ -47,6 +55,9 @@ func (e *Env) cleanup() {
 	e.closeClients()
 	e.conclude()
 	e.gather()
+	if e.failures.continued() && !e.t.Failed() {
+		e.stop()
+	}
 }
 
 // closeClients closes what was registered, the last first, once.
@@ -96,6 +107,10 @@ func (e *Env) bounded(what string, limit time.Duration, act func(ctx context.Con
 				r.atFault, r.reason = evidence.Client, fmt.Sprintf("%s: %v: the client is at fault", what, own)
 			}
 			e.decide(r)
+			if len(e.failures.all) > 0 {
+				e.failures.all = append(e.failures.all, failure{result: r, FailedCheck: evidence.FailedCheck{Check: evidence.CheckID(what), Symptom: Panic, Reason: r.reason}})
+				e.result = e.failures.decisive().result
+			}
 		}
 		return false
 	}

@@ -3,7 +3,6 @@ package testenv
 import (
 	"fmt"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -40,8 +39,8 @@ func scenario(t testing.TB, run func(tb testing.TB)) (d *double, panicked any) {
 			}
 		}()
 		defer func() {
-			for _, f := range slices.Backward(d.cleanups) {
-				f()
+			for _, f := range d.cleanups {
+				defer f() // one may skip the test
 			}
 		}()
 		run(d)

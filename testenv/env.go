@@ -45,6 +45,7 @@ type Env struct {
 	counted       []counted
 	counts        map[string]int
 	result        result
+	failures      failures
 	relaunch      func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
 	began         time.Time
 	timings       map[phase]time.Duration

@@ -89,6 +89,7 @@ func (e *Env) Inject(f Fault) *Injected {
 	if within == 0 {
 		within = e.scaled(30 * time.Second)
 	}
+	e.healAfterStall()
 	wait, began := evidence.Begun(f.Name, within), time.Now()
 	e.sayWait(wait, "fault", "%s: injecting", f.Name)
 	e.markLogs()

@@ -50,7 +50,8 @@ type symptomError struct {
 func (e *symptomError) Unwrap() error { return e.error }
 
 // symptomsOf returns the symptoms of a failed wait, the worst first. There is at least one.
-func symptomsOf(err error) []Symptom {
+// behind says that the reader which the wait examines is known to have stalled.
+func symptomsOf(err error, behind bool) []Symptom {
 	var marked *symptomError
 	var records *ledger.Error
 	expired := errors.As(err, new(*poll.NotWithin))
@@ -60,18 +61,18 @@ func symptomsOf(err error) []Symptom {
 	case errors.As(err, &marked):
 		return []Symptom{marked.symptom}
 	case errors.As(err, &records):
-		return ledgerSymptoms(records, expired)
+		return ledgerSymptoms(records, expired || behind)
 	case expired, errors.Is(err, poll.ErrHung), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return []Symptom{Stall}
 	}
 	return []Symptom{Violation}
 }
 
-// ledgerSymptoms counts unread records as a stall if the wait expired while waiting for them. A
-// final error says that the reader is at the end, so they are lost.
-func ledgerSymptoms(e *ledger.Error, expired bool) []Symptom {
+// ledgerSymptoms counts unread records as a stall if the reader may be behind. Otherwise it is at
+// the end, so they are lost.
+func ledgerSymptoms(e *ledger.Error, behind bool) []Symptom {
 	counts := map[Symptom]int{Loss: len(e.Lost), Duplicates: len(e.Repeated), Order: len(e.Late), Phantom: len(e.NeverSent)}
-	if expired {
+	if behind {
 		counts[Loss] -= e.Unread
 		counts[Stall] = e.Unread
 	}

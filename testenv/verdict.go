@@ -12,7 +12,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // result is what the test will be reported with.
@@ -47,76 +46,53 @@ func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) 
 	} else if full := e.fullDisk(); full != nil {
 		kind, reason = evidence.DiskFull, fmt.Sprintf("%v; %s", full, reason)
 	}
+	if e.failures.continued() {
+		e.endEarly(reason)
+	}
 	e.decide(result{verdict: evidence.Environment, kind: kind, reason: reason})
 	e.timeline.Add("verdict", "environment: %s", reason)
 	e.preserve()
 	e.t.Fatalf("environment: %s", reason)
 }
 
-// endNotRecovered ends the test: the claim did not hold.
-func (e *Env) endNotRecovered(r result) {
+// endEarly handles a scenario that cannot continue after a failed check. It ends the test with the
+// failed checks as its verdict, unless the environment is the cause and they are all accepted:
+// the checks that did not run must not count as passed then.
+func (e *Env) endEarly(reason string) {
 	e.t.Helper()
-	r.verdict = evidence.NotRecovered
-	e.decide(r)
-	e.timeline.Add("verdict", "not recovered: %s", r.reason)
-	e.preserve()
-	bad, is := e.knownBad()
-	failsThere := evidence.FailsAt(bad.Fails, r.wait, r.reason)
-	if !is || bad.Fails != "" && !failsThere {
-		e.t.Fatal(r.reason)
+	// The proof of a further fault often needs a client that works.
+	injecting := len(e.faults) > e.injected && e.interrupted(nil) == ""
+	if injecting || !e.failures.decisive().accepted() {
+		e.failScenario(Violation, "the remaining checks did not run: "+reason)
+		e.stop()
 	}
-	text := e.recordListed(bad)
-	if bad.Open != "" && failsThere {
-		e.t.Skipf("not recovered, as listed: %s\n%s", r.reason, text)
-	}
-	e.t.Fatal(r.reason + "\nlisted as " + text)
+	e.result, e.failures.stopped = result{}, true
 }
 
-// recordListed records why the claim is listed as failing, and returns it as a text.
-func (e *Env) recordListed(bad Combination) string {
-	e.attr("known_bad", bad.Evidence)
-	text := "known-bad: " + bad.Evidence
-	if bad.Helps != "" {
-		e.attr("helps", bad.Helps)
-		text += "\nwhat helps: " + bad.Helps
-	}
-	if bad.Open != "" {
-		e.attr("reported", bad.Open)
-		text += "\nopen: " + bad.Open
-	}
-	if bad.Sometimes {
-		e.attr("sometimes", bad.Fails)
-		text += "\nit fails in some runs only"
-	}
-	return text
-}
-
-func (e *Env) knownBad() (Combination, bool) {
-	return listed(e.c.KnownBad, e.c.Client.Version(), e.version)
-}
-
-// endFailedWait ends the test after a wait that did not come true.
-func (e *Env) endFailedWait(claim string, err error) {
+// endIfUnproven ends the test if a failed wait says nothing about client or broker.
+func (e *Env) endIfUnproven(claim string, err error) {
 	e.t.Helper()
-	e.preserve() // the witness takes its time
-	if kind := e.interrupted(err); kind != "" {
+	switch kind := e.interrupted(err); {
+	case kind != "":
 		e.endUnproven(kind, "%s: %v", claim, err)
-	}
-	if errors.As(err, new(*panicking.Client)) {
-		e.endNotRecovered(result{atFault: evidence.Client, kind: evidence.Panicked, wait: claim, reason: fmt.Sprintf("%s: %v: the client is at fault", claim, err)})
-	}
-	var unwritten toDo
-	if errors.As(err, &unwritten) {
+	case errors.As(err, new(*panicking.Client)):
+	case errors.As(err, new(toDo)):
 		e.endUnproven(evidence.BadScenario, "%s: %v", claim, err)
+	case e.fullDisk() != nil:
+		e.endUnproven(evidence.DiskFull, "%s: %v", claim, err)
+	case e.injected == 0:
+		e.endUnproven(evidence.BeforeFault, "%s: %v; no fault had been injected yet", claim, err)
+	}
+}
+
+// blame returns the result of a failed wait, for which it asks the witness.
+func (e *Env) blame(claim string, err error) result {
+	e.t.Helper()
+	reason := fmt.Sprintf("%s: %v", claim, err)
+	if errors.As(err, new(*panicking.Client)) {
+		return result{verdict: evidence.NotRecovered, atFault: evidence.Client, kind: evidence.Panicked, wait: claim, reason: reason + ": the client is at fault"}
 	}
 	panicked := e.logStack(err)
-	reason := fmt.Sprintf("%s: %v", claim, err)
-	if e.fullDisk() != nil {
-		e.endUnproven(evidence.DiskFull, "%s", reason)
-	}
-	if e.injected == 0 {
-		e.endUnproven(evidence.BeforeFault, "%s; no fault had been injected yet", reason)
-	}
 	if why := e.standstill(); why != "" {
 		reason += "; " + why
 	}
@@ -141,10 +117,7 @@ func (e *Env) endFailedWait(claim string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		reason += fmt.Sprintf("; %s: %d", name, counts[name])
 	}
-	if _, is := e.knownBad(); at == evidence.Client && e.c.Help != "" && !is {
-		reason += "; what helps: " + e.c.Help
-	}
-	e.endNotRecovered(result{atFault: at, kind: evidence.WaitFailed, wait: claim, reason: reason, budget: e.result.budget})
+	return result{verdict: evidence.NotRecovered, atFault: at, kind: evidence.WaitFailed, wait: claim, reason: reason}
 }
 
 // standstill returns what a broker of the test cannot do while a fault lies on some of its nodes, or "".
@@ -189,6 +162,8 @@ func (e *Env) underFault() bool {
 func (e *Env) conclude() {
 	e.t.Helper()
 	switch {
+	case len(e.failures.all) > 0:
+		e.concludeFailures()
 	case e.result.verdict != "":
 	case e.t.Failed() && e.injected == 0:
 		e.result.verdict, e.result.kind = evidence.Environment, evidence.Asserted
@@ -207,14 +182,7 @@ func (e *Env) conclude() {
 		e.provesNothing("the test waited for nothing after its latest fault, so it proves nothing")
 	default:
 		e.result.verdict = evidence.Recovered
-		switch bad, is := e.knownBad(); {
-		case is && bad.Sometimes:
-			e.say("listed", "the claim held in this run; %s", e.recordListed(bad))
-		case is:
-			e.result.kind = evidence.HoldsThoughListed
-			e.result.reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): the entry or the check is wrong", bad.Evidence)
-			e.t.Error(e.result.reason)
-		}
+		e.checkHeld()
 	}
 	e.report()
 }
@@ -265,65 +233,6 @@ func (e *Env) summary() string {
 
 // attr records an attribute of the test, whole, whatever is in it and however long it is.
 func (e *Env) attr(key, value string) { evidence.Attrs(e.t.Name(), key, value, e.t.Attr) }
-
-type witness struct {
-	claim string
-	probe Probe
-	// closing says that the clients under test are closed before it is asked, and underFault
-	// that it is asked while a fault lies on the broker.
-	closing, underFault bool
-}
-
-// witnessBudget is ample for a client that has just been made.
-const witnessBudget = 15 * time.Second
-
-// Witness registers what a fresh client on the same broker does when the
-// client under test has not recovered: "a fresh producer sends". It is tried for 15 s, once a
-// second. If it succeeds, the client under test is at fault, else the broker is. A later
-// call replaces the witness. The probe must do all that the next wait claims: a fresh producer says
-// nothing about a consumer, and where each message has to come once, the probe should fail if the
-// topic has one twice.
-func (e *Env) Witness(claim string, fresh Probe) {
-	e.t.Helper()
-	e.requireProbe(claim, fresh)
-	e.witness = &witness{claim: claim, probe: fresh}
-}
-
-// WitnessAfterClose is [Env.Witness] for a client that leaves something behind on the broker
-// until it is closed, such as an exclusive producer or the membership of a group: the clients
-// registered with [Env.CloseAtEnd] are closed before the fresh one is asked.
-func (e *Env) WitnessAfterClose(claim string, fresh Probe) {
-	e.t.Helper()
-	e.requireProbe(claim, fresh)
-	e.witness = &witness{claim: claim, probe: fresh, closing: true}
-}
-
-// WitnessUnderFault is for a claim about the time of a fault, such as "sends fail within their
-// timeout": the fresh client is asked while the fault lies on the broker. If it can do what is
-// claimed, the client under test is at fault, else the broker is.
-func (e *Env) WitnessUnderFault(claim string, fresh Probe) {
-	e.t.Helper()
-	e.requireProbe(claim, fresh)
-	e.witness = &witness{claim: claim, probe: fresh, underFault: true}
-}
-
-func (e *Env) ask() (evidence.Blame, string) {
-	e.t.Helper()
-	if e.witness.closing {
-		e.closeClients()
-	}
-	wait := evidence.Begun(e.witness.claim, e.scaled(witnessBudget))
-	e.sayWait(wait, "witness", "%s?", e.witness.claim)
-	r, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(witnessBudget), Every: time.Second}, poll.Probe(e.witness.probe))
-	if e.logStack(err) || r.Hung || errors.Is(err, poll.ErrGoexit) {
-		return evidence.Unknown, fmt.Sprintf("inconclusive: the witness did not finish (%v)", err)
-	}
-	if err != nil {
-		return evidence.Broker, fmt.Sprintf("a fresh client fails too (%s: %v): the broker is at fault", e.witness.claim, err)
-	}
-	e.sayWait(wait.After(r.Took), "witness", "%s after %v", e.witness.claim, r.Took.Round(time.Millisecond))
-	return evidence.Client, e.witness.claim + ": the client is at fault"
-}
 
 // CountLogLines registers texts to be counted in a log of a client when the test
 // ends or fails: from the name of the count to the text.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -54,20 +55,30 @@ func InARow(n int, probe Probe) Probe {
 // first fault, where nobody is judged, it has three times the budget.
 func (e *Env) Within(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
+	NamedCheck{env: e}.Within(claim, budget, probe)
+}
+
+// Within is [Env.Within] for a named check.
+func (c NamedCheck) Within(claim string, budget time.Duration, probe Probe) bool {
+	e := c.env
+	e.t.Helper()
 	e.requireWait(claim, budget, probe)
+	e.healAfterStall()
 	more := ""
 	if e.injected == 0 {
 		more = fmt.Sprintf(" (%d times %v until the first fault)", beforeFault, budget)
 	}
-	budget = e.budget(claim, budget)
+	budget = c.budget(claim, budget)
 	wait := evidence.Begun(claim, budget)
 	e.sayWait(wait, "within", "%s, budget %v%s", claim, budget, more)
-	r, err := poll.Until(e.ctx, poll.Options{Budget: budget}, e.observed(probe))
+	r, err := c.until(budget, probe)
 	if err != nil {
-		e.endFailedWait(claim, err)
+		c.fail(claim, 0, err)
+		return false
 	}
 	e.judged = e.injected
 	e.sayWait(wait.After(r.Took), "holds", "%s: after %v (%d probes)", claim, r.Took.Round(time.Millisecond), r.Probes)
+	return true
 }
 
 // requireProbe ends the test if there is nothing to ask.
@@ -92,15 +103,25 @@ func (e *Env) requireWait(claim string, within time.Duration, probe Probe) {
 // holds no longer on a slow machine.
 func (e *Env) Holds(claim string, duration time.Duration, probe Probe) {
 	e.t.Helper()
+	NamedCheck{env: e}.Holds(claim, duration, probe)
+}
+
+// Holds is [Env.Holds] for a named check.
+func (c NamedCheck) Holds(claim string, duration time.Duration, probe Probe) bool {
+	e := c.env
+	e.t.Helper()
 	e.requireWait(claim, duration, probe)
+	e.healAfterStall()
 	wait := evidence.Begun(claim, duration)
 	e.sayWait(wait, "holding", "%s, for %v", claim, duration)
 	r, err := poll.Holds(e.ctx, poll.Options{Budget: duration}, e.observed(probe))
 	if err != nil {
-		e.endFailedWait(claim, err)
+		c.fail(claim, 0, err)
+		return false
 	}
 	e.judged = e.injected
 	e.sayWait(wait.After(r.Took), "holds", "%s: %d probes in %v", claim, r.Probes, r.Took.Round(time.Millisecond))
+	return true
 }
 
 // checkLimit is ample for a probe that asks a client or a broker once.
@@ -110,7 +131,14 @@ const checkLimit = 30 * time.Second
 // by now. It takes 30 s at most. As after a wait, the witness says who is to blame.
 func (e *Env) Check(claim string, probe Probe) {
 	e.t.Helper()
-	e.Within(claim, checkLimit, NoRetry(probe))
+	NamedCheck{env: e}.Check(claim, probe)
+}
+
+// Check is [Env.Check] for a named check.
+func (c NamedCheck) Check(claim string, probe Probe) bool {
+	c.env.t.Helper()
+	c.once = true
+	return c.Within(claim, checkLimit, NoRetry(probe))
 }
 
 // Recovers waits until the probe succeeds. Its clock starts at the latest heal, or at the
@@ -119,7 +147,15 @@ func (e *Env) Check(claim string, probe Probe) {
 // there is nothing to recover from, and the verdict is environment.
 func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
+	NamedCheck{env: e}.Recovers(claim, budget, probe)
+}
+
+// Recovers is [Env.Recovers] for a named check.
+func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bool {
+	e := c.env
+	e.t.Helper()
 	e.requireWait(claim, budget, probe)
+	e.healAfterStall()
 	if e.recoveryStart.IsZero() {
 		why := "no fault was injected"
 		if e.underFault() {
@@ -127,7 +163,11 @@ func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 		}
 		e.endUnproven(evidence.BadScenario, "%s: %s, so there is nothing to recover from", claim, why)
 	}
-	budget = e.budget(claim, budget)
+	budget = c.budget(claim, budget)
+	if e.failures.continued() {
+		// The waits since the failure took time that the scenario did not plan for.
+		e.recoveryStart, e.recoveryEvent = time.Now(), "start of this wait"
+	}
 	left := budget - time.Since(e.recoveryStart)
 	if left <= 0 {
 		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more", claim, budget, e.recoveryEvent)
@@ -135,23 +175,25 @@ func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 	wait := evidence.Begun(claim, budget)
 	e.sayWait(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.recoveryEvent, time.Since(e.recoveryStart).Round(time.Millisecond))
 	recovered := e.timePhase(recovering)
-	r, err := poll.Until(e.ctx, poll.Options{Budget: left}, e.observed(probe))
+	r, err := c.until(left, probe)
 	recovered()
 	took := time.Since(e.recoveryStart)
 	if err != nil {
-		e.result.budget = budget
 		var late *poll.NotWithin
-		if errors.As(err, &late) {
+		if errors.As(err, &late) && late.Budget == left {
 			late.Budget = budget // it counts from the healing, not from this call
 		}
-		e.endFailedWait(claim, err)
+		c.fail(claim, budget, err)
+		return false
 	}
 	e.judged = e.injected
 	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
 	// Of several recoveries, the one nearest to its budget is reported.
-	if e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget) {
+	nearest := e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget)
+	if nearest && !e.failures.continued() {
 		e.result.took, e.result.budget = took, budget
 	}
+	return true
 }
 
 // ToDo returns a probe that is still to be written: it fails at once and says so. The
@@ -200,12 +242,34 @@ const beforeFault = 3
 
 // budget is how long a wait may take. One that is listed to fail is not given more time on
 // a slow machine: the defect may be over by then.
-func (e *Env) budget(claim string, d time.Duration) time.Duration {
-	if bad, is := e.knownBad(); is && bad.Fails == claim {
+func (c NamedCheck) budget(claim string, d time.Duration) time.Duration {
+	e := c.env
+	tested, _ := e.knownBad()
+	if slices.ContainsFunc(tested, func(bad evidence.Combination) bool {
+		return bad.NamesCheck() && bad.Describes(evidence.FailedCheck{Check: c.idFor(claim), Claim: claim, Symptom: bad.Symptom})
+	}) {
 		return d
 	}
 	if e.injected == 0 {
 		d *= beforeFault
 	}
 	return e.scaled(d)
+}
+
+// afterFailure limits a wait that is expected to fail because an earlier one did.
+const afterFailure = 10 * time.Second
+
+// until polls for the budget, or for less if an earlier failure would explain a stall.
+func (c NamedCheck) until(budget time.Duration, probe Probe) (poll.Result, error) {
+	e := c.env
+	limit := e.scaled(afterFailure)
+	if limit < budget && slices.ContainsFunc(e.failures.roots(), func(f failure) bool { return c.dependsOn(f) || c.mayDependOn(f) && !c.once }) {
+		r, err := poll.Until(e.ctx, poll.Options{Budget: limit}, e.observed(probe))
+		// Missing records are lost only if they do not arrive within the whole budget.
+		if r.Hung || c.once || !errors.As(err, new(*poll.NotWithin)) || c.cause(symptomsOf(err, true)[0], err) != "" {
+			return r, err
+		}
+		budget -= limit
+	}
+	return poll.Until(e.ctx, poll.Options{Budget: budget}, e.observed(probe))
 }

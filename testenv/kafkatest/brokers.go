@@ -73,7 +73,7 @@ var bootstrapCut = claim{
 		st := s.sends(send, orders)
 		cut := s.env.Inject(s.kafka.Node(seed).Cut().Lasting())
 		s.sendsOn(st, "records are acknowledged without that broker", 30*time.Second)
-		s.env.Recovers("the first record to another topic is acknowledged", 30*time.Second, func(ctx context.Context) error { return send(ctx, invoices, "1") })
+		s.env.Named("producer/new-topic").Recovers("the first record to another topic is acknowledged", 30*time.Second, func(ctx context.Context) error { return send(ctx, invoices, "1") })
 		cut.Heal()
 		s.sendsOn(st, "records are acknowledged when that broker can be reached again", 30*time.Second)
 		s.storesAll(st)
@@ -93,7 +93,7 @@ var allBrokersDown = claim{
 		m := s.joins(st, s.at("consumer", 1))
 		down := s.env.Inject(s.kafka.Kill())
 		s.env.WitnessUnderFault("no record of another client is acknowledged", st.control.AcknowledgesNothing())
-		s.env.Holds("no record is acknowledged while all brokers are down", 10*time.Second, st.AcknowledgesNothing())
+		s.env.Named("producer/withholds-ack").Holds("no record is acknowledged while all brokers are down", 10*time.Second, st.AcknowledgesNothing())
 		down.Heal()
 		s.judges(orders, true)
 		s.sendsOn(st, "the same producer sends again", 30*time.Second)
@@ -119,7 +119,7 @@ var followersHang = claim{
 			hang = append(hang, s.env.Inject(s.kafka.Node(id).Pause()))
 		}
 		s.env.WitnessUnderFault("the records of another client wait for the followers", st.control.AcknowledgesNothing())
-		s.env.Holds("no record is acknowledged", st.Budget(s.env, 2*time.Second), st.AcknowledgesNothing())
+		s.waitsForISR = s.env.Named("producer/withholds-ack").Holds("no record is acknowledged", st.Budget(s.env, 2*time.Second), st.AcknowledgesNothing())
 		for _, one := range hang {
 			one.Heal()
 		}

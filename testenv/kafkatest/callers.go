@@ -25,7 +25,7 @@ var callersGiveUp = claim{
 		s.env.WitnessUnderFault("the records of another client wait for the follower", st.control.AcknowledgesNothing())
 		// Most clients have the leader answer after 10 s at the latest: then with an error, although it has
 		// stored the records.
-		s.env.Holds("no record is acknowledged", 15*time.Second, st.AcknowledgesNothing())
+		s.waitsForISR = s.env.Named("producer/withholds-ack").Holds("no record is acknowledged", 15*time.Second, st.AcknowledgesNothing())
 		hang.Heal()
 		s.judges(orders, false)
 		s.sendsOn(st, "records are acknowledged when the follower goes on", 30*time.Second)

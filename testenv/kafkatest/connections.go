@@ -19,7 +19,7 @@ var connectionsClosed = claim{
 	spec: threeBrokers,
 	test: func(s *scene) {
 		s.outlasts((*testenv.Kafka).CloseConnections, 15*time.Second, func(st *stream) {
-			s.env.Check("no record has failed", st.Uninterrupted(15*time.Second))
+			s.env.Named("producer/uninterrupted").Check("no record has failed", st.Uninterrupted(15*time.Second))
 		})
 	},
 }
@@ -33,7 +33,7 @@ var connectionsReset = claim{
 	spec: threeBrokers,
 	test: func(s *scene) {
 		s.outlasts((*testenv.Kafka).ResetConnections, 15*time.Second, func(st *stream) {
-			s.env.Check("no record has failed", st.Uninterrupted(15*time.Second))
+			s.env.Named("producer/uninterrupted").Check("no record has failed", st.Uninterrupted(15*time.Second))
 		})
 	},
 }
@@ -86,7 +86,7 @@ var slowNetwork = claim{
 			slow := s.env.Inject(fault.Lasting())
 			s.sendsOn(st, "records are acknowledged", 30*time.Second)
 			s.readsOn(m, "the consumer keeps up", 45*time.Second)
-			s.env.Check("no record has failed", st.Uninterrupted(15*time.Second))
+			s.env.Named("producer/uninterrupted").Check("no record has failed", st.Uninterrupted(15*time.Second))
 			slow.Heal()
 		}
 		s.sendsOn(st, "records are acknowledged over the fast network", 30*time.Second)

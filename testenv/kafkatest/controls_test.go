@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -72,6 +73,28 @@ func TestWrongClientsAreFound(t *testing.T) {
 			kafkatest.CheckControl(t, c, claimstest.Control{Claim: wrong.claim, Fails: wrong.fails, Says: says})
 		})
 	}
+}
+
+func TestKnownStallOfTheConsumerDoesNotHideLoss(t *testing.T) {
+	startsBrokers(t)
+	c := kafkatest.Client{Client: franzGo, Name: "stalls-and-drops", Produce: produceWithGap, Consume: consumeUntilError}
+	kafkatest.CheckControl(t, c, claimstest.Control{
+		Claim: "coordinator-paused",
+		Known: []testenv.Combination{{Fails: "the same member reads on", Open: "on purpose"}},
+		Fails: "what was acknowledged of orders is stored once and in order", Says: "acknowledged but lost",
+	})
+}
+
+// produceWithGap acknowledges its tenth call without sending it.
+func produceWithGap(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	var calls atomic.Int64
+	return func(ctx context.Context, topic string, values ...string) error {
+		if calls.Add(1) == 10 {
+			return nil
+		}
+		return send(ctx, topic, values...)
+	}, stop, err
 }
 
 // produceWith makes a producer with other settings.

@@ -30,7 +30,7 @@ var coordinatorPaused = claim{
 		s.env.Holds("the coordinator hangs", 15*time.Second, func(context.Context) error { return nil })
 		paused.Heal()
 		s.readsOn(m, "the same member reads on", 45*time.Second)
-		s.env.Recovers("its group commits", m.received.Load().Budget(s.env, 45*time.Second), s.committed(m.group, orders))
+		s.env.Named("consumer/commits").Recovers("its group commits", m.received.Load().Budget(s.env, 45*time.Second), s.committed(m.group, orders))
 		s.storesAll(st)
 		s.handlesAll(m)
 	},
@@ -52,7 +52,7 @@ var coordinatorHangs = claim{
 		s.env.Inject(s.kafka.Node(coordinator).Pause().Lasting())
 		s.hanging = coordinator
 		s.judges(orders, true)
-		s.env.Recovers("its group commits through the broker that takes over", 30*time.Second, s.committed(m.group, orders))
+		s.env.Named("consumer/commits").Recovers("its group commits through the broker that takes over", 30*time.Second, s.committed(m.group, orders))
 		s.readsOn(m, "the same member reads on", 30*time.Second)
 		s.storesAll(st)
 		s.handlesAll(m)
@@ -97,7 +97,7 @@ var handlerHangs = claim{
 			},
 		}.Lasting())
 		// Clients commit every five seconds by default.
-		s.env.Holds("neither this record nor a later one is committed", 7*time.Second, s.withOther(func(ctx context.Context, c *kgo.Client) error {
+		s.env.Named("consumer/withholds-commit").Holds("neither this record nor a later one is committed", 7*time.Second, s.withOther(func(ctx context.Context, c *kgo.Client) error {
 			at, err := committedOffset(ctx, c, m.group, orders)
 			if err == nil && at > hung {
 				err = fmt.Errorf("the group has committed up to offset %d, and offset %d is being handled", at, hung)

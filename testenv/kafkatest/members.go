@@ -53,13 +53,13 @@ var memberKilled = claim{
 			Bites: s.withOther(func(ctx context.Context, c *kgo.Client) error { return hasMembers(ctx, c, g.name, 2) }),
 		})
 		for _, p := range g.partitions {
-			s.env.Recovers("the same member reads "+p.sent.Name(), p.received.Budget(s.env, 45*time.Second), p.received.GoesOn())
+			s.env.Named("consumer/resumes", "producer").Recovers("the same member reads "+p.sent.Name(), p.received.Budget(s.env, 45*time.Second), p.received.GoesOn())
 		}
 		for _, p := range g.partitions {
-			s.env.Check("the last call for "+p.sent.Name()+" returns", p.sent.Stop)
-			s.env.Within("each record of "+p.sent.Name()+" was read", p.received.Budget(s.env, 30*time.Second), p.received.HasAll(ledger.Limits{Repeats: ledger.Anywhere}))
+			s.env.Named("producer/returns").Check("the last call for "+p.sent.Name()+" returns", p.sent.Stop)
+			s.env.Named("consumer/complete").Within("each record of "+p.sent.Name()+" was read", p.received.Budget(s.env, 30*time.Second), p.received.HasAll(ledger.Limits{Repeats: ledger.Anywhere}))
 		}
-		s.env.Check("no record was read again that was committed", g.repeatsNothing)
+		s.env.Named("consumer/no-replay").Check("no record was read again that was committed", g.repeatsNothing)
 	},
 }
 
@@ -190,5 +190,5 @@ func (g *group) killed() {
 func (g *group) repeatsNothing(context.Context) error {
 	g.lock.Lock()
 	defer g.lock.Unlock()
-	return g.repeated
+	return testenv.WithSymptom(testenv.Duplicates, g.repeated)
 }

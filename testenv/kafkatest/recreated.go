@@ -61,7 +61,9 @@ var topicRecreated = claim{
 		s.sendsOn(st, "the same producer sends to the new topic", 45*time.Second)
 		s.readsOn(m, "the same member reads the new topic", 45*time.Second)
 		if m != nil {
-			s.env.Check("it has read the first records of the new topic", reads.HasAll(ledger.Limits{Repeats: ledger.Anywhere}))
+			s.env.Named("consumer/first-records", "producer").Check("it has read the first records of the new topic", func(context.Context) error {
+				return reads.Check(ledger.Limits{Repeats: ledger.Anywhere})
+			})
 		}
 		s.storesAll(st)
 		s.handlesAll(m)

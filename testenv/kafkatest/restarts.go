@@ -55,7 +55,7 @@ func (s *scene) rolls(restart func(*testenv.Broker) testenv.Fault) {
 		s.sendsOn(st, "records are acknowledged", noPause)
 	}
 	s.readsOn(m, "the same member reads on", 45*time.Second)
-	s.env.Check("records never waited for long", func(context.Context) error {
+	s.env.Named("producer/uninterrupted").Check("records never waited for long", func(context.Context) error {
 		if gap := st.LongestGap(); gap > noPause {
 			return fmt.Errorf("none was acknowledged for %v", gap.Round(time.Millisecond))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -102,14 +103,16 @@ func (s *scene) limits() ledger.Limits {
 // is stored, in order.
 func (s *scene) storesAll(st *stream) []string {
 	s.t.Helper()
-	s.env.Check("the last call for "+st.Name()+" returns", st.Stop)
+	s.env.Named("producer/returns").Check("the last call for "+st.Name()+" returns", st.Stop)
 	var values []string
 	read := func(ctx context.Context) (err error) {
 		values, err = s.stored(ctx, st.topic)
 		return err
 	}
 	s.env.Witness("what is stored in "+st.Name()+" can be read", read)
-	s.env.Within("what is stored in "+st.Name()+" is read back", 30*time.Second, read)
+	if !s.env.Named("topic/readable").Within("what is stored in "+st.Name()+" is read back", 30*time.Second, read) {
+		return nil
+	}
 	s.env.Witness("what another client sent to "+st.Name()+" is stored once and in order", func(ctx context.Context) error {
 		if err := st.control.Stop(ctx); err != nil {
 			return err
@@ -124,21 +127,21 @@ func (s *scene) storesAll(st *stream) []string {
 	if s.limits().Repeats != ledger.Never {
 		what = "in order"
 	}
-	s.env.Check("what was acknowledged of "+st.Name()+" is stored "+what, func(context.Context) error {
+	s.env.Named("topic/stored").Check("what was acknowledged of "+st.Name()+" is stored "+what, func(context.Context) error {
 		err := st.Check(values, s.limits())
-		return advised(err, err != nil && st.Check(values, notIdempotent) == nil)
+		return advised(err, err != nil && st.Check(values, notIdempotent) == nil, s.waitsForISR)
 	})
 	return values
 }
 
-// advised adds what may mend it to an error about what is stored.
-func advised(err error, allowedIfNotIdempotent bool) error {
+// advised adds a hint about the producer's settings to an error about the stored records.
+func advised(err error, allowedIfNotIdempotent, waitsForISR bool) error {
 	var wrong *ledger.Error
 	switch {
 	case allowedIfNotIdempotent:
-		return fmt.Errorf("%w; if the producer is not meant to be idempotent, set Client.Repeats", err)
-	case errors.As(err, &wrong) && len(wrong.Lost) > 0:
-		return fmt.Errorf("%w; if the producer waits for the leader alone (acks=1), have it wait for all replicas that are in sync (acks=all)", err)
+		return &evidence.HintedError{Err: err, Hint: "if the producer is not meant to be idempotent, set Client.Repeats"}
+	case errors.As(err, &wrong) && len(wrong.Lost) > 0 && !waitsForISR:
+		return &evidence.HintedError{Err: err, Hint: "if the producer waits for the leader alone (acks=1), have it wait for all replicas that are in sync (acks=all)"}
 	}
 	return err
 }
@@ -245,7 +248,7 @@ func (s *scene) consumes(at Cluster, group, topic string, handle func(string), e
 // sendsOn wants the client under test to send again, or still.
 func (s *scene) sendsOn(st *stream, claim string, budget time.Duration) {
 	s.t.Helper()
-	s.env.Recovers(claim, st.Budget(s.env, budget), st.GoesOn())
+	s.env.Named("producer/resumes").Recovers(claim, st.Budget(s.env, budget), st.GoesOn())
 }
 
 // readsOn wants the member, if there is one, to have read up to the present.
@@ -253,7 +256,7 @@ func (s *scene) readsOn(m *member, claim string, budget time.Duration) {
 	s.t.Helper()
 	if m != nil {
 		r := m.received.Load()
-		s.env.Recovers(claim, r.Budget(s.env, budget), r.GoesOn())
+		s.env.Named("consumer/resumes", "producer").Recovers(claim, r.Budget(s.env, budget), r.GoesOn())
 	}
 }
 
@@ -268,8 +271,8 @@ func (s *scene) handlesAll(m *member) {
 	limits.Repeats = ledger.Anywhere // a group promises each record at least once
 	s.env.Witness("a member of a fresh group reads all of it", s.freshReads(m.of, limits))
 	r := m.received.Load()
-	s.env.Within("the same member reads all that was acknowledged, in order", r.Budget(s.env, 30*time.Second), r.HasAll(limits))
-	s.env.Within("its group commits all of it", 30*time.Second, r.Unless(s.committed(m.group, m.of.topic)))
+	s.env.Named("consumer/complete", "topic/stored").Within("the same member reads all that was acknowledged, in order", r.Budget(s.env, 30*time.Second), r.HasAll(limits))
+	s.env.Named("consumer/commits-all", "consumer/complete").Within("its group commits all of it", 30*time.Second, r.Unless(s.committed(m.group, m.of.topic)))
 }
 
 func (s *scene) freshReads(st *stream, limits ledger.Limits) testenv.Probe {

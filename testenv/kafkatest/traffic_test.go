@@ -6,14 +6,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
 func TestWhatIsStoredWronglyComesWithAdvice(t *testing.T) {
 	message := []ledger.Message{{Key: "orders", Number: 7}}
-	require.ErrorContains(t, advised(&ledger.Error{Lost: message}, false), "acks=all")
-	require.ErrorContains(t, advised(&ledger.Error{Repeated: message}, true), "Client.Repeats")
+	lost := &ledger.Error{Lost: message}
+	var hinted *evidence.HintedError
+	require.ErrorAs(t, advised(lost, false, false), &hinted)
+	require.Contains(t, hinted.Hint, "acks=all")
+	require.Same(t, lost, advised(lost, false, true), "the producer already uses acks=all")
+	require.ErrorAs(t, advised(&ledger.Error{Repeated: message}, true, false), &hinted)
+	require.Contains(t, hinted.Hint, "Client.Repeats")
 	other := errors.New("it cannot be read")
-	require.Equal(t, other, advised(other, false))
-	require.NoError(t, advised(nil, false))
+	require.Equal(t, other, advised(other, false, false))
+	require.NoError(t, advised(nil, false, false))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
@@ -56,13 +57,13 @@ var transactionsKilled = claim{
 			s.sendsOn(st, "transactions are committed without the "+broker.role, 45*time.Second)
 			killed.Heal()
 			s.env.Witness("all replicas are in sync", s.kafka.InSync)
-			s.env.Within("all replicas are in sync before the next fault", time.Minute, s.kafka.InSync)
+			s.env.Named("broker/in-sync").Within("all replicas are in sync before the next fault", time.Minute, s.kafka.InSync)
 		}
 		s.env.Witness("a fresh client commits a transaction", s.commits(orders))
 		s.sendsOn(st, "transactions are committed when all brokers are back", 45*time.Second)
 		values := s.storesAll(st)
 		s.env.RecordCount("transactions that were aborted on purpose", p.aborted)
-		s.env.Check("each transaction is visible as a whole or not at all", func(context.Context) error { return p.atomic(values) })
+		s.env.Named("topic/atomic", "topic/stored").Check("each transaction is visible as a whole or not at all", func(context.Context) error { return p.atomic(values) })
 	},
 }
 
@@ -151,7 +152,7 @@ func (p *transactor) attempt(ctx context.Context, topic string, commit bool, val
 // atomic returns an error if a transaction is visible in part, or one that was aborted.
 func (p *transactor) atomic(visible []string) error {
 	if slices.Contains(visible, abortedValue) {
-		return errors.New("a record of an aborted transaction is visible")
+		return testenv.WithSymptom(testenv.Phantom, errors.New("a record of an aborted transaction is visible"))
 	}
 	there := map[string]bool{}
 	for _, value := range visible {
@@ -160,7 +161,7 @@ func (p *transactor) atomic(visible []string) error {
 	for _, batch := range p.batches {
 		missing := slices.DeleteFunc(slices.Clone(batch), func(value string) bool { return there[value] })
 		if len(missing) > 0 && len(missing) < len(batch) {
-			return fmt.Errorf("of the transaction with %s, %s are not visible", strings.Join(batch, ", "), strings.Join(missing, ", "))
+			return testenv.WithSymptom(testenv.Loss, fmt.Errorf("of the transaction with %s, %s are not visible", strings.Join(batch, ", "), strings.Join(missing, ", ")))
 		}
 	}
 	return nil

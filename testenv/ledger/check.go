@@ -43,6 +43,7 @@ func (r *Reader) Check(limits Limits) error {
 	var e Error
 	if !limits.MayLose {
 		e.Lost = r.lost()
+		e.Unread = r.unread(e.Lost, limits.AnyOrder)
 	}
 	type place struct{ latest, greatest int }
 	places := map[string]place{} // of each key
@@ -96,4 +97,23 @@ func (r *Reader) lost() []Message {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Number, b.Number))
 	})
 	return lost
+}
+
+// unread counts the missing messages beyond the greatest number that came of their key. Without an
+// order a gap proves nothing, so all of a key count until its last message has come.
+func (r *Reader) unread(missing []Message, anyOrder bool) int {
+	greatest := map[string]int{}
+	for m := range r.seen {
+		if n, begun := greatest[m.Key]; !begun || m.Number > n {
+			greatest[m.Key] = m.Number
+		}
+	}
+	count, behind := 0, map[string]bool{}
+	for _, m := range slices.Backward(missing) {
+		if n, begun := greatest[m.Key]; !begun || m.Number > n || anyOrder && behind[m.Key] {
+			count++
+			behind[m.Key] = true
+		}
+	}
+	return count
 }

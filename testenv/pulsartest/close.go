@@ -60,15 +60,15 @@ var closedWhileReconnecting = claim{
 				closed.Add(1)
 			})
 		}
-		s.env.Within("each close returns", 60*time.Second, func(context.Context) error {
+		s.env.Named("producer/closes").Within("each close returns", 60*time.Second, func(context.Context) error {
 			if n := closed.Load(); n < producers {
 				return fmt.Errorf("%d of %d have returned", n, producers)
 			}
 			return nil
 		})
 		slow.Heal()
-		s.env.Recovers("the broker has no producer", 10*time.Second, none)
-		s.env.Holds("none comes back", 2*time.Second, none)
+		s.env.Named("broker/no-producer", "producer").Recovers("the broker has no producer", 10*time.Second, none)
+		s.env.Named("broker/no-producer-later", "producer").Holds("none comes back", 2*time.Second, none)
 	},
 }
 

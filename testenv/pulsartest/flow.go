@@ -151,11 +151,11 @@ func (s *scene) starts(reads testenv.Probe, ended func(error), read func(ctx con
 // consumed with what was acknowledged.
 func (f *flow) recovers(within time.Duration) {
 	f.t.Helper()
-	f.env.Recovers("messages are acknowledged", f.stream.Budget(f.env, within), f.stream.GoesOn())
+	f.env.Named("producer/resumes").Recovers("messages are acknowledged", f.stream.Budget(f.env, within), f.stream.GoesOn())
 	if f.consumer != nil {
-		f.env.Recovers("the same consumer reads on", f.consumer.Budget(f.env, within), f.consumer.GoesOn())
+		f.env.Named("consumer/resumes", "producer").Recovers("the same consumer reads on", f.consumer.Budget(f.env, within), f.consumer.GoesOn())
 	}
-	f.env.Check("the last send returns", f.stream.Stop)
+	f.env.Named("producer/returns").Check("the last send returns", f.stream.Stop)
 	f.hasAll()
 }
 
@@ -174,9 +174,11 @@ func (f *flow) hasAll() {
 		return err
 	}
 	f.env.Witness("a fresh reader reads what is stored", read)
-	f.env.Within("what is stored is read back", 30*time.Second, read)
+	if !f.env.Named("topic/readable").Within("what is stored is read back", 30*time.Second, read) {
+		return
+	}
 	f.env.Witness("what another client sent is stored, in order", f.controlIsStored(limits))
-	f.env.Check("what was acknowledged is stored, in order", func(context.Context) error {
+	f.env.Named("topic/stored").Check("what was acknowledged is stored, in order", func(context.Context) error {
 		return f.stream.Check(values, limits)
 	})
 	if f.consumer == nil {
@@ -187,8 +189,8 @@ func (f *flow) hasAll() {
 		r := f.stream.Receiver()
 		return f.consumeUntil(ctx, c, f.topic, r.Handle, r.HasAll(limits))
 	}))
-	f.env.Within("the same consumer reads all that was acknowledged", f.consumer.Budget(f.env, 30*time.Second), f.consumer.HasAll(limits))
-	f.env.Within("it acknowledges all of it", 30*time.Second, f.acknowledged(f.topic, subscription))
+	f.env.Named("consumer/complete", "topic/stored").Within("the same consumer reads all that was acknowledged", f.consumer.Budget(f.env, 30*time.Second), f.consumer.HasAll(limits))
+	f.env.Named("consumer/commits-all", "consumer/complete").Within("it acknowledges all of it", 30*time.Second, f.acknowledged(f.topic, subscription))
 }
 
 // controlIsStored tells a client that loses messages from a broker that does.

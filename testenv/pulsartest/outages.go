@@ -37,7 +37,7 @@ var hangs = claim{
 		f := s.flows()
 		hung := s.env.Inject(s.broker.Pause())
 		s.env.WitnessUnderFault("no message of another client is acknowledged", f.control.AcknowledgesNothing())
-		s.env.Holds("no message is acknowledged while the broker hangs", 15*time.Second, f.stream.AcknowledgesNothing())
+		s.env.Named("producer/withholds-ack").Holds("no message is acknowledged while the broker hangs", 15*time.Second, f.stream.AcknowledgesNothing())
 		hung.Heal()
 		f.judges(f.topic)
 		f.recovers(30 * time.Second)
@@ -71,7 +71,7 @@ var idle = claim{
 					return nil
 				}
 				if err := ended.Load(); err != nil {
-					return testenv.Permanent(traffic.Returned("Consume", *err))
+					return testenv.Permanent(testenv.WithSymptom(testenv.Stall, traffic.Returned("Consume", *err)))
 				}
 				return fmt.Errorf("the latest message is %v", latest.Load())
 			}
@@ -84,9 +84,9 @@ var idle = claim{
 		}
 		s.judges(topic)
 		s.env.Inject(s.broker.Restart())
-		s.env.Recovers("the next message is acknowledged", 30*time.Second, func(ctx context.Context) error { return send(ctx, "after") })
+		s.env.Named("producer/resumes").Recovers("the next message is acknowledged", 30*time.Second, func(ctx context.Context) error { return send(ctx, "after") })
 		if consumes {
-			s.env.Recovers("the same consumer gets it", 30*time.Second, gets("after"))
+			s.env.Named("consumer/resumes", "producer").Recovers("the same consumer gets it", 30*time.Second, gets("after"))
 		}
 	},
 }

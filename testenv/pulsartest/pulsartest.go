@@ -28,6 +28,7 @@ import (
 // A function that is nil, or returns an error that is [errors.ErrUnsupported], is something that the
 // client cannot do. Claims about that alone are not run. In those about producer and consumer
 // together, another client takes its part.
+// A Client without any function fails the test.
 type Client struct {
 	// Client names the library whose version the verdicts have.
 	testenv.Client
@@ -104,7 +105,10 @@ func suite() claims.Suite[Client] {
 }
 
 func (c Client) subject() claims.Subject {
-	return claims.Subject{Client: c.Client, Name: c.Name, Claims: c.Claims, KnownBad: c.KnownBad, KnownGood: c.KnownGood}
+	return claims.Subject{
+		Client: c.Client, Name: c.Name, Claims: c.Claims, KnownBad: c.KnownBad, KnownGood: c.KnownGood,
+		Empty: c.Produce == nil && c.Consume == nil && c.Read == nil,
+	}
 }
 
 func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {

@@ -34,7 +34,7 @@ var consumerQueue = claim{
 		q.reset("a consumer", "Consume", func(ctx context.Context) error {
 			return s.client.Consume(ctx, s.at(), q.topic, subscription, q.handle)
 		})
-		s.env.Holds("no message is acknowledged before it was handled", time.Second, func(ctx context.Context) error {
+		s.env.Named("consumer/withholds-commit").Holds("no message is acknowledged before it was handled", time.Second, func(ctx context.Context) error {
 			stats, err := s.broker.TopicStats(ctx, q.topic)
 			if err != nil {
 				return err
@@ -46,8 +46,8 @@ var consumerQueue = claim{
 			return nil
 		})
 		close(q.goOn)
-		s.env.Recovers("the same consumer gets the others", 30*time.Second, q.receiver.HasAll(limits))
-		s.env.Recovers("it acknowledges all of them", 30*time.Second, s.acknowledged(q.topic, subscription))
+		s.env.Named("consumer/complete").Recovers("the same consumer gets the others", 30*time.Second, q.receiver.HasAll(limits))
+		s.env.Named("consumer/commits-all", "consumer/complete").Recovers("it acknowledges all of them", 30*time.Second, s.acknowledged(q.topic, subscription))
 	},
 }
 
@@ -71,7 +71,7 @@ var readerQueue = claim{
 		})
 		q.reset("a reader", "Read", func(ctx context.Context) error { return s.client.Read(ctx, s.at(), q.topic, q.handle) })
 		close(q.goOn)
-		s.env.Recovers("the same reader reads the others", 30*time.Second, func(ctx context.Context) error {
+		s.env.Named("consumer/complete").Recovers("the same reader reads the others", 30*time.Second, func(ctx context.Context) error {
 			err := q.receiver.HasAll(ledger.Limits{})(ctx)
 			if err != nil && q.receiver.Highest() == q.stream.Totals().Sent {
 				return testenv.Permanent(err) // it is at the end
@@ -133,14 +133,16 @@ func (q *queue) reset(who, function string, read func(ctx context.Context) error
 		before, err := q.address(q.env.Context())
 		q.require(err)
 		q.env.Inject(q.broker.ResetConnections())
-		q.env.Within("it is connected again", 30*time.Second, func(ctx context.Context) error {
+		connected := q.env.Named("consumer/reconnects").Within("it is connected again", 30*time.Second, func(ctx context.Context) error {
 			now, err := q.address(ctx)
 			if err == nil && now == before {
 				err = errors.New("it still has the connection from before")
 			}
 			return err
 		})
-		q.env.Within("its queue is full again", 30*time.Second, q.isFull())
+		if !connected || !q.env.Named("consumer/prefetches").Within("its queue is full again", 30*time.Second, q.isFull()) {
+			return
+		}
 	}
 }
 

@@ -37,7 +37,7 @@ func (s *scene) exceedsQuota(policy string) {
 	f := s.flows()
 	full := s.env.Inject(f.fullBacklog(policy))
 	// Long enough for the producer to ask for its return, and to be refused.
-	s.env.Holds("the broker refuses each producer while the quota is exceeded", 5*time.Second, f.hasNoProducer)
+	s.env.Named("broker/enforces-quota").Holds("the broker refuses each producer while the quota is exceeded", 5*time.Second, f.hasNoProducer)
 	full.Heal()
 	within := 30 * time.Second
 	if f.consumer != nil { // the quota stays exceeded until a slow one has read enough

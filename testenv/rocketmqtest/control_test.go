@@ -150,7 +150,7 @@ func TestWhatAClientCannotDoIsNotRun(t *testing.T) {
 	const itself = "ROCKETMQTEST_NOTHING"
 	if os.Getenv(itself) == "1" {
 		c := official()
-		c.Name, c.Produce, c.Consume, c.KnownBad = "nothing", nil, nil, nil
+		c.Name, c.Consume, c.KnownBad, c.Claims = "producer", nil, nil, []string{"ack-lost"}
 		rocketmqtest.Test(t, c)
 		return
 	}
@@ -158,6 +158,6 @@ func TestWhatAClientCannotDoIsNotRun(t *testing.T) {
 	self.Env = append(os.Environ(), itself+"=1", "BROKERFAULT_LIST=", "BROKERFAULT_REQUIRE=1")
 	out, err := self.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	require.Contains(t, string(out), "the client has neither producer nor consumer")
+	require.Contains(t, string(out), "the client has no consumer")
 	require.NotContains(t, string(out), "--- PASS: "+t.Name()+"/")
 }

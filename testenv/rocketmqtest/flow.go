@@ -119,11 +119,11 @@ func (f *flow) consumes() {
 // gets with what was acknowledged.
 func (f *flow) recovers() {
 	f.t.Helper()
-	f.env.Recovers("the same producer sends again", f.stream.Budget(f.env, 30*time.Second), f.stream.GoesOn())
-	f.env.Check("its last call returns", f.stream.Stop)
+	f.env.Named("producer/resumes").Recovers("the same producer sends again", f.stream.Budget(f.env, 30*time.Second), f.stream.GoesOn())
+	f.env.Named("producer/returns").Check("its last call returns", f.stream.Stop)
 	f.storesAll()
 	if f.consumer != nil {
-		f.env.Recovers("the same consumer gets all that was acknowledged", f.consumer.Budget(f.env, f.consumesWithin), f.consumer.HasAll(f.limits()))
+		f.env.Named("consumer/complete", "topic/stored").Recovers("the same consumer gets all that was acknowledged", f.consumer.Budget(f.env, f.consumesWithin), f.consumer.HasAll(f.limits()))
 	}
 }
 
@@ -142,7 +142,7 @@ func (f *flow) storesAll() {
 		}
 		return f.isStored(f.control, f.controlTopic)(ctx)
 	})
-	f.env.Within("what was acknowledged is stored", 15*time.Second, f.isStored(f.stream, f.topic))
+	f.env.Named("topic/stored").Within("what was acknowledged is stored", 15*time.Second, f.isStored(f.stream, f.topic))
 	f.env.Witness(freshClient, f.roundTrip)
 }
 
@@ -155,8 +155,11 @@ func (f *flow) isStored(stream *traffic.Stream, topic string) testenv.Probe {
 			return err
 		}
 		err = stream.Check(values, f.limits())
-		if broke := new(ledger.Error); errors.As(err, &broke) && len(broke.Lost) == 0 {
-			return testenv.Permanent(err)
+		if broke := new(ledger.Error); errors.As(err, &broke) {
+			if len(broke.Lost) == 0 {
+				return testenv.Permanent(err)
+			}
+			broke.Unread = 0 // the queue was read to its end
 		}
 		return err
 	}

@@ -69,7 +69,7 @@ var ackLost = claim{
 		s.env.Inject(lost)
 		f.recovers()
 		if s.client.Ordered || s.client.Remoting { // the offset of other groups says only what was delivered
-			s.env.Within("all is acknowledged", 30*time.Second, f.acknowledgesAll)
+			s.env.Named("consumer/commits-all", "consumer/complete").Within("all is acknowledged", 30*time.Second, f.acknowledgesAll)
 		}
 	},
 }
@@ -105,7 +105,7 @@ var deadLetter = claim{
 		if s.client.Remoting {
 			within = 75 * time.Second
 		}
-		s.env.Recovers("the message is in the dead-letter queue", within, func(ctx context.Context) error {
+		s.env.Named("consumer/dead-letter").Recovers("the message is in the dead-letter queue", within, func(ctx context.Context) error {
 			refused, err := f.refusal.refused()
 			if err != nil {
 				return err

@@ -68,7 +68,7 @@ var nameServerKilled = claim{
 		killed := s.env.Inject(s.broker.NameServer().Kill())
 		s.env.WitnessUnderFault("messages of another client are acknowledged", f.control.GoesOn())
 		// Clients ask for the brokers of a topic every 30 s.
-		s.env.Holds("no message fails or waits", 40*time.Second, f.stream.Uninterrupted(10*time.Second))
+		s.env.Named("producer/uninterrupted").Holds("no message fails or waits", 40*time.Second, f.stream.Uninterrupted(10*time.Second))
 		killed.Heal()
 		f.recovers()
 	},
@@ -80,7 +80,7 @@ func (s *scene) hangs(nodes *testenv.Broker, long time.Duration) {
 	f := s.flows()
 	paused := s.env.Inject(nodes.Pause())
 	s.env.WitnessUnderFault("no message of another client is acknowledged", f.control.AcknowledgesNothing())
-	s.env.Holds("no message is acknowledged meanwhile", f.stream.Budget(s.env, long), f.stream.AcknowledgesNothing())
+	s.env.Named("producer/withholds-ack").Holds("no message is acknowledged meanwhile", f.stream.Budget(s.env, long), f.stream.AcknowledgesNothing())
 	paused.Heal()
 	s.env.Witness(freshClient, s.roundTrip)
 	f.recovers()

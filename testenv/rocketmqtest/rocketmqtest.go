@@ -31,6 +31,7 @@ import (
 // A function that is nil, or returns an error that is [errors.ErrUnsupported], is something that
 // the client cannot do. Claims about that alone have the verdict "not run" then, and do not fail. In
 // claims about producer and consumer together, another client takes its part.
+// A Client without any function fails the test.
 type Client struct {
 	// Client is the library whose version the verdicts name.
 	testenv.Client
@@ -138,7 +139,10 @@ func suite(c Client) claims.Suite[Client] {
 }
 
 func (c Client) subject() claims.Subject {
-	return claims.Subject{Client: c.Client, Name: c.Name, Claims: c.Claims, KnownBad: c.KnownBad, KnownGood: c.KnownGood}
+	return claims.Subject{
+		Client: c.Client, Name: c.Name, Claims: c.Claims, KnownBad: c.KnownBad, KnownGood: c.KnownGood,
+		Empty: c.Produce == nil && c.Consume == nil,
+	}
 }
 
 func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {
@@ -150,8 +154,6 @@ func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {
 		switch { // before a broker is started for nothing
 		case !c.uses(one.about):
 			env.Unsupported("the client does not use %s", one.about)
-		case c.Produce == nil && c.Consume == nil:
-			env.Unsupported("the client has neither producer nor consumer")
 		case c.Produce == nil && one.needs == onlyProducer:
 			env.Unsupported("the client has no producer")
 		case c.Consume == nil && one.needs == withConsumer:

@@ -25,6 +25,8 @@ type Subject struct {
 	Client testenv.Client
 	// Name ends the names of the cases. Empty is the library's name in its module's path.
 	Name string
+	// Empty says that the client has no functions, so that no claim could run.
+	Empty bool
 	// Claims are the names of those to test. Empty is all.
 	Claims []string
 	// KnownBad and KnownGood have the combinations of a [testenv.Case], by the claim's name.
@@ -162,6 +164,9 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	}
 	if !plainName.MatchString(name) {
 		return "", fmt.Errorf("the client's name %q is invalid: set Client.Name to letters, digits, dots and dashes, such as \"orders-bus\"", name)
+	}
+	if subject.Empty {
+		return "", fmt.Errorf("the client %q has no functions, so nothing would be tested: set Client.Produce or Client.Consume", name)
 	}
 	all := make([]string, len(s.Claims))
 	for i, c := range s.Claims {

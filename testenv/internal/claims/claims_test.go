@@ -71,3 +71,8 @@ func TestClaimsRunAsManyAtOnceAsAsked(t *testing.T) {
 		})
 	}
 }
+
+func TestClientWithoutFunctionsIsRejected(t *testing.T) {
+	_, err := Suite[int]{}.check(Subject{Name: "orders", Empty: true})
+	require.ErrorContains(t, err, "has no functions")
+}

@@ -49,7 +49,7 @@ func (c Combination) Validate() error {
 	case c.Symptom != "" && !slices.Contains(Symptoms, c.Symptom):
 		return fmt.Errorf("unknown symptom %q: use one of %v", c.Symptom, Symptoms)
 	case c.Sometimes && !c.NamesCheck():
-		return errors.New("it is listed with Sometimes and without Fails or Check: name the check that fails")
+		return errors.New("with Sometimes, set Fails to the claim of the wait that fails, or Check to its ID")
 	}
 	return nil
 }

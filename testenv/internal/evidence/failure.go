@@ -58,3 +58,29 @@ func CheckID(claim string) string {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r)
 	}), "-")
 }
+
+// Label returns String, and whether the failure is known or a consequence.
+func (f FailedCheck) Label() string {
+	switch {
+	case f.Follows != "":
+		return fmt.Sprintf("%v (after %s)", f, f.Follows)
+	case f.Listed:
+		return fmt.Sprintf("%v (known)", f)
+	}
+	return f.String()
+}
+
+// KeepGoing is the environment variable that, set to 1, makes a case run its remaining checks after
+// any failed one. It is not a BROKERFAULT_ setting, because older versions of testenv reject
+// settings that they do not know.
+const KeepGoing = "FAULTGATE_KEEP_GOING"
+
+// HintedError is a probe's error with a hint about the client's settings. The hint is not part of
+// the message: testenv adds it unless the failure is a known bug.
+type HintedError struct {
+	Err  error
+	Hint string
+}
+
+func (e *HintedError) Error() string { return e.Err.Error() }
+func (e *HintedError) Unwrap() error { return e.Err }

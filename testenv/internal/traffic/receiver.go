@@ -190,10 +190,14 @@ func (r *Receiver) Unless(probe testenv.Probe) testenv.Probe {
 
 // because returns the error of a probe. If the consumer has returned, that is the cause, and final.
 func (r *Receiver) because(err error) error {
-	if r.ended != nil {
-		return testenv.Permanent(fmt.Errorf("%w; %w", r.ended, err))
+	if r.ended == nil {
+		return err
 	}
-	return err
+	err = fmt.Errorf("%w; %w", r.ended, err)
+	if !errors.As(err, new(*ledger.Error)) {
+		err = testenv.WithSymptom(testenv.Stall, err)
+	}
+	return testenv.Permanent(err)
 }
 
 // HasAll returns the probe "all that was acknowledged has come, within these limits". Ask it
@@ -218,10 +222,15 @@ func (r *Receiver) HasAll(limits ledger.Limits) testenv.Probe {
 
 // behind returns the error of a consumer that has not read to the end: what it has yet to read is not lost.
 func (r *Receiver) behind(broke *ledger.Error) error {
-	next := broke.Lost[0].Number // the smallest
-	if next < r.highest || r.highest == 0 || len(broke.Repeated)+len(broke.Late)+len(broke.NeverSent) > 0 {
+	skipped := len(broke.Lost) - broke.Unread
+	if skipped+len(broke.Repeated)+len(broke.Late)+len(broke.NeverSent) > 0 {
+		broke.Lost, broke.Unread = broke.Lost[:skipped], 0
 		return broke
 	}
 	return fmt.Errorf("%d acknowledged messages have not come, from message %d of %s on; the latest came %v ago",
-		len(broke.Lost), next, r.stream.name, time.Since(r.since).Round(time.Millisecond))
+		len(broke.Lost), broke.Lost[0].Number, r.stream.name, time.Since(r.since).Round(time.Millisecond))
 }
+
+// Check compares what has come with what was acknowledged. Unlike HasAll, it is for a consumer that
+// should be past the end of the stream.
+func (r *Receiver) Check(limits ledger.Limits) error { return r.read.Check(limits) }

@@ -58,6 +58,7 @@ type Stream struct {
 	tempo        tempo
 	failures     int // calls that returned an error
 	latest       error
+	abandoned    bool      // Stop did not see the outcome of the last call
 	waiting      time.Time // since when there is a call without an acknowledgement; zero if there is none
 	gap          time.Duration
 	more         time.Duration // what the budgets have more, because the client is slow
@@ -192,6 +193,9 @@ func (s *Stream) begin() time.Time {
 func (s *Stream) note(first, size int, began time.Time, err error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
+	if s.abandoned {
+		return // an acknowledgement after the topic was read back would look like loss
+	}
 	if err != nil {
 		for n := first; n < first+size; n++ {
 			s.messages.Failed(s.name, n)
@@ -332,7 +336,7 @@ func (s *Stream) sinceNow() (count func() int, enough int) {
 func (s *Stream) Uninterrupted(longest time.Duration) testenv.Probe {
 	return func(context.Context) error {
 		if calls, err := s.Failures(); calls > 0 {
-			return fmt.Errorf("%d calls for %s failed: %w", calls, s.name, err)
+			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("%d calls for %s failed: %w", calls, s.name, err))
 		}
 		if gap := s.LongestGap(); gap > longest+s.CallTime() {
 			return fmt.Errorf("no message to %s was acknowledged for %v", s.name, gap.Round(time.Millisecond))
@@ -351,6 +355,9 @@ func (s *Stream) Stop(ctx context.Context) error {
 	case <-s.done:
 		return nil
 	case <-ctx.Done():
+		s.lock.Lock()
+		defer s.lock.Unlock()
+		s.abandoned = true
 		return fmt.Errorf("the last call for %s has no outcome: %w", s.name, ctx.Err())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -364,6 +365,9 @@ func TestGapIsLostAndTheRestIsStillToCome(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.ErrorContains(t, all(t.Context()), "have not come, from message 2 of orders on; the latest came 2s ago")
 		r.Handle("3")
+		require.ErrorContains(t, r.HasAll(ledger.Limits{})(t.Context()), "messages acknowledged but lost: 1 ")
+		require.ErrorContains(t, all(t.Context()), "have not come", "without an order, a gap is not yet loss")
+		r.Handle(strconv.Itoa(s.Totals().Sent))
 		require.ErrorContains(t, all(t.Context()), "messages acknowledged but lost: ")
 	})
 }

@@ -21,6 +21,8 @@ type Control struct {
 	Fails string
 	// Says is a part of the reason that is given.
 	Says string
+	// Known are open failures that come before Fails and must not hide it.
+	Known []testenv.Combination
 }
 
 // Test tests a client for one claim, beside other such tests.
@@ -31,14 +33,9 @@ func Test[T any](t *testing.T, suite claims.Suite[T], client claims.Subject, wit
 	}
 	t.Parallel()
 	reported := map[string]string{}
-	// A listed failure skips its test, hence one of its own.
+	// The expected failure skips its test, hence a subtest.
 	t.Run("verdict", func(t *testing.T) {
-		client.KnownBad = nil
-		if control.Fails != "" {
-			client.KnownBad = map[string][]testenv.Combination{control.Claim: {{
-				Fails: control.Fails, Open: "a control of the claim", Evidence: "the client is wrong on purpose",
-			}}}
-		}
+		client.KnownBad = map[string][]testenv.Combination{control.Claim: control.Known}
 		suite.TestClaim(&attributes{t, reported}, client, control.Claim, with)
 	})
 	if control.Fails == "" {
@@ -46,6 +43,7 @@ func Test[T any](t *testing.T, suite claims.Suite[T], client claims.Subject, wit
 		return
 	}
 	require.Equal(t, "not recovered", reported["verdict"])
+	require.Equal(t, control.Fails, reported["failed_wait"], reported["reason"])
 	require.Equal(t, "client", reported["at_fault"])
 	require.Contains(t, reported["reason"], control.Says)
 }
@@ -60,3 +58,6 @@ func (a *attributes) Attr(key, value string) {
 	a.reported[key] = value
 	a.TB.Attr(key, value)
 }
+
+// Fatal skips the test: the control judges its verdict.
+func (a *attributes) Fatal(args ...any) { a.Skip(args...) }

@@ -107,7 +107,7 @@ func draw(entries []evidence.Entry) *timeline {
 	injected := false
 	for _, e := range entries {
 		ends := e.Wait != nil && e.Wait.TookMS != nil
-		if e.Kind == "verdict" || e.Kind == "witness" && !ends {
+		if e.Kind == "verdict" || e.Kind == "failed" || e.Kind == "witness" && !ends {
 			t.cut(e.AtMS)
 		}
 		switch {

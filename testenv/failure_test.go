@@ -1,0 +1,208 @@
+package testenv
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
+)
+
+var knownStall = Combination{Check: "consumer/resumes", Symptom: Stall, Evidence: "it never rejoins", Open: "no release yet"}
+
+func stallConsumer(e *Env) { e.Named("consumer/resumes").Recovers("it reads", time.Minute, times) }
+
+// hasRead returns the data check of a reader that got these of the records 1 to 3.
+func hasRead(numbers ...int) Probe {
+	var sent ledger.Ledger
+	for n := range 3 {
+		sent.Acknowledged("", n+1)
+	}
+	read := sent.Reader()
+	for _, n := range numbers {
+		read.Read("", n)
+	}
+	return func(context.Context) error { return read.Check(ledger.Limits{}) }
+}
+
+// afterFault runs checks on a virtual clock and returns the labels of those that failed.
+func afterFault(t *testing.T, c Case, checks func(*Env)) (d *double, labels []string) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		d, _ = scenario(t, func(tb testing.TB) {
+			e := New(tb, c)
+			e.Witness("a fresh client works", succeeds)
+			e.Inject(harmless.Lasting())
+			checks(e)
+		})
+	})
+	var failed []evidence.FailedCheck
+	if text := d.attrs["failed_checks"]; text != "" {
+		require.NoError(t, json.Unmarshal([]byte(text), &failed))
+	}
+	for _, f := range failed {
+		labels = append(labels, f.Label())
+	}
+	return d, labels
+}
+
+func TestKnownStallHidesNoLaterFailure(t *testing.T) {
+	const after = " (after consumer/resumes)"
+	within := func(id string, probe Probe) func(*Env) {
+		return func(e *Env) { e.Named(id).Within("later", time.Minute, probe) }
+	}
+	noEffect := harmless
+	noEffect.Bites = times
+	for want, test := range map[string]struct {
+		later func(*Env)
+		red   bool
+	}{
+		"stall in consumer/complete" + after: {within("consumer/complete", hasRead(1)), false},
+		"stall in consumer/final" + after:    {within("consumer/final", NoRetry(hasRead())), false},
+		"violation in it-is-steady" + after:  {func(e *Env) { e.Check("It is steady", InARow(3, times)) }, false},
+		"violation in (scenario)" + after:    {func(e *Env) { e.Inject(noEffect) }, false},
+		"loss in consumer/complete":          {within("consumer/complete", hasRead(1, 3)), true},
+		"order in consumer/complete":         {within("consumer/complete", hasRead(1, 3, 2)), true},
+		"duplicates in consumer/resumes":     {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},
+		"loss in topic/stored":               {within("topic/stored", NoRetry(hasRead(1, 2))), true},
+		"stall in producer/resumes":          {within("producer/resumes", times), true},
+		"panic in close-it":                  {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
+		"violation in later":                 {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
+	} {
+		d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
+			stallConsumer(e)
+			test.later(e)
+		})
+		require.Equal(t, []string{"stall in consumer/resumes (known)", want}, labels)
+		d.requireVerdict(t, "not recovered")
+		require.Equal(t, test.red, d.Failed(), want)
+		require.Equal(t, !test.red, d.Skipped(), want)
+		require.Equal(t, !test.red, d.attrs["known_bad"] != "", want)
+	}
+}
+
+func TestSecondSymptomOfAKnownFailureIsRed(t *testing.T) {
+	d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
+		e.Named("consumer/resumes").Recovers("it reads", time.Minute, hasRead(2))
+	})
+	require.Equal(t, []string{"loss in consumer/resumes", "stall in consumer/resumes (known)"}, labels)
+	require.True(t, d.Failed())
+}
+
+func TestKnownStallHealsAndShortensOnlyTheWaitsThatItExplains(t *testing.T) {
+	d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
+		stallConsumer(e)
+		began := time.Now()
+		e.Named("consumer/commits").Recovers("it commits", time.Minute, times)
+		require.Equal(e.t, afterFailure, time.Since(began))
+		require.True(e.t, e.faults[0].healed)
+		e.Named("consumer/complete").Recovers("a gap closes late", time.Minute, func(ctx context.Context) error {
+			if time.Since(began) < time.Minute {
+				return hasRead(1, 3)(ctx)
+			}
+			return nil
+		})
+	})
+	require.False(t, d.Failed(), d.text())
+	require.Len(t, labels, 2)
+}
+
+func TestChecksThatTheEnvironmentPreventsAreNotAccepted(t *testing.T) {
+	d, _ := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
+		e.faults[0].fault.Heal = NoRetry(times)
+		stallConsumer(e)
+		e.Check("all is stored", succeeds)
+	})
+	d.requireVerdict(t, "environment")
+	require.True(t, d.Failed())
+}
+
+func TestEntryWithOnlyATextStaysGreenUnlessDataIsWrong(t *testing.T) {
+	c := Case{KnownBad: []Combination{{Fails: "it reads", Open: "no release yet"}}}
+	d, _ := afterFault(t, c, func(e *Env) {
+		e.Recovers("it reads", time.Minute, times)
+		e.t.Fatal("this relies on the wait")
+	})
+	require.False(t, d.Failed(), d.text())
+	for red, probe := range map[bool]Probe{false: times, true: hasRead(1, 3)} {
+		d, _ = afterFault(t, c, func(e *Env) {
+			stallConsumer(e)
+			e.Named("topic/stored").Check("all is stored", probe)
+		})
+		require.Equal(t, red, d.Failed(), d.text())
+	}
+}
+
+func TestUnlistedFailureContinuesOnlyUnderTheGate(t *testing.T) {
+	for value, want := range map[string][]string{"": {"stall in it-reads"}, "1": {"stall in it-reads", "loss in all-is-stored"}} {
+		t.Setenv(evidence.KeepGoing, value)
+		d, labels := afterFault(t, Case{}, func(e *Env) {
+			e.Recovers("it reads", time.Minute, times)
+			e.Check("all is stored", func(context.Context) error { return WithSymptom(Loss, errTimeout) })
+		})
+		require.Equal(t, want, labels)
+		require.True(t, d.Failed())
+	}
+}
+
+func TestVersionInARangeMayFailOrHold(t *testing.T) {
+	bad := knownStall
+	bad.Client, bad.Versions = "v1.0.0", ">=v1.0.0 <v2.0.0"
+	c := Case{Client: Client{Symbol: require.New}, KnownBad: []Combination{bad}}
+	d, _ := afterFault(t, c, stallConsumer)
+	require.True(t, d.Skipped(), d.text())
+	d, _ = afterFault(t, c, func(e *Env) { e.Check("it reads", succeeds) })
+	require.False(t, d.Failed(), d.text())
+
+	c.KnownGood = []Combination{{Client: c.Client.Version()}}
+	d, _ = afterFault(t, c, stallConsumer)
+	require.True(t, d.Failed(), "a tested version overrides the range")
+}
+
+func TestInvalidEntryIsRejected(t *testing.T) {
+	for _, bad := range []Combination{{Symptom: "lost"}, {Client: "v1.0.0", Versions: "1.x"}, {Client: "v2.0.0", Versions: "<v2.0.0"}} {
+		d, _ := afterFault(t, Case{KnownBad: []Combination{bad}}, stallConsumer)
+		require.EqualValues(t, evidence.BadScenario, d.attrs["reason_kind"])
+	}
+}
+
+func TestKnownBugGetsNoAdviceAboutSettings(t *testing.T) {
+	for check, want := range map[string]string{"stored": "at fault$", "other": "; use acks=all; what helps: settings$"} {
+		d, _ := afterFault(t, Case{Help: "settings", KnownBad: []Combination{{Client: "v0.1.0", Check: check}}}, func(e *Env) {
+			e.Check("stored", func(context.Context) error { return &evidence.HintedError{Err: errTimeout, Hint: "use acks=all"} })
+		})
+		require.Regexp(t, want, d.attrs["reason"])
+	}
+}
+
+// This depends on package testing itself, so it runs in a subprocess and without the double.
+func TestCleanUpSkipsAKnownFailureAndContainsALaterPanic(t *testing.T) {
+	const itself = "TESTENV_AFTER_FAILURE"
+	if os.Getenv(itself) == "1" {
+		for _, name := range []string{"panics", "returns"} {
+			t.Run(name, func(t *testing.T) {
+				e := New(t, Case{KnownBad: []Combination{knownStall}})
+				e.Inject(harmless).Heal()
+				e.Named("consumer/resumes").Within("it reads", time.Millisecond, times)
+				if name == "panics" {
+					panic("no record")
+				}
+			})
+		}
+		return
+	}
+	self := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
+	self.Env = append(os.Environ(), itself+"=1", "BROKERFAULT_LIST=")
+	out, err := self.CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(out), "--- FAIL: "+t.Name()+"/panics")
+	require.Contains(t, string(out), "--- SKIP: "+t.Name()+"/returns")
+}

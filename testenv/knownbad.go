@@ -1,0 +1,108 @@
+package testenv
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// checkListed rejects invalid entries of KnownBad and KnownGood.
+func (e *Env) checkListed() {
+	e.t.Helper()
+	for _, bad := range e.c.KnownBad {
+		if err := evidence.Combination(bad).Validate(); err != nil {
+			e.endUnproven(evidence.BadScenario, "invalid KnownBad entry (%s): %v", bad.Evidence, err)
+		}
+	}
+	for _, good := range e.c.KnownGood {
+		if good.Versions != "" {
+			e.endUnproven(evidence.BadScenario, "invalid KnownGood entry: only KnownBad takes Versions (%s)", good.Versions)
+		}
+	}
+}
+
+// knownBad returns the entries for the versions of this run: those that were tested with the
+// client's version, and those that only have it in their range.
+func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
+	client := e.c.Client.Version()
+	onBroker := func(c Combination) bool { return c.Broker == "" || c.Broker == e.version }
+	good := slices.ContainsFunc(e.c.KnownGood, func(c Combination) bool { return c.Client == client && onBroker(c) })
+	for _, c := range e.c.KnownBad {
+		switch bad := evidence.Combination(c); {
+		case !onBroker(c):
+		case bad.Tested(client):
+			tested = append(tested, bad)
+		case bad.Covers(client) && !good:
+			bad.Evidence += fmt.Sprintf(" (seen with %s, inferred for %s)", bad.Client, client)
+			inferred = append(inferred, bad)
+		}
+	}
+	return tested, inferred
+}
+
+// entryFor returns the entry that lists a failure for the versions of this run.
+func (e *Env) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
+	for _, bad := range slices.Concat(e.knownBad()) {
+		if bad.Describes(f) {
+			return bad, true
+		}
+	}
+	return evidence.Combination{}, false
+}
+
+// isKnownBug reports whether a failure is listed, if only for another version of the client.
+func (e *Env) isKnownBug(f failure) bool {
+	return f.Listed || slices.ContainsFunc(e.c.KnownBad, func(c Combination) bool {
+		bad := evidence.Combination(c)
+		return bad.NamesCheck() && bad.Describes(f.FailedCheck)
+	})
+}
+
+// checkHeld fails a test whose claim held although these versions were seen to fail every time.
+func (e *Env) checkHeld() {
+	e.t.Helper()
+	switch tested, inferred := e.knownBad(); {
+	case len(tested) > 0 && tested[0].Sometimes:
+		e.recordListed(tested[0])
+		e.say("listed", "the claim held in this run; %s", describeListed(tested[0]))
+	case len(tested) > 0:
+		e.result.kind = evidence.HoldsThoughListed
+		e.result.reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): the entry or the check is wrong", tested[0].Evidence)
+		e.t.Error(e.result.reason)
+	case len(inferred) > 0:
+		if inferred[0].Sometimes {
+			e.recordListed(inferred[0])
+		}
+		e.say("listed", "the claim held with a version in the known-bad range %s", inferred[0].Versions)
+	}
+}
+
+// recordListed records why the claim is listed as failing.
+func (e *Env) recordListed(bad evidence.Combination) {
+	e.attr("known_bad", bad.Evidence)
+	if bad.Helps != "" {
+		e.attr("helps", bad.Helps)
+	}
+	if bad.Open != "" {
+		e.attr("reported", bad.Open)
+	}
+	if bad.Sometimes {
+		e.attr("sometimes", cmp.Or(bad.Fails, bad.Check))
+	}
+}
+
+func describeListed(bad evidence.Combination) string {
+	text := "known-bad: " + bad.Evidence
+	if bad.Helps != "" {
+		text += "\nwhat helps: " + bad.Helps
+	}
+	if bad.Open != "" {
+		text += "\nopen: " + bad.Open
+	}
+	if bad.Sometimes {
+		text += "\nit fails in some runs only"
+	}
+	return text
+}

@@ -1,0 +1,72 @@
+package testenv
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+type witness struct {
+	claim string
+	probe Probe
+	// closing says that the clients under test are closed before it is asked, and underFault
+	// that it is asked while a fault lies on the broker.
+	closing, underFault bool
+	// closed says that the clients under test were closed for it.
+	closed bool
+}
+
+// witnessBudget is ample for a client that has just been made.
+const witnessBudget = 15 * time.Second
+
+// Witness registers what a fresh client on the same broker does when the
+// client under test has not recovered: "a fresh producer sends". It is tried for 15 s, once a
+// second. If it succeeds, the client under test is at fault, else the broker is. A later
+// call replaces the witness. The probe must do all that the next wait claims: a fresh producer says
+// nothing about a consumer, and where each message has to come once, the probe should fail if the
+// topic has one twice.
+func (e *Env) Witness(claim string, fresh Probe) {
+	e.t.Helper()
+	e.requireProbe(claim, fresh)
+	e.witness = &witness{claim: claim, probe: fresh}
+}
+
+// WitnessAfterClose is [Env.Witness] for a client that leaves something behind on the broker
+// until it is closed, such as an exclusive producer or the membership of a group: the clients
+// registered with [Env.CloseAtEnd] are closed before the fresh one is asked.
+func (e *Env) WitnessAfterClose(claim string, fresh Probe) {
+	e.t.Helper()
+	e.requireProbe(claim, fresh)
+	e.witness = &witness{claim: claim, probe: fresh, closing: true}
+}
+
+// WitnessUnderFault is for a claim about the time of a fault, such as "sends fail within their
+// timeout": the fresh client is asked while the fault lies on the broker. If it can do what is
+// claimed, the client under test is at fault, else the broker is.
+func (e *Env) WitnessUnderFault(claim string, fresh Probe) {
+	e.t.Helper()
+	e.requireProbe(claim, fresh)
+	e.witness = &witness{claim: claim, probe: fresh, underFault: true}
+}
+
+func (e *Env) ask() (evidence.Blame, string) {
+	e.t.Helper()
+	if e.witness.closing {
+		e.closeClients()
+		e.witness.closed = true
+	}
+	wait := evidence.Begun(e.witness.claim, e.scaled(witnessBudget))
+	e.sayWait(wait, "witness", "%s?", e.witness.claim)
+	r, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(witnessBudget), Every: time.Second}, poll.Probe(e.witness.probe))
+	if e.logStack(err) || r.Hung || errors.Is(err, poll.ErrGoexit) {
+		return evidence.Unknown, fmt.Sprintf("inconclusive: the witness did not finish (%v)", err)
+	}
+	if err != nil {
+		return evidence.Broker, fmt.Sprintf("a fresh client fails too (%s: %v): the broker is at fault", e.witness.claim, err)
+	}
+	e.sayWait(wait.After(r.Took), "witness", "%s after %v", e.witness.claim, r.Took.Round(time.Millisecond))
+	return evidence.Client, e.witness.claim + ": the client is at fault"
+}
