@@ -127,7 +127,8 @@ func (p *Pulsar) ClearBacklog(ctx context.Context, topic, subscription string) e
 	return p.Admin(ctx, http.MethodPost, topicPath(topic)+"/subscription/"+url.PathEscape(subscription)+"/skip_all", nil, nil)
 }
 
-// PulsarTopicStats is the part of a topic's statistics that scenarios use.
+// PulsarTopicStats is the part of a topic's statistics that scenarios use. Its anonymous struct types are
+// frozen, because a new field would change their identity. Use [Pulsar.Admin] to read other statistics.
 type PulsarTopicStats struct {
 	BacklogSize   int64      `json:"backlogSize"`
 	Publishers    []struct{} `json:"publishers"`

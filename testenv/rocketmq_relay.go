@@ -13,7 +13,14 @@ import (
 // Relay is a gRPC server between clients and the proxy of a RocketMQ. It forwards every call, and
 // can drop, delay or replace answers. It is behind the link's faults: clients connect to the
 // relay, and the relay to the link.
-type Relay struct{ relay *rawgrpc.Relay }
+type Relay struct {
+	// Relay points to the relay itself.
+	//
+	// Deprecated: Call the methods directly: r.Add instead of r.Relay.Add.
+	Relay *Relay
+
+	relay *rawgrpc.Relay
+}
 
 // RelayCall is a call that came to a relay.
 type RelayCall struct {
@@ -86,7 +93,13 @@ func (r *RocketMQ) Relay() *Relay {
 		r.env.endUnproven(evidence.NotStarted, "open a relay: %v", err)
 	}
 	r.env.CloseAtEnd("the relay", func() { _ = relay.Close() })
-	return &Relay{relay}
+	return newRelay(relay)
+}
+
+func newRelay(relay *rawgrpc.Relay) *Relay {
+	r := &Relay{relay: relay}
+	r.Relay = r
+	return r
 }
 
 // Address returns the relay's host:port.
