@@ -8,19 +8,14 @@ import (
 	"io"
 	"maps"
 	"os"
-	"path/filepath"
-	"reflect"
 	"regexp"
 	goruntime "runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"golang.org/x/mod/modfile"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // pieceLimit bounds the getting of one piece of evidence.
@@ -199,8 +194,12 @@ func (e *Env) bundleHead() string {
 	line("reason", "%s", e.result.reason)
 	line("test", "%s in %s", e.t.Name(), e.testPackage())
 	line("client", "%s", strings.TrimSpace(e.c.Client.Module+" "+e.c.Client.Version()))
-	for _, with := range e.otherClients() {
-		line("with", "%s", strings.ReplaceAll(with, "=", " "))
+	line("built on", "%s", e.builtOn())
+	chosen := e.chosenClients()
+	for _, module := range slices.Sorted(maps.Keys(chosen)) {
+		if with := module + " " + chosen[module]; !strings.Contains(s.String(), with) {
+			line("with", "%s", with)
+		}
 	}
 	for _, b := range e.brokers {
 		line("broker", "%s %s", b.plan.name, b.plan.release())
@@ -215,81 +214,4 @@ func (e *Env) bundleHead() string {
 	line("go", "%s %s/%s", goruntime.Version(), goruntime.GOOS, goruntime.GOARCH)
 	line("replay", "%s", e.replay())
 	return s.String()
-}
-
-// notReplayed are settings that change nothing of what happens to client and broker.
-var notReplayed = []string{
-	"BROKERFAULT_BACKEND", "BROKERFAULT_REQUIRE", "BROKERFAULT_KEEP", "BROKERFAULT_CACHE", "BROKERFAULT_LIST",
-}
-
-// replay returns the command that runs this case again with these versions.
-func (e *Env) replay() string {
-	r := evidence.Replay{Package: e.testPackage(), Test: e.t.Name(), Case: e.c.Name}
-	var named []string
-	for _, b := range e.brokers {
-		r.Settings = append(r.Settings, b.plan.setting)
-		name, _, _ := strings.Cut(b.plan.setting, "=")
-		named = append(named, name)
-	}
-	if e.runtime != "" {
-		r.Settings = append(r.Settings, "BROKERFAULT_BACKEND="+e.runtime)
-	}
-	for _, s := range settings.Table {
-		value := os.Getenv(s.Name)
-		if value == "" || slices.Contains(named, s.Name) || slices.Contains(notReplayed, s.Name) {
-			continue
-		}
-		r.Settings = append(r.Settings, s.Name+"="+value)
-	}
-	root, module := moduleRoot(e.dir), e.c.Client.Module
-	gomod, err := os.ReadFile(filepath.Join(root, "go.mod"))
-	version := e.c.Client.Version()
-	if err == nil && version != unversioned && evidence.Required(string(gomod), module) != version {
-		r.Clients = []string{module + "=" + version}
-	}
-	r.Clients = append(r.Clients, e.otherClients()...)
-	if len(r.Clients) > 0 {
-		r.Own = !strings.HasPrefix(reflect.TypeFor[Env]().PkgPath(), modfile.ModulePath(gomod)+"/")
-	}
-	return r.String()
-}
-
-// otherClients are the releases that faultgate has built the test with, beside that of its client: parts of a client
-// that have releases of their own, and what a wrapper is built on.
-func (e *Env) otherClients() []string {
-	var others []string
-	built, own := strings.Fields(os.Getenv(evidence.ClientsSetting)), e.c.Client.Module
-	// A run may be given sarama and franz-go, and neither is built on the other.
-	isWrapper := !slices.ContainsFunc(built, func(given string) bool { return strings.HasPrefix(given, own+"=") })
-	for _, given := range built {
-		module, _, _ := strings.Cut(given, "=")
-		below := isWrapper && slices.ContainsFunc(e.brokers, func(b *Broker) bool {
-			return evidence.SpeaksTo(module, b.plan.name)
-		})
-		if below || strings.HasPrefix(module, own+"/") {
-			others = append(others, given)
-		}
-	}
-	return others
-}
-
-// testPackage returns the package of the test, seen from its module's root.
-func (e *Env) testPackage() string {
-	rel, err := filepath.Rel(moduleRoot(e.dir), e.dir)
-	if err != nil || rel == "." {
-		return "."
-	}
-	return "./" + filepath.ToSlash(rel)
-}
-
-// moduleRoot returns the next directory above that has a go.mod, or the directory itself.
-func moduleRoot(dir string) string {
-	for at := dir; ; at = filepath.Dir(at) {
-		if _, err := os.Stat(filepath.Join(at, "go.mod")); err == nil {
-			return at
-		}
-		if at == filepath.Dir(at) {
-			return dir
-		}
-	}
 }

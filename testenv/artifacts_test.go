@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -12,8 +11,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
@@ -133,26 +130,6 @@ func TestFailureLeavesABundle(t *testing.T) {
 	require.NotContains(t, summary, "Not to be had")
 	require.Contains(t, d.text(), "replay: "+replay)
 	require.Contains(t, d.text(), "evidence: "+dir)
-}
-
-func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
-	t.Setenv(evidence.ClientsSetting, "github.com/apache/pulsar-client-go=v0.20.0 github.com/segmentio/kafka-go=v0.4.38")
-	gomod := file(t, "..", "go.mod")
-	for name, wrapper := range map[string]Client{
-		"of the service": {Module: "example.com/orders/bus", Symbol: times},
-		"with releases":  {Module: "github.com/stretchr/testify", Symbol: require.NoError},
-	} {
-		t.Run(name, func(t *testing.T) {
-			d, dir := bundled(t, func(tb testing.TB) {
-				e := New(tb, Case{Name: "testenv/double", Claim: "it sends", Client: wrapper})
-				withFake(e, &fakeNode{log: filepath.Join(t.TempDir(), "kafka-1.log")})
-				e.Within("it sends", short, times)
-			})
-			version := cmp.Or(evidence.Required(gomod, wrapper.Module), unversioned)
-			require.Contains(t, file(t, dir, "summary.txt"), "client    "+wrapper.Module+" "+version+"\nwith      github.com/segmentio/kafka-go v0.4.38\nbroker")
-			require.Contains(t, d.text(), "go tool faultgate run -packages ./testenv -client github.com/segmentio/kafka-go=v0.4.38 -case '^testenv/double$'")
-		})
-	}
 }
 
 func TestBundleOfABrokerThatCannotTellIsMadeAllTheSame(t *testing.T) {

@@ -1,19 +1,24 @@
 package testenv
 
 import (
-	"path/filepath"
-	"reflect"
-	"regexp"
-	"runtime"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
 
-	"golang.org/x/mod/module"
+	"github.com/brokerfault/brokerfault/testenv/internal/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // Client names a client library through one of its functions, so that its
 // version is the one that the test was built with.
 type Client struct {
-	// Module is the module path. For a wrapper it is the wrapper's, or the path of its package in one's own
-	// module: faultgate knows which client that is built on.
+	// Module is the module path. For a wrapper it is the wrapper's module, or its package if it is part of
+	// the service. Results then also name the library that the wrapper is built on.
 	Module string
 	// Symbol is any function of the module, or a value of one of its types that has methods.
 	Symbol any
@@ -25,48 +30,89 @@ type Client struct {
 // the broker's fault.
 var NoClient = Client{none: true}
 
-// unversioned is the version of a client that does not come from the module cache.
+// unversioned is the version of a client that is not built from a release.
 const unversioned = "unversioned"
 
-var inModuleCache = regexp.MustCompile(`@(v[^/]+)/`)
-
-// Version returns the client's version as its source path in the module cache
-// shows it: a test binary carries no list of its modules. A client that comes
-// from elsewhere (a replace directive, a vendor directory) is "unversioned"; no client has none.
+// Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module
+// is replaced by a fork, "unversioned" if it is built from a directory or is not in the build, and "" for [NoClient].
 func (c Client) Version() string {
 	if c.none {
 		return ""
 	}
-	entry := function(reflect.ValueOf(c.Symbol))
-	f := runtime.FuncForPC(entry)
-	if f == nil {
-		return unversioned
-	}
-	file, _ := f.FileLine(entry)
-	if m := inModuleCache.FindStringSubmatch(filepath.ToSlash(file)); m != nil {
-		if version, err := module.UnescapeVersion(m[1]); err == nil {
-			return version
-		}
-		return m[1]
-	}
-	return unversioned
+	return versionOf(c.built().Source())
 }
 
-// function returns the entry of a function, or of the first method of a value's type; zero if
-// there is neither.
-func function(v reflect.Value) uintptr {
-	if !v.IsValid() {
-		return 0
+func (c Client) built() built.Client { return built.Find(c.Module, c.Symbol) }
+
+func versionOf(s service.Source) string {
+	if s.Version == "" {
+		return unversioned
 	}
-	if v.Kind() == reflect.Func {
-		return v.Pointer()
+	return s.String()
+}
+
+// clientBroker returns the broker that the case is about, or "" if neither the case nor its package names one.
+func (e *Env) clientBroker() string {
+	for _, known := range e.settings.Brokers() {
+		if e.c.Broker == "" && strings.HasPrefix(packagename.OfTest(), known.Broker) {
+			return known.Broker
+		}
 	}
-	t := v.Type()
-	if t.Kind() != reflect.Pointer {
-		t = reflect.PointerTo(t)
+	return e.c.Broker
+}
+
+// builtOn returns the libraries under a wrapper, each as "MODULE VERSION", separated by commas.
+func (e *Env) builtOn() string {
+	var all []string
+	for _, d := range e.c.Client.built().Under(e.clientBroker()) {
+		all = append(all, d.Module+" "+versionOf(d.Source))
 	}
-	if t.NumMethod() == 0 {
-		return 0
+	return strings.Join(all, ", ")
+}
+
+// reportClient logs the client's version and records the libraries under it.
+func (e *Env) reportClient() {
+	e.t.Helper()
+	suffix := ""
+	if on := e.builtOn(); on != "" {
+		e.attr("built_on", on)
+		suffix = ", built on " + on
 	}
-	return t.Method(0).Func.Pointer()
+	e.say("client", "%s %s%s", e.c.Client.Module, e.c.Client.Version(), suffix)
+}
+
+var testsModule = sync.OnceValues(func() (*service.Module, error) { return service.Load(moduleRoot(built.Dir)) })
+
+var testedServices = sync.OnceValues(func() ([]*service.Module, error) {
+	tests, err := testsModule()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // A compiled test may run away from its source.
+	} else if err != nil {
+		return nil, err
+	}
+	return tests.Services()
+})
+
+// checkClient ends the test if its result would be about another client or version than the service uses.
+func (e *Env) checkClient() {
+	e.t.Helper()
+	client := e.c.Client.built()
+	if err := client.Validate(); err != nil {
+		e.endUnproven(evidence.BadScenario, "%v", err)
+	}
+	services, err := testedServices()
+	if err != nil {
+		e.endUnproven(evidence.BadSettings, "find the service of the tests module: %v", err)
+	}
+	if len(services) == 0 {
+		return
+	}
+	build, err := client.Build(e.clientBroker())
+	if err != nil {
+		e.Note("the client's dependencies are not compared with the service's versions: %v", err)
+	}
+	tests, _ := testsModule()
+	if err := tests.Check(e.ctx, services, build, slices.Collect(maps.Keys(evidence.ChosenClients()))); err != nil {
+		e.endUnproven(evidence.BadSettings, "%v", err)
+	}
 }

@@ -98,7 +98,8 @@ func New(t testing.TB, c Case) *Env {
 		e.say("case", "%s: %s", c.Name, c.Claim)
 	}
 	if !c.Client.none {
-		e.say("client", "%s %s", c.Client.Module, c.Client.Version())
+		e.reportClient()
+		e.checkClient()
 	}
 	return e
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -10,10 +9,10 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
-	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	servicemod "github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // newClientTest writes the test and says what to run next.
@@ -32,15 +31,20 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(module)
-	if err == nil {
-		_, err = modfile.ParseLax(module, text, nil)
-	}
+	tests, err := servicemod.Load(filepath.Dir(module))
 	if err != nil {
 		return fmt.Errorf("the module of the new test: %w", err)
 	}
+	owner, client, err := serviceOfNewTest(tests, t)
+	if err != nil {
+		return err
+	}
+	t.Client = client
 	w, err := t.Write()
 	if err != nil {
+		return err
+	}
+	if err := pinService(c, tests, owner, client); err != nil {
 		return err
 	}
 	pkg := filepath.ToSlash(filepath.Clean(t.Dir))
@@ -54,37 +58,70 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 		pkg = "."
 	}
 	if in.Dir = t.Dir; !in.Provides(c.Context()) {
-		steps = append(steps, "go get -t "+shellescape.Quote(pkg)) // it upgrades nothing that is there
+		update := tests.UpdateCommands(pkg)
+		if len(update) == 0 { // a workspace that lacks the client
+			update = []string{"go get -t " + shellescape.Quote(pkg)}
+		}
+		steps = append(steps, update...)
 	}
 	steps = append(steps, fmt.Sprintf("go test -count=1 -timeout 30m -v -run '^%s$' %s", w.Test, shellescape.Quote(pkg)))
-	_, err = fmt.Fprintf(c.OutOrStdout(), nextClientSteps, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "), findsService(c.Context(), module))
+	_, err = fmt.Fprintf(c.OutOrStdout(), nextClientSteps, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "))
 	return err
 }
 
-// findsService says how a module of tests inside that of a service finds the service's packages. It returns
-// nothing for a module that is in no other.
-func findsService(ctx context.Context, gomod string) string {
-	root := filepath.Dir(gomod)
-	around := suite.Suite{Dir: filepath.Dir(root), Stderr: io.Discard}
-	outer, err := around.Module(ctx)
+// serviceOfNewTest returns the service that a new test is for, or nil, and the module path of the client to import.
+// A library's short name stands for the path that the service uses.
+func serviceOfNewTest(tests *servicemod.Module, t scaffold.ClientTest) (*servicemod.Module, string, error) {
+	client, err := t.Module()
 	if err != nil {
-		return ""
+		return nil, "", err
 	}
-	text, err := os.ReadFile(outer)
-	service := modfile.ModulePath(text)
-	at, apart := filepath.Rel(root, filepath.Dir(outer))
-	if err != nil || service == "" || apart != nil {
-		return ""
+	services, err := tests.Services()
+	if err != nil {
+		return nil, "", fmt.Errorf("find the service of the tests module: %w", err)
 	}
-	return fmt.Sprintf("So that this module finds the packages of %[1]s:\n\n  go mod edit -require=%[1]s@v0.0.0 -replace=%[1]s=%[2]s\n  go get -t .\n",
-		service, filepath.ToSlash(at))
+	for _, s := range services {
+		switch path := s.PathOf(client); {
+		case path == "":
+		case path != client && t.Client == client:
+			return nil, "", fmt.Errorf("the service %s does not use %s: pass --client %s", s.Path, client, path)
+		default:
+			return s, path, nil
+		}
+	}
+	if len(services) > 0 {
+		return services[0], client, nil
+	}
+	return nil, client, nil
 }
 
-// nextClientSteps takes test, file, commands and what findsService says.
+// pinService pins the service's versions in the tests module, and warns where the test will not have them.
+func pinService(c *cobra.Command, tests, owner *servicemod.Module, client string) error {
+	if owner == nil {
+		if !servicemod.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
+			c.PrintErrf("faultgate: warning: %s contains production code. Importing testenv there can raise the client versions "+
+				"that you ship; put the tests in a separate module, as docs/conformance.md shows\n", tests.Path)
+		}
+		return nil
+	}
+	pins, err := tests.Pin(c.Context(), owner, client)
+	if err != nil {
+		return fmt.Errorf("pin the versions of %s: %w", owner.Path, err)
+	}
+	if owner.PathOf(client) == "" {
+		c.PrintErrf("faultgate: warning: %s does not require %s, so its version is not pinned\n", owner.Path, client)
+	}
+	if len(pins) > 0 {
+		_, err = fmt.Fprintf(c.OutOrStdout(), "go.mod now follows the service %s:\n\n  replace %s\n\n", owner.Path, strings.Join(pins, "\n  replace "))
+	}
+	return err
+}
+
+// nextClientSteps takes the test, the file and the commands.
 const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 
   %[3]s
 
 Each claim is a subtest; -run '^%[1]s$/^NAME$' runs one of them.
 To test a wrapper of your own, call it in Produce and Consume in place of the client.
-%[4]s`
+`

@@ -26,7 +26,7 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.26\n"), 0o600))
 	out, _ = says(t, gate.ExitOK, "new", "-client", "sarama", "-package", "apart")
 	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  go test ")
-	assert.Contains(t, out, "\n  go mod edit -require=example.com/pulsarcases@v0.0.0 -replace=example.com/pulsarcases=..\n")
+	assert.Contains(t, out, "\n  replace example.com/pulsarcases => ..\n")
 
 	_, words := says(t, exitUsage, "new", "-client", "sarama", "-claim", "it sends")
 	assert.Contains(t, words, "--issue and --claim do not go with --client")
@@ -34,6 +34,27 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	_, words = says(t, exitUsage, "new", "-client", "sarama")
 	assert.Contains(t, words, "there is no go.mod here or above")
 	require.NoFileExists(t, "sarama_test.go")
+}
+
+func TestNewPinsTheClientOfTheService(t *testing.T) {
+	module(t, "package main\n")
+	t.Setenv("GOPROXY", "off")
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.26\nrequire github.com/Shopify/sarama v1.38.1\n"), 0o600))
+	require.NoError(t, os.WriteFile("main.go", []byte("package main\n"), 0o600))
+	require.NoError(t, os.Mkdir("tests", 0o755))
+	require.NoError(t, os.WriteFile("tests/go.mod", []byte("module example.com/orders/tests\ngo 1.26\n"), 0o600))
+
+	_, words := says(t, exitUsage, "new", "-client", "github.com/IBM/sarama", "-package", "tests")
+	assert.Contains(t, words, "pass --client github.com/Shopify/sarama")
+	_, words = says(t, gate.ExitOK, "new", "-client", "sarama", "-package", "tests")
+	assert.NotContains(t, words, "warning")
+	gomod, err := os.ReadFile("tests/go.mod")
+	require.NoError(t, err)
+	assert.Contains(t, string(gomod), "github.com/Shopify/sarama => github.com/Shopify/sarama v1.38.1")
+	assert.Contains(t, string(gomod), "require example.com/orders v0.0.0")
+
+	_, words = says(t, gate.ExitOK, "new", "-client", "sarama")
+	assert.Contains(t, words, "warning: example.com/orders contains production code")
 }
 
 func TestNewWritesNoTestIntoAModuleThatTheGoCommandCannotRead(t *testing.T) {

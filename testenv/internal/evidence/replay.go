@@ -1,17 +1,33 @@
 package evidence
 
 import (
+	"net/url"
+	"os"
 	"regexp"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
-	"golang.org/x/mod/modfile"
 )
 
-// ClientsSetting is the variable in which faultgate tells the tests which releases of clients they are built with,
-// each as MODULE=VERSION, with blanks between. It is no setting of testenv, whose earlier releases refuse those that
-// they do not know.
+// ClientsSetting is the variable in which faultgate tells the tests which clients they are built with: MODULE=SOURCE
+// entries, separated by blanks. SOURCE is a version, FORK@VERSION or an absolute directory, percent-encoded.
+// It is not a testenv setting, because earlier releases reject unknown settings.
 const ClientsSetting = "FAULTGATE_CLIENTS"
+
+// ChosenClients returns the sources in [ClientsSetting], by module.
+func ChosenClients() map[string]string { return parseClients(os.Getenv(ClientsSetting)) }
+
+func parseClients(setting string) map[string]string {
+	sources := map[string]string{}
+	for entry := range strings.FieldsSeq(setting) {
+		module, source, _ := strings.Cut(entry, "=")
+		if decoded, err := url.PathUnescape(source); err == nil {
+			source = decoded
+		}
+		sources[module] = source
+	}
+	return sources
+}
 
 // Replay has everything that is needed to repeat a run of a case.
 type Replay struct {
@@ -21,12 +37,14 @@ type Replay struct {
 	Package string
 	// Test is the test's name, with those of its subtests.
 	Test string
-	// Clients are MODULE=VERSION for those whose versions are not those of go.mod.
+	// Clients are MODULE=SOURCE, for modules that go.mod does not determine.
 	Clients []string
 	// Case is the case's name.
 	Case string
 	// Own is set if the case belongs to another module than testenv.
 	Own bool
+	// Installed is set if faultgate ran one of its own cases from a cache. The command then works in any directory.
+	Installed bool
 }
 
 // String returns a shell command to run in the module's root.
@@ -35,13 +53,16 @@ func (r Replay) String() string {
 	for _, s := range r.Settings {
 		words = append(words, quotedSetting(s))
 	}
-	if len(r.Clients) > 0 {
+	if len(r.Clients) > 0 || r.Installed {
 		picked := shellescape.Quote("^" + regexp.QuoteMeta(r.Case) + "$")
-		words = append(words, "go tool faultgate run")
-		if r.Own {
-			words = append(words, "-own")
+		switch {
+		case r.Installed:
+			words = append(words, "faultgate run")
+		case r.Own:
+			words = append(words, "go tool faultgate run -own -packages", shellescape.Quote(r.Package))
+		default:
+			words = append(words, "go tool faultgate run -packages", shellescape.Quote(r.Package))
 		}
-		words = append(words, "-packages", shellescape.Quote(r.Package))
 		for _, c := range r.Clients {
 			words = append(words, "-client", shellescape.Quote(c))
 		}
@@ -59,24 +80,4 @@ func (r Replay) String() string {
 func quotedSetting(s string) string {
 	name, value, _ := strings.Cut(s, "=")
 	return name + "=" + shellescape.Quote(value)
-}
-
-// Required returns the version of a module that a go.mod selects, by a replace directive or else
-// by its requirement. It is empty if there is none.
-func Required(gomod, module string) string {
-	f, err := modfile.Parse("go.mod", []byte(gomod), nil)
-	if err != nil {
-		return ""
-	}
-	for _, r := range f.Replace {
-		if r.Old.Path == module && r.New.Path == module {
-			return r.New.Version
-		}
-	}
-	for _, r := range f.Require {
-		if r.Mod.Path == module {
-			return r.Mod.Version
-		}
-	}
-	return ""
 }

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -26,9 +27,12 @@ func TestReplayIsALineForAShell(t *testing.T) {
 	}
 }
 
-func TestRequiredFindsTheVersionInGoMod(t *testing.T) {
-	const gomod = "module m\n\nrequire single.org/x v1.2.3\n\nrequire (\n\ta.org/b v0.1.0\n\ta.org/b/c v0.2.0 // indirect\n)\n\nreplace (\n\ta.org/d => ../d\n\ta.org/b/c => a.org/b/c v0.1.9\n)\n"
-	for module, want := range map[string]string{"single.org/x": "v1.2.3", "a.org/b": "v0.1.0", "a.org/b/c": "v0.1.9", "a.org/d": "", "a.org": ""} {
-		require.Equal(t, want, Required(gomod, module), module)
+func FuzzChosenClientsSurviveEncoding(f *testing.F) {
+	for _, source := range []string{"v1.2.3+incompatible", "a.org/fork@v1.0.0", "/my code/100%=x"} {
+		f.Add(source)
 	}
+	f.Fuzz(func(t *testing.T, source string) {
+		parseClients(source)
+		require.Equal(t, map[string]string{"a": source, "b": "v1"}, parseClients("a="+url.PathEscape(source)+" b=v1"))
+	})
 }

@@ -2,6 +2,7 @@ package service
 
 import (
 	"slices"
+	"sync"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
@@ -20,6 +21,9 @@ type Module struct {
 	work   *modfile.WorkFile // nil outside a workspace
 	peers  []*Module         // the workspace's other modules, except the tests module
 	reader reader
+
+	completion sync.Once
+	incomplete error // why the completion failed
 }
 
 // Source is where the code of a module comes from: a release, a release of a fork, or a directory.

@@ -1,0 +1,44 @@
+package built
+
+import (
+	"net/url"
+	"reflect"
+	"runtime"
+	"strings"
+)
+
+// locate returns the package and source file of a function, or of the first method of a value's type.
+// Both are empty for anything else.
+func locate(symbol any) (pkg, file string) {
+	entry := function(reflect.ValueOf(symbol))
+	f := runtime.FuncForPC(entry)
+	if f == nil {
+		return "", ""
+	}
+	file, _ = f.FileLine(entry)
+	// The linker escapes dots in the last element of the package path: "example.com/bus%2ev2.(*Bus).Send".
+	name := f.Name()
+	slash := strings.LastIndex(name, "/") + 1
+	last, _, _ := strings.Cut(name[slash:], ".")
+	pkg, _ = url.PathUnescape(name[:slash] + last)
+	return pkg, file
+}
+
+// function returns the entry of a function, or of the first method of a value's type; zero if
+// there is neither.
+func function(v reflect.Value) uintptr {
+	if !v.IsValid() {
+		return 0
+	}
+	if v.Kind() == reflect.Func {
+		return v.Pointer()
+	}
+	t := v.Type()
+	if t.Kind() != reflect.Pointer {
+		t = reflect.PointerTo(t)
+	}
+	if t.NumMethod() == 0 {
+		return 0
+	}
+	return t.Method(0).Func.Pointer()
+}

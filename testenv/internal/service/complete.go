@@ -1,0 +1,64 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"go/version"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+// complete adds the indirect requirements that go.mod omits, in memory. Only a go.mod from before Go 1.17 or an
+// untidy one omits any, so the go command is rarely needed.
+func (m *Module) complete(ctx context.Context) error {
+	m.completion.Do(func() {
+		lacksCarrier := func(l library.Library) bool {
+			return m.required(l.Module) != "" && slices.ContainsFunc(l.Carriers, func(c string) bool { return m.required(c) == "" })
+		}
+		unpruned := m.file.Go == nil || version.Compare("go"+m.file.Go.Version, "go1.17") < 0
+		if len(m.file.Require) == 0 || !unpruned && !slices.ContainsFunc(library.All, lacksCarrier) {
+			return
+		}
+		if err := m.addBuildList(ctx); err != nil {
+			m.incomplete = fmt.Errorf("read the versions of %s: %w", m.Path, err)
+		}
+	})
+	return m.incomplete
+}
+
+func (m *Module) addBuildList(ctx context.Context) error {
+	dir, err := os.MkdirTemp("", "brokerfault-gomod-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	for _, name := range []string{"go.mod", "go.sum"} { // The go command may rewrite them.
+		text, _ := os.ReadFile(filepath.Join(m.Dir, name))
+		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
+			return err
+		}
+	}
+	args := []string{"list", "-mod=mod", "-modfile=" + filepath.Join(dir, "go.mod"), "-m", "-e", "-f", "{{.Path}} {{.Version}}"}
+	for _, l := range library.All {
+		args = slices.Concat(args, l.Paths(), l.Carriers)
+	}
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Dir, cmd.Env, cmd.Stderr = m.Dir, append(os.Environ(), "GOWORK=off", "GOFLAGS="), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	for line := range strings.Lines(string(out)) {
+		if fields := strings.Fields(line); len(fields) == 2 {
+			m.file.AddNewRequire(fields[0], fields[1], true)
+		}
+	}
+	return nil
+}
