@@ -298,6 +298,11 @@ func TestStreamWaitsForTheOutcomeOfItsLastCall(t *testing.T) {
 		require.ErrorContains(t, s.Stop(ctx), "the last call for orders has no outcome")
 		close(let)
 		require.NoError(t, s.Stop(t.Context()))
+		require.Equal(t, ledger.Totals{Sent: batch}, s.Totals(), "the topic may have been read back before this acknowledgement")
+
+		s = Start(newFakeEnv(t), "orders", func(context.Context, ...string) error { time.Sleep(time.Second); return nil })
+		synctest.Wait()
+		require.NoError(t, s.Stop(t.Context()))
 		require.Equal(t, ledger.Totals{Sent: batch, Acknowledged: batch}, s.Totals())
 	})
 }

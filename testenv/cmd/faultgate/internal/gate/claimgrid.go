@@ -44,7 +44,7 @@ func (g ClaimGrid) Title() string { return version(g.Broker, g.BrokerVersion) }
 // Claimed reports whether the cell belongs to a claim grid.
 func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
 
-func (c Cell) subject() Subject { return Subject{c.Subject, c.Client, c.ClientVersion} }
+func (c Cell) subject() Subject { return Subject{c.Subject, c.Client, c.Version()} }
 
 // ClaimGrids returns a grid for each version of a broker. A cell without a broker version, as of a
 // claim that does not apply to a client, is in all grids of its broker.
@@ -95,8 +95,8 @@ func (r *Report) claimGrid(broker, brokerVersion string, own []int) ClaimGrid {
 	for _, n := range own {
 		c := r.Cells[n]
 		texts[c.ClaimID] = cmp.Or(texts[c.ClaimID], c.Claim)
-		if client := versionless(c.subject()); !slices.Contains(versions[client], c.ClientVersion) {
-			versions[client] = append(versions[client], c.ClientVersion)
+		if client := versionless(c.subject()); !slices.Contains(versions[client], c.Version()) {
+			versions[client] = append(versions[client], c.Version())
 		}
 	}
 	for client, all := range versions {

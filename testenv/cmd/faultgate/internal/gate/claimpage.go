@@ -132,6 +132,7 @@ func (c Cell) account() string {
 	var b strings.Builder
 	for _, item := range []struct{ name, text string }{
 		{"What was seen", escape.Markdown(c.Reason)}, {"Why", escape.Markdown(c.KnownBad)},
+		{"Failed checks", escape.Markdown(c.CheckLabels())},
 		{"Fails in some runs only", escape.Markdown(c.Sometimes)},
 		{"What helps", escape.Markdown(c.Helps)}, {"Reported", escape.Link(c.Reported)},
 	} {

@@ -23,8 +23,14 @@ const (
 	Holds Kind = "holds"
 )
 
-// kinds has those that need a reader first.
-var kinds = []Kind{Regressed, Environment, Slower, Fixed, Unchanged, Holds, NotRun}
+// Reports for people show these two in place of Unchanged.
+const (
+	failingOnBoth Kind = "failing on both sides"
+	flaky         Kind = "flaky"
+)
+
+// labels has those that need a reader first.
+var labels = []Kind{Regressed, Environment, flaky, Slower, Fixed, failingOnBoth, Unchanged, Holds, NotRun}
 
 // A recovery is slower if it takes twice as long and this much longer, in ms.
 const slowerBy = 1000
@@ -40,24 +46,13 @@ type Change struct {
 	// BaseRuns and HeadRuns say how often it ran.
 	BaseRuns Runs `json:"base_runs"`
 	HeadRuns Runs `json:"head_runs"`
+	// Checks are the failures of both sides, counted.
+	Checks []CheckCount `json:"checks,omitempty"`
+	// FailsOnBoth marks an unchanged case that failed on both sides, and Flaky one that failed on one
+	// side, too rarely to count.
+	FailsOnBoth bool `json:"fails_on_both,omitempty"`
+	Flaky       bool `json:"flaky,omitempty"`
 }
-
-// Runs are those of one test under one set of versions.
-type Runs struct {
-	All int `json:"all"`
-	// Worst are those with the verdict of the worst.
-	Worst int `json:"worst"`
-	// failures are those in which the claim did not hold.
-	failures []*Cell
-}
-
-// neverBegan reports whether the test failed in each of several runs before it came to a fault. Where the other
-// version recovers, this one does not work with the broker. Once may be a busy machine.
-func (r *Runs) neverBegan() bool {
-	return r.All > 1 && len(r.failures) == r.All && all(r.failures, beforeFault)
-}
-
-func beforeFault(c *Cell) bool { return c.ReasonKind == evidence.BeforeFault }
 
 // Comparison is what a change of versions does to the cases.
 type Comparison struct {
@@ -68,6 +63,10 @@ type Comparison struct {
 	Other []Failure `json:"other"`
 	// Untested are the changed clients without a verdict. With any, the comparison does not allow.
 	Untested []Untested `json:"untested,omitempty"`
+	// FailingOnBoth counts the changes with FailsOnBoth.
+	FailingOnBoth int `json:"failing_on_both,omitempty"`
+
+	interrupted bool
 }
 
 // Untested is a changed client for which no case reached a verdict.
@@ -79,15 +78,9 @@ type Untested struct {
 	Reason string `json:"reason"`
 }
 
-// Unsettled returns the names of the cases that need one more run on both sides.
-func (c *Comparison) Unsettled() []string {
-	var names []string
-	for _, ch := range c.Changes {
-		if ch.mayNotWork() && ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 {
-			names = append(names, ch.Case)
-		}
-	}
-	return slices.Compact(names)
+// String returns "MODULE BASE to HEAD".
+func (u Untested) String() string {
+	return u.Module + " " + cmp.Or(u.Base, "(none)") + " to " + cmp.Or(u.Head, "(none)")
 }
 
 // CompareFailures is [Compare] with a base that ran only the cases that [Report.Failing] names of head.
@@ -123,17 +116,27 @@ func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Compari
 			set(at[k], &cell)
 		}
 	}
-	put(b.Cells, func(ch *Change, cell *Cell) { ch.Base = ch.BaseRuns.worst(ch.Base, cell) })
-	put(h.Cells, func(ch *Change, cell *Cell) { ch.Head = ch.HeadRuns.worst(ch.Head, cell) })
+	put(b.Cells, func(ch *Change, cell *Cell) { ch.BaseRuns.cells = append(ch.BaseRuns.cells, cell) })
+	put(h.Cells, func(ch *Change, cell *Cell) { ch.HeadRuns.cells = append(ch.HeadRuns.cells, cell) })
 	for _, ch := range order {
+		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
+		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.Kind = judge(ch)
+		if ch.Kind == Unchanged {
+			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
+			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), (*Cell).holds)
+		}
+		if ch.FailsOnBoth {
+			c.FailingOnBoth++
+		}
 		c.Changes = append(c.Changes, *ch)
 	}
 	slices.SortStableFunc(c.Changes, func(x, y Change) int {
-		return cmp.Or(cmp.Compare(slices.Index(kinds, x.Kind), slices.Index(kinds, y.Kind)), cmp.Compare(x.Case, y.Case))
+		return cmp.Or(cmp.Compare(slices.Index(labels, x.Label()), slices.Index(labels, y.Label())), cmp.Compare(x.Case, y.Case))
 	})
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
 	if b.Interrupted || h.Interrupted {
+		c.interrupted = true
 		c.Other = append(c.Other, Failure{Output: "the comparison was interrupted, so this is not all"})
 	}
 	return c
@@ -151,83 +154,60 @@ func (ch *Change) kind() Kind {
 		return Fixed
 	case leftOut(base) && head.holds():
 		return Holds
-	case !reached(base) || !reached(head):
+	case ch.heaviest().weight() > tolerated:
+		return ch.kindOfNewFailure()
+	case !reached(base) || !reached(head), ch.failsInOwnCode():
 		return Environment
-	}
-	switch was, is := base.holds(), head.holds(); {
-	case (!was || !is) && ch.sometimes():
-		return Unchanged
-	case was && !is:
-		return Regressed
-	case !was && is:
+	case base.Fails() && head.holds() && !all(ch.Checks, ch.expectedToVary):
 		return Fixed
-	case !is && 2*(ch.BaseRuns.All-len(ch.BaseRuns.failures)) >= ch.BaseRuns.All && ch.HeadRuns.Worst == ch.HeadRuns.All:
-		return Regressed // it recovered in half of the runs or more, and does no more; once may be chance
-	// Where the new version always fails as listed, the old one may have failed before that wait.
-	case !is && !all(ch.HeadRuns.failures, (*Cell).Accepted) && !ch.sameFailure():
-		return Environment
-	case is && base.RecoveryMS != nil && head.RecoveryMS != nil &&
+	case base.holds() && head.holds() && base.RecoveryMS != nil && head.RecoveryMS != nil &&
 		*head.RecoveryMS > 2**base.RecoveryMS && *head.RecoveryMS-*base.RecoveryMS > slowerBy:
 		return Slower
 	}
 	return Unchanged
 }
 
-// sometimes reports whether the claim is listed as one that fails at times, and each failure is that one:
-// whether it came in a run then says nothing. What the new version alone is listed for excuses no failure
-// of it.
-func (ch *Change) sometimes() bool {
-	wait := ch.Base.Sometimes
-	if ch.Head.holds() {
-		wait = cmp.Or(wait, ch.Head.Sometimes)
+// kindOfNewFailure judges a case in which a failure counts against head.
+func (ch *Change) kindOfNewFailure() Kind {
+	n := ch.heaviest()
+	unknownOnBase := all(ch.BaseRuns.verdicts(), (*Cell).endedEarly) && !n.Symptom.Conclusive()
+	switch {
+	case unknownOnBase && ch.headFailsAsListed():
+		return Unchanged
+	case unknownOnBase, n.weight() == doubtful:
+		return Environment
 	}
-	return wait != "" && all(slices.Concat(ch.BaseRuns.failures, ch.HeadRuns.failures), func(c *Cell) bool {
-		return !reached(c) || evidence.FailsAt(wait, c.FailedWait, c.Reason)
+	return Regressed
+}
+
+// failsInOwnCode reports whether both sides failed outside any wait, which says nothing about the client.
+func (ch *Change) failsInOwnCode() bool {
+	return all([]*Cell{ch.Base, ch.Head}, func(c *Cell) bool {
+		return len(c.FailedChecks) == 0 && (c.ReasonKind == evidence.Asserted || c.ReasonKind == evidence.Panicked)
 	})
 }
 
-func all(cells []*Cell, is func(*Cell) bool) bool {
-	return !slices.ContainsFunc(cells, func(c *Cell) bool { return !is(c) })
+// expectedToVary reports whether a failure's absence on head is no sign of a fix.
+func (ch *Change) expectedToVary(n CheckCount) bool {
+	return n.sometimes || n.example.Follows != "" || ch.Head.listsSometimes(n.example)
+}
+
+// headFailsAsListed reports whether every failure of head is listed, or a consequence.
+func (ch *Change) headFailsAsListed() bool {
+	return all(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || n.example.Listed || n.example.Follows != "" })
+}
+
+// NothingPassed reports whether head never passed and has an unlisted failure in common with base.
+// A broken adapter or machine looks like that, so it is no ground for allowing.
+func (c *Comparison) NothingPassed() bool {
+	return !c.Blocks() && all(c.Changes, func(ch Change) bool { return count(ch.HeadRuns.cells, (*Cell).holds) == 0 }) &&
+		slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() })
 }
 
 // holds reports whether the claim held and the test passed. That a claim holds although it is
 // listed as known-bad fails the test, but not the client.
 func (c *Cell) holds() bool {
 	return c != nil && c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
-}
-
-// sameFailure reports whether both fail in the same wait. A failure of the test's own code on
-// both sides says nothing about the client.
-func (ch *Change) sameFailure() bool {
-	own := ch.Base.ReasonKind == evidence.Asserted || ch.Base.ReasonKind == evidence.Panicked
-	return !own && ch.Base.ReasonKind == ch.Head.ReasonKind && ch.Base.FailedWait == ch.Head.FailedWait
-}
-
-// worst counts one more run, and says whether it or the worst so far is what counts of them:
-// of recoveries the slowest.
-func (r *Runs) worst(a, b *Cell) *Cell {
-	rank := func(c *Cell) int {
-		if c.Verdict == evidence.Recovered && !c.holds() {
-			return 0
-		}
-		return slices.Index([]evidence.Verdict{evidence.NotRecovered, evidence.Environment, evidence.NotRun, evidence.Recovered}, c.Verdict)
-	}
-	r.All++
-	if !b.holds() {
-		r.failures = append(r.failures, b)
-	}
-	switch {
-	case a == nil || rank(b) < rank(a):
-		r.Worst = 1
-		return b
-	case rank(b) > rank(a):
-		return a
-	}
-	r.Worst++
-	if a.RecoveryMS != nil && b.RecoveryMS != nil && *b.RecoveryMS > *a.RecoveryMS {
-		return b
-	}
-	return a
 }
 
 // leftOut reports whether the test has said itself that it cannot run here.
@@ -260,12 +240,12 @@ func (c *Comparison) Blocks() bool {
 }
 
 // ExitCode is 1 to block; 3 if nothing is worse as far as there are verdicts, but one is
-// missing; 4 if nothing was compared; 0 to allow.
+// missing or nothing passed; 4 if nothing was compared; 0 to allow.
 func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return ExitFailed
-	case len(c.Other) > 0 || len(c.Untested) > 0 || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment }):
+	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment }):
 		return ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return ExitNothingRan

@@ -66,9 +66,9 @@ func TestChangeIsJudgedByMoreThanItsVerdicts(t *testing.T) {
 func TestClaimThatFailsWithBothIsExplainedUnlessItIsListed(t *testing.T) {
 	fails := Cell{Case: "orders/late", Verdict: evidence.NotRecovered, Result: failed, ReasonKind: evidence.WaitFailed, FailedWait: "it sends", Reason: "it sends: not within 5s"}
 	both := NewReport()
-	both.Cells = []Cell{fails}
+	both.Cells = []Cell{fails, {Case: "orders/other", Test: "Other", Verdict: evidence.Recovered}}
 	c := Compare("base", "head", both, both)
-	const why = "orders/late: unchanged: it fails with both, so nothing after this wait was compared: it sends: not within 5s\n"
+	const why = "orders/late: failing on both sides: the remaining checks did not run: it sends: not within 5s\n"
 	require.Equal(t, ExitOK, c.ExitCode())
 	require.Contains(t, c.Text(), why)
 	require.Contains(t, c.Markdown(), why)

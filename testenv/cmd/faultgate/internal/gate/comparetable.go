@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,11 +18,11 @@ func (c *Comparison) Text() string {
 	if len(c.Changes) > 0 {
 		b.WriteString(forTerminal(c.table(escape.Terminal)) + "\n\n")
 	}
-	for _, ch := range c.explained() {
-		b.WriteString(line("%s: %s: %s", ch.Case, ch.Kind, ch.Reason()))
+	for _, detail := range c.Details() {
+		b.WriteString(line("%s", detail))
 	}
 	b.WriteString(list("no verdict", c.Other))
-	b.WriteString(c.Closing() + "\n")
+	b.WriteString(line("%s", c.Closing()))
 	return b.String()
 }
 
@@ -32,13 +33,13 @@ func (c *Comparison) Markdown() string {
 	if len(c.Changes) > 0 {
 		b.WriteString(c.table(escape.Markdown).RenderMarkdown() + "\n\n")
 	}
-	for _, ch := range c.explained() {
-		b.WriteString(item("%s: %s: %s", ch.Case, ch.Kind, ch.Reason()))
+	for _, detail := range c.Details() {
+		b.WriteString(item("%s", detail))
 	}
 	for _, f := range c.Other {
 		b.WriteString(item("%s\n%s", f.heading("no verdict"), f.Output))
 	}
-	b.WriteString("\n" + c.Closing() + "\n")
+	b.WriteString("\n" + escape.Markdown(c.Closing()) + "\n")
 	return b.String()
 }
 
@@ -47,20 +48,42 @@ func item(format string, args ...any) string {
 	return "- " + escape.Markdown(strings.TrimSpace(fmt.Sprintf(format, args...))) + "\n"
 }
 
-// explained are the changes that need a reason.
-func (c *Comparison) explained() []Change {
-	var some []Change
+// Details returns a line for each untested client, each reason, and each count of a failed check.
+func (c *Comparison) Details() []string {
+	var lines []string
+	for _, u := range c.Untested {
+		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
+	}
 	for _, ch := range c.Changes {
-		if ch.Kind == Regressed || ch.Kind == Environment || ch.failsAnyway() {
-			some = append(some, ch)
+		if ch.Kind == Regressed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed() {
+			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Case, ch.Label(), ch.Reason()))
+		}
+		for _, n := range ch.Checks {
+			lines = append(lines, fmt.Sprintf("%s: %v", ch.Case, n))
 		}
 	}
-	return some
+	for _, ch := range c.Changes {
+		for i, cell := range []*Cell{ch.Base, ch.Head} {
+			if cell == nil || cell.BuiltOn == "" {
+				continue
+			}
+			if text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client, cell.BuiltOn); !slices.Contains(lines, text) {
+				lines = append(lines, text)
+			}
+		}
+	}
+	return lines
 }
 
-// failsAnyway reports whether a claim that is not listed as failing holds with neither version.
-func (ch Change) failsAnyway() bool {
-	return ch.Kind == Unchanged && reached(ch.Base) && reached(ch.Head) && !ch.Base.holds() && !ch.Head.holds() && !ch.Head.Accepted()
+// Label returns the kind for people: it tells unchanged cases that fail from those that pass.
+func (ch Change) Label() Kind {
+	switch {
+	case ch.FailsOnBoth:
+		return failingOnBoth
+	case ch.Flaky:
+		return flaky
+	}
+	return ch.Kind
 }
 
 // Title is the decision, and on what.
@@ -71,7 +94,7 @@ func (c *Comparison) Title() string {
 func (c *Comparison) table(shown func(string) string) table.Writer {
 	rows := make([][]string, len(c.Changes))
 	for i, ch := range c.Changes {
-		rows[i] = each(shown, string(ch.Kind), ch.Case, ch.broker(), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns))
+		rows[i] = each(shown, string(ch.Label()), ch.Case, ch.broker(), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns))
 	}
 	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
 }
@@ -98,11 +121,17 @@ func verdictOf(c *Cell, runs Runs) string {
 
 // Reason is that of head, else that of base. Where one side has no verdict, its reason comes first.
 func (ch Change) Reason() string {
-	if ch.Kind == Environment && reached(ch.Base) && reached(ch.Head) {
+	switch n := ch.heaviest(); {
+	case ch.Kind == Regressed && n.example.Reason != "":
+		return n.example.Reason
+	case ch.Kind == Environment && n.weight() == doubtful:
+		return "only head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
+	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():
 		return fmt.Sprintf("it fails with both, but not in the same wait of the client: %s; and with base: %s", ch.Head.Reason, ch.Base.Reason)
-	}
-	if ch.failsAnyway() {
-		return "it fails with both, so nothing after this wait was compared: " + ch.Head.Reason
+	case ch.FailsOnBoth && ch.Head.endedEarly():
+		return "the remaining checks did not run: " + ch.Head.Reason
+	case ch.Flaky && len(ch.Checks) == 0:
+		return "one run failed before the fault"
 	}
 	sides := []*Cell{ch.Head, ch.Base}
 	if ch.Kind == Environment && reached(ch.Head) {
@@ -119,40 +148,33 @@ func (ch Change) Reason() string {
 	return "no reason was given"
 }
 
-// Closing counts the changes, in a line.
+const nothingPassed = "no case passed with head, so the comparison shows nothing"
+
+// Closing counts the changes and names the untested clients, in a line.
 func (c *Comparison) Closing() string {
-	counts := map[Kind]int{}
-	for _, ch := range c.Changes {
-		counts[ch.Kind]++
-	}
-	var parts []string
-	for _, k := range kinds {
-		if counts[k] > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", counts[k], k))
+	var counts []string
+	for _, label := range labels {
+		if n := count(c.Changes, func(ch Change) bool { return ch.Label() == label }); n > 0 {
+			counts = append(counts, fmt.Sprintf("%d %s", n, label))
 		}
 	}
-	if len(parts) == 0 {
-		return "no case was run"
+	parts := []string{cmp.Or(strings.Join(counts, ", "), "no case was run")}
+	for _, u := range c.Untested {
+		parts = append(parts, "not tested: "+u.String())
 	}
-	closing := strings.Join(parts, ", ")
+	if c.NothingPassed() {
+		parts = append(parts, nothingPassed)
+	}
 	// A single run may fail, or be slower, by chance.
-	once := func(k Kind) bool {
-		return slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == k && ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 })
+	once := func(ch Change) bool { return ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 }
+	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Regressed && once(ch) && ch.unsettled() }) {
+		parts = append(parts, "to see whether it fails each time, compare that case again with -- -count=5")
 	}
-	if once(Regressed) {
-		closing += "; to see whether it fails each time, compare that case again with -- -count=5"
+	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Slower && once(ch) }) {
+		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
-	if once(Slower) {
-		closing += "; a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5"
+	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.holds() || ch.Head.holds()) }) {
+		parts = append(parts, "one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3")
 	}
-	if slices.ContainsFunc(c.Changes, Change.mayNotWork) {
-		closing += "; one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3"
-	}
-	return closing
-}
-
-// mayNotWork reports whether one side failed before any fault in its only run, and the other recovered.
-func (ch Change) mayNotWork() bool {
-	once := func(r Runs) bool { return r.All == 1 && all(r.failures, beforeFault) }
-	return ch.Kind == Environment && (ch.Base.holds() && once(ch.HeadRuns) || ch.Head.holds() && once(ch.BaseRuns))
+	return strings.Join(parts, "; ")
 }

@@ -78,10 +78,10 @@ func (c *Control) shows(cell Cell) bool {
 	switch {
 	case cell.Verdict != evidence.NotRecovered:
 		return false
-	case c.At.Open != "":
-		return cell.Accepted()
-	case c.At.Fails != "":
-		return evidence.FailsAt(c.At.Fails, cell.FailedWait, cell.Reason)
+	case c.At.Open != "" && !cell.Accepted():
+		return false
+	case c.At.NamesCheck(), c.At.Symptom != "":
+		return cell.has(c.At.Describes)
 	}
 	return cell.ReasonKind != evidence.Asserted && cell.ReasonKind != evidence.Panicked
 }

@@ -15,7 +15,7 @@ import (
 type run struct{ pkg, test, with, client, broker, runtime string }
 
 func runOf(c Cell) run {
-	return run{c.Package, c.Test, c.With, c.ClientVersion, c.BrokerVersion, c.Runtime}
+	return run{c.Package, c.Test, c.With, c.Version(), c.BrokerVersion, c.Runtime}
 }
 
 func (r run) String() string {

@@ -48,6 +48,8 @@ type Cell struct {
 	// the wait that failed. Both are empty in reports of a testenv that did not report them.
 	ReasonKind evidence.ReasonKind `json:"reason_kind,omitempty"`
 	FailedWait string              `json:"failed_wait,omitempty"`
+	// FailedChecks are all failures of the run, in order. Reports of earlier versions have none.
+	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
 	// Replay is the command that runs a failed case again.
 	Replay string `json:"replay,omitempty"`
 	// Output is the end of what a failed test has printed, where the reason is an

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -34,6 +35,9 @@ func (r *Report) Print(w io.Writer) error {
 		if c.Reason != "" {
 			b.WriteString(line("%s: %s: %s", name, c.Verdict, c.Reason))
 			b.WriteString(indented(c.Output))
+		}
+		if len(c.FailedChecks) > 0 {
+			b.WriteString(line("%s: failed checks: %s", name, c.CheckLabels()))
 		}
 		if c.Replay != "" {
 			b.WriteString(line("%s: replay: %s", name, c.Replay))
@@ -174,7 +178,15 @@ func (r *Report) Closing() string {
 // ClientName is the client's name as people say it.
 func (c Cell) ClientName() string { return evidence.LibraryName(c.Client) }
 
-func (c Cell) client() string { return version(c.ClientName(), c.ClientVersion) }
+// Version returns the client's version, and for a wrapper the libraries under it.
+func (c Cell) Version() string {
+	if c.BuiltOn == "" {
+		return c.ClientVersion
+	}
+	return version(strings.TrimPrefix(c.ClientVersion, "unversioned"), "with "+c.BuiltOn)
+}
+
+func (c Cell) client() string { return version(c.ClientName(), c.Version()) }
 
 func version(name, version string) string { return strings.TrimSpace(name + " " + version) }
 
@@ -225,7 +237,7 @@ func (p Progress) String() string {
 	switch {
 	case p.Cell != nil:
 		s += p.Cell.Case
-		for _, with := range []string{p.Cell.client(), p.BuiltOn, version(p.Cell.Broker, p.Cell.BrokerVersion)} {
+		for _, with := range []string{version(p.Cell.ClientName(), p.Cell.ClientVersion), cmp.Or(p.Cell.BuiltOn, p.BuiltOn), version(p.Cell.Broker, p.Cell.BrokerVersion)} {
 			if with != "" {
 				s += ", " + with
 			}

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math"
 	"regexp"
@@ -145,13 +146,18 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
 		listing: listing{t.attrs["known_bad_at"], t.attrs["known_good_at"]},
 	}
+	var bad []Failure
+	if v := t.attrs["failed_checks"]; v != "" {
+		if err := json.Unmarshal([]byte(v), &cell.FailedChecks); err != nil {
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute failed_checks: %v", err)})
+		}
+	}
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
-		if cell.ReasonKind == evidence.Asserted {
+		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {
 			cell.Output = assertion(t.output)
 		}
 	}
-	var bad []Failure
 	number := func(name, value string) *int64 {
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {

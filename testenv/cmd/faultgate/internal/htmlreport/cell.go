@@ -91,7 +91,7 @@ func cellOf(c gate.Cell, number int, dir string) *cell {
 		return m.outcome == c.Outcome()
 	})
 	v.Mood = moods[v.rank].Mood
-	client := strings.TrimSpace(c.ClientName() + " " + c.ClientVersion)
+	client := strings.TrimSpace(c.ClientName() + " " + c.Version())
 	if broker := strings.TrimSpace(c.Broker + " " + c.BrokerVersion); broker == "" {
 		v.Versions = client
 	} else {

@@ -53,18 +53,23 @@ func grids(cells []*cell) []grid {
 }
 
 func gridOf(cells []*cell) grid {
-	severalRuntimes := slices.ContainsFunc(cells, func(c *cell) bool { return c.Runtime != cells[0].Runtime })
+	started := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool { return c.BrokerVersion == "" })
+	severalRuntimes := slices.ContainsFunc(started, func(c *cell) bool { return c.Runtime != started[0].Runtime })
 	columnOf := func(c *cell) column {
-		col := column{or(c.ClientVersion, "any client"), or(c.BrokerVersion, "no broker"), ""}
-		if severalRuntimes {
+		col := column{or(c.Version(), "any client"), or(c.BrokerVersion, "no broker"), ""}
+		if severalRuntimes && c.BrokerVersion != "" {
 			col.Runtime = or(c.Runtime, "no runtime")
 		}
 		return col
 	}
+	// A case that started no broker is shown in its client's columns.
+	belongs := func(c *cell, col column) bool {
+		return col == columnOf(c) || c.BrokerVersion == "" && (c.Version() == "" || c.Version() == col.Client)
+	}
 	var g grid
-	for _, c := range cells {
-		if col := columnOf(c); !slices.Contains(g.Columns, col) {
-			g.Columns = append(g.Columns, col)
+	for _, c := range slices.Concat(started, cells) {
+		if !slices.ContainsFunc(g.Columns, func(col column) bool { return belongs(c, col) }) {
+			g.Columns = append(g.Columns, columnOf(c))
 		}
 	}
 	slices.SortFunc(g.Columns, func(a, b column) int {
@@ -85,8 +90,11 @@ func gridOf(cells []*cell) grid {
 	for _, s := range sections(cells) {
 		r := row{Case: s.Name, Cells: make([][]*cell, len(g.Columns))}
 		for _, c := range s.Cells {
-			i := slices.Index(g.Columns, columnOf(c))
-			r.Cells[i] = append(r.Cells[i], c)
+			for i, col := range g.Columns {
+				if belongs(c, col) {
+					r.Cells[i] = append(r.Cells[i], c)
+				}
+			}
 		}
 		g.Rows = append(g.Rows, r)
 	}

@@ -32,3 +32,12 @@ func TestDurationsAreInTheUnitThatFits(t *testing.T) {
 		require.Equal(t, strings.ReplaceAll(want, " ", "\u00a0"), duration(ms))
 	}
 }
+
+func TestSkippedClaimOfAWrapperIsInTheColumnOfItsLibrary(t *testing.T) {
+	skipped := gate.Cell{Case: "a/skipped", Broker: "kafka", ClientVersion: "unversioned", BuiltOn: "sarama v1.60.0"}
+	ran := skipped
+	ran.Case, ran.BrokerVersion, ran.Runtime = "a/ran", "3.9.2", "process"
+	g := gridOf([]*cell{cellOf(skipped, 1, "."), cellOf(ran, 2, ".")})
+	require.Equal(t, []column{{"with sarama v1.60.0", "3.9.2", ""}}, g.Columns)
+	require.Len(t, g.Rows[1].Cells[0], 1)
+}

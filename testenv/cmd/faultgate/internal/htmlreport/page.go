@@ -24,6 +24,8 @@ type Page struct {
 	Code  int
 	// Lead is a sentence below it, or empty.
 	Lead string
+	// Details are lines for the summary, such as the counts of a comparison.
+	Details []string
 	// Dir is where the page will be: links to artifacts are relative to it. Empty is
 	// the current directory.
 	Dir string
@@ -61,6 +63,7 @@ func Write(w io.Writer, p Page) error {
 type view struct {
 	Style       template.CSS
 	Title, Lead string
+	Details     []string
 	Size        string
 	Times       []part
 	Made        time.Time
@@ -106,7 +109,7 @@ func viewOf(p Page, dir string) view {
 	}
 	end := conclusions[p.Code]
 	v := view{
-		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Made: p.Made, Times: partsOf(r.Spent()),
+		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Details: p.Details, Made: p.Made, Times: partsOf(r.Spent()),
 		Interrupted: r.Interrupted, Origins: r.Origins, Failures: r.Failures, Environment: r.Environment,
 	}
 	counts := map[gate.Outcome]int{}

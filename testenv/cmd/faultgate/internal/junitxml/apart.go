@@ -13,7 +13,7 @@ type ranAs struct{ pkg, name, client, broker, runtime, with string }
 
 func ranAsOf(c gate.Cell) ranAs {
 	return ranAs{
-		c.Package, c.Case, strings.TrimSpace(c.ClientName() + " " + c.ClientVersion),
+		c.Package, c.Case, strings.TrimSpace(c.ClientName() + " " + c.Version()),
 		strings.TrimSpace(c.Broker + " " + c.BrokerVersion), c.Runtime, c.With,
 	}
 }

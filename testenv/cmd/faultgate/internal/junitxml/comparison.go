@@ -3,6 +3,7 @@ package junitxml
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"github.com/jstemmer/go-junit-report/v2/junit"
@@ -28,13 +29,26 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 		s.AddTestcase(t)
 	}
 	s.Time = seconds(total)
-	return write(w, together(total, s, beside(nil, c.Other)))
+	s.AddProperty("summary", c.Closing())
+	s.AddProperty("failing_on_both", strconv.Itoa(c.FailingOnBoth))
+	others := beside(nil, c.Other)
+	for _, u := range c.Untested {
+		t := other(gate.Failure{Test: u.Module})
+		t.Error = &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
+		others.AddTestcase(t)
+	}
+	if c.NothingPassed() {
+		t := other(gate.Failure{})
+		t.Error = &junit.Result{Message: c.Closing()}
+		others.AddTestcase(t)
+	}
+	return write(w, together(total, s, others))
 }
 
 func change(ch gate.Change) junit.Testcase {
 	t := junit.Testcase{Name: ch.Case, Time: seconds(elapsed(ch))}
 	var details strings.Builder
-	fmt.Fprintf(&details, "test: %s\nchange: %s\n", ch.Test, ch.Kind)
+	fmt.Fprintf(&details, "test: %s\nchange: %s\n", ch.Test, ch.Label())
 	for _, side := range []struct {
 		name string
 		cell *gate.Cell
@@ -42,10 +56,16 @@ func change(ch gate.Change) junit.Testcase {
 		if side.cell != nil {
 			t.Classname = side.cell.Package
 			details.WriteString(side.name + " " + verdictOf(*side.cell))
+			if side.cell.BuiltOn != "" {
+				fmt.Fprintf(&details, "built on: %s\n", side.cell.BuiltOn)
+			}
 		}
 	}
+	for _, n := range ch.Checks {
+		fmt.Fprintln(&details, n)
+	}
 	t.SystemOut = &junit.Output{Data: legal(details.String())}
-	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Kind, ch.Reason()), Type: string(ch.Kind), Data: legal(ch.Reason())}
+	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Label(), ch.Reason()), Type: string(ch.Kind), Data: legal(ch.Reason())}
 	switch {
 	case ch.Kind == gate.Regressed:
 		t.Failure = result

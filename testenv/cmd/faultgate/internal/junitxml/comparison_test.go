@@ -46,7 +46,7 @@ func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
 	require.Equal(t, "3.000", cases[at["a-regressed"]].Time)
 	require.Equal(t, "environment: as head is", cases[at["b-untold"]].Error.Message)
 	require.Equal(t, "environment: it ran on one side only", cases[at["c-one-side"]].Error.Message)
-	require.Equal(t, "unchanged: it fails with both, so nothing after this wait was compared: as head is", cases[at["e-dead-before"]].Skipped.Message)
+	require.Equal(t, "failing on both sides: the remaining checks did not run: as head is", cases[at["e-dead-before"]].Skipped.Message)
 	require.Equal(t, "undefined: x", d.Suites[1].Cases[0].Error.Text)
 }
 
@@ -71,4 +71,22 @@ func TestCombinationThatIsNotAsListedIsAFailure(t *testing.T) {
 	require.Equal(t, "client v0.21.0 is listed as holding", cases[1].Name)
 	require.Equal(t, "not as listed: listed as holding, but: dead", cases[1].Failure.Message)
 	require.Equal(t, "no engine answers", cases[2].Error.Text)
+}
+
+func TestUntestedClientIsAnError(t *testing.T) {
+	c := &gate.Comparison{Untested: []gate.Untested{{Module: "sarama", Base: "v1.0.0", Head: "v1.1.0", Reason: "too old"}}}
+	d := readBack(t, func(w io.Writer) error { return WriteComparison(w, c) })
+	require.Equal(t, 1, d.Errors)
+	require.Equal(t, "sarama", d.Suites[0].Cases[0].Name)
+	require.Equal(t, "too old", d.Suites[0].Cases[0].Error.Text)
+}
+
+func TestLibraryUnderAWrapperIsNamed(t *testing.T) {
+	r := &gate.Report{Cells: []gate.Cell{{Case: "a/b", Verdict: evidence.Recovered, BuiltOn: "sarama v1.60.0"}}}
+	for _, write := range []func(io.Writer) error{
+		func(w io.Writer) error { return Write(w, r) },
+		func(w io.Writer) error { return WriteComparison(w, gate.Compare("old", "new", r, r)) },
+	} {
+		require.Contains(t, readBack(t, write).Suites[0].Cases[0].SystemOut, "sarama v1.60.0")
+	}
 }

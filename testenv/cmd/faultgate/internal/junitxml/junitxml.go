@@ -74,7 +74,7 @@ func suiteName(c gate.Cell) string {
 	var b strings.Builder
 	b.WriteString(path.Base(c.Package))
 	for _, part := range []struct{ before, text, after string }{
-		{": ", strings.TrimSpace(c.ClientName() + " " + c.ClientVersion), ""},
+		{": ", strings.TrimSpace(c.ClientName() + " " + c.Version()), ""},
 		{" on ", strings.TrimSpace(c.Broker + " " + c.BrokerVersion), ""},
 		{" (", c.Runtime, ")"},
 		{" [", c.With, "]"},
@@ -89,7 +89,7 @@ func suiteName(c gate.Cell) string {
 func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsuite {
 	s := junit.Testsuite{Name: name, Package: cells[0].Package}
 	for _, p := range []struct{ name, value string }{
-		{"client", cells[0].Client}, {"client_version", cells[0].ClientVersion},
+		{"client", cells[0].Client}, {"client_version", cells[0].ClientVersion}, {"built_on", cells[0].BuiltOn},
 		{"broker", cells[0].Broker}, {"broker_version", cells[0].BrokerVersion},
 		{"runtime", cells[0].Runtime}, {"with", cells[0].With},
 	} {
@@ -138,7 +138,7 @@ func details(c gate.Cell) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "test: %s\n", c.Test)
 	for _, line := range []struct{ name, value string }{
-		{"client", strings.TrimSpace(c.Client + " " + c.ClientVersion)}, {"broker", strings.TrimSpace(c.Broker + " " + c.BrokerVersion)},
+		{"client", strings.TrimSpace(c.Client + " " + c.Version())}, {"broker", strings.TrimSpace(c.Broker + " " + c.BrokerVersion)},
 		{"runtime", c.Runtime}, {"asked for", c.With},
 	} {
 		if line.value != "" {
@@ -150,7 +150,7 @@ func details(c gate.Cell) string {
 		fmt.Fprintf(&b, "evidence %s: %d\n", name, c.Evidence[name])
 	}
 	for _, line := range []struct{ name, value string }{
-		{"known-bad", c.KnownBad}, {"issue", c.Issue}, {"artifacts", c.Artifacts},
+		{"failed checks", c.CheckLabels()}, {"known-bad", c.KnownBad}, {"issue", c.Issue}, {"artifacts", c.Artifacts},
 	} {
 		if line.value != "" {
 			fmt.Fprintf(&b, "%s: %s\n", line.name, line.value)

@@ -1,0 +1,118 @@
+package gate
+
+import "slices"
+
+const (
+	// maxRuns is how often the gate runs a case at most.
+	maxRuns = 5
+	// confirmations is how many failures of head prove a regression if base has none.
+	confirmations = 3
+	// significance admits 4 failures of 5 against none, and 5 against 1.
+	significance = 0.025
+)
+
+// weight is how strongly the counts of a failure speak against head.
+type weight int
+
+const (
+	tolerated weight = iota // allows
+	doubtful                // leaves the comparison undecided
+	suspected               // blocks, unless further runs clear it
+	confirmed               // blocks
+)
+
+func (n CheckCount) weight() weight {
+	onlyHead := n.baseAsBad == 0
+	switch {
+	case !n.moreOnHead():
+		return tolerated
+	case n.chance() <= significance:
+		return confirmed
+	case n.example.Follows != "":
+		return tolerated // how far a stalled client gets varies from run to run
+	case onlyHead && n.Symptom.Conclusive() && n.sometimes:
+		return suspected // only the same failure on base clears it
+	case n.sometimes:
+		return tolerated
+	case onlyHead && (n.Symptom.Conclusive() || n.Head >= confirmations):
+		return confirmed
+	case onlyHead && n.HeadRuns < maxRuns, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
+		return suspected
+	case onlyHead && n.Head > 1:
+		return doubtful
+	}
+	return tolerated
+}
+
+func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
+
+// chance returns the probability that head gets at least its share of the failures if both sides are
+// equally flaky (Fisher's exact test, one-sided).
+func (n CheckCount) chance() float64 {
+	failures, ways := n.Head+n.baseAsBad, 0.0
+	for onHead := n.Head; onHead <= min(failures, n.HeadRuns); onHead++ {
+		ways += binomial(n.HeadRuns, onHead) * binomial(n.BaseRuns, failures-onHead)
+	}
+	return ways / binomial(n.HeadRuns+n.BaseRuns, failures)
+}
+
+func binomial(n, k int) float64 {
+	ways := 1.0
+	for i := range k {
+		ways *= float64(n-i) / float64(i+1)
+	}
+	return ways
+}
+
+// mayCount reports whether head is behind, and failing all the runs that are left would count against it.
+func (n CheckCount) mayCount(left int) bool {
+	worst := n
+	worst.Head, worst.HeadRuns, worst.BaseRuns = n.Head+left, n.HeadRuns+left, n.BaseRuns+left
+	return n.moreOnHead() && worst.weight() > tolerated
+}
+
+// heaviest returns the failure that speaks most against head, or a zero count if there is none.
+func (ch Change) heaviest() CheckCount {
+	var found CheckCount
+	for i, n := range ch.Checks {
+		if i == 0 || n.weight() > found.weight() {
+			found = n
+		}
+	}
+	return found
+}
+
+// Unsettled returns the names of the cases that need one more run on both sides. It is empty after
+// five runs, and as soon as one regression is certain.
+func (c *Comparison) Unsettled() []string {
+	var names []string
+	for _, ch := range c.Changes {
+		switch {
+		case c.interrupted, ch.Kind == Regressed && !ch.unsettled():
+			return nil
+		case ch.unsettled():
+			names = append(names, ch.Case)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (ch Change) unsettled() bool {
+	left := maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All)
+	switch {
+	case left <= 0, ch.heaviest().weight() == confirmed:
+		return false
+	case ch.mayNotWork():
+		return true
+	}
+	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool { return n.mayCount(left) })
+}
+
+// mayNotWork reports whether further runs can show if one side's failure before the fault was an accident.
+func (ch Change) mayNotWork() bool {
+	open := func(r, other Runs) bool {
+		return r.oneFalseStart() && !r.conclusive() && (other.All == 0 || len(other.verdicts()) > 0)
+	}
+	return ch.Kind == Environment && (open(ch.HeadRuns, ch.BaseRuns) || open(ch.BaseRuns, ch.HeadRuns))
+}

@@ -1,0 +1,135 @@
+package gate
+
+import (
+	"math"
+	"math/bits"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// runOfLetter returns the run that a letter stands for.
+func runOfLetter(letter byte) Cell {
+	stall := evidence.FailedCheck{Check: "consumer/resumes", Symptom: evidence.Stall, Reason: "no record came"}
+	loss := evidence.FailedCheck{Check: "topic/stored", Symptom: evidence.Loss, Reason: "5 records are lost"}
+	known := stall
+	known.Listed = true
+	fails := func(checks ...evidence.FailedCheck) Cell {
+		return Cell{Verdict: evidence.NotRecovered, Result: failed, FailedChecks: checks, Reason: checks[0].Reason}
+	}
+	c := map[byte]Cell{
+		'.': {Verdict: evidence.Recovered},
+		'~': {Verdict: evidence.Recovered, Sometimes: stall.Check},
+		'b': {Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault},
+		'e': {Verdict: evidence.Environment},
+		's': fails(stall),
+		'l': fails(loss),
+		'd': fails(evidence.FailedCheck{Check: stall.Check, Symptom: evidence.Duplicates}),
+		'k': fails(known),
+		'L': fails(known, loss),
+		'c': fails(known, evidence.FailedCheck{Check: "consumer/commits", Symptom: evidence.Stall, Follows: stall.Check}),
+	}[letter]
+	c.Case = "orders/one"
+	return c
+}
+
+// settle repeats as the gate does, with one letter for each run.
+func settle(base, head string) (c *Comparison, runs int) {
+	b, h := NewReport(), NewReport()
+	for ; c == nil || len(c.Unsettled()) > 0; runs++ {
+		b.Cells, h.Cells = append(b.Cells, runOfLetter(base[runs])), append(h.Cells, runOfLetter(head[runs]))
+		c = Compare("old", "new", b, h)
+	}
+	return c, runs
+}
+
+func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
+	for name, test := range map[string]struct{ base, head, decision, closing string }{
+		"both pass":                      {".", ".", "allow", "1 unchanged"},
+		"a fix":                          {"s", ".", "allow", "1 fixed"},
+		"a deterministic stall":          {"...", "sss", "block", "1 regressed"},
+		"a frequent stall":               {".....", "s.s.s", "block", "1 regressed"},
+		"an occasional stall":            {".....", "s..s.", "undecided", "1 environment"},
+		"a single stall":                 {".....", "s....", "allow", "1 flaky"},
+		"equally flaky":                  {".s", "s.", "allow", "1 failing on both sides"},
+		"sometimes becomes always":       {"~~~~", "ssss", "block", "1 regressed"},
+		"sometimes stays sometimes":      {"~~~", "s..", "allow", "1 flaky"},
+		"loss":                           {".", "l", "block", "1 regressed"},
+		"loss in a repeat":               {".s", "sl", "block", "1 regressed"},
+		"a known stall":                  {"k", "k", "allow", "1 failing on both sides"},
+		"loss behind it":                 {"k", "L", "block", "1 regressed"},
+		"another symptom":                {"k", "d", "block", "1 regressed"},
+		"another symptom than sometimes": {"~~~~~", "d....", "block", "1 regressed"},
+		"a milder symptom":               {"d", "k", "allow", "1 failing on both sides"},
+		"a consequence varies":           {"kkk", "ckk", "allow", "1 failing on both sides"},
+		"a new consequence each time":    {"kkkk", "cccc", "block", "1 regressed"},
+		"head never starts":              {"..", "bb", "block", "1 regressed"},
+		"base never starts":              {"bb", "..", "allow", "1 fixed"},
+		"one false start":                {"...", "b..", "allow", "1 flaky"},
+		"neither starts":                 {"b", "b", "undecided", "1 environment"},
+		"a repeat has no verdict":        {".e.", "sss", "block", "1 regressed"},
+		"nothing passes":                 {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, runs := settle(test.base, test.head)
+			require.Len(t, test.head, runs)
+			require.Equal(t, test.decision, c.Decision())
+			require.Equal(t, test.closing, c.Closing())
+		})
+	}
+}
+
+func TestPassingRunsDoNotEraseLoss(t *testing.T) {
+	b, h := NewReport(), NewReport()
+	for _, letter := range []byte("kLkkk") {
+		b.Cells, h.Cells = append(b.Cells, runOfLetter('k')), append(h.Cells, runOfLetter(letter))
+	}
+	c := Compare("old", "new", b, h)
+	require.True(t, c.Blocks())
+	for _, text := range []string{c.Text(), c.Markdown()} {
+		require.Contains(t, text, "regressed: 5 records are lost")
+		require.Contains(t, text, "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
+	}
+}
+
+// All 1024 sequences of five runs on each side are weighted by their probability.
+func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
+	for _, rate := range []float64{0.05, 0.2, 0.4, 0.5, 0.6, 0.8} {
+		blocks := 0.0
+		for sequence := range uint(1 << 10) {
+			letters := make([]byte, 10)
+			for i := range letters {
+				letters[i] = ".s"[sequence>>i&1]
+			}
+			if c, _ := settle(string(letters[:5]), string(letters[5:])); c.Blocks() {
+				failures := float64(bits.OnesCount(sequence))
+				blocks += math.Pow(rate, failures) * math.Pow(1-rate, 10-failures)
+			}
+		}
+		t.Logf("failure rate %.2f: blocks with probability %.4f", rate, blocks)
+		require.Less(t, blocks, 0.05)
+	}
+}
+
+func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
+	b, h := NewReport(), &Report{Cells: []Cell{runOfLetter('b')}}
+	require.Equal(t, []string{"orders/one"}, CompareFailures("old", "new", b, h).Unsettled())
+	b.Cells, h.Cells = append(b.Cells, runOfLetter('.')), append(h.Cells, runOfLetter('b'))
+	c := CompareFailures("old", "new", b, h)
+	require.Empty(t, c.Unsettled())
+	require.True(t, c.Blocks())
+}
+
+func TestUntestedClientIsNeverAllowed(t *testing.T) {
+	for head, want := range map[string]int{".": ExitEnvironment, "l": ExitFailed} {
+		c, _ := settle(".", head)
+		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
+		require.Equal(t, want, c.ExitCode())
+		for _, text := range []string{c.Text(), c.Markdown(), c.Closing()} {
+			require.Contains(t, text, "not tested: sarama v1.0.0 to v1.1.0")
+		}
+		require.Contains(t, c.Text(), "too old")
+	}
+}
