@@ -28,7 +28,7 @@ func TestMemberThatCommitsEachRecordReadsOnAfterItsCoordinatorMoved(t *testing.T
 		KnownBad: []testenv.Combination{
 			{Client: "v1.15.3", Fails: readsOn, Evidence: leaves, Sometimes: true, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.15.4"}, // not if a heartbeat is the first to find the coordinator gone
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.15.4"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.15.4"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	o := orders{env, env.StartKafka(testenv.KafkaSpec{Brokers: 3}), env.UniqueName("orders")}

@@ -29,7 +29,7 @@ func TestConsumerReadsWhatRetentionHasLeft(t *testing.T) {
 			{Client: "v1.15.3", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.21.7"},
 			{Client: "v1.21.6", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	o := orders{env, env.StartKafka(testenv.KafkaSpec{}), env.UniqueName("orders")}

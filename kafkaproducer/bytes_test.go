@@ -30,7 +30,7 @@ func TestEverySendThatWaitedForBytesGoesOnAfterBrokerHung(t *testing.T) {
 			{Client: "v1.16.1", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall, Versions: ">=v1.16.1 <v1.17.1"},
 			{Client: "v1.17.0", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.17.1"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.17.1"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	o := newOrders(t, env, kgo.MaxBufferedBytes(room))

@@ -28,7 +28,7 @@ func TestProducerGoesOnAfterSendsThatWaitedForRoomWereCanceled(t *testing.T) {
 				Symptom: testenv.Stall, Versions: ">=v1.17.1 <v1.18.0",
 			},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.17.0"}, {Client: "v1.18.0"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.17.0"}, {Client: "v1.18.0"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	o := newOrders(t, env, kgo.MaxBufferedRecords(1))

@@ -29,7 +29,7 @@ func TestRecordsAfterAGivenUpOneAreStored(t *testing.T) {
 			{Client: "v1.20.7", Fails: stored, Evidence: lost, Symptom: testenv.Loss, Versions: ">=v1.20.7 <v1.22.2"},
 			{Client: "v1.22.1", Fails: stored, Evidence: lost, Symptom: testenv.Loss},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.22.2"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.22.2"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	const leader, follower = 1, 2

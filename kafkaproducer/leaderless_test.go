@@ -26,7 +26,7 @@ func TestRecordsWaitForALeader(t *testing.T) {
 				Symptom: testenv.Violation, Versions: ">=v1.21.2 <v1.21.3",
 			},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	const home = 2 // the broker that has the only replica

@@ -67,7 +67,7 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
 			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}},
+		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
 	c := newCommitting(t, env, testenv.KafkaSpec{})
 	// Drop the answer instead of holding it: a held answer is still delivered when the connection
@@ -164,7 +164,7 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
 			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.22.4", Broker: "3.9.2"}},
+		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
 	c := newCommitting(t, env, testenv.KafkaSpec{})
 	env.Witness("a rebuilt client commits", c.rebuiltCommits)

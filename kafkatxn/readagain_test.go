@@ -31,7 +31,7 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 			{Client: "v1.17.1", Fails: again, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.17.1 <v1.21.4"},
 			{Client: "v1.21.3", Fails: again, Evidence: skips, Symptom: testenv.Stall},
 		},
-		KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.3"}},
+		KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
 	s := newScene(t, env, testenv.KafkaSpec{Brokers: 3})

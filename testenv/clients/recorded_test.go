@@ -1,44 +1,46 @@
-// Package clients has no cases of its own: it keeps the record of those of its module that list a
-// known-bad version. docs/findings.md is made of the record, where this module's clients need not be
-// downloaded.
+// Package clients has no cases. It checks that the versions which faultgate audit embeds match the
+// cases of this module.
 package clients
 
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-var update = flag.Bool("update", false, "write the record")
+type recordedCase struct {
+	Case, Package, Client, Issue string
+	KnownBad                     []recordedVersions `json:"known_bad"`
+	KnownGood                    []recordedVersions `json:"known_good"`
+}
 
-const record = "../cmd/faultgate/testdata/clients.json"
+type recordedVersions struct {
+	Client, Broker, Versions string
+	Sometimes                bool
+}
 
-func TestRecordHasTheCasesWithAKnownBadVersion(t *testing.T) {
-	var words bytes.Buffer
+func TestEmbeddedRecordMatchesTheCases(t *testing.T) {
+	var stderr bytes.Buffer
 	list := exec.CommandContext(t.Context(), "go", "tool", "faultgate", "list", "-own", "-json")
-	list.Stderr = &words
-	text, err := list.Output()
-	require.NoError(t, err, words.String())
-	var all, bad []map[string]any
-	require.NoError(t, json.Unmarshal(text, &all))
-	for _, c := range all {
-		if listed, _ := c["known_bad"].([]any); len(listed) > 0 {
-			bad = append(bad, c)
-		}
-	}
-	want, err := json.MarshalIndent(bad, "", "  ")
+	list.Stderr = &stderr
+	listed, err := list.Output()
+	require.NoError(t, err, stderr.String())
+	recorded, err := os.ReadFile("../cmd/faultgate/internal/findings/cases.json")
 	require.NoError(t, err)
-	want = append(want, '\n')
-	if *update {
-		require.NoError(t, os.WriteFile(record, want, 0o644))
-		return
-	}
-	got, err := os.ReadFile(record)
-	require.NoError(t, err)
-	require.Equal(t, string(want), string(got), "write it again with: go -C testenv/clients test . -update && go test ./testenv/cmd/faultgate -run TestFindingsPage -update")
+	require.Equal(t, casesWithVersions(t, listed), casesWithVersions(t, recorded), "out of date; run: go generate ./testenv/cmd/faultgate")
+}
+
+// casesWithVersions decodes the cases of this module that list any version.
+func casesWithVersions(t *testing.T, text []byte) (cases []recordedCase) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal(text, &cases))
+	return slices.DeleteFunc(cases, func(c recordedCase) bool {
+		return len(c.KnownBad)+len(c.KnownGood) == 0 || !strings.Contains(c.Package, "/testenv/clients/")
+	})
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 )
 
 // TestBenchmarkTable holds each table of docs/performance.md to testenv/testdata/benchmarks.txt,
@@ -20,7 +22,7 @@ func TestBenchmarkTable(t *testing.T) {
 	measured := readBenchmarks(string(text))
 	upToDate(t, page, "<!-- hardware:begin -->\n", "<!-- hardware:end -->", measured.hardware+"\n")
 	for _, name := range measured.names {
-		upToDate(t, page, "<!-- "+name+":begin -->\n", "<!-- "+name+":end -->", markdown(measured.tables[name]))
+		upToDate(t, page, "<!-- "+name+":begin -->\n", "<!-- "+name+":end -->", docgen.Table(measured.tables[name]))
 	}
 }
 

@@ -4,7 +4,8 @@
 //	faultgate run -case pulsarquota/self-heal -client github.com/apache/pulsar-client-go=v0.18.0 -broker pulsar=3.0.2
 //
 // The command report turns the JSON output of run into a page; plan and merge split a run for
-// several machines and merge their output.
+// several machines and merge their output. The command audit lists the known bugs of the clients in
+// a go.mod without running anything.
 //
 // It exits with 0 on success, 1 if a case did not recover or a test failed, 2 if the command line
 // is wrong, 3 if a problem of the environment prevented a verdict, and 4 if nothing ran.
@@ -26,6 +27,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
+
+//go:generate go generate ./internal/adapters
+//go:generate go run ./internal/docgen/generate
+//go:generate go test . -run SettingsTable|BenchmarkTable|CaseOfReadme -update
 
 func main() {
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
@@ -87,6 +92,18 @@ func version() string {
 	return "unknown"
 }
 
+func newVersion() *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "print the version of faultgate",
+		Args:  arguments(0, 0, "no arguments"),
+		RunE: func(c *cobra.Command, _ []string) error {
+			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", version())
+			return err
+		},
+	}
+}
+
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "faultgate",
@@ -99,6 +116,6 @@ func newRoot() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(wrongFlag)
 	root.AddCommand(newRun(), newList(), newCompare(), newControls(), newBisect(), newReport(), newPlan(), newMerge())
-	root.AddCommand(newNew(), newDoctor(), newPrefetch())
+	root.AddCommand(newNew(), newDoctor(), newPrefetch(), newAudit(), newVersion())
 	return root
 }

@@ -1,0 +1,152 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"go/version"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
+)
+
+// Module is the module to audit.
+type Module struct {
+	*service.Module
+	gomod *modfile.File
+}
+
+// Open reads a go.mod, or the one that governs a directory.
+func Open(path string) (*Module, error) {
+	file, err := findGoMod(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	gomod, err := modfile.Parse(file, text, nil)
+	if err != nil {
+		return nil, err
+	}
+	if gomod.Module == nil {
+		return nil, fmt.Errorf("%s has no module directive", file)
+	}
+	m, err := service.Load(filepath.Dir(file))
+	if err != nil {
+		return nil, err
+	}
+	return &Module{m, gomod}, nil
+}
+
+func findGoMod(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	switch info, err := os.Stat(path); {
+	case err != nil:
+		return "", fmt.Errorf("%w; name a module's directory or its go.mod", err)
+	case info.Mode().IsRegular() && info.Name() == "go.mod":
+		return path, nil
+	case !info.IsDir():
+		return "", fmt.Errorf("%s is neither a directory nor a file named go.mod", path)
+	}
+	for dir := path; ; dir = filepath.Dir(dir) {
+		file := filepath.Join(dir, "go.mod")
+		if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
+			return file, err
+		}
+		if dir == filepath.Dir(dir) {
+			return "", fmt.Errorf("no go.mod in %s or above; name a module's directory", path)
+		}
+	}
+}
+
+// Dependencies returns the module's broker clients. It runs the go command only if go.mod may be
+// incomplete. If that fails, the module itself is returned as an unresolved dependency, along with
+// the clients that go.mod does list.
+func (m *Module) Dependencies(ctx context.Context) []Dependency {
+	var all []Dependency
+	paths := m.candidates()
+	var selected map[string]buildlist.Version
+	if !m.complete() {
+		var err error
+		if selected, err = m.buildList(ctx, paths); err != nil {
+			all = append(all, Dependency{Module: m.Path, Error: "go.mod may omit indirect clients, and the module graph is unavailable: " + err.Error()})
+		}
+	}
+	for _, path := range paths {
+		source := m.Source(path)
+		switch v, inBuild := selected[path]; {
+		case v.Release != "":
+			all = append(all, m.release(path, v.Release))
+		case source.Dir != "", source.Fork != "" && library.Current(source.Fork) != library.Current(path):
+			all = append(all, Dependency{Module: path, Replacement: source.String()})
+		case source.Fork != "": // the library's other module path
+			all = append(all, m.release(source.Fork, source.Version))
+		case inBuild:
+			all = append(all, Dependency{Module: path, Replacement: v.Instead})
+		case source.Version != "":
+			all = append(all, m.release(path, source.Version))
+		}
+	}
+	return slices.Compact(all)
+}
+
+func (m *Module) release(path, version string) Dependency {
+	pinned := slices.ContainsFunc(m.gomod.Replace, func(r *modfile.Replace) bool { return r.New.Path == path && r.New.Version == version })
+	return Dependency{Module: path, Version: version, Pinned: pinned}
+}
+
+// candidates returns all paths of the supported libraries, and other requirements that look like clients.
+func (m *Module) candidates() (paths []string) {
+	for _, l := range library.All {
+		paths = append(paths, l.Paths()...)
+	}
+	for _, r := range m.gomod.Require {
+		// A module such as franz-go's kadm is covered by the client that it extends.
+		extends := func(client string) bool {
+			prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
+			return prefix != client && service.Within(prefix, client) && m.Source(client) != service.Source{}
+		}
+		if suite.IsBrokerClient(r.Mod.Path) && !slices.Contains(paths, r.Mod.Path) && !slices.ContainsFunc(paths, extends) {
+			paths = append(paths, r.Mod.Path)
+		}
+	}
+	return paths
+}
+
+// complete reports whether go.mod lists every client of the build. Since Go 1.17 a tidy go.mod
+// does, and indirect requirements are the sign that it was tidied.
+func (m *Module) complete() bool {
+	tidied, onlyClients := false, true
+	for _, r := range m.gomod.Require {
+		_, client := library.Of(r.Mod.Path)
+		tidied, onlyClients = tidied || r.Indirect, onlyClients && client
+	}
+	return onlyClients || tidied && m.gomod.Go != nil && version.Compare("go"+m.gomod.Go.Version, "go1.17") >= 0
+}
+
+func (m *Module) buildList(ctx context.Context, paths []string) (map[string]buildlist.Version, error) {
+	_, head, err := buildlist.Open(ctx, m.Dir, m.Dir)
+	if err != nil {
+		return nil, err
+	}
+	versions, err := head.Versions(ctx, paths)
+	for _, path := range paths {
+		if err := versions[path].Err; errors.As(err, new(*buildlist.Unresolved)) {
+			return nil, err
+		}
+	}
+	return versions, err
+}

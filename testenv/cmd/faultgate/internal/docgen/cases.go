@@ -1,0 +1,62 @@
+package docgen
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+)
+
+// CaseTables returns a heading and a table for each package.
+func CaseTables(cases gate.Catalogue, record trackrecord.Record) string {
+	rows := map[string][][]string{}
+	for _, e := range cases {
+		_, name, _ := strings.Cut(e.Case, "/") // of a suite's case, claim and client
+		if rows[e.Package] == nil {
+			rows[e.Package] = [][]string{{"case", "claim", "known-bad (last seen red)", "known-good", "report"}}
+		}
+		var bad, good []string
+		for _, at := range e.KnownBad {
+			bad = append(bad, at.String()+seenRed(e.Case, at, record))
+		}
+		for _, at := range e.KnownGood {
+			good = append(good, at.String())
+		}
+		rows[e.Package] = append(rows[e.Package], []string{
+			"`" + name + "`", e.Claim, strings.Join(slices.Compact(bad), "<br>"), strings.Join(good, "<br>"), reportLinks(e.Issue),
+		})
+	}
+	var b strings.Builder
+	for _, e := range cases {
+		if table := rows[e.Package]; table != nil {
+			dir, _, _ := strings.Cut(e.Case, "/")
+			fmt.Fprintf(&b, "\n## %s\n\n%s", dir, Table(table))
+			delete(rows, e.Package)
+		}
+	}
+	return b.String() + "\n"
+}
+
+// seenRed returns when a listed combination last failed in each runtime: " (open; 2026-12-17
+// process)".
+func seenRed(name string, at gate.Combination, record trackrecord.Record) string {
+	var words, days []string
+	if at.Open != "" {
+		words = append(words, "open")
+	}
+	if at.Sometimes {
+		words = append(words, "flaky")
+	}
+	if at.Versions != "" {
+		words = append(words, "`"+at.Versions+"`")
+	}
+	for _, s := range record.Of(name, at.Client, at.Broker) {
+		days = append(days, s.Date+" "+s.Runtime)
+	}
+	if len(days) == 0 {
+		days = append(days, "not yet")
+	}
+	return " (" + strings.Join(append(words, strings.Join(days, ", ")), "; ") + ")"
+}

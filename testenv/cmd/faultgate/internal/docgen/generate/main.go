@@ -1,0 +1,99 @@
+// Generate lists the cases of both modules and rewrites the files derived from them: the record that
+// faultgate audit embeds, docs/cases.md and the findings pages. Run it with
+//
+//	go generate ./testenv/cmd/faultgate
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+)
+
+// root is the repository, relative to the directory of faultgate.
+const root = "../../../"
+
+func main() {
+	log.SetFlags(0)
+	if err := generate(context.Background()); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func generate(ctx context.Context) error {
+	cases, err := list(ctx, root)
+	if err != nil {
+		return err
+	}
+	clientCases, err := list(ctx, root+"testenv/clients")
+	if err != nil {
+		return err
+	}
+	record := findings.Record(slices.Concat(cases, clientCases))
+	db, err := findings.With(record)
+	if err != nil {
+		return err
+	}
+	sightings, err := trackrecord.Read(root + "testenv/testdata/trackrecord.json")
+	if err != nil {
+		return err
+	}
+	errs := []error{
+		writeRecord("internal/findings/cases.json", record),
+		writeSection("cases", docgen.CaseTables(cases, sightings)),
+		writeSection("findings", docgen.FindingsIndex(db)),
+	}
+	for _, p := range db {
+		errs = append(errs, os.WriteFile(root+"docs/"+p.Page(), []byte(docgen.FindingsPage(p)), 0o644))
+	}
+	return errors.Join(errs...)
+}
+
+func list(ctx context.Context, dir string) (cases gate.Catalogue, err error) {
+	cmd := exec.CommandContext(ctx, "go", "tool", "faultgate", "list", "-own", "-json")
+	cmd.Dir, cmd.Stderr = dir, os.Stderr
+	out, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(out, &cases)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the cases in %s: %w", dir, err)
+	}
+	return cases, nil
+}
+
+func writeRecord(file string, record []findings.Case) error {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false) // keeps version ranges readable
+	encoder.SetIndent("", "\t")
+	if err := encoder.Encode(record); err != nil {
+		return err
+	}
+	return os.WriteFile(file, b.Bytes(), 0o644)
+}
+
+// writeSection replaces the generated section of docs/NAME.md.
+func writeSection(name, content string) error {
+	file := root + "docs/" + name + ".md"
+	old, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	text, err := docgen.Splice(string(old), "<!-- "+name+":begin -->\n", "<!-- "+name+":end -->", content)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	return os.WriteFile(file, []byte(text), 0o644)
+}

@@ -1,0 +1,70 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// finding returns a client bug, or a broker bug if bad names no client.
+func finding(bad, good string) *Finding {
+	f := &Finding{product: &Product{Broker: "Kafka"}, cases: []Case{{Name: "p/a", Client: "m", KnownBad: combinations(bad), KnownGood: combinations(good)}}}
+	if !strings.HasPrefix(bad, "/") {
+		f.product.Module = "m"
+	}
+	f.Fixed = f.firstFixed()
+	return f
+}
+
+func TestUntestedVersionsFollowTheirTestedNeighbors(t *testing.T) {
+	f := finding("v1.4.0 v1.10.0", "v1.2.0 v1.12.0")
+	for version, want := range map[string]Confidence{
+		"v1.1.0": Unaffected, "v1.2.0": Unaffected, "v1.3.0": Possible, "v1.4.0": Tested, "v1.9.0": Inferred, "v1.10.0": Tested,
+		"v1.11.0": Inferred, "v1.12.0-rc.1": Inferred, "v1.12.0": Unaffected, "v1.99.0": Unaffected,
+		"v1.10.1-0.20250101000000-0123456789ab": Inferred, "v1.12.1-0.20250101000000-0123456789ab": Unaffected,
+	} {
+		assert.Equal(t, want, f.Affects(version), version)
+	}
+	f.cases[0].KnownBad[0].Versions = ">=v1.2.0 <v1.12.0"
+	assert.Equal(t, Inferred, f.Affects("v1.3.0"))
+	assert.Equal(t, Unaffected, f.Affects("v1.2.0"), "a test result beats a range")
+	assert.Equal(t, Possible, finding("v1.4.0", "v1.5.0").Affects("v1.0.0"))
+}
+
+func TestBugThatNoVersionPassesAffectsAllSinceItsIntroduction(t *testing.T) {
+	f := finding("v1.4.0", "")
+	assert.Equal(t, Inferred, f.Affects("v1.0.0"))
+	assert.Equal(t, Inferred, f.Affects("v1.9.0"))
+	f.Introduced = "v1.3.0"
+	assert.Equal(t, Unaffected, f.Affects("v1.0.0"))
+	assert.Equal(t, Inferred, f.Affects("v1.3.0"))
+}
+
+func TestPassingANarrowerCaseDoesNotClearAVersion(t *testing.T) {
+	f := finding("v1.0.0 v1.2.0", "v1.3.0")
+	f.cases = append(f.cases, finding("v1.2.0", "v1.1.0").cases...)
+	assert.Equal(t, Inferred, f.Affects("v1.1.0"))
+}
+
+func TestFixIsTheFirstPassingReleaseAfterAllFailures(t *testing.T) {
+	for _, c := range []struct{ bad, good, fails, fixed string }{
+		{"v0.9.0 v0.12.0 v0.10.0", "v0.13.0 v0.8.0", "v0.9.0, v0.10.0, v0.12.0", "v0.13.0"},
+		{"v1.0.0 v1.2.0", "v1.1.0", "v1.0.0, v1.2.0", ""},
+		{"v1.0.0/3.5.1 v1.0.0/3.9.2", "v1.0.0/4.4.0 v1.1.0/4.4.0", "v1.0.0 on Kafka 3.5.1, 3.9.2", ""}, // 4.4.0 masks the bug
+		{"v1.1.0/3.9.2 v1.0.0/4.4.0", "v1.1.0/4.4.0", "v1.0.0 on Kafka 4.4.0; v1.1.0 on Kafka 3.9.2", ""},
+		{"v2.1.1 v2.1.2", "v2.1.3-0.20251226070945-2173d070fd1b", "v2.1.1, v2.1.2", ""},
+		{"/0.10.0.0 /0.8.2.1", "/4.4.0 /1.0.0", "Kafka 0.8.2.1, 0.10.0.0", "1.0.0"},
+	} {
+		f := finding(c.bad, c.good)
+		assert.Equal(t, c.fails, f.Fails())
+		assert.Equal(t, c.fixed, f.Fixed, c.bad)
+	}
+}
+
+func TestCommandUsesTheBrokerOnWhichTheVersionFails(t *testing.T) {
+	f := finding("v1.0.0/4.4.0 v1.1.0/3.9.2", "")
+	f.cases[0].KnownBad[1].Sometimes = true
+	assert.Equal(t, "faultgate run -case '^p/a$' -client old=v1.0.0 -broker kafka=4.4.0", f.CommandFor("old", "v1.0.0"))
+	assert.Equal(t, "faultgate run -case '^p/a$' -client m=v1.1.0 -broker kafka=3.9.2 -- -count=5", f.Command())
+}

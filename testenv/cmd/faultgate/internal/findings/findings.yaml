@@ -1,0 +1,731 @@
+# The findings that faultgate audit and docs/findings/ show. findings.go documents the fields.
+# Affected versions come from KnownBad and KnownGood of the cases. After changing either, run:
+#
+#   go generate ./testenv/cmd/faultgate
+
+- name: pulsar-client-go
+  module: github.com/apache/pulsar-client-go
+  broker: Pulsar
+  recommended: v0.21.0
+  findings:
+    - title: A producer blocked by a backlog quota never sends again
+      cases:
+        - pulsarquota/self-heal
+        - pulsarquota/message-age
+        - pulsarquota/one-full-partition
+        - pulsarquota/killed-while-blocked
+        - pulsarquota/five-rounds
+        - pulsarquota/pending-sends
+        - pulsartest/quota-exception/pulsar-client-go
+      impact: stall
+      description: >-
+        The namespace's backlog quota has the policy `producer_exception`, and the backlog is full. The client logs `stop
+        reconnecting` once and gives up. Every later `Send` of this producer times out, even after the backlog is cleared. A
+        new producer works.
+      workaround: >-
+        After the backlog is cleared, close the producer and create a new one.
+      after_fix: >-
+        The producer resumes once the backlog is cleared. Sends that are pending when the broker rejects the producer still
+        fail with `ErrProducerBlockedQuotaExceeded`; retry them.
+      reports:
+        - https://github.com/apache/pulsar-client-go/pull/1457
+        - https://github.com/apache/pulsar-client-go/pull/1134
+        - https://github.com/milvus-io/milvus/issues/49932
+
+    - title: A producer closes itself when a new partition cannot be added
+      cases: [pulsarproducer/partition-added]
+      impact: stall
+      description: >-
+        A partition is added to a topic, and the request to create its producer times out. The client then closes the
+        producers of the other partitions too, and all sends fail with `ProducerClosed`.
+      workaround: >-
+        Create a new producer when a send fails with `ProducerClosed`.
+
+    - title: Send ignores its timeout while the broker is down
+      cases: [pulsarproducer/send-timeout]
+      impact: delay
+      description: >-
+        After the broker is killed, `Send` blocks past its `SendTimeout` until the broker is back.
+      workaround: >-
+        Call `Send` in a goroutine and enforce the timeout yourself. The message may still be sent when the broker is back.
+
+    - title: A reader skips messages after a reconnect
+      cases: [pulsarquota/reader-reconnects, pulsartest/reader-queue/pulsar-client-go]
+      impact: loss
+      description: >-
+        When a reader reconnects, it silently skips the rest of the batch that it was reading. The test missed 2 of 10
+        messages, and one message without batching.
+      workaround: >-
+        Use `Subscribe` instead of `CreateReader`, and acknowledge each message. A consumer missed no messages in the same
+        test.
+
+    - title: A zero-queue consumer stalls after a broker restart
+      cases: [pulsarconsumer/zero-queue-killed]
+      impact: stall
+      description: >-
+        A consumer with `EnableZeroQueueConsumer` is waiting in `Receive` when the broker restarts or the topic is unloaded.
+        It reconnects, but `Receive` never returns and no error is reported.
+      workaround: >-
+        Do not set `EnableZeroQueueConsumer`. A consumer with a receiver queue resumes.
+
+    - title: A consumer stalls after a broker crash loses its acknowledgements
+      cases: [pulsarconsumer/acks-lost]
+      impact: stall
+      description: >-
+        The broker is killed before it persists a cumulative acknowledgement, and redelivers the messages after its restart.
+        The client drops them as duplicates and never requests more, so `Receive` blocks forever without an error. A new
+        consumer receives messages immediately.
+      workaround: >-
+        Monitor for consumers that receive nothing while their backlog grows, and recreate their client.
+
+    - title: A chunked message is never delivered after a reconnect
+      cases: [pulsarconsumer/chunks-interrupted]
+      impact: loss
+      description: >-
+        A producer with `EnableChunking` sends a large message, and the consumer loses its connection between two chunks.
+        The broker redelivers the first chunks, and the client discards all of them. The message stays in the backlog; the
+        only sign is `Received unexpected chunk` in the client's log.
+      workaround: >-
+        Do not enable chunking.
+
+    - title: A consumer closes itself after its connection is silently dropped
+      cases: [pulsartest/connections-silent/pulsar-client-go]
+      impact: stall
+      introduced: v0.20.0
+      description: >-
+        The connection of an exclusive consumer is silently dropped, for example by a firewall. The client reconnects before
+        the broker notices, and is rejected with `ConsumerBusy`. Since v0.20.0 the client treats that error as fatal:
+        `Receive` returns `ConsumerClosed` and the consumer never resumes. v0.19.0 retries until the broker notices.
+      workaround: >-
+        Subscribe again when `Receive` returns `ConsumerClosed`. Or run Pulsar 3.0.2, which probes the old connection; there
+        the consumer resumes after 21 s.
+
+    - title: No transaction can begin after a broker restart
+      cases: [pulsartxn/killed]
+      impact: stall
+      description: >-
+        After the broker is killed and restarted, producers and consumers resume, but `NewTransaction` always returns
+        `connection closed`. A new client can commit transactions.
+      workaround: >-
+        Create a new client when `NewTransaction` returns `connection closed`.
+
+    - title: A closed producer keeps its exclusive access to a topic
+      cases: [pulsarexclusive/closed-while-reconnecting, pulsartest/closed-while-reconnecting/pulsar-client-go]
+      impact: stall
+      description: >-
+        A producer is closed while it reconnects. `Close` returns, but the producer is registered with the broker again. If
+        it has exclusive access, all other producers of the topic are rejected with `ProducerFenced` until the old client's
+        connections close.
+      workaround: >-
+        Close the client along with the producer. The broker drops the producer with its connection.
+
+    - title: A client locks itself out of a topic when CreateProducer times out
+      cases: [pulsarexclusive/creation-timed-out]
+      impact: stall
+      description: >-
+        `CreateProducer` requests exclusive access and times out, although the broker has registered the producer. A retry
+        by the same client is rejected with `ProducerFenced`, because its first producer holds the topic.
+      workaround: >-
+        Close the client and create a new one.
+      after_fix: >-
+        The client closes a producer whose creation timed out.
+
+    - title: A producer with MaxReconnectToBroker gives up silently
+      cases: [pulsarquota/max-reconnect]
+      impact: stall
+      description: >-
+        A producer exhausts `MaxReconnectToBroker` while the broker rejects it. The producer stays open, but every `Send`
+        times out, even once the broker would accept it again.
+      workaround: >-
+        Leave `MaxReconnectToBroker` unset, so that the client retries forever. If you need the limit, replace the producer
+        when its sends keep timing out.
+
+    - title: errors.Is does not match the quota error of CreateProducer
+      cases: [pulsarquota/new-producer-typed]
+      impact: diagnostics
+      description: >-
+        `CreateProducer` fails on a topic that exceeds its backlog quota. `errors.Is(err,
+        pulsar.ErrProducerBlockedQuotaExceeded)` is false for this error, although it is true for a rejected `Send`.
+      workaround: >-
+        Look for `ProducerBlockedQuotaExceeded` in the error text.
+
+    - title: A producer reports an authentication failure as a timeout
+      cases: [pulsarsecurity/refused-typed]
+      impact: diagnostics
+      description: >-
+        The broker rejects the client's token, for example because it has expired. `CreateProducer` returns
+        `context.DeadlineExceeded` after its timeout, as if the broker were down, and sends of a running producer fail with
+        `TimeoutError`.
+      workaround: >-
+        Look for `Failed to authenticate` in the client's log.
+
+- name: Pulsar
+  broker: Pulsar
+  findings:
+    - title: No producer can send while the broker evicts a backlog
+      cases: [pulsarquota/backlog-eviction-precise-age]
+      impact: stall
+      description: >-
+        With the quota policy `consumer_backlog_eviction` and `preciseTimeBasedBacklogQuotaCheck=true`, an eviction can
+        block all sends to the topic, including those of new producers. In 4 of 11 runs no send was acknowledged for at
+        least 18 s.
+      workaround: >-
+        Keep the default, `preciseTimeBasedBacklogQuotaCheck=false`. Sends then continue during an eviction.
+
+- name: franz-go
+  module: github.com/twmb/franz-go
+  broker: Kafka
+  recommended: v1.22.4
+  findings:
+    - title: A transaction that is reported as aborted was committed
+      cases: [kafkatxn/commit-killed-after]
+      impact: duplicates
+      description: >-
+        The coordinator accepts a commit and dies before it responds. `EndTransaction` with `TryCommit` returns an error
+        after 2.7 s. The `TryAbort` that the client's documentation prescribes then succeeds, although the records are
+        committed. A service that resends them creates duplicates.
+      workaround: >-
+        Do not trust an abort that follows a failed commit. Look for the records with a `read_committed` consumer before you
+        resend them, or deduplicate downstream.
+      after_fix: >-
+        `EndTransaction` retries the commit until the coordinator responds, so pass it a context with a deadline.
+      reports: [https://github.com/twmb/franz-go/issues/855, https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md]
+
+    - title: A client whose commit failed cannot begin another transaction
+      cases: [kafkatxn/unconfirmed-commit-same-client]
+      impact: stall
+      description: >-
+        A commit returns a network error because the coordinator is down. The following abort fails with `PRODUCER_FENCED`,
+        which is fatal for the client. No record is lost or duplicated.
+      workaround: >-
+        Close the client and create a new one with the same transactional ID.
+      after_fix: >-
+        The commit waits for its coordinator instead of failing.
+
+    - title: A commit keeps waiting for a hung coordinator after failover
+      cases: [kafkatxn/commit-takeover, kafkatxn/exactly-once]
+      impact: stall
+      description: >-
+        The transaction coordinator hangs with its connections open. Another broker takes over within 10 s, but the client
+        keeps retrying the old one. In v1.22.3 `EndTransaction` returns an error after 31 s. In v1.22.4 it blocks for at
+        least 60 s, which also stalled a transactional pipeline in one of ten runs.
+      workaround: >-
+        Give `EndTransaction` a deadline slightly longer than `broker.session.timeout.ms` (9 s by default). When it expires,
+        close the client and create a new one with the same transactional ID.
+
+    - title: A transactional consumer skips the records of an aborted transaction
+      cases: [kafkatxn/aborted-while-moved]
+      impact: loss
+      description: >-
+        A partition's leader changes, and a `GroupTransactSession` aborts before the new leader responds to the client's
+        `OffsetForLeaderEpoch` request. The session then silently skips that transaction's input records instead of
+        consuming them again.
+      workaround: >-
+        After an abort, close the session and create a new one, which starts at the committed offsets.
+
+    - title: Sends block forever after MaxBufferedBytes is reached
+      cases: [kafkaproducer/bytes-full]
+      impact: stall
+      description: >-
+        A producer with `MaxBufferedBytes` fills its buffer while a broker hangs, and further sends block. When the broker
+        recovers, the acknowledgement of a large record unblocks only one smaller send instead of all that fit. The others
+        never return.
+      workaround: >-
+        Use `MaxBufferedRecords` instead of `MaxBufferedBytes`.
+
+    - title: A producer deadlocks when a blocked send is canceled
+      cases: [kafkaproducer/canceled-while-full]
+      impact: stall
+      description: >-
+        The producer's buffer is full while a broker hangs. A blocked send is canceled, for example by a request timeout,
+        just as the broker recovers. No later send of this client returns, even when its context ends.
+      workaround: >-
+        Restart the service.
+
+    - title: A consumer takes 46 s to join its group while the coordinator hangs
+      cases: [kafkatxn/join-takeover]
+      impact: delay
+      description: >-
+        A consumer joins while the group coordinator hangs. Another broker takes over, but the client keeps retrying the old
+        one until its session timeout (45 s by default) expires.
+      workaround: >-
+        Restart the consumer after the failover. A new consumer joins immediately.
+
+    - title: A consumer group stops committing while its coordinator hangs
+      cases: [kafkatest/coordinator-hangs/franz-go, kafkaclients/coordinator-hangs/franz-go]
+      impact: stall
+      description: >-
+        The group coordinator hangs. Another broker takes over within seconds, but a running consumer keeps retrying the old
+        one. Commits resumed after 101 s in one test and not within 120 s in another, and consumption pauses for part of
+        that time. If the consumer exits meanwhile, the uncommitted records are redelivered.
+      workaround: >-
+        Set `kgo.RequestTimeoutOverhead(5*time.Second)` and `kgo.SessionTimeout(10*time.Second)`; commits then resumed after
+        21 s and 36 s in two runs.
+
+    - title: A client with ConsumeRegex cannot produce to a new topic after an outage
+      cases: [kafkaproducer/new-topic]
+      impact: stall
+      description: >-
+        A client with both `ConsumeRegex` and `AllowAutoTopicCreation` produces its first record to a topic while no broker
+        is reachable. After the brokers return, the record is neither acknowledged nor failed for at least 30 s.
+      workaround: >-
+        Use separate clients for consuming and producing.
+
+    - title: Records fail while no partition has a leader
+      cases: [kafkaproducer/leaderless]
+      impact: errors
+      description: >-
+        All replicas of a topic are briefly down. Records fail immediately with `unable to partition record due to no usable
+        partitions`. Other releases buffer them until a leader is elected.
+      workaround: >-
+        Retry records that fail with `no usable partitions`.
+
+    - title: Acknowledged records are lost after earlier sends are canceled
+      cases: [kafkatest/callers-give-up/franz-go, kafkaclients/callers-give-up/franz-go]
+      impact: loss
+      description: >-
+        A follower hangs, and the contexts of `ProduceSync` calls end before their records are acknowledged. When the
+        follower recovers, the producer reuses their sequence numbers. The broker treats the next records as duplicates and
+        acknowledges them without storing them. No error is reported.
+      workaround: >-
+        Do not let a record's context end before the record is acknowledged.
+      reports: [https://github.com/twmb/franz-go/issues/1217]
+
+    - title: An acknowledged record is lost after a send is canceled during a leader change
+      cases: [kafkaproducer/given-up]
+      impact: loss
+      description: >-
+        A leader stores a record and is killed before it responds. The new leader rejects the retry until enough replicas
+        are in sync, and meanwhile the record's context ends. The producer reuses the sequence number, so the broker treats
+        the next record as a duplicate and acknowledges it without storing it. No error is reported.
+      workaround: >-
+        Do not let a record's context end before the record is acknowledged.
+
+    - title: A consumer skips retained records after its offset falls out of range
+      cases: [kafkaconsumer/retention]
+      impact: loss
+      description: >-
+        A consumer is disconnected until retention deletes the records at its position. It then resets to the timestamp of
+        the last record that it consumed, and silently skips records with older timestamps, such as those of a producer with
+        a slow clock.
+      workaround: >-
+        Set `message.timestamp.type=LogAppendTime` on the topic, so that timestamps increase.
+
+    - title: A rack-aware consumer stalls after its preferred replica is killed
+      cases: [kafkaconsumer/nearest-killed]
+      impact: stall
+      description: >-
+        A consumer with `Rack` fetches from the replica in its rack, and that broker is killed. Although the leader is up,
+        the client stays with the dead broker and consumes nothing for at least 30 s.
+      workaround: >-
+        Do not set `Rack`. The consumer then fetches from the leaders.
+
+    - title: A consumer that commits each record stalls after its coordinator moves
+      cases: [kafkaconsumer/coordinator-moved]
+      impact: stall
+      description: >-
+        The group coordinator moves, and discovering the new one takes seconds. Meanwhile the service calls `CommitOffsets`
+        for each record. The client then stops managing its group: it neither consumes nor rejoins.
+      workaround: >-
+        Commit with `CommitOffsetsSync`, which the next commit does not cancel.
+
+    - title: Close blocks for 46 s while the coordinator hangs
+      cases: [kafkatxn/close-while-joining]
+      impact: delay
+      description: >-
+        A service shuts down while its consumer is joining a group whose coordinator hangs. `Close` takes 46 s, even after
+        `LeaveGroupContext` with a canceled context, which is documented to make `Close` return immediately.
+      workaround: >-
+        Call `Close` in a goroutine, and exit after your own deadline.
+
+    - title: A consumer without a group does not report authentication failures
+      cases: [kafkasecurity/consumer-without-group]
+      impact: diagnostics
+      description: >-
+        The password of a consumer with directly assigned partitions is changed. Once its session expires, authentication
+        fails. `PollFetches` returns neither records nor an error; `SASL_AUTHENTICATION_FAILED` appears only in the client's
+        log. Producers and group consumers do return the error.
+      workaround: >-
+        Call `Client.Ping` periodically, for example in a health check. It returns the error.
+
+    - title: A consumer stalls silently after its topic is recreated
+      cases: [kafkametadata/recreated-topic-consumer]
+      impact: stall
+      description: >-
+        A topic is deleted and recreated. A running group consumer receives neither the new records nor an error.
+      workaround: >-
+        Stop the consumers before you delete the topic, and start them after it is recreated.
+      after_fix: >-
+        The consumer gets `UNKNOWN_TOPIC_ID` but does not recover on its own. Call `PurgeTopicsFromClient` and then
+        `AddConsumeTopics` for the topic.
+
+    - title: A producer stalls silently after its topic is recreated
+      cases: [kafkametadata/recreated-topic-producer]
+      impact: stall
+      description: >-
+        A topic is deleted and recreated. The records of a running producer are neither acknowledged nor failed for at least
+        10 s.
+      workaround: >-
+        Create a new client after the topic is recreated.
+      after_fix: >-
+        The records fail with `UNKNOWN_TOPIC_ID`. Call `PurgeTopicsFromClient` for the topic, and the same client can
+        produce again.
+
+    - title: A consumer group skips records of a recreated topic
+      cases: [kafkametadata/recreated-topic-offsets]
+      impact: loss
+      description: >-
+        A topic is deleted and recreated. A running consumer commits its old offset to the new topic, for example 310 when
+        the new topic ends at 20. The group then skips the new records below that offset.
+      workaround: >-
+        Stop the group's consumers before you delete the topic.
+
+    - title: A consumer group skips records of a topic that is recreated while paused
+      cases: [kafkametadata/recreated-topic-offsets-paused]
+      impact: loss
+      description: >-
+        A topic is deleted and recreated while a consumer has paused it with `PauseFetchTopics`. The client does not notice,
+        and commits its old offset to the new topic.
+      workaround: >-
+        Stop the group's consumers before you delete the topic. Kafka 4.4.0 rejects the stale commit of v1.21.5 and newer,
+        which send the topic ID.
+
+- name: sarama
+  module: github.com/IBM/sarama
+  broker: Kafka
+  recommended: v1.62.0
+  findings:
+    - title: By default the producer can lose acknowledged records
+      cases: [kafkaclients/followers-hang/sarama-by-default]
+      impact: loss
+      design: true
+      description: >-
+        By default only the leader acknowledges a record, so the record is lost if the leader dies before replicating it.
+        When a leader was killed or restarted, two of four runs lost records (5 and 9).
+      workaround: >-
+        Set `Producer.RequiredAcks = sarama.WaitForAll`.
+
+    - title: A producer stalls in the middle of a batch after its idle connection is closed
+      cases: [kafkaclients/stalled-idempotent-batch, kafkaclients/stalled-batch]
+      impact: stall
+      description: >-
+        The connections of an idle producer are closed, as brokers do after `connections.max.idle.ms`. The producer retries
+        only the first record of the next batch, and `SendMessages` blocks until something else is sent through the
+        producer. Up to v1.50.3 this requires `Producer.Idempotent`; in v1.60.0 it affects every producer.
+      workaround: >-
+        Create a new producer. Do not wait for the old producer's `Close`, which may block too.
+
+    - title: A consumer group skips the first records of a recreated topic
+      cases: [kafkaclients/topic-recreated/sarama]
+      impact: loss
+      description: >-
+        A topic is deleted and recreated. A running consumer resumes at its old offset and skips the new topic's records
+        below it.
+      workaround: >-
+        After recreating a topic, start its consumers with a new group, or reset the group's offsets.
+
+    - title: A consumer group stops committing for a minute or more while its coordinator hangs
+      cases: [kafkaclients/coordinator-hangs/sarama]
+      impact: stall
+      description: >-
+        The group coordinator hangs, and another broker takes over. With the default network timeouts of 30 s, a running
+        consumer commits nothing for at least 120 s.
+      workaround: >-
+        Shorter network timeouts limit the stall: with 10 s, commits resumed after 58 s. But `Net.ReadTimeout` applies to
+        every response, so a rebalance that takes longer fails.
+
+    - title: A consumer group does not consume a topic while one partition has no leader
+      cases: [kafkaclients/leaderless-group]
+      impact: stall
+      description: >-
+        A consumer starts while one partition of its topic has no leader. Since v1.48.1 `Consume` returns
+        `LEADER_NOT_AVAILABLE`, and the group consumes no partition of the topic until a leader is elected. v1.45.1 to
+        v1.48.0 consume the other partitions, but pick up the missing one only at the next metadata refresh, by default ten
+        minutes later.
+      workaround: >-
+        Start consumers once all partitions have leaders. With v1.45.1 to v1.48.0, lower `Metadata.RefreshFrequency`: at 20
+        s the group consumed the partition once it had a leader.
+
+    - title: RefreshMetadata returns no error for a partition without a leader
+      cases: [kafkaclients/leaderless-refresh]
+      impact: diagnostics
+      description: >-
+        Every broker reports `LEADER_NOT_AVAILABLE` for a partition, but `Client.RefreshMetadata` returns nil.
+      workaround: >-
+        None is known.
+
+- name: kafka-go
+  module: github.com/segmentio/kafka-go
+  broker: Kafka
+  recommended: v0.4.51
+  findings:
+    - title: By default the writer loses records silently
+      cases: [kafkaclients/followers-hang/kafka-go-readme]
+      impact: loss
+      design: true
+      description: >-
+        By default a `kafka.Writer` does not wait for acknowledgements. When a leader was killed, 5 to 484 records were
+        lost.
+      workaround: >-
+        Set `RequiredAcks: kafka.RequireAll`.
+
+    - title: ReadMessage commits a record before it is processed
+      cases: [kafkaclients/handler-hangs/kafka-go-readme]
+      impact: loss
+      design: true
+      description: >-
+        In a consumer group, `Reader.ReadMessage` commits a record as it returns it. If the service exits before processing
+        the record, the record is not redelivered.
+      workaround: >-
+        Use `FetchMessage`, and call `CommitMessages` after processing the record.
+
+    - title: A ReadMessage loop exits when a connection is reset
+      cases: [kafkaclients/connections-reset/kafka-go-readme]
+      impact: stall
+      design: true
+      description: >-
+        After a connection reset, `Reader.ReadMessage` returns the error of a failed commit. A loop that exits on the first
+        error, like the one in the client's README, stops consuming.
+      workaround: >-
+        Exit the loop only when its context ends.
+
+    - title: A consumer group stalls while its coordinator hangs
+      cases: [kafkaclients/coordinator-hangs/kafka-go]
+      impact: stall
+      description: >-
+        The group coordinator hangs, and another broker takes over. The reader looks up its coordinator only at the first
+        address in `Brokers` that accepts a TCP connection, which a hung broker still does. If that is the hung broker,
+        nothing is consumed or committed for at least 120 s, whatever the timeouts.
+      workaround: >-
+        Create a new `Reader` with a healthy broker first in `Brokers`, for example by rotating the list on each restart. A
+        new `Reader` with the same list asks the hung broker again.
+
+    - title: A consumer group skips the first records of a recreated topic
+      cases: [kafkaclients/topic-recreated/kafka-go]
+      impact: loss
+      description: >-
+        A topic is deleted and recreated. A running consumer resumes at its old offset and skips the new topic's records
+        below it.
+      workaround: >-
+        After recreating a topic, start its consumers with a new group, or reset the group's offsets.
+
+- name: confluent-kafka-go
+  module: github.com/confluentinc/confluent-kafka-go/v2
+  broker: Kafka
+  recommended: v2.14.1
+  findings:
+    - title: By default a producer waits 49 s after its connections are silently dropped
+      cases: [kafkaclients/connections-silent/confluent-kafka-go-by-default]
+      impact: delay
+      description: >-
+        A NAT or firewall drops a producer's connections without closing them. The producer resumes after 49 s, when its
+        requests time out.
+      workaround: >-
+        Set `"socket.timeout.ms": 10000`. Recovery then took 7 s.
+
+    - title: By default a consumer group pauses for 88 s while its coordinator hangs
+      cases: [kafkaclients/coordinator-hangs/confluent-kafka-go-by-default]
+      impact: delay
+      description: >-
+        The group coordinator hangs, and another broker takes over. Commits resume after 43 s, and consumption after 88 s.
+      workaround: >-
+        Set `"socket.timeout.ms": 10000` and `"session.timeout.ms": 10000`. Recovery then took 18 s and 24 s in two runs.
+
+    - title: A consumer group skips the first records of a recreated topic
+      cases: [kafkaclients/topic-recreated/confluent-kafka-go]
+      impact: loss
+      description: >-
+        A topic is deleted and recreated. A running consumer resumes at its old offset and skips the new topic's records
+        below it.
+      workaround: >-
+        After recreating a topic, start its consumers with a new group, or reset the group's offsets.
+      reports: [https://github.com/confluentinc/librdkafka/issues/3255]
+
+- name: Kafka
+  broker: Kafka
+  recommended: 3.9.2
+  findings:
+    - title: A hanging transaction blocks consumers forever
+      cases: [kafkatxn/late-abort, kafkatxn/hanging]
+      impact: stall
+      description: >-
+        A transactional record reaches the broker after its transaction was aborted. The broker treats it as the start of a
+        transaction that the coordinator does not know, so it never times out. `read_committed` consumers receive no later
+        records from the partition.
+      workaround: >-
+        Find the transaction with `kafka-transactions.sh find-hanging` and end it with `kafka-transactions.sh abort`.
+        Consumers resume immediately.
+      after_fix: >-
+        Keep `transaction.partition.verification.enable=true`; without it 3.9.2 is affected too. Verification exists since
+        3.6, but 3.9.2 is the oldest release tested with it.
+      reports:
+        - https://cwiki.apache.org/confluence/display/KAFKA/KIP-890%3A+Transactions+Server-Side+Defense
+        - https://cwiki.apache.org/confluence/display/KAFKA/KIP-664%3A+Provide+tooling+to+detect+and+abort+hanging+transactions
+
+    - title: One invalid topic name fails a client's records to all topics
+      cases: [kafkametadata/bad-name-alone]
+      impact: errors
+      description: >-
+        The broker runs with `auto.create.topics.enable=true`, and a service produces one record to an invalid topic name,
+        such as one with a space. All later records of this client fail with `INVALID_TOPIC_EXCEPTION`, whatever their
+        topic.
+      workaround: >-
+        Set `auto.create.topics.enable=false`, or use a separate client for unvalidated names. With franz-go,
+        `PurgeTopicsFromClient` for the invalid name restores the client.
+      reports:
+        - https://issues.apache.org/jira/browse/KAFKA-1884
+        - https://issues.apache.org/jira/browse/KAFKA-2393
+
+- name: rocketmq-clients
+  module: github.com/apache/rocketmq-clients/golang/v5
+  broker: RocketMQ
+  recommended: v5.1.4
+  findings:
+    - title: One lost response can block a FIFO queue for three hours
+      cases:
+        - rocketmqpop/push-lost-answer
+        - rocketmqpop/push-retry-attempt
+        - rocketmqtest/receive-answer-lost/rocketmq-clients
+        - rocketmqtest/receive-answer-lost/rocketmq-clients-fifo
+      impact: stall
+      description: >-
+        The proxy's response to a FIFO push consumer is lost. The consumer retries with a new attempt ID, so the proxy keeps
+        the messages reserved for the lost call, for three hours by default. The queue is blocked meanwhile (observed for
+        700 s). In an unordered group only the messages of the lost response are held back. The Java client had the same
+        bug.
+      workaround: >-
+        Restart the consumer; the queue resumes once the old client has left. To limit the stall, lower the proxy's
+        `renewMaxTimeMillis`, but keep it above your processing time. At 15 s the queue resumed after 62 s.
+
+    - title: A message is lost on its way to the dead-letter queue
+      cases: [rocketmqpop/dead-letter-fails]
+      impact: loss
+      description: >-
+        A push consumer exhausts a message's retries, and the call that forwards it to the dead-letter queue fails once. The
+        client then acknowledges the message instead of forwarding it, so it ends up in no queue.
+      workaround: >-
+        None is known.
+
+    - title: Consumers stall for up to five minutes after a proxy restart
+      cases:
+        - rocketmqpop/proxy-restart-push
+        - rocketmqpop/proxy-restart-simple
+        - rocketmqtest/proxy-killed/rocketmq-clients
+        - rocketmqtest/proxy-killed/rocketmq-clients-fifo
+        - rocketmqtest/proxy-killed/rocketmq-clients-simple
+        - rocketmqtest/proxy-restarted/rocketmq-clients
+        - rocketmqtest/proxy-restarted/rocketmq-clients-fifo
+        - rocketmqtest/proxy-restarted/rocketmq-clients-simple
+      impact: stall
+      description: >-
+        The restarted proxy rejects running consumers with `UNRECOGNIZED_CLIENT_TYPE` because it lacks their settings, which
+        the client sends only every five minutes. In the test, delivery resumed after 4 min 18 s.
+      workaround: >-
+        Restart the consumers after the proxy. A new consumer receives messages immediately.
+
+    - title: A consumer that fails authentication retries fifty times a second
+      cases: [rocketmqlogin/consumer]
+      impact: errors
+      description: >-
+        The secret key of a running push consumer is changed on the brokers. The proxy rejects the consumer as unauthorized,
+        and the client retries every 20 ms for each queue. It does so for every rejection except `TOO_MANY_REQUESTS`.
+      workaround: >-
+        Stop the consumer before rotating its key, and start it with the new key. A running consumer resumes once the new
+        key is in its configuration.
+
+- name: rocketmq-client-go
+  module: github.com/apache/rocketmq-client-go/v2
+  broker: RocketMQ
+  recommended: v2.1.2
+  findings:
+    - title: Sends fail for up to 30 s although another broker has the topic
+      cases: [rocketmqclients/retry-elsewhere]
+      impact: errors
+      description: >-
+        One of a topic's brokers is down. A failed send is retried on the next queue, which belongs to the same broker,
+        until the client refreshes the topic's route.
+      workaround: >-
+        Set `producer.WithRetry` to the topic's number of queues per broker. No send fails then, but each attempt on the
+        dead broker takes up to 3 s.
+
+    - title: A consumer stops consuming from a broker that was down for a minute
+      cases: [rocketmqclients/one-broker-away]
+      impact: stall
+      description: >-
+        One of a topic's brokers is down for a minute. Meanwhile the service sends its first message to the topic, which it
+        also consumes. After the broker returns, its messages reach new consumers but not the service's consumer.
+      workaround: >-
+        Restart the consumers after a broker outage.
+
+    - title: A producer with a rotated secret key is rejected while the old producer is open
+      cases: [rocketmqclients/new-secret]
+      impact: errors
+      description: >-
+        After a key rotation, a service starts a producer with the new key before closing the old producer. The broker
+        rejects the new producer, because producers of one instance share a client that signs with the first producer's
+        keys.
+      workaround: >-
+        Give each producer a unique name with `producer.WithInstanceName`.
+
+    - title: An authentication failure has no typed error
+      cases: [rocketmqclients/former-secret]
+      impact: diagnostics
+      description: >-
+        The secret key of a running producer is changed. Its sends fail, but `errors.As` finds no `primitive.MQBrokerErr` in
+        the error.
+      workaround: >-
+        Look for `CODE: 16` in the error text.
+
+- name: RocketMQ
+  broker: RocketMQ
+  recommended: 5.5.1
+  findings:
+    - title: A retry after a lost response returns nothing and the queue is blocked
+      cases: [rocketmqpop/lost-answer-collides, rocketmqpop/contention]
+      impact: stall
+      description: >-
+        The broker runs with `popConsumerKVServiceEnable=true`. A FIFO consumer retries a receive whose response was lost,
+        while the broker is handling another receive of the group. The retry returns no messages, and the queue is blocked
+        until their invisible time ends. The proxy may extend that time to three hours.
+      workaround: >-
+        Restart the consumer whose response was lost. The queue resumes once the old client has left.
+
+    - title: With default settings a retry after a lost response returns nothing
+      cases: [rocketmqpop/contention-without-popkv]
+      impact: stall
+      description: >-
+        The broker runs with the default, `popConsumerKVServiceEnable=false`. A FIFO consumer retries a receive whose
+        response was lost, while the broker is handling another receive of the group. The retry returns no messages.
+      workaround: >-
+        Run 5.5.1 with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. No retry was empty there.
+
+    - title: A FIFO group receives messages out of order after a broker outage
+      cases: [rocketmqpop/group-forgotten]
+      impact: order
+      description: >-
+        The proxy refreshes a group's settings every 20 s. If no broker is up at that moment, it treats the group as
+        unordered until the next refresh. A second consumer then receives message 2 while the first is still processing
+        message 1.
+      workaround: >-
+        Set the proxy's `subscriptionGroupConfigCacheRefreshSeconds` above the length of your outages. Changes to a group's
+        settings then take as long to apply.
+
+    - title: A message is delivered twice because the proxy does not renew its invisible time
+      cases: [rocketmqpop/renewal-blocks]
+      impact: duplicates
+      fixed: 5.4.0
+      description: >-
+        A consumer asks the proxy to renew a message's invisible time during processing. The proxy does not, and another
+        consumer receives the message when the initial invisible time ends.
+      workaround: >-
+        Make the handler idempotent.
+      reports: [https://github.com/apache/rocketmq/issues/7837]
+
+    - title: A redelivery arrives one long poll late
+      cases: [rocketmqpop/wake-up, rocketmqpop/wake-up-without-popkv]
+      impact: delay
+      description: >-
+        An unacknowledged message becomes visible again, but a consumer waiting in a long poll does not receive it until the
+        poll ends: after 18 s instead of 3 s in the test. FIFO groups are not affected.
+      workaround: >-
+        Shorten the poll (the consumer's await duration).

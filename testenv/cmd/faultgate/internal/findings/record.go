@@ -1,0 +1,71 @@
+package findings
+
+import (
+	_ "embed" // for cases.json
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+//go:embed cases.json
+var record []byte
+
+// Case is the part of a catalogue entry that findings depend on. The JSON names are those of
+// faultgate list.
+type Case struct {
+	Name      string             `json:"case"`
+	Package   string             `json:"package"`
+	Client    string             `json:"client,omitempty"`
+	Issue     string             `json:"issue,omitempty"`
+	KnownBad  []gate.Combination `json:"known_bad,omitempty"`
+	KnownGood []gate.Combination `json:"known_good,omitempty"`
+}
+
+// Record returns the cases of a catalogue that list any version.
+func Record(catalogue gate.Catalogue) []Case {
+	var cases []Case
+	for _, e := range catalogue {
+		if len(e.KnownBad)+len(e.KnownGood) > 0 {
+			cases = append(cases, Case{e.Case, e.Package, e.Client, e.Issue, versionsOnly(e.KnownBad), versionsOnly(e.KnownGood)})
+		}
+	}
+	return cases
+}
+
+// Recorded returns the embedded record.
+func Recorded() (cases []Case, err error) {
+	if err := json.Unmarshal(record, &cases); err != nil {
+		return nil, fmt.Errorf("read cases.json: %w", err)
+	}
+	return cases, nil
+}
+
+func versionsOnly(all []gate.Combination) (stripped []gate.Combination) {
+	for _, c := range all {
+		stripped = append(stripped, gate.Combination{Client: c.Client, Broker: c.Broker, Versions: c.Versions, Sometimes: c.Sometimes})
+	}
+	return stripped
+}
+
+func testedVersions(module string, cases []Case) (versions []string) {
+	for _, c := range cases {
+		for _, at := range slices.Concat(c.KnownBad, c.KnownGood) {
+			if c.Client == module && at.Client != "" {
+				versions = append(versions, at.Client)
+			}
+		}
+	}
+	slices.SortFunc(versions, gate.ByVersion)
+	return versions
+}
+
+func issues(cases []Case) (urls []string) {
+	for _, c := range cases {
+		if c.Issue != "" && !slices.Contains(urls, c.Issue) {
+			urls = append(urls, c.Issue)
+		}
+	}
+	return urls
+}

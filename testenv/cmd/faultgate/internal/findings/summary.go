@@ -1,0 +1,43 @@
+package findings
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+// Fails lists the tested versions that fail the first case: "v1.22.3, v1.22.4 on Kafka 3.9.2, 4.4.0".
+func (f *Finding) Fails() string { return f.product.summarize(f.cases[0].KnownBad) }
+
+// Passes lists the tested versions that pass the first case. It is empty if there are none.
+func (f *Finding) Passes() string { return f.product.summarize(f.cases[0].KnownGood) }
+
+// summarize groups the brokers on which the same clients were tested.
+func (p *Product) summarize(all []gate.Combination) string {
+	clientsOn := map[string][]string{}
+	for _, c := range all {
+		clientsOn[c.Broker] = append(clientsOn[c.Broker], c.Client)
+	}
+	brokersOf := map[string][]string{}
+	for broker, clients := range clientsOn {
+		brokersOf[list(clients)] = append(brokersOf[list(clients)], broker)
+	}
+	var groups []string
+	for clients, brokers := range brokersOf {
+		switch {
+		case slices.Contains(brokers, ""):
+			groups = append(groups, clients)
+		case clients == "":
+			groups = append(groups, p.Broker+" "+list(brokers))
+		default:
+			groups = append(groups, clients+" on "+p.Broker+" "+list(brokers))
+		}
+	}
+	slices.Sort(groups)
+	return strings.Join(groups, "; ")
+}
+
+func list(versions []string) string {
+	return strings.Join(slices.Compact(slices.SortedFunc(slices.Values(versions), gate.ByVersion)), ", ")
+}
