@@ -69,14 +69,19 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 		},
 		Bites: s.evicted(all),
 	})
-	env.Holds("sends go on while the broker evicts", 3*time.Second, all.sendsAgain(producer))
+	env.Named("producer/uninterrupted").Holds("sends go on while the broker evicts", 3*time.Second, all.sendsAgain(producer))
 	env.Recovers("the broker has evicted the backlog down to its quota", 15*time.Second, func(ctx context.Context) error {
 		if left, err := s.backlog(ctx); err != nil || left > quotaSize/messageSize {
 			return cmp.Or(err, fmt.Errorf("%d messages are left in the backlog", left))
 		}
 		return nil
 	})
-	require.Zero(t, all.failed(), "sends that were refused")
+	env.Named("producer/no-rejection").Check("no send was rejected", func(context.Context) error {
+		if n := all.failed(); n > 0 {
+			return fmt.Errorf("%d sends failed", n)
+		}
+		return nil
+	})
 	env.Within("the producer sends after the eviction", 5*time.Second, all.sendsAgain(producer))
 	// What is evicted while a consumer reads is a gap that no client can help.
 	s.endEviction(t, all.sendsAgain(producer))

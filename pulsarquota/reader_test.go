@@ -153,7 +153,7 @@ func readsNothing(r pulsar.Reader) testenv.Probe {
 	return func(ctx context.Context) error {
 		m, err := nextSoon(ctx, r)
 		if err == nil {
-			return testenv.Permanent(fmt.Errorf("message %d came", number(m)))
+			return testenv.Permanent(testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("message %d came", number(m))))
 		}
 		if !errors.Is(err, context.DeadlineExceeded) {
 			return err

@@ -78,9 +78,9 @@ func (d *deliveries) inOrder(acknowledged int) testenv.Probe {
 			case n == next:
 				next++
 			case n > next || n < 0:
-				return fmt.Errorf("message %d came before %d: %v", n, next, d.all())
+				return testenv.WithSymptom(testenv.Order, fmt.Errorf("message %d came before %d: %v", n, next, d.all()))
 			case n < acknowledged:
-				return fmt.Errorf("message %d came again although it had been acknowledged: %v", n, d.all())
+				return testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("message %d came again although it had been acknowledged: %v", n, d.all()))
 			}
 		}
 		return nil

@@ -89,11 +89,11 @@ func (o *outage) end() {
 	o.stopped.Heal()
 	var consumed []*v2.Message
 	o.env.Within("a message is being consumed again", 15*time.Second, o.takes(o.first, &consumed, 1))
-	o.env.Recovers(orderKept, 10*time.Second, testenv.NoRetry(o.second.waits))
+	o.env.Named("queue/locked").Recovers(orderKept, 10*time.Second, testenv.NoRetry(o.second.waits))
 	// Retry: if the proxy's last refresh found no broker, it rejects the receipt because of that,
 	// and refreshes.
-	o.env.Within("the message is acknowledged", 5*time.Second, func(ctx context.Context) error { return o.first.ack(ctx, consumed...) })
-	o.env.Within("the next one comes", 10*time.Second, o.second.finds(popping{batch: 1}, 2))
+	o.env.Named("queue/acknowledges", "queue/locked").Within("the message is acknowledged", 5*time.Second, func(ctx context.Context) error { return o.first.ack(ctx, consumed...) })
+	o.env.Named("queue/advances", "queue/locked").Within("the next one comes", 10*time.Second, o.second.finds(popping{batch: 1}, 2))
 }
 
 // takes returns the probe "a pop of one message gets this message", and does not acknowledge it.

@@ -1,6 +1,10 @@
 package gate
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
 
 const (
 	// maxRuns is how often the gate runs a case at most.
@@ -38,8 +42,8 @@ func (n CheckCount) weight() weight {
 		return confirmed
 	case onlyHead && n.HeadRuns < maxRuns, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
 		return suspected
-	case onlyHead && n.Head > 1:
-		return doubtful
+	case onlyHead && (n.Head > 1 || n.Symptom != evidence.Stall):
+		return doubtful // an error without a type may mean loss
 	}
 	return tolerated
 }
