@@ -143,6 +143,10 @@
 // wrong. With Open set, for what no upgrade fixes yet, a claim that fails as listed is skipped with
 // the verdict not recovered, so that a suite does not stay red for what nobody can change.
 //
+// An entry identifies its failure by a check ID ([Env.Named]) and a [Symptom], and may cover a range
+// of client versions. The scenario then runs its remaining checks. Another symptom, or a later
+// failure that is not a consequence of the listed one, makes the test red.
+//
 // # Evidence
 //
 // With go test -artifacts each scenario leaves a folder. BROKERFAULT_KEEP=1 leaves one for failed

@@ -123,14 +123,26 @@ func (f *flow) recovers() {
 	f.env.Named("producer/returns").Check("its last call returns", f.stream.Stop)
 	f.storesAll()
 	if f.consumer != nil {
-		f.env.Named("consumer/complete", "topic/stored").Recovers("the same consumer gets all that was acknowledged", f.consumer.Budget(f.env, f.consumesWithin), f.consumer.HasAll(f.limits()))
+		f.env.Named("consumer/complete", "topic/stored").Recovers("the same consumer gets all that was acknowledged", f.consumer.Budget(f.env, f.consumesWithin), f.consumesAll)
 	}
 }
 
+// consumesAll is the probe "the consumer has received all acknowledged messages".
+func (f *flow) consumesAll(ctx context.Context) error {
+	err := f.consumer.HasAll(f.limits())(ctx)
+	gap := new(ledger.Error)
+	if f.client.Ordered || f.client.Remoting || !errors.As(err, &gap) || len(gap.NeverSent) > 0 {
+		return err
+	}
+	// The proxy delivers later messages while those of a lost response are invisible, so a gap
+	// does not prove loss.
+	return testenv.WithSymptom(testenv.Stall, fmt.Errorf("%w, or still invisible", err))
+}
+
 // limits are what RocketMQ promises: a message that is sent or delivered again after a lost answer
-// is there twice.
+// is there twice, and a send that timed out may be stored after later ones.
 func (f *flow) limits() ledger.Limits {
-	return ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: !f.client.Ordered}
+	return ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: !f.client.Ordered, AnyFailed: true}
 }
 
 // storesAll compares what is stored with what was acknowledged, after the stream has stopped.
