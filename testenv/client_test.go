@@ -51,11 +51,11 @@ func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
 }
 
 func TestReplayOfACaseInACacheNamesNoPackage(t *testing.T) {
-	t.Setenv("FAULTGATE_KEEP_GOING", "1")
+	t.Setenv(evidence.KeepGoing, "1")
 	for _, module := range []string{"", clientsModule} {
 		e := &Env{t: t, dir: t.TempDir(), c: Case{Name: "a/b", Client: franzClient}}
 		writeSettled(t, e.dir+"/go.mod", "module github.com/brokerfault/brokerfault"+module+"\nrequire "+franzModule+" "+franzClient.Version())
-		require.Contains(t, e.replay(), "FAULTGATE_KEEP_GOING"+"=1 faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^a/b$'")
+		require.Contains(t, e.replay(), evidence.KeepGoing+"=1 faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^a/b$'")
 	}
 }
 

@@ -37,8 +37,8 @@ func (e *Env) replay() string {
 		}
 		r.Settings = append(r.Settings, s.Name+"="+value)
 	}
-	if value := os.Getenv("FAULTGATE_KEEP_GOING"); value != "" {
-		r.Settings = append(r.Settings, "FAULTGATE_KEEP_GOING"+"="+value)
+	if value := os.Getenv(evidence.KeepGoing); value != "" {
+		r.Settings = append(r.Settings, evidence.KeepGoing+"="+value)
 	}
 	clients := e.chosenClients()
 	if tests, err := service.Load(moduleRoot(e.dir)); err == nil {

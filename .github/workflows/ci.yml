@@ -29,6 +29,21 @@ jobs:
       - run: golangci-lint run ./... && cd testenv/clients && golangci-lint run ./...
       - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
+  # The job "test" checks released flags, settings, case names and stored reports.
+  compatibility:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # for the released commits
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - run: bash .ci/compat api
+      - run: bash .ci/compat floors
+      - run: go -C testenv/clients test -count=1 .
+
   test:
     name: test (${{ matrix.runtime }})
     runs-on: ubuntu-latest

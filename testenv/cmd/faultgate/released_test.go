@@ -1,0 +1,128 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// releasedDir has the names and files of earlier releases. Add to it; never remove from it.
+const releasedDir = "testdata/released/"
+
+func releasedLines(t *testing.T, name string) []string {
+	t.Helper()
+	text, err := os.ReadFile(releasedDir + name)
+	require.NoError(t, err)
+	return strings.Split(strings.TrimSpace(string(text)), "\n")
+}
+
+func TestReleasedCommandsAndFlagsExist(t *testing.T) {
+	var present []string
+	for _, c := range newRoot().Commands() {
+		present = append(present, c.Name())
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			value := ""
+			if f.NoOptDefVal == "" {
+				value = " VALUE"
+			}
+			present = append(present, c.Name()+" --"+f.Name+value, c.Name()+" -"+f.Shorthand+value)
+		})
+	}
+	require.Subset(t, present, releasedLines(t, "flags.txt"))
+}
+
+func TestReleasedSettingsExist(t *testing.T) {
+	var present []string
+	for _, s := range settings.Table {
+		present = append(present, s.Name)
+	}
+	require.Subset(t, present, releasedLines(t, "settings.txt"))
+}
+
+func TestReleasedCaseNamesSelectACase(t *testing.T) {
+	cases := catalogue(t)
+	for _, name := range releasedLines(t, "cases.txt") {
+		assert.NotEmpty(t, cases.Matching(regexp.MustCompile("^"+regexp.QuoteMeta(name)+"$")), name)
+	}
+}
+
+// Users copy the texts of the suites' waits into Combination.Fails. Reaching a wait takes a broker, so this test
+// looks for the string literals in the source.
+func TestReleasedWaitTextsExist(t *testing.T) {
+	for _, line := range releasedLines(t, "waits.txt") {
+		pkg, literal, _ := strings.Cut(line, " ")
+		files, err := filepath.Glob(root + "testenv/" + pkg + "/*.go")
+		require.NoError(t, err)
+		assert.True(t, slices.ContainsFunc(files, func(file string) bool {
+			source, err := os.ReadFile(file)
+			require.NoError(t, err)
+			return !strings.HasSuffix(file, "_test.go") && strings.Contains(string(source), literal)
+		}), line)
+	}
+}
+
+func TestReleasedReportsOpenWhole(t *testing.T) {
+	for _, name := range []string{"run-c901430.json", "run-a0cc592.json"} {
+		report, err := gate.Read(releasedDir + name)
+		require.NoError(t, err)
+		assertKeepsFile(t, name, report)
+		for _, format := range []string{"-output", "-markdown"} {
+			page, _ := says(t, gate.ExitOK, "report", format, "-", releasedDir+name)
+			for _, cell := range report.Cells {
+				assert.True(t, strings.Contains(page, cell.Case) || cell.ClaimID != "" && strings.Contains(page, cell.ClaimID), "%s %s lacks %s", format, name, cell.Case)
+			}
+		}
+	}
+}
+
+func TestReleasedTrackRecordOpensWhole(t *testing.T) {
+	const name = "trackrecord-a0cc592.json"
+	record, err := trackrecord.Read(releasedDir + name)
+	require.NoError(t, err)
+	assertKeepsFile(t, name, record)
+}
+
+// assertKeepsFile asserts that every value of a stored file is still there when its decoded form is written again.
+func assertKeepsFile(t *testing.T, name string, decoded any) {
+	t.Helper()
+	stored, err := os.ReadFile(releasedDir + name)
+	require.NoError(t, err)
+	written, err := json.Marshal(decoded)
+	require.NoError(t, err)
+	var want, got any
+	require.NoError(t, json.Unmarshal(stored, &want))
+	require.NoError(t, json.Unmarshal(written, &got))
+	assertKeepsValue(t, name, want, got)
+}
+
+func assertKeepsValue(t *testing.T, path string, want, got any) {
+	t.Helper()
+	switch want := want.(type) {
+	case map[string]any:
+		fields, _ := got.(map[string]any)
+		for name, value := range want {
+			assertKeepsValue(t, path+"."+name, value, fields[name])
+		}
+	case []any:
+		elements, _ := got.([]any)
+		require.Len(t, elements, len(want), path)
+		for i, value := range want {
+			assertKeepsValue(t, fmt.Sprintf("%s[%d]", path, i), value, elements[i])
+		}
+	default:
+		assert.Equal(t, want, got, path)
+	}
+}
