@@ -109,6 +109,7 @@ jobs:
           key: brokerfault-controls-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/dist/*.go', 'testenv/internal/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
       - run: >
           go tool faultgate controls -runtime ${{ matrix.runtime }} -artifacts "$RUNNER_TEMP/evidence"
+          -packages ./pulsarquota,./kafkatxn,./rocketmqpop
           -case '^(pulsarquota/self-heal|kafkatxn/hanging|kafkatxn/late-abort|rocketmqpop/contention)$'
       - uses: actions/upload-artifact@v7
         if: failure()

@@ -31,6 +31,9 @@ on:
       broker:
         description: "the version that you run of a broker, as kafka=4.4.0; several have blanks between"
         type: string
+      ignore:
+        description: modules whose changes need no verdict, separated by commas, as in GOPRIVATE
+        type: string
       quick:
         description: run with the old versions only the cases that fail with the new ones
         type: boolean
@@ -99,16 +102,12 @@ jobs:
             origin/*) from=$(git merge-base "$base" HEAD) || from= ;;
             *) from=$(git rev-parse --quiet --verify "$base^{commit}") || stop "\"$base\" is no branch, tag or commit of this repository. $hint" ;;
           esac
-          if [ -n "$from" ]; then
-            # A module that only moved has a base, which compare finds.
-            module=$(grep -m 1 '^module ' "$DIRECTORY/go.mod") || module=
-            if ! git cat-file -e "$from:./$DIRECTORY/go.mod" 2> /dev/null && ! git grep --quiet --fixed-strings -e "$module" "$from" -- go.mod '*/go.mod'; then
-              allow "the module in \"$DIRECTORY\" is new since $base"
-            fi
-            # A submodule may have a go.mod as well.
-            if [ ! -e .gitmodules ] && git diff --quiet "$from" HEAD -- go.mod '*/go.mod' go.work '*/go.work'; then
-              allow "no go.mod differs from $base"
-            fi
+          # A client can also change without a go.mod: in its own repository, in a directory, or in a submodule.
+          files=(go.mod '*/go.mod' go.work '*/go.work')
+          client='(kafka|sarama|franz-go|pulsar|rocketmq|golang.org/grpc)'
+          if [ -n "$from" ] && [ ! -e .gitmodules ] && git diff --quiet "$from" HEAD -- "${files[@]}" &&
+            ! git grep --quiet --ignore-case --extended-regexp -e "^module.*$client" -e "$client.*=>[[:space:]\"]*[./]" -- "${files[@]}"; then
+            allow "no go.mod differs from $base"
           fi
           echo "base=$base" >> "$GITHUB_OUTPUT"
       # Not the caller's Go, which may be too old for the suite. Which versions a service is built with
@@ -133,6 +132,7 @@ jobs:
           SUITE: ${{ inputs.suite || 'latest' }}
           RUNTIME: ${{ inputs.runtime || 'container' }}
           BROKER: ${{ inputs.broker }}
+          IGNORE: ${{ inputs.ignore }}
           QUICK: ${{ inputs.quick }}
           # setup-go forbids any Go but its own, and a go.mod or a client may want a newer one.
           GOTOOLCHAIN: auto
@@ -153,15 +153,16 @@ jobs:
           flags=()
           for broker in $BROKER; do flags+=(-broker "$broker"); done
           if [ "$QUICK" = true ]; then flags+=(-quick); fi
+          if [ -n "$IGNORE" ]; then flags+=(-ignore "$IGNORE"); fi
           code=0
           faultgate compare -base "$BASE" -head go.mod -runtime "$RUNTIME" -artifacts "$RUNNER_TEMP/evidence" "${flags[@]}" || code=$?
           case $code in
             0) echo "Exit code 0, allow: no case got worse." ;;
             1) echo "::error title=Block::Exit code 1: a case got worse with the new versions. The job's summary names it." ;;
             2) echo "::error title=Not judged::Exit code 2: an input of this workflow or a go.mod cannot be compared. The log says why." ;;
-            3) echo "::error title=Not judged::Exit code 3: the environment kept a verdict from being reached. The log says why; another run may reach one." ;;
+            3) echo "::error title=Not judged::Exit code 3: a changed client or a case has no verdict. The job's summary has the reason." ;;
             4)
-              echo "::warning title=Nothing to compare::Exit code 4: base and head have no client in common that the suite tests, or no case about it can run here; the log says which. This does not block. Is \"$DIRECTORY\" the folder of the right go.mod?"
+              echo "::warning title=Nothing to compare::Exit code 4: the module has no broker client to test. This does not block. Is \"$DIRECTORY\" the folder of the right go.mod?"
               code=0
               ;;
             *) echo "::error title=Not judged::Exit code $code: faultgate ended unexpectedly." ;;

@@ -71,3 +71,8 @@ func (a about) markdown() string {
 	}
 	return text
 }
+
+// lead returns the opening of the HTML page: a summary and the notes.
+func (a about) lead(summary string) string {
+	return strings.Join(append([]string{summary}, a.Notes...), "; ")
+}

@@ -81,6 +81,7 @@ func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 	if err := s.Requires(c.Context(), b.module); err != nil {
 		return err
 	}
+	s.Libraries = []string{b.module}
 	cases, err := b.catalogue(c, s)
 	if err != nil {
 		return err

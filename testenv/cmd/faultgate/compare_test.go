@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
@@ -172,7 +171,7 @@ func TestCompareAllowsNothingThatItCannotResolveOrCompare(t *testing.T) {
 		require.Contains(t, string(text), want)
 	}
 	out.Reset()
-	require.Equal(t, gate.ExitNothingRan, Main([]string{"compare", "-base", "without.mod"}, &out, &words), out.String())
+	require.Equal(t, gate.ExitNothingRan, Main([]string{"compare", "-base", "go.mod", "-head", "without.mod"}, &out, &words), out.String())
 	require.Contains(t, words.String(), "have none of the clients under test in common: example.com/client")
 	require.NotContains(t, out.String(), "allow")
 }
@@ -293,14 +292,6 @@ func TestRunTakesSeveralVersions(t *testing.T) {
 	assert.Contains(t, r.Environment[0].Output, "v9.9.9")
 }
 
-func TestClientThatMovedToAnotherMajorVersionIsNotCompared(t *testing.T) {
-	clients := []string{"example.com/client", "example.com/client/v2", "example.com/other"}
-	base := map[string]buildlist.Version{"example.com/client": {Release: "v1.2.0"}, "example.com/other": {Release: "v1.0.0"}}
-	head := map[string]buildlist.Version{"example.com/client/v2": {Release: "v2.0.0"}, "example.com/other": {Release: "v1.1.0"}}
-	require.ErrorContains(t, moved(clients, base, head), "example.com/client is example.com/client/v2 in head")
-	require.NoError(t, moved(clients, base, base))
-}
-
 // The import path of another major version is that of another module.
 func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	takesLong(t)
@@ -313,16 +304,42 @@ func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	_, words := says(t, gate.ExitNothingRan, "compare", "-base", "go.mod", "-head", "moved.mod")
-	assert.Contains(t, words, "faultgate: example.com/client v1.2.0 is not compared: moved.mod has example.com/client/v2 v2.0.0 in its place, "+
-		"which is another module, and no case here is about it; faultgate new --client example.com/client/v2 writes a test of it\n")
-	_, words = says(t, gate.ExitNothingRan, "compare", "-base", "go.mod", "-head", "gone.mod")
-	assert.Contains(t, words, "faultgate: example.com/client v1.2.0 is not compared: gone.mod does not have it; if it has another module path there, "+
-		"faultgate new --client PATH writes a test of it\n")
+	result := decision(t, gate.ExitEnvironment, "-base", "go.mod", "-head", "moved.mod")
+	require.Len(t, result.Untested, 1)
+	u := result.Untested[0]
+	assert.Equal(t, []string{clientModule + "/v2", clientModule + " v1.2.0", "v2.0.0"}, []string{u.Module, u.Base, u.Head})
+	_, words := says(t, gate.ExitNothingRan, "compare", "-base", "go.mod", "-head", "gone.mod")
+	assert.Contains(t, words, "example.com/client is not compared (v1.2.0, none)")
+}
 
-	// With cases about both there are verdicts to be had, though none to compare.
-	const ofTheNext = "package cases\n\nimport \"testing\"\n\nfunc TestNext(t *testing.T) {\n\tt.Attr(\"case\", \"cases/next\")\n\tt.Attr(\"client\", \"example.com/client/v2\")\n}\n"
-	require.NoError(t, os.WriteFile("next_test.go", []byte(ofTheNext), 0o600))
-	_, words = says(t, gate.ExitEnvironment, "compare", "-base", "go.mod", "-head", "moved.mod")
-	assert.Contains(t, words, "cases of two major versions cannot be compared; faultgate run -client example.com/client/v2=v2.0.0 runs those of the new one")
+// decision runs compare, which has to end with the exit code, and returns its result.
+func decision(t *testing.T, code int, args ...string) compared {
+	t.Helper()
+	out, _ := says(t, code, append([]string{"compare", "-json"}, args...)...)
+	var result compared
+	require.NoError(t, json.Unmarshal([]byte(out), &result))
+	return result
+}
+
+func TestAddedClientIsTestedOnTheHead(t *testing.T) {
+	takesLong(t)
+	cases(t)
+	writeFiles(t, map[string]string{"without.mod": "module x\n\ngo 1.26\n"})
+	require.Equal(t, gate.Holds, decision(t, gate.ExitOK, "-base", "without.mod").Changes[0].Kind)
+	require.Equal(t, gate.Environment, decision(t, gate.ExitEnvironment, "-base", "without.mod", "-head", "old.mod").Changes[0].Kind)
+}
+
+func TestCaseThatDiffersIsRepeatedOnBothSides(t *testing.T) {
+	takesLong(t)
+	cases(t)
+	change := decision(t, gate.ExitFailed, "-base", "go.mod", "-head", "old.mod").Changes[0]
+	require.Greater(t, change.HeadRuns.All, 1)
+	require.Equal(t, change.HeadRuns.All, change.BaseRuns.All)
+}
+
+func TestChangedClientWhoseCasesAllSkipIsNotAllowed(t *testing.T) {
+	takesLong(t)
+	cases(t)
+	writeFiles(t, map[string]string{"x_test.go": strings.Replace(healsAtTwo, `t.Attr("budget_ms", "30000")`, `t.Skip("no runtime")`, 1)})
+	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "old.mod").Untested, 1)
 }

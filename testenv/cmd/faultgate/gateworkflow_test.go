@@ -76,6 +76,9 @@ func TestGateComparesWithWhatTheEventChanges(t *testing.T) {
 	prose := r.commit("README.md", "a service\n")
 	r.git("switch", "--quiet", "--create", "module", "main")
 	module := r.commit("tools/go.mod", "module example.com/tools\n")
+	r.git("switch", "--quiet", "--create", "client", "main")
+	client := r.commit("go.mod", "module github.com/IBM/sarama\n")
+	patched := r.commit("client.go", "package sarama\n")
 	r.git("switch", "--quiet", "--create", "moved", "main")
 	r.git("rm", "--quiet", "go.mod")
 	moved := r.commit("service/go.mod", "module example.com/service\n\ngo 1.25\n")
@@ -121,7 +124,8 @@ func TestGateComparesWithWhatTheEventChanges(t *testing.T) {
 		{name: "unknown base", commit: merge, ref: "main", event: "schedule", payload: `{}`, inputs: `"base": "v2"`, says: `"v2" is no branch, tag or commit`},
 		{name: "pull_request_target", commit: second, ref: "main", event: "pull_request_target", payload: `{"pull_request": {"base": {"ref": "main"}}}`, says: "Call this workflow on pull_request."},
 		{name: "without a bump", commit: prose, ref: "prose", event: "push", payload: push(zeros), says: "allow: no go.mod differs from origin/main"},
-		{name: "new module", commit: module, ref: "module", event: "push", payload: push(zeros), inputs: `"directory": "tools"`, says: `allow: the module in "tools" is new since origin/main`},
+		{name: "new module", commit: module, ref: "module", event: "push", payload: push(zeros), inputs: `"directory": "tools"`, base: "origin/main"},
+		{name: "source of a client", commit: patched, ref: "main", event: "push", payload: push(client), base: client},
 		{name: "moved module", commit: moved, ref: "moved", event: "push", payload: push(zeros), inputs: `"directory": "service"`, base: "origin/main"},
 		{name: "other module than the new one", commit: module, ref: "module", event: "push", payload: push(zeros), base: "origin/main"},
 		{name: "no go.mod there", commit: module, ref: "module", event: "push", payload: push(zeros), inputs: `"directory": "cmd"`, says: `no go.mod in the folder "cmd". Name its folder with the input "directory"; the repository has: go.mod tools/go.mod`},
@@ -180,9 +184,9 @@ func TestGateBlocksWithTheCodesThatSayNoToTheMerge(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(text), "GOTOOLCHAIN=auto go install github.com/brokerfault/brokerfault/testenv/cmd/faultgate@v0.1.0\n")
 
-	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "quick": true, "suite"`
+	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "quick": true, "ignore": "example.com/*", "suite"`
 	got := step.run(t, strings.Replace(contexts, `"suite"`, more, 1), "RUNNER_TEMP="+temp, "CODE=0")
-	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -quick\n")
+	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -quick -ignore example.com/*\n")
 	got = step.run(t, strings.Replace(contexts, "v0.1.0", "none.example", 1), "RUNNER_TEMP="+temp, "CODE=0")
 	assert.Equal(t, 3, got.code, "a suite that is not there judges nothing: %s", got.log)
 	assert.Contains(t, got.log, "faultgate@none.example could not be installed")

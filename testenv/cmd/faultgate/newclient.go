@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	servicemod "github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // newClientTest writes the test and says what to run next.
@@ -31,7 +31,7 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 	if err != nil {
 		return err
 	}
-	tests, err := servicemod.Load(filepath.Dir(module))
+	tests, err := service.Load(filepath.Dir(module))
 	if err != nil {
 		return fmt.Errorf("the module of the new test: %w", err)
 	}
@@ -71,7 +71,7 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 
 // serviceOfNewTest returns the service that a new test is for, or nil, and the module path of the client to import.
 // A library's short name stands for the path that the service uses.
-func serviceOfNewTest(tests *servicemod.Module, t scaffold.ClientTest) (*servicemod.Module, string, error) {
+func serviceOfNewTest(tests *service.Module, t scaffold.ClientTest) (*service.Module, string, error) {
 	client, err := t.Module()
 	if err != nil {
 		return nil, "", err
@@ -96,9 +96,9 @@ func serviceOfNewTest(tests *servicemod.Module, t scaffold.ClientTest) (*service
 }
 
 // pinService pins the service's versions in the tests module, and warns where the test will not have them.
-func pinService(c *cobra.Command, tests, owner *servicemod.Module, client string) error {
+func pinService(c *cobra.Command, tests, owner *service.Module, client string) error {
 	if owner == nil {
-		if !servicemod.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
+		if !service.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
 			c.PrintErrf("faultgate: warning: %s contains production code. Importing testenv there can raise the client versions "+
 				"that you ship; put the tests in a separate module, as docs/conformance.md shows\n", tests.Path)
 		}

@@ -78,6 +78,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
 		Finished: (&progress{out: stderr}).tell,
 	}
+	_, _ = fmt.Fprintln(stderr, "find the cases and read the module versions")
 	find := s.Locate
 	if o.own {
 		find = s.Here
@@ -94,7 +95,13 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 		}
 		return nil, exitEnvironment(c, err)
 	}
-	return s, s.CheckFlags(c.Context())
+	if err := s.CheckFlags(c.Context()); err != nil {
+		return nil, err
+	}
+	if o.own {
+		o.pinService(c.Context(), s)
+	}
+	return s, nil
 }
 
 // packageOf returns the text up to the first slash that the names of all matching cases have, or
@@ -149,50 +156,6 @@ func (o *options) testVariables() ([]string, error) {
 	return env, nil
 }
 
-// catalogue lists the cases and keeps those of the pattern.
-func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (gate.Catalogue, error) {
-	all, err := s.List(c.Context())
-	if o.own && errors.Is(err, suite.ErrNoCase) {
-		err = fmt.Errorf("%w; if the tests have a module of their own, run the command in its directory", err)
-	}
-	if err != nil {
-		return nil, exitUnlisted(c, err)
-	}
-	some := all.Matching(o.named)
-	inPackage := all.Beginning(s.Named)
-	if len(some) == 0 && s.Named != "" && len(inPackage) > 0 && !gate.WasName(o.named) {
-		return nil, exitNothing(c, fmt.Errorf("--case %q matches none of the %d cases that begin with %s; %s names them",
-			o.pattern, len(inPackage), s.Named, o.listing()))
-	}
-	if len(some) == 0 && s.Named != "" { // a name may be made of parts
-		s.Named = ""
-		if all, err = s.List(c.Context()); err != nil {
-			return nil, exitUnlisted(c, err)
-		}
-		some = all.Matching(o.named)
-	}
-	if len(some) == 0 {
-		return nil, exitNothing(c, fmt.Errorf("--case %q matches none of the %d cases; %s names them", o.pattern, len(all), o.listing()))
-	}
-	return some, nil
-}
-
-// listing is the command that lists the cases that are meant.
-func (o *options) listing() string {
-	if o.own {
-		return "faultgate list --own"
-	}
-	return "faultgate list"
-}
-
-// exitUnlisted ends a command whose cases could not be listed.
-func exitUnlisted(c *cobra.Command, err error) error {
-	if errors.Is(err, suite.ErrNoCase) {
-		return exitNothing(c, err)
-	}
-	return exitEnvironment(c, err)
-}
-
 // exitEnvironment says what kept a verdict from being reached.
 func exitEnvironment(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
@@ -212,16 +175,6 @@ type explained struct {
 }
 
 func (e explained) Unwrap() error { return e.exit }
-
-// covered refuses clients that no case is about.
-func covered(c gate.Catalogue, modules []string) error {
-	for _, m := range modules {
-		if len(c.Of(m)) == 0 {
-			return fmt.Errorf("no case here is about %s; they are about %v", m, c.Clients())
-		}
-	}
-	return nil
-}
 
 // noArguments refuses what is no flag; what stands behind -- is go test's.
 func noArguments(c *cobra.Command, args []string) error {

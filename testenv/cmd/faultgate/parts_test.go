@@ -35,10 +35,9 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 
 	text, err := os.ReadFile("old.mod")
 	require.NoError(t, err)
-	publish(t, "example.com/fork", "v1.2.0", "", map[string]string{"protocol.go": "package protocol\n"})
+	publish(t, "example.com/fork", "v1.2.0", "", map[string]string{"protocol.go": "package protocol\n\nconst Version = \"v1.1.0\"\n"})
 	require.NoError(t, os.WriteFile("fork.mod", append(text, "\nreplace "+part+" => example.com/fork v1.2.0\n"...), 0o600))
-	_, words = says(t, exitUsage, "compare", "-base", "go.mod", "-head", "fork.mod")
-	require.Contains(t, words, "fork.mod replaces "+part+" with example.com/fork v1.2.0: only releases can be compared")
+	require.Contains(t, decision(t, gate.ExitFailed, "-base", "go.mod", "-head", "fork.mod").Head, part+" example.com/fork@v1.2.0")
 
 	// Where the client differs as well, each side has its own release of the part.
 	publish(t, clientModule, "v1.0.1", "\nrequire "+part+" v1.1.0\n",

@@ -75,7 +75,11 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	cases, err := p.selected(c, s, sets[0])
+	deployed, err := p.deployed(c, s, sets[0])
+	if err != nil {
+		return err
+	}
+	cases, err := p.selected(c, s, sets[0], deployed)
 	if err != nil {
 		return err
 	}

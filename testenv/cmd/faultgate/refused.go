@@ -11,7 +11,7 @@ import (
 
 // refused writes the files that were asked for where there is no comparison, and returns the error: a file of an earlier
 // run would pass for the answer.
-func (p *compare) refused(c *cobra.Command, at about, err error) error {
+func (p *compare) refused(c *cobra.Command, sc *scope, at about, err error) error {
 	var printed explained
 	var code exit
 	reason := err
@@ -22,9 +22,13 @@ func (p *compare) refused(c *cobra.Command, at about, err error) error {
 		return err
 	}
 	none := &gate.Comparison{Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{{Output: reason.Error()}}}
+	none.Untested = sc.untested
+	for _, ch := range sc.changed {
+		none.Untested = append(none.Untested, ch.untested("its cases did not run"))
+	}
 	if failure := p.write(c, shown{
 		result: compared{none.Decision(), none, at}, markdown: func() string { return none.Markdown() + at.markdown() }, junit: junitOf(none),
-		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: reason.Error(), Report: gate.NewReport()},
+		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: gate.NewReport()},
 	}); failure != nil {
 		complain(c.ErrOrStderr(), failure)
 	}

@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
 type run struct {
@@ -38,7 +41,7 @@ func newRun() *cobra.Command {
 // addVersions adds what a grid is made of.
 func (r *run) addVersions(c *cobra.Command) {
 	f := c.Flags()
-	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module")
+	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; a commit, FORK@VERSION or ./DIRECTORY can stand for a version")
 	f.StringArrayVar(&r.brokers, "broker", nil, "run on this broker: pulsar, kafka or rocketmq=VERSION[,VERSION...]; an image can stand for a version")
 }
 
@@ -65,20 +68,31 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	if picks {
-		cases, err := r.selected(c, s, sets[0])
+	deployed, err := r.deployed(c, s, sets[0])
+	if err != nil {
+		return err
+	}
+	if picks || len(deployed) > 0 || s.NeedsListing() {
+		cases, err := r.selected(c, s, sets[0], deployed)
 		if err != nil {
 			return err
 		}
-		s = s.Only(cases)
+		for i := range sets {
+			sets[i] = withService(sets[i], deployed, cases)
+		}
+		if len(deployed) > 0 {
+			noteOtherVersions(s.Stderr, sets[0], deployed, cases)
+		}
+		if slices.ContainsFunc(goTestFlags, picksTests) {
+			s = s.Among(cases)
+		} else {
+			s = s.Only(cases)
+		}
 	}
 	began := time.Now()
 	report := s.Grid(c.Context(), sets, r.parallel)
 	if err := report.Refused(); err != nil {
 		return err
-	}
-	if r.own && len(r.clients) == 0 {
-		_, _ = fmt.Fprint(c.ErrOrStderr(), testedOthers(c.Context(), s, report))
 	}
 	report.Shard = r.shard
 	report.Origins = []gate.Origin{originOf(c, goTestFlags, began, s.Revision())}
@@ -89,13 +103,55 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	return r.print(c, all, report.ExitCode())
 }
 
+// deployed returns the service's clients, with whose versions brokerfault's cases run unless --client names others.
+func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) ([]build, error) {
+	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
+	if r.own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
+		return nil, nil
+	}
+	builds, err := r.serviceHere(c.Context(), s)
+	if err != nil {
+		return nil, unresolved(c, err)
+	}
+	return builds, nil
+}
+
+// withService adds to a set the service's versions of the clients that the cases test.
+func withService(set suite.Set, deployed []build, cases gate.Catalogue) suite.Set {
+	given := set.Modules()
+	for _, b := range deployed {
+		if len(cases.Of(b[0].module)) > 0 && !slices.Contains(given, b[0].module) {
+			set.Clients = append(set.Clients, slices.DeleteFunc(b.clients(), func(c suite.Client) bool { return slices.Contains(given, c.Module) })...)
+		}
+	}
+	return set
+}
+
+// noteOtherVersions names the clients for which a run says nothing about the service.
+func noteOtherVersions(w io.Writer, set suite.Set, deployed []build, cases gate.Catalogue) {
+	for _, client := range cases.Clients() {
+		if !slices.Contains(set.Modules(), client) {
+			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
+		}
+	}
+	for _, b := range deployed {
+		if c := b.clients()[0]; !slices.Contains(set.Modules(), c.Module) {
+			_, _ = fmt.Fprintf(w, "faultgate: this run does not test %[1]s; --client %[1]s=%[2]s does\n", c.Module, c.Version)
+		}
+	}
+}
+
 // selected are the cases of the pattern that are about these clients and brokers.
-func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set) (gate.Catalogue, error) {
+func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed []build) (gate.Catalogue, error) {
 	modules := set.Modules()
 	if err := s.Requires(c.Context(), modules...); err != nil {
 		return nil, err
 	}
-	cases, err := r.catalogue(c, s)
+	var preferred []string
+	if s.Libraries = modules; len(modules) == 0 {
+		preferred = suite.Set{Clients: slices.Concat(deployed...).clients()}.Modules()
+	}
+	cases, err := r.cataloguePreferring(c, s, preferred)
 	if err != nil {
 		return nil, err
 	}

@@ -1,119 +1,143 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
-// service is a module that a module of tests replaces by its directory.
-type service struct {
-	*buildlist.Module
-	dir string
-}
-
-// servicesOf returns what a module tests that has nothing but tests, and an error if it may have more. For others it
-// returns nothing.
-func servicesOf(ctx context.Context, s *suite.Suite, tests *buildlist.Module) ([]service, error) {
-	dirs := tests.Directories()
-	if len(dirs) == 0 {
+// servicesOf returns the directories of the services that a module tests. Their versions count, not the module's
+// own, which the requirements of testenv raise. It returns nothing for a module that is a service itself.
+func (o *options) servicesOf(m *buildlist.Module) ([]string, error) {
+	if !m.InPlace() || !o.own && !slices.ContainsFunc(m.Requires(), suite.IsIn) {
 		return nil, nil
 	}
-	if only, err := s.OnlyTests(ctx); !only || err != nil {
-		return nil, err
-	}
-	var found []service
-	var errs error
-	for _, dir := range dirs {
-		m, err := tests.In(ctx, dir)
-		errs = errors.Join(errs, err)
-		if m != nil && !suite.IsIn(m.Path()) {
-			found = append(found, service{m, dir})
-		}
-	}
-	return found, errs
-}
-
-// ofServices puts the versions that services are built with in the place of those of a module that only tests them. There,
-// the requirements of testenv count as well, so that each client is at least as new as testenv's, whatever the service has:
-// its upgrade from one older release to another would pass for none. It returns what to say about it.
-func ofServices(ctx context.Context, s *suite.Suite, clients []string, baseMod, headMod *buildlist.Module, base, head map[string]buildlist.Version) (said []string, err error) {
-	if baseMod.Commit == "" { // its go.mod was written for this comparison
-		return nil, nil
-	}
-	services, err := servicesOf(ctx, s, headMod)
+	tests, err := service.Load(m.Dir())
 	if err != nil {
 		return nil, err
 	}
-	of := map[string]string{} // the directory from which a client's versions were taken
-	for _, now := range services {
-		before, err := baseMod.In(ctx, now.dir)
-		if err != nil {
-			return said, err
-		}
-		if before == nil {
-			continue
-		}
-		was, is, err := versionsOf(ctx, clients, before, now.Module)
-		if err != nil {
-			return said, err
-		}
-		for _, client := range clients {
-			b, h := was[client], is[client]
-			none := b == (buildlist.Version{}) || h == (buildlist.Version{}) || errors.Is(h.Err, buildlist.ErrDirectory)
-			if none || headMod.Fixes(client) || b == base[client] && h == head[client] {
-				continue
-			}
-			if other := of[client]; other != "" {
-				if b == h {
-					continue
-				}
-				if base[client] != head[client] {
-					return said, fmt.Errorf("the modules in %s and %s have different upgrades of %s: compare each with --head and its go.mod", other, now.dir, client)
-				}
-			}
-			base[client], head[client], of[client] = b, h, now.dir
-			said = append(said, fmt.Sprintf("the versions of %s are those that the module in %s is built with", client, now.dir))
-		}
+	if tests.HasProductionCode() {
+		return nil, nil
 	}
-	return said, nil
+	return service.Dirs(m.Dir())
 }
 
-// testedOthers says of which clients the service of a module of tests has another version than its tests ran with. It says
-// nothing where that cannot be found out.
-func testedOthers(ctx context.Context, s *suite.Suite, report *gate.Report) string {
-	ran := map[string]string{}
-	for _, c := range report.Cells {
-		if strings.HasPrefix(c.ClientVersion, "v") {
-			ran[c.Client] = c.ClientVersion
+// changesIn returns the broker clients of one module on both sides. base is nil for a new module.
+func (o *options) changesIn(ctx context.Context, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
+	known := slices.Concat(tested, library.Paths())
+	required := head.Requires()
+	if base != nil {
+		required = append(required, base.Requires()...)
+	}
+	slices.Sort(required)
+	clients, parts := slices.Clone(known), parts.WithCarriers()
+	for _, module := range slices.Compact(required) {
+		switch owner := ownerOf(module, known); {
+		case slices.Contains(parts[owner], module), service.IsBrokerfault(module):
+		case o.own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
+			parts[owner] = append(parts[owner], module)
+		case suite.IsBrokerClient(module), slices.ContainsFunc(known, func(c string) bool { return family(c) == family(module) }):
+			clients = append(clients, module)
 		}
 	}
-	clients := slices.Sorted(maps.Keys(ran))
-	tests, _, err := buildlist.Open(ctx, filepath.Join(s.Dir, "go.mod"), filepath.Join(s.Dir, "go.mod"))
-	if err != nil || len(clients) == 0 {
-		return ""
+	slices.Sort(clients)
+	clients = slices.Compact(clients)
+	after, err := head.Versions(ctx, parts.With(clients))
+	var before map[string]buildlist.Version
+	if base != nil && err == nil {
+		before, err = base.Versions(ctx, parts.With(clients))
 	}
-	var said strings.Builder
-	services, _ := servicesOf(ctx, s, tests)
-	for _, service := range services {
-		has, err := service.Versions(ctx, clients)
+	return pairClients(clients, parts, before, after), err
+}
+
+// serviceChanges returns the broker clients of the services in dirs, each once. Where services have different
+// versions, the one that changed counts. base is nil if only the head is of interest.
+func (o *options) serviceChanges(ctx context.Context, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
+	var all []clientChange
+	for _, dir := range dirs {
+		after, err := head.In(ctx, dir)
+		var before *buildlist.Module
+		if base != nil && err == nil {
+			before, err = base.In(ctx, base.Counterpart(head, dir))
+		}
 		if err != nil {
+			return nil, err
+		}
+		if after == nil {
 			continue
 		}
-		for _, client := range clients {
-			if v := has[client].Release; v != "" && v != ran[client] && !tests.Fixes(client) {
-				fmt.Fprintf(&said, "faultgate: these verdicts are about %s %s, and the module in %s is built with %s; --client %s=%s runs the cases with that one\n",
-					client, ran[client], service.dir, v, client, v)
+		changes, err := o.changesIn(ctx, tested, parts, before, after)
+		if err != nil {
+			return nil, err
+		}
+		for _, ch := range changes {
+			switch i := indexOf(all, ch.module()); {
+			case i < 0:
+				all = append(all, ch)
+			case ch.head == nil, !ch.differs():
+			case all[i].head == nil, !all[i].differs():
+				all[i] = ch
+			case !ch.head.same(all[i].head):
+				return nil, fmt.Errorf("the services have different versions of %s in %s: name one with run --client, or with compare --head and its go.mod", ch.module(), strings.Join(dirs, " and "))
 			}
 		}
 	}
-	return said.String()
+	return all, nil
+}
+
+func indexOf(changes []clientChange, module string) int {
+	return slices.IndexFunc(changes, func(ch clientChange) bool { return ch.module() == module })
+}
+
+// serviceHere returns the clients of the service that the command runs in. It returns nothing outside a module, and
+// where the suite's go.mod is the service's.
+func (o *options) serviceHere(ctx context.Context, s *suite.Suite) ([]build, error) {
+	dir, err := new(suite.Suite).Root()
+	if dir == "" || err != nil || !o.own && !s.Builtin() {
+		return nil, err
+	}
+	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
+	if err != nil || service.IsBrokerfault(here.Path()) {
+		return nil, err
+	}
+	dirs, err := o.servicesOf(here)
+	if err != nil || o.own && dirs == nil {
+		return nil, err
+	}
+	if dirs == nil {
+		dirs = []string{dir}
+	}
+	tested := library.Paths()
+	if o.own {
+		s.Untidy = true
+		inSource, _ := s.ClientsInSource(ctx)
+		tested = append(inSource, slices.DeleteFunc(here.Requires(), func(m string) bool {
+			return !suite.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
+		})...)
+	}
+	changes, err := o.serviceChanges(ctx, dirs, tested, nil, nil, here)
+	var builds []build
+	for _, ch := range changes {
+		_, known := library.Of(ch.module())
+		if slices.Contains(tested, ch.module()) && (known || !ch.head[0].IsDirectory()) {
+			builds, err = append(builds, ch.head), cmp.Or(err, ch.head.err())
+		}
+	}
+	return builds, err
+}
+
+// pinService has the user's own tests built with the versions of their service. Where these cannot be determined,
+// the tests check their versions themselves, and report what to do.
+func (o *options) pinService(ctx context.Context, s *suite.Suite) {
+	if builds, err := o.serviceHere(ctx, s); err == nil {
+		s.Pinned = slices.Concat(builds...).clients()
+	}
 }

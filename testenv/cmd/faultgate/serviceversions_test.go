@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,12 +49,20 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	t.Chdir("brokertests")
 	out, words := says(t, gate.ExitFailed, "compare", "-own", "-base", "HEAD")
 	require.Contains(t, out, "block: example.com/client v1.1.0 against example.com/client v1.2.0")
-	require.Contains(t, words, "the versions of example.com/client are those that the module in "+filepath.Dir(workingDirectory(t))+" is built with")
+	require.Regexp(t, "those of the service in .*"+regexp.QuoteMeta(filepath.Dir(workingDirectory(t))), words)
 
-	_, words = says(t, gate.ExitOK, "run", "-own")
-	require.Contains(t, words, "these verdicts are about example.com/client v1.2.0, and the module in "+filepath.Dir(workingDirectory(t))+" is built with v1.1.0; --client example.com/client=v1.1.0 runs")
-	_, words = says(t, gate.ExitFailed, "run", "-own", "-client", "example.com/client=v1.1.0")
-	require.NotContains(t, words, "these verdicts are about")
+	out, _ = says(t, gate.ExitFailed, "run", "-own", "-json")
+	require.Contains(t, out, `"client_version": "v1.1.0"`)
+	says(t, gate.ExitOK, "run", "-own", "-client", "example.com/client=v1.2.0")
+
+	// The service is upgraded beyond the tests' go.mod, which is not tidy any more.
+	t.Chdir("..")
+	service("v1.3.0")
+	t.Chdir("brokertests")
+	require.Equal(t, clientModule+" v1.3.0", decision(t, gate.ExitOK, "-own", "-base", "HEAD").Head)
+	t.Chdir("..")
+	service("v1.1.0")
+	t.Chdir("brokertests")
 
 	// A program is built with what its own go.mod says.
 	require.NoError(t, os.Mkdir("cmd", 0o755))

@@ -2,12 +2,14 @@ package main
 
 import (
 	"os"
+	"path"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
 func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
@@ -24,25 +26,32 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 		}
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	out, words := says(t, gate.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md")
-	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client v1.2.0")
-	require.Contains(t, words, "faultgate: "+other+" is not compared (v1.0.0, v1.1.0): no case here is about it; faultgate new --client "+other)
-	require.Contains(t, words, "faultgate: "+added+" is not compared (none, v1.0.0): no case here is about it")
-	markdown, err := os.ReadFile("out.md")
-	require.NoError(t, err)
-	require.Contains(t, string(markdown), other+" is not compared (v1.0.0, v1.1.0)")
-	require.NotContains(t, words, companion)
+	out, words := says(t, gate.ExitEnvironment, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml")
+	files := filesOf(t, ".")
+	for _, result := range []string{out, files["out.md"], files["out.html"], files["out.xml"]} {
+		require.Contains(t, result, other)
+		require.Contains(t, result, added)
+		require.NotContains(t, result, "allow:")
+	}
 	require.NotContains(t, words, "build the tests")
+
+	const ignore = "-ignore=example.com/kafka-*," + added
+	out, words = says(t, gate.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-markdown", "out.md", "-html", "out.html")
+	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client v1.2.0")
+	files = filesOf(t, ".")
+	for _, result := range []string{words, files["out.md"], files["out.html"]} {
+		require.Contains(t, result, other+" is not compared (v1.0.0, v1.1.0)")
+		require.Contains(t, result, added+" is not compared (none, v1.0.0)")
+		require.Contains(t, result, companion+" is not compared")
+	}
+	require.NotContains(t, words, "build the tests")
+
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
 		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.26\n\nrequire "+other+" "+version+"\n"), 0o600))
 	}
-	out, _ = says(t, gate.ExitNothingRan, "compare", "-base", "only-before.mod", "-head", "only-after.mod", "-markdown", "out.md", "-json")
-	markdown, err = os.ReadFile("out.md")
-	require.NoError(t, err)
-	for _, result := range []string{out, string(markdown)} {
-		require.Contains(t, result, other+" is not compared (v1.0.0, v1.1.0)", "also where nothing else is compared")
-	}
-	_, words = says(t, gate.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", "-case", "cases/nosuch")
+	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1, "where nothing else is compared")
+	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1, "beside a client that passes")
+	_, words = says(t, gate.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")
 	require.Contains(t, words, "build the tests", "only the cases tell whether one has that name")
 }
 
@@ -63,10 +72,10 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	out, words := says(t, gate.ExitOK, "compare", "-base", "old.mod", "-head", "same.mod")
-	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client example.com/fork v1.0.0")
+	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client example.com/fork@v1.0.0")
 	require.NotContains(t, words, "build the tests")
-	_, words = says(t, exitUsage, "compare", "-base", "old.mod", "-head", "new.mod")
-	require.Contains(t, words, "new.mod replaces example.com/client with example.com/fork v1.1.0: only releases can be compared")
+	result := decision(t, gate.ExitEnvironment, "-base", "old.mod", "-head", "new.mod")
+	require.Contains(t, result.Untested[0].Reason, "undefined: client.Version", "a fork that changes is built")
 }
 
 // What the source does not name would be allowed without a run.
@@ -76,4 +85,15 @@ func TestSourceNamesTheClientsOfAllCases(t *testing.T) {
 	inSource, parts := s.ClientsInSource(t.Context())
 	require.Equal(t, clients, inSource)
 	require.Equal(t, []string{"github.com/twmb/franz-go/pkg/kmsg"}, parts["github.com/twmb/franz-go"])
+}
+
+// Only packages that are named after a client's broker are built for it.
+func TestCasesOfALibraryAreInPackagesNamedAfterItsBroker(t *testing.T) {
+	for _, e := range catalogue(t) {
+		if e.Client != "" {
+			lib, known := library.Of(e.Client)
+			require.True(t, known, e.Case)
+			require.Regexp(t, "^"+lib.Broker, path.Base(e.Package), e.Case)
+		}
+	}
 }

@@ -17,6 +17,8 @@ type Library struct {
 	// Package is the directory of the library's cases in the module testenv/clients. It is empty if the cases are
 	// in the root module.
 	Package string
+	// Cgo reports whether the library needs a C compiler.
+	Cgo bool
 }
 
 // All has every supported library.
@@ -24,7 +26,7 @@ var All = []Library{
 	{Module: "github.com/twmb/franz-go", Broker: "kafka", Carriers: []string{"github.com/twmb/franz-go/pkg/kmsg"}},
 	{Module: "github.com/IBM/sarama", Former: "github.com/Shopify/sarama", Broker: "kafka", Package: "kafkaclients"},
 	{Module: "github.com/segmentio/kafka-go", Broker: "kafka", Package: "kafkaclients"},
-	{Module: "github.com/confluentinc/confluent-kafka-go/v2", Former: "github.com/confluentinc/confluent-kafka-go", Broker: "kafka", Package: "kafkaclients"},
+	{Module: "github.com/confluentinc/confluent-kafka-go/v2", Former: "github.com/confluentinc/confluent-kafka-go", Broker: "kafka", Package: "kafkaclients", Cgo: true},
 	{Module: "github.com/apache/pulsar-client-go", Broker: "pulsar"},
 	{Module: "github.com/apache/rocketmq-clients/golang/v5", Broker: "rocketmq", Carriers: []string{"google.golang.org/grpc"}},
 	{Module: "github.com/apache/rocketmq-client-go/v2", Broker: "rocketmq", Package: "rocketmqclients"},
@@ -36,6 +38,15 @@ func (l Library) Paths() []string {
 		return []string{l.Module}
 	}
 	return []string{l.Module, l.Former}
+}
+
+// Paths returns the current and former module paths of all libraries.
+func Paths() []string {
+	var all []string
+	for _, l := range All {
+		all = append(all, l.Paths()...)
+	}
+	return all
 }
 
 // Of returns the library that has, or had, a module path.

@@ -5,22 +5,44 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"golang.org/x/mod/modfile"
-
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
 )
 
-// Directories are those of the modules that the go.mod replaces by directories.
-func (m *Module) Directories() []string {
-	var all []string
-	_, _ = workspace.Relocate(m.file, m.text, func(d workspace.Directory) (string, error) { // it was parsed before
-		all = append(all, d.Path)
-		return d.Path, nil
+// Dir returns the module's directory. For a revision, it is where the working tree has the module.
+func (m *Module) Dir() string { return filepath.Dir(m.file) }
+
+// InPlace reports whether the module has its source beside it, and is not merely a copy of a go.mod.
+func (m *Module) InPlace() bool {
+	if m.commit != nil || filepath.Base(m.file) != "go.mod" {
+		return m.commit != nil
+	}
+	found := false
+	_ = filepath.WalkDir(m.Dir(), func(file string, _ fs.DirEntry, _ error) error {
+		if found = strings.HasSuffix(file, ".go"); found {
+			return fs.SkipAll
+		}
+		return nil
 	})
-	return all
+	return found
+}
+
+// Label names the source of the module's side.
+func (m *Module) Label() string {
+	if m.Commit == "" {
+		return m.Dir()
+	}
+	return "commit " + m.Commit[:12]
+}
+
+// Counterpart returns where this side has a directory of the other side. The two differ if the module moved, and
+// between two checkouts.
+func (m *Module) Counterpart(other *Module, dir string) string {
+	dir = throughLinks(dir)
+	rel, err := filepath.Rel(other.Dir(), dir)
+	if err != nil || m.commit != nil && !filepath.IsLocal(rel) {
+		return dir
+	}
+	return filepath.Join(m.Dir(), rel)
 }
 
 // Path is the module's path.
@@ -52,27 +74,24 @@ func (m *Module) In(ctx context.Context, dir string) (*Module, error) {
 	return other, nil
 }
 
-// stateOf returns what a directory has on this side of the comparison, as git names it: nothing for one that is in no
-// repository, or has changes that are not committed.
+// stateOf identifies the content of a directory on this side of the comparison. It returns nothing for a directory
+// that the side's commit does not have.
 func (m *Module) stateOf(ctx context.Context, dir string) string {
-	top, tree := dir, "HEAD:./"
+	top, tree, state := dir, "HEAD:./", "the current files of "+dir
 	if m.commit != nil {
-		rel, inside := m.commit.rel(dir)
+		rel, inside := m.commit.rel(throughLinks(dir))
 		if !inside {
 			return ""
 		}
-		top, tree = m.commit.top, m.commit.hash+":"+strings.TrimPrefix(rel, ".")
+		top, tree, state = m.commit.top, m.commit.hash+":./"+rel, ""
+		if at, e := find(m.commit.files, rel); e.mode == submodule {
+			top, tree = filepath.Join(top, at), e.object+":./"+strings.TrimPrefix(rel[len(at):], "/")
+		}
 	} else if changed, err := git(ctx, dir, "status", "--porcelain", "--ignored", "--", "."); err != nil || changed != "" {
-		return ""
+		return state
 	}
-	state, err := git(ctx, top, "rev-parse", "--verify", "--quiet", tree)
-	if err != nil {
-		return ""
+	if hash, err := git(ctx, top, "rev-parse", "--verify", "--quiet", tree); err == nil {
+		return "tree " + hash
 	}
-	return "directory " + dir + " as tree " + state
-}
-
-// Fixes reports whether the go.mod replaces a module, whatever is required.
-func (m *Module) Fixes(path string) bool {
-	return slices.ContainsFunc(m.gomod.Replace, func(r *modfile.Replace) bool { return r.Old.Path == path })
+	return state
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,9 +12,14 @@ import (
 
 // git runs git in a directory and returns its output, without the last end of line.
 func git(ctx context.Context, dir string, args ...string) (string, error) {
+	return gitWith(ctx, nil, dir, args...)
+}
+
+// gitWith is git with more environment variables.
+func gitWith(ctx context.Context, env []string, dir string, args ...string) (string, error) {
 	var words bytes.Buffer
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir}, args...)...)
-	cmd.Stderr = &words
+	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &words
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("git %s: %w: %s", args[0], err, strings.TrimSpace(words.String()))

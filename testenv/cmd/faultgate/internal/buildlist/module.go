@@ -67,6 +67,20 @@ func Open(ctx context.Context, base, head string) (b, h *Module, err error) {
 	return b, h, errors.Join(b.checkApart(h), h.checkApart(b))
 }
 
+// OpenOne finds the module that a go.mod, its directory or a git revision names.
+func OpenOne(ctx context.Context, name string) (*Module, error) {
+	m := &Module{Name: name}
+	if err := m.find(ctx, "."); err != nil {
+		return nil, err
+	}
+	return m, m.read(ctx)
+}
+
+// SameFile reports whether two sides are one file.
+func (m *Module) SameFile(other *Module) bool {
+	return m.Commit == "" && other.Commit == "" && workspace.Same(m.file, other.file)
+}
+
 // leave goes back from a branch to the commit at which the head left it: later commits of the
 // branch are not part of the head's change.
 func (m *Module) leave(ctx context.Context, head *Module) error {

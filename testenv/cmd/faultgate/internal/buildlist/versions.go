@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,23 +21,24 @@ import (
 
 // Version is the version of a dependency that a module is built with.
 type Version struct {
+	// Release is a version of the module itself. It is empty for a fork or a directory.
 	Release string
-	// Err is the reason why there is no release to compare. It is of type Unresolved if there may
-	// be one.
-	Err error
-	// Instead is the code that is built in place of a release, as a release of a fork or a state of a directory. It is
-	// empty where nothing tells that apart from other code.
+	// Source is what is built in place of a release: FORK@VERSION, or an absolute directory of the working tree.
+	Source string
+	// Instead identifies the content of Source. It is empty if that is unknown.
 	Instead string
+	// Err is the reason why the version is unknown, of type Unresolved.
+	Err error
 }
+
+// IsDirectory reports whether the module is built from a directory.
+func (v Version) IsDirectory() bool { return filepath.IsAbs(v.Source) }
 
 // Same reports whether two versions are certain to be the same code.
 func (v Version) Same(other Version) bool {
-	known := v.Instead != "" || v.Err == nil && other.Err == nil
+	known := v.Instead != "" || v.Release != ""
 	return known && v.Instead == other.Instead && v.Release == other.Release
 }
-
-// ErrDirectory is why a module that is a directory here has no version.
-var ErrDirectory = errors.New("only releases can be compared")
 
 // nowhere is a module that no build list has. To answer a query for it, the go command needs the
 // whole module graph, and it fails if a part could not be read.
@@ -49,6 +51,18 @@ type listed struct {
 	Main          bool
 	Replace       *struct{ Path, Version string }
 	Error         *struct{ Err string }
+}
+
+// selected names the version of a module that cannot be downloaded, such as a private one, so that it is still known
+// to be the same on both sides.
+func (a listed) selected() string {
+	switch {
+	case a.Replace == nil:
+		return a.Version
+	case a.Replace.Version != "":
+		return a.Replace.Path + "@" + a.Replace.Version
+	}
+	return ""
 }
 
 // Versions returns the versions that the module is built with, by module path. Modules that are
@@ -98,7 +112,7 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 			continue
 		}
 		a, answered := answers[path]
-		known := incomplete == nil || answered && work == "" && m.pins(path)
+		known := incomplete == nil || a.Main || answered && work == "" && m.pins(path)
 		if !known {
 			versions[path] = Version{Err: unresolved("resolve %s in %s: %w", path, m.Name, incomplete)}
 			continue
@@ -114,24 +128,18 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 func (m *Module) versionOf(ctx context.Context, a listed) Version {
 	switch {
 	case a.Main:
-		return Version{
-			Err:     fmt.Errorf("%s is built with %s from a directory of its workspace: %w", m.Name, a.Path, ErrDirectory),
-			Instead: m.stateOf(ctx, a.Dir),
-		}
+		return Version{Source: a.Dir, Instead: m.stateOf(ctx, a.Dir)}
 	case a.Error != nil && a.Version == "" && strings.Contains(a.Error.Err, "not a known dependency"):
 		return Version{}
 	case a.Error != nil:
-		return Version{Err: unresolved("resolve %s in %s: %s", strings.TrimSpace(a.Path+" "+a.Version), m.Name, a.Error.Err)}
+		return Version{Instead: a.selected(), Err: unresolved("resolve %s in %s: %s", strings.TrimSpace(a.Path+" "+a.Version), m.Name, a.Error.Err)}
 	case a.Replace != nil && a.Replace.Path == a.Path:
 		return Version{Release: a.Replace.Version} // a replace that fixes the release, whatever other modules require
 	case a.Replace != nil && a.Replace.Version == "":
-		return Version{
-			Err:     fmt.Errorf("%s replaces %s with %s: %w", m.Name, a.Path, a.Replace.Path, ErrDirectory),
-			Instead: m.stateOf(ctx, a.Replace.Path),
-		}
+		return Version{Source: a.Replace.Path, Instead: m.stateOf(ctx, a.Replace.Path)}
 	case a.Replace != nil:
-		fork := a.Replace.Path + " " + a.Replace.Version
-		return Version{Err: fmt.Errorf("%s replaces %s with %s: only releases can be compared", m.Name, a.Path, fork), Instead: fork}
+		fork := a.Replace.Path + "@" + a.Replace.Version
+		return Version{Source: fork, Instead: fork}
 	}
 	return Version{Release: a.Version}
 }
@@ -145,7 +153,7 @@ func (m *Module) pins(module string) bool { return m.listsAll() && m.lists(modul
 // written by hand tells nothing by what it does not list; one that names indirect requirements was tidied.
 func (m *Module) leavesOut(module string) bool {
 	tidied := slices.ContainsFunc(m.gomod.Require, func(r *modfile.Require) bool { return r.Indirect })
-	return m.listsAll() && tidied && !m.lists(module)
+	return m.listsAll() && tidied && !m.lists(module) && module != m.Path()
 }
 
 func (m *Module) listsAll() bool {

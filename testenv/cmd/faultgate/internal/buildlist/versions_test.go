@@ -171,12 +171,10 @@ func TestOnlyReleasesHaveAVersion(t *testing.T) {
 	})
 	for _, file := range []string{"svc/go.mod", "own/go.mod"} {
 		_, head := versions(t, file, file)
-		require.ErrorContains(t, head.Err, "only releases can be compared", file)
-		var cause *Unresolved
-		require.NotErrorAs(t, head.Err, &cause, file)
+		require.NoError(t, head.Err, file)
+		require.Empty(t, head.Release, file)
+		require.Equal(t, filepath.Join(r.dir, "fork"), head.Source, file)
 	}
-	_, head := versions(t, "own/go.mod", "own/go.mod")
-	require.ErrorContains(t, head.Err, "own/go.mod replaces "+client+" with "+filepath.Join(r.dir, "fork")+":", "not with a copy")
 }
 
 func TestModuleGraphThatCannotBeReadIsNoAbsence(t *testing.T) {
@@ -234,7 +232,7 @@ func TestWhatStandsInPlaceOfAReleaseCanBeTheSame(t *testing.T) {
 	})
 	same := func(module string) bool {
 		base, head := versions(t, "main", module+"/go.mod")
-		require.ErrorContains(t, base.Err, "only releases can be compared")
+		require.NotEmpty(t, base.Source)
 		return base.Same(head)
 	}
 	require.True(t, same("svc"))

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
 // Entry is a case of the catalogue.
@@ -95,10 +97,13 @@ func (c Catalogue) Beginning(text string) Catalogue {
 	return c.where(func(e Entry) bool { return strings.HasPrefix(e.Case, text) })
 }
 
-// Of are the cases of these client modules, and of what is built on them.
+// Of returns the cases of these modules: of clients, of wrappers around them, and of the clients that they carry.
 func (c Catalogue) Of(modules ...string) Catalogue {
 	return c.where(func(e Entry) bool {
-		return slices.ContainsFunc(modules, func(m string) bool { return m == e.Client || slices.Contains(e.BuiltOn, m) })
+		return slices.ContainsFunc(append([]string{e.Client}, e.BuiltOn...), func(client string) bool {
+			lib, _ := library.Of(client)
+			return slices.ContainsFunc(modules, func(m string) bool { return m == client || slices.Contains(lib.Carriers, m) })
+		})
 	})
 }
 
@@ -127,11 +132,6 @@ func (c Catalogue) Clients() []string {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
-}
-
-// IsWrapper reports whether a client is built on others.
-func (c Catalogue) IsWrapper(client string) bool {
-	return slices.ContainsFunc(c, func(e Entry) bool { return e.Client == client && len(e.BuiltOn) > 0 })
 }
 
 // Named reports whether there is a case of this name.

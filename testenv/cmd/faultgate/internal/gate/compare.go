@@ -21,6 +21,8 @@ const (
 	NotRun Kind = "not run"
 	// Holds is a case that recovers with head and was not run with base, or cannot be.
 	Holds Kind = "holds"
+	// KnownFailure is a case that base cannot run, and that fails on head with a listed open bug.
+	KnownFailure Kind = "known failure"
 )
 
 // Reports for people show these two in place of Unchanged.
@@ -30,7 +32,7 @@ const (
 )
 
 // labels has those that need a reader first.
-var labels = []Kind{Regressed, Environment, flaky, Slower, Fixed, failingOnBoth, Unchanged, Holds, NotRun}
+var labels = []Kind{Regressed, Environment, flaky, Slower, Fixed, failingOnBoth, KnownFailure, Unchanged, Holds, NotRun}
 
 // A recovery is slower if it takes twice as long and this much longer, in ms.
 const slowerBy = 1000
@@ -154,6 +156,8 @@ func (ch *Change) kind() Kind {
 		return Fixed
 	case leftOut(base) && head.holds():
 		return Holds
+	case leftOut(base) && head != nil && all(ch.HeadRuns.cells, func(c *Cell) bool { return c.holds() || c.Accepted() }):
+		return KnownFailure
 	case ch.heaviest().weight() > tolerated:
 		return ch.kindOfNewFailure()
 	case !reached(base) || !reached(head), ch.failsInOwnCode():

@@ -4,12 +4,19 @@ import (
 	"slices"
 	"strings"
 
+	gomodule "golang.org/x/mod/module"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
+
+// notClients are modules that have a broker in their path, but manage clusters or start them for tests.
+const notClients = "github.com/aws/aws-sdk-go-v2,cloud.google.com,github.com/Azure/azure-sdk-for-go,github.com/alibabacloud-go," +
+	"github.com/tencentcloud/tencentcloud-sdk-go,github.com/confluentinc/ccloud-sdk-go-v2,github.com/pulumi,github.com/testcontainers"
 
 // IsBrokerClient reports whether the module is by its path a client of a broker, or a wrapper around one.
 func IsBrokerClient(module string) bool {
-	return slices.ContainsFunc(Brokers, func(broker string) bool { return evidence.SpeaksTo(module, broker) })
+	return !gomodule.MatchPrefixPatterns(notClients, module) && slices.ContainsFunc(Brokers, func(broker string) bool { return evidence.SpeaksTo(module, broker) })
 }
 
 // builtOn returns the broker clients that the packages of a module, or below a package, import: a wrapper behaves as
@@ -33,7 +40,11 @@ func (src *source) builtOn(client string) []string {
 		seen[path] = true
 		p := src.imported[path]
 		next = append(next, p.Imports...)
-		if m := p.Module; m != nil && !m.Main && (m.Replace == nil || m.Replace.Version != "") && IsBrokerClient(m.Path) && !Within(m.Path, client) {
+		m := p.Module
+		if m == nil || Within(m.Path, client) {
+			continue
+		}
+		if _, known := library.Of(m.Path); known || !p.isLocal() && IsBrokerClient(m.Path) {
 			found = append(found, m.Path)
 		}
 	}

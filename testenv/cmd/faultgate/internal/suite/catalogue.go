@@ -21,6 +21,39 @@ var ErrNoCase = errors.New("there is no case")
 // which no broker is started, and with -short, for the other tests of their packages. An
 // error says that a case may be missing in it.
 func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
+	var all gate.Catalogue
+	if err := s.eachModule(ctx, func(one *Suite, embedded string) error {
+		some, err := one.listModule(ctx, embedded)
+		all = append(all, some...)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b gate.Entry) int { return strings.Compare(a.Case, b.Case) })
+	s.listed = all
+	if len(all) == 0 {
+		return nil, fmt.Errorf("%w in %s: a case is a test that begins with testenv.New", ErrNoCase, strings.Join(s.Packages, " "))
+	}
+	return all, nil
+}
+
+// ListIn returns the cases of another copy of the suite's source, which may lack some packages.
+func (s *Suite) ListIn(ctx context.Context, set Set) (gate.Catalogue, error) {
+	other := s.in(set)
+	other.Pin(set.Clients)
+	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
+		return (&Suite{Dir: set.Dir, Packages: []string{p}}).CheckPackages() != nil
+	})
+	if len(other.Packages) == 0 {
+		return nil, nil
+	}
+	cases, err := other.listModule(ctx, set.Code)
+	s.listed = slices.Concat(s.listed, cases)
+	return cases, err
+}
+
+// listModule lists the cases of one module. A label names them in place of their packages.
+func (s *Suite) listModule(ctx context.Context, label string) (gate.Catalogue, error) {
 	src, err := s.read(ctx)
 	if err != nil {
 		src = nil // the run reports what is wrong
@@ -29,7 +62,10 @@ func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
 	if src != nil && len(src.packages) > 0 { // else a case may record itself
 		packages = src.packages
 	}
-	_, _ = fmt.Fprintln(s.Stderr, "build the tests and list the cases of", strings.Join(packages, " "))
+	if len(packages) > 2 {
+		label = cmp.Or(label, fmt.Sprintf("%d packages", len(packages)))
+	}
+	_, _ = fmt.Fprintln(s.Stderr, "build the tests and list the cases of", cmp.Or(label, strings.Join(packages, " ")))
 	r, err := s.listing(ctx, src, packages, "-short")
 	if err != nil {
 		return nil, fmt.Errorf("list the cases: %w", err)
@@ -63,10 +99,6 @@ func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
 			c[i].BuiltOn = below[c[i].Client]
 		}
 	}
-	s.listed = c
-	if len(c) == 0 {
-		return nil, fmt.Errorf("%w in %s: a case is a test that begins with testenv.New", ErrNoCase, strings.Join(s.Packages, " "))
-	}
 	return c, nil
 }
 
@@ -82,7 +114,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 			_, _ = fmt.Fprintf(s.Stderr, "list %6.1fs %s\n", time.Since(began).Seconds(), p.Package)
 		}
 	}
-	r, err := one.run(ctx, Set{})
+	r, err := one.run(ctx, Set{Clients: s.Pinned})
 	if ctx.Err() != nil {
 		err = errors.New("interrupted, so nothing was run")
 	}
@@ -146,9 +178,15 @@ func (s *Suite) Only(c gate.Catalogue) *Suite {
 	one.Packages = slices.SortedFunc(maps.Keys(cases), func(a, b string) int {
 		return cmp.Or(cases[b]-cases[a], strings.Compare(a, b))
 	})
-	// First, for what follows -args is the tests' own.
-	one.Flags = append([]string{"-run=" + strings.Join(slices.Compact(tests), "|"), "-skip="}, s.Flags...)
+	one.selects = []string{"-run=" + strings.Join(slices.Compact(tests), "|"), "-skip="}
 	return &one
+}
+
+// Among is Only for a run whose -run flag selects some of the cases' tests, so that the others are not missed.
+func (s *Suite) Among(c gate.Catalogue) *Suite {
+	one := s.Only(c)
+	one.partial = true
+	return one
 }
 
 // pattern returns what -run takes for a test of a case: the test with all of its subtests, unless

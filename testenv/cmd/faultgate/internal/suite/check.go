@@ -23,6 +23,7 @@ import (
 // the cases are listed: no case can be about them. What the go command cannot tell is
 // left to the listing.
 func (s *Suite) Requires(ctx context.Context, modules ...string) error {
+	modules = slices.DeleteFunc(slices.Clone(modules), s.embeds)
 	if len(modules) == 0 {
 		return nil
 	}
@@ -62,7 +63,7 @@ func CheckReleases(good, bad string, among []string) error {
 // CheckPackages refuses directories that are not there or have no Go files. What the go command makes of
 // other names the run will say.
 func (s *Suite) CheckPackages() error {
-	for _, p := range s.Packages {
+	for _, p := range s.rootPackages() {
 		if !strings.HasPrefix(p, "./") && !strings.HasPrefix(p, "../") {
 			if at, err := os.Stat(filepath.Join(s.Dir, p)); err == nil && at.IsDir() && !filepath.IsAbs(p) && p != "." && p != ".." {
 				return fmt.Errorf("%q: the name of a directory begins with ./, as ./%s", p, filepath.ToSlash(p))

@@ -4,11 +4,16 @@ import (
 	"context"
 	"slices"
 	"strconv"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
 // ClientsInSource returns the clients that the cases are about, as the source of the tests names and imports
 // them, and what they are built of, without building anything. It returns nothing where the source cannot be read.
 func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
+	if s.builtin {
+		return library.Paths(), nil
+	}
 	src, err := s.read(ctx)
 	if err != nil {
 		return nil, nil

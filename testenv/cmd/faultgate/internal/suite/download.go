@@ -1,11 +1,24 @@
 package suite
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Download gets the Go modules that the tests need with these clients, and builds the
 // tests, so that a later run with them needs no network.
 func (s *Suite) Download(ctx context.Context, clients []Client) error {
-	env, done, err := s.withClients(ctx, clients)
+	some := *s
+	some.Libraries = Set{Clients: clients}.Modules()
+	return some.eachModule(ctx, func(one *Suite, embedded string) error {
+		return one.download(ctx, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool {
+			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
+		}))
+	})
+}
+
+func (s *Suite) download(ctx context.Context, clients []Client) error {
+	env, done, err := s.withClients(ctx, s.withPinned(clients))
 	if err != nil {
 		return err
 	}

@@ -18,15 +18,15 @@ import (
 // workspace returns the go.work that the suite's module is built in, or nothing. All go commands
 // are run so: in a workspace that leaves the module out they would not find its packages.
 func (s *Suite) workspace() (string, error) {
-	root, err := s.root()
+	root, err := s.Root()
 	if root == "" || err != nil {
 		return "", err
 	}
 	return workspace.Of(root, os.ReadFile)
 }
 
-// root returns the directory of the suite's go.mod, or nothing.
-func (s *Suite) root() (string, error) {
+// Root returns the directory of the suite's go.mod, or nothing.
+func (s *Suite) Root() (string, error) {
 	dir, err := filepath.Abs(s.Dir)
 	if err != nil {
 		return "", fmt.Errorf("find the directory of the suite: %w", err)
@@ -46,7 +46,7 @@ func (s *Suite) root() (string, error) {
 func (s *Suite) ownVendor() []string {
 	const vendor = "-mod=vendor"
 	flags := os.Getenv("GOFLAGS")
-	root, err := s.root()
+	root, err := s.Root()
 	if err != nil || !strings.Contains(flags, vendor) {
 		return nil
 	}

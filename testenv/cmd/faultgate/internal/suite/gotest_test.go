@@ -60,7 +60,7 @@ func TestPackagesGetAnHourUnlessGOFLAGSSetsALimit(t *testing.T) {
 func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	var lines []string
 	// The upgrade changes the clients of two brokers, and the wrapper is one of Kafka.
-	set := Set{Clients: []Client{{"github.com/IBM/sarama", "v1.61.1"}, {"github.com/apache/pulsar-client-go", "v0.21.0"}}}
+	set := Set{Clients: []Client{{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"}}}
 	tell := set.namingBuiltOn(func(p gate.Progress) { lines = append(lines, p.String()) })
 	for _, client := range []string{"github.com/orders/bus", "github.com/IBM/sarama"} {
 		tell(gate.Progress{Result: "pass", Cell: &gate.Cell{Case: "bus/restart", Client: client, ClientVersion: "v1.0.0", Broker: "kafka", Verdict: evidence.Recovered}})

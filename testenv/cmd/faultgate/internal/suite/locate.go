@@ -31,6 +31,7 @@ func (s *Suite) Locate(ctx context.Context) error {
 	if !ok || testing.Testing() {
 		return nil // a test of the command brings its own module
 	}
+	s.builtin = true
 	if here, err := s.goCommand(ctx, "env", "GOMOD"); err == nil && here != "" && here != os.DevNull {
 		if text, err := os.ReadFile(here); err == nil && modfile.ModulePath(text) == info.Main.Path {
 			s.Dir = filepath.Dir(here)
@@ -39,7 +40,7 @@ func (s *Suite) Locate(ctx context.Context) error {
 	}
 	// A module that replaces it by a directory, or has it in its workspace, has the source there.
 	quiet := Suite{Dir: s.Dir}
-	if dir, err := quiet.goCommand(ctx, "list", "-m", "-f", "{{if or .Replace .Main}}{{.Dir}}{{end}}", info.Main.Path); err == nil && dir != "" {
+	if dir, err := quiet.goCommand(ctx, "list", "-mod=readonly", "-m", "-f", "{{if or .Replace .Main}}{{.Dir}}{{end}}", info.Main.Path); err == nil && dir != "" {
 		s.Dir = dir
 		return nil
 	}
@@ -47,7 +48,9 @@ func (s *Suite) Locate(ctx context.Context) error {
 		s.Dir = dir
 		return nil
 	}
-	text, err := s.goCommandIn(ctx, []string{inWorkspace("")}, "mod", "download", "-json", info.Main.Path+"@"+info.Main.Version)
+	// Outside the service's module, whose go.mod may need a newer Go or a vendor directory.
+	outside := Suite{Dir: os.TempDir(), Stderr: s.Stderr}
+	text, err := outside.goCommandIn(ctx, []string{inWorkspace("")}, "mod", "download", "-json", info.Main.Path+"@"+info.Main.Version)
 	var got struct{ Dir, Error string }
 	if parse := json.Unmarshal([]byte(text), &got); err == nil {
 		err = parse

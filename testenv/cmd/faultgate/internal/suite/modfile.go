@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
@@ -19,7 +21,7 @@ func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(clients) == 0 {
+	if len(clients) == 0 && (!s.Untidy || work != "") {
 		return []string{inWorkspace(work)}, func() {}, nil
 	}
 	dir, done, err := supervisor.TempDir("", "faultgate-")
@@ -65,12 +67,13 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if err != nil {
 		return nil, err
 	}
-	if outvoted {
-		err = s.replace(ctx, copied, clients)
-	} else {
-		err = s.require(ctx, copied, clients)
+	required, replaced := splitByDirective(clients, outvoted)
+	if !outvoted {
+		if err := s.require(ctx, copied, slices.Concat(required, s.partsOfForks(ctx, copied, clients))); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
+	if err := s.replace(ctx, copied, replaced); err != nil {
 		return nil, err
 	}
 	// -mod=mod: another version of a client may need sums that were not asked for. It
@@ -80,12 +83,50 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if _, err := s.goCommand(ctx, load...); err != nil {
 		return nil, err
 	}
-	if !outvoted {
-		if err := s.hasVersions(ctx, copied, clients, "is what the go command took, for a package that the tests import and that release does not have"); err != nil {
-			return nil, err
-		}
+	if err := s.hasVersions(ctx, copied, required, "is what the go command took, for a package that the tests import and that release does not have: it is too old for the cases"); err != nil {
+		return nil, err
 	}
 	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), inWorkspace("")}, nil
+}
+
+// splitByDirective returns the clients that a go.mod can require, and those that it has to replace. A transport such
+// as gRPC is replaced: requiring an older one would downgrade every module that uses it.
+func splitByDirective(clients []Client, outvoted bool) (required, replaced []Client) {
+	for _, c := range clients {
+		transport := !IsBrokerClient(c.Module) && slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
+		if outvoted || transport || !c.isUpstream() {
+			replaced = append(replaced, c)
+		} else {
+			required = append(required, c)
+		}
+	}
+	return required, replaced
+}
+
+// partsOfForks returns the releases of a client's parts that its fork or directory requires, unless they are among
+// the clients. Requiring them downgrades add-ons such as kadm to releases that compile with an old fork. A go.mod
+// that cannot be read is left to the build.
+func (s *Suite) partsOfForks(ctx context.Context, gomod string, clients []Client) []Client {
+	var parts []Client
+	for _, c := range clients {
+		if c.isUpstream() {
+			continue
+		}
+		file := filepath.Join(c.Version, "go.mod")
+		if !c.isDirectory() {
+			file, _ = s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.GoMod}}", c.query())
+		}
+		f, err := parse(file)
+		if err != nil {
+			continue
+		}
+		for _, r := range f.Require {
+			if Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
+				parts = append(parts, Client{Module: r.Mod.Path, Version: r.Mod.Version})
+			}
+		}
+	}
+	return parts
 }
 
 // quoted is a flag as GOFLAGS takes it, which is split at blanks.
@@ -102,6 +143,9 @@ func quoted(flag string) string {
 // require has a go.mod require the clients. It lowers modules that want a newer one as well,
 // such as a companion of the client.
 func (s *Suite) require(ctx context.Context, gomod string, clients []Client) error {
+	if len(clients) == 0 {
+		return nil
+	}
 	get := []string{"get", "-modfile=" + gomod}
 	for _, c := range clients {
 		get = append(get, c.Module+"@"+c.Version)

@@ -1,6 +1,10 @@
 package suite
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
 
 // Parts are the modules below a client's path that the client itself is built of, by client: pkg/kmsg of franz-go. They
 // have releases of their own, and a service can upgrade them alone.
@@ -11,6 +15,18 @@ func (p Parts) With(clients []string) []string {
 	all := slices.Clone(clients)
 	for _, client := range clients {
 		all = append(all, p[client]...)
+	}
+	return all
+}
+
+// WithCarriers returns a copy that also has the carriers of the known libraries.
+func (p Parts) WithCarriers() Parts {
+	all := Parts{}
+	for client, parts := range p {
+		all[client] = slices.Clone(parts)
+	}
+	for _, lib := range library.All {
+		all[lib.Module] = slices.Compact(slices.Sorted(slices.Values(append(all[lib.Module], lib.Carriers...))))
 	}
 	return all
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"reflect"
 	"slices"
-	"strings"
 
 	"golang.org/x/mod/modfile"
 )
@@ -24,9 +22,7 @@ func isOutvoted(gomod string, clients []Client) (bool, error) {
 }
 
 // IsIn reports whether a module is the one of testenv and of this command.
-func IsIn(module string) bool {
-	return strings.HasPrefix(reflect.TypeFor[Suite]().PkgPath(), module+"/")
-}
+func IsIn(module string) bool { return module == rootModule }
 
 // replace has a go.mod replace each client by the version that is asked for, whatever is
 // required.
@@ -36,7 +32,7 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 		return err
 	}
 	for _, r := range f.Replace {
-		if !oneOf(clients, r.Old.Path) {
+		if !overrides(clients, r.Old.Path) {
 			continue
 		}
 		if err := f.DropReplace(r.Old.Path, r.Old.Version); err != nil {
@@ -48,11 +44,11 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 		return err
 	}
 	for _, c := range clients {
-		version, err := s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.Module+"@"+c.Version)
+		to, err := s.replacement(ctx, gomod, c)
 		if err != nil {
-			return fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
+			return err
 		}
-		if err := f.AddReplace(c.Module, "", c.Module, version); err != nil {
+		if err := f.AddReplace(c.Module, "", to.Path, to.Version); err != nil {
 			return fmt.Errorf("change the copy of go.mod: %w", err)
 		}
 	}

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"fmt"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -32,7 +34,7 @@ func (s Set) Settings() []string {
 func (s Set) clientsSetting() string {
 	given := make([]string, len(s.Clients))
 	for i, c := range s.Clients {
-		given[i] = c.Module + "=" + c.Version
+		given[i] = c.Module + "=" + strings.ReplaceAll(url.PathEscape(c.Version), "%2F", "/")
 	}
 	return evidence.ClientsSetting + "=" + strings.Join(given, " ")
 }
@@ -47,16 +49,16 @@ func Sets(clients, brokers []string) ([]Set, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--client %q: it takes a module path, = and versions with commas between", given)
 		}
-		if slices.Contains(seen, module) {
+		if slices.Contains(seen, library.Current(module)) {
 			return nil, fmt.Errorf("--client names %s twice; give its versions with commas between", module)
 		}
-		for _, v := range versions {
-			if strings.Count(v, ".") > 1 && semver.IsValid("v"+v) {
-				return nil, fmt.Errorf("--client %q: a Go module's version begins with v: v%s", given, v)
+		for i, v := range versions {
+			if versions[i], err = parseSource(module, v); err != nil {
+				return nil, fmt.Errorf("--client %q: %w", given, err)
 			}
 		}
-		seen = append(seen, module)
-		sets = times(sets, versions, func(s *Set, v string) { s.Clients = append(s.Clients, Client{module, v}) })
+		seen = append(seen, library.Current(module))
+		sets = times(sets, versions, func(s *Set, v string) { s.Clients = append(s.Clients, Client{Module: module, Version: v}) })
 	}
 	for _, given := range brokers {
 		name, versions, err := split(given)
@@ -82,7 +84,7 @@ func times(sets []Set, versions []string, add func(*Set, string)) []Set {
 	var all []Set
 	for _, s := range sets {
 		for _, v := range versions {
-			one := Set{slices.Clone(s.Clients), slices.Clone(s.Brokers)}
+			one := Set{Clients: slices.Clone(s.Clients), Brokers: slices.Clone(s.Brokers)}
 			add(&one, v)
 			all = append(all, one)
 		}
@@ -131,7 +133,7 @@ func CheckListed(c gate.Catalogue) error {
 func SetOf(e gate.Entry, at gate.Combination) Set {
 	var s Set
 	if at.Client != "" {
-		s.Clients = []Client{{e.Client, at.Client}}
+		s.Clients = []Client{{Module: e.Client, Version: at.Client}}
 	}
 	if name := brokerOf(e); at.Broker != "" && name != "" {
 		s.Brokers = []Broker{{name, at.Broker}}
@@ -139,8 +141,13 @@ func SetOf(e gate.Entry, at gate.Combination) Set {
 	return s
 }
 
-// name gives a cell of a test that did not run the versions that were asked for.
+// name gives a cell the versions that its test could not report: directories, and all if it did not run.
 func (s Set) name(cell *gate.Cell) {
+	for _, c := range s.Clients {
+		if c.isDirectory() && c.Module == cell.Client && !semver.IsValid(cell.ClientVersion) {
+			cell.ClientVersion = c.shown()
+		}
+	}
 	if cell.ReasonKind != evidence.NoVerdict {
 		return
 	}
@@ -161,7 +168,8 @@ func (s Set) name(cell *gate.Cell) {
 func (s Set) verify(cell *gate.Cell) {
 	for _, c := range s.Clients {
 		got := cell.ClientVersion
-		if c.Module != cell.Client || got == c.Version || !semver.IsValid(got) || semver.Canonical(c.Version)+semver.Build(c.Version) != c.Version {
+		exact := c.isDirectory() || semver.Canonical(c.Version)+semver.Build(c.Version) == c.Version
+		if c.Module != cell.Client || got == c.Version || !semver.IsValid(got) || !exact {
 			continue
 		}
 		cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict

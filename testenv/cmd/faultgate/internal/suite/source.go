@@ -45,10 +45,16 @@ type listedPackage struct {
 	ImportPath, ForTest, Name, Dir string
 	GoFiles, Imports               []string
 	Module                         *struct {
-		Path    string
-		Main    bool
-		Replace *struct{ Version string }
+		Path, Dir string
+		Main      bool
+		Replace   *struct{ Version string }
 	}
+}
+
+// isLocal reports whether a package is built from a directory, not from the module cache.
+func (p listedPackage) isLocal() bool {
+	m := p.Module
+	return m != nil && (m.Main || m.Replace != nil && m.Replace.Version == "")
 }
 
 // read asks the go command for the packages and what they import. The package testenv itself
@@ -56,7 +62,12 @@ type listedPackage struct {
 func (s *Suite) read(ctx context.Context) (*source, error) {
 	quiet := *s
 	quiet.Stderr = io.Discard // the run says it again
-	text, err := quiet.goCommand(ctx, slices.Concat([]string{"list", "-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, picked(s.Flags, "tags"), s.Packages)...)
+	env, done, err := quiet.withClients(ctx, s.Pinned)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	text, err := quiet.goCommandIn(ctx, env, slices.Concat([]string{"list", "-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, picked(s.Flags, "tags"), s.Packages)...)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +124,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 				mentions[p.ForTest] = true
 			}
 		}
-		if on && !strings.HasSuffix(p.ForTest, "/testenv") {
+		if on && !strings.HasSuffix(p.ForTest, "/testenv") && s.mayHaveWanted(p.ForTest) {
 			src.packages = append(src.packages, p.ForTest)
 		}
 	}

@@ -24,6 +24,12 @@ type Suite struct {
 	// Named is a text that the names of the wanted cases have, as far as it is known: then List
 	// builds only packages that have it. Empty is any name.
 	Named string
+	// Libraries are the client modules whose cases are wanted: List builds no others of brokerfault's. Empty is all.
+	Libraries []string
+	// Pinned are the versions to build with, unless a set has others.
+	Pinned []Client
+	// Untidy makes the go command work on a copy of go.mod, which it may update.
+	Untidy bool
 	// Env are environment variables on top of this process's own: KEY=VALUE.
 	Env []string
 	// Flags are more flags of go test.
@@ -36,14 +42,17 @@ type Suite struct {
 	// run in several processes.
 	Finished func(gate.Progress)
 
+	// builtin reports whether Dir has brokerfault's root module.
+	builtin bool
+	// selects are the flags of go test that select the tests of only.
+	selects []string
 	// listed are the cases that List found.
 	listed gate.Catalogue
 	// only are the cases whose cells a report keeps; nil keeps all.
 	only gate.Catalogue
+	// partial reports whether cases of only may be left out.
+	partial bool
 }
-
-// Client is a version of a client module.
-type Client struct{ Module, Version string }
 
 // Broker is a version of a broker: "kafka", "3.9.2".
 type Broker struct{ Name, Version string }
@@ -52,6 +61,19 @@ type Broker struct{ Name, Version string }
 type Set struct {
 	Clients []Client
 	Brokers []Broker
+	// Dir has another copy of the suite's source to run. Empty is the suite's own.
+	Dir string `json:",omitempty"`
+	// Code names the source, where it differs between sets.
+	Code string `json:",omitempty"`
+}
+
+// IsZero reports whether the set leaves everything to go.mod and the settings.
+func (s Set) IsZero() bool { return len(s.Clients)+len(s.Brokers) == 0 && s.Code == "" }
+
+// where returns the set with only some of its clients.
+func (s Set) where(keep func(Client) bool) Set {
+	s.Clients = slices.DeleteFunc(slices.Clone(s.Clients), func(c Client) bool { return !keep(c) })
+	return s
 }
 
 // Modules are those of the clients.
@@ -72,8 +94,11 @@ func (s Set) String() string {
 		}
 		text += name + " " + version
 	}
+	if s.Code != "" {
+		add("the code of", s.Code)
+	}
 	for _, c := range s.Clients {
-		add(c.Module, c.Version)
+		add(c.Module, c.shown())
 	}
 	for _, b := range s.Brokers {
 		add(b.Name, b.Version)
@@ -86,9 +111,37 @@ func (s Set) String() string {
 
 // Run runs the tests once. What keeps them from running is in the report, as environment.
 func (s *Suite) Run(ctx context.Context, set Set) *gate.Report {
+	report := s.in(set).runModules(ctx, set)
+	if !set.IsZero() {
+		for i := range report.Cells {
+			report.Cells[i].With = set.String()
+		}
+	}
+	return report
+}
+
+// in returns the suite in the directory of a set.
+func (s *Suite) in(set Set) *Suite {
+	one := *s
+	if set.Dir != "" {
+		one.Dir, one.Untidy = set.Dir, true
+	}
+	return &one
+}
+
+// Once returns the suite with each test run once, whatever -count says.
+func (s *Suite) Once() *Suite {
+	one := *s
+	one.Flags = withFlags(s.Flags, "-count=1")
+	return &one
+}
+
+// runModule runs the tests of one module.
+func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
+	set.Clients = s.withPinned(set.Clients)
 	s.announce(set)
 	report, err := s.run(ctx, set)
-	if report != nil && s.only != nil && report.Refused() == nil {
+	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
 		report.Account(s.only, runs(s.Flags), len(set.Brokers) > 0)
 		report.Expect(s.listed)
 	}
@@ -102,12 +155,9 @@ func (s *Suite) Run(ctx context.Context, set Set) *gate.Report {
 	if s.only != nil {
 		report.Keep(s.only)
 	}
-	if len(set.Clients)+len(set.Brokers) > 0 {
-		for i := range report.Cells {
-			report.Cells[i].With = set.String()
-			set.name(&report.Cells[i])
-			set.verify(&report.Cells[i])
-		}
+	for i := range report.Cells {
+		set.name(&report.Cells[i])
+		set.verify(&report.Cells[i])
 	}
 	return report
 }
@@ -147,12 +197,15 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	args = append(append(args, s.Packages...), verbose(s.Flags)...)
+	args = slices.Concat(args, s.Packages, s.selects, verbose(s.Flags))
 	out := gate.Collector{Finished: set.namingBuiltOn(s.Finished)}
 	out.Begin()
 	failed, err := goTest(ctx, s.Dir, args, env, &out, s.Stderr)
 	if err == nil && failed && out.Silent() {
 		err = errors.New("go test failed before it came to a package, for the reason that it gives above")
+	}
+	if err == nil && len(set.Clients) > 0 && out.BuildFailed() && ctx.Err() == nil {
+		err = errors.New("the cases do not compile with these versions, which are too old for them, have another API, or have a compile error")
 	}
 	return out.Report(ctx.Err() != nil), err
 }
@@ -164,14 +217,20 @@ func (s Set) namingBuiltOn(finished func(gate.Progress)) func(gate.Progress) {
 		return nil
 	}
 	return func(p gate.Progress) {
+		if p.Cell != nil {
+			s.name(p.Cell)
+		}
 		if p.Cell != nil && !slices.Contains(s.Modules(), p.Cell.Client) {
 			var below []string
 			for _, c := range s.Clients {
 				if p.Cell.Broker == "" || evidence.SpeaksTo(c.Module, p.Cell.Broker) {
-					below = append(below, evidence.LibraryName(c.Module)+" "+c.Version)
+					below = append(below, evidence.LibraryName(c.Module)+" "+c.shown())
 				}
 			}
 			p.BuiltOn = strings.Join(below, ", ")
+		}
+		if p.Cell != nil && s.Code != "" {
+			p.BuiltOn = strings.TrimPrefix(p.BuiltOn+", "+s.Code, ", ")
 		}
 		finished(p)
 	}
@@ -189,12 +248,15 @@ func packageLimit(goflags string) []string {
 
 // verbose puts behind the flags, but before what is the tests' own, what makes the tests frame
 // their events: with a plain -v one is lost behind output without an end of line.
-func verbose(flags []string) []string {
+func verbose(flags []string) []string { return withFlags(flags, "-json", "-v=test2json") }
+
+// withFlags adds flags of go test that override the given ones.
+func withFlags(flags []string, more ...string) []string {
 	end := slices.IndexFunc(flags, func(f string) bool { return f == "-args" || f == "--args" })
 	if end < 0 {
 		end = len(flags)
 	}
-	return slices.Insert(slices.Clone(flags), end, "-json", "-v=test2json")
+	return slices.Insert(slices.Clone(flags), end, more...)
 }
 
 // runs returns how often go test runs each test with these flags.

@@ -71,6 +71,9 @@ func (v Verdicts) Keep(s *Suite, set Set, report *gate.Report) error {
 }
 
 func (v Verdicts) file(s *Suite, set Set) (string, error) {
+	if set.Dir != "" || slices.ContainsFunc(s.withPinned(set.Clients), Client.isDirectory) {
+		return "", errors.New("it is built from a directory, which has no version")
+	}
 	revision := s.Revision()
 	if strings.Contains(revision, "+changes") || revision == "unknown" || revision == "(devel)" {
 		return "", errUnnamed
@@ -93,7 +96,7 @@ func (v Verdicts) file(s *Suite, set Set) (string, error) {
 		}
 	}
 	all, err := json.Marshal(map[string]any{
-		"revision": revision, "set": set, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
+		"revision": revision, "set": set, "pinned": s.Pinned, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
 		"machine": runtime.GOOS + "/" + runtime.GOARCH, "go": runtime.Version(),
 	})
 	return filepath.Join(v.Dir, fmt.Sprintf("%x.json", sha256.Sum256(all))), err

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"golang.org/x/mod/modfile"
+	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
@@ -51,15 +52,15 @@ func (s *Suite) workfile(ctx context.Context, dir, work string, clients []Client
 		return nil, err
 	}
 	for _, r := range f.Replace {
-		if releases[r.Old.Path] == "" {
+		if _, replaced := releases[r.Old.Path]; !replaced {
 			continue
 		}
 		if err := f.DropReplace(r.Old.Path, r.Old.Version); err != nil {
 			return nil, fmt.Errorf("change the copy of go.work: %w", err)
 		}
 	}
-	for module, version := range releases {
-		if err := f.AddReplace(module, "", module, version); err != nil {
+	for module, to := range releases {
+		if err := f.AddReplace(module, "", to.Path, to.Version); err != nil {
 			return nil, fmt.Errorf("change the copy of go.work: %w", err)
 		}
 	}
@@ -83,7 +84,7 @@ func (s *Suite) workfile(ctx context.Context, dir, work string, clients []Client
 // them: of one that wants a newer client, the last that does not. It asks in a copy of the suite's
 // go.mod that is no part of the workspace and knows none of its modules, which may be published
 // nowhere.
-func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, clients []Client) (map[string]string, error) {
+func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, clients []Client) (map[string]gomodule.Version, error) {
 	gomod, err := s.goCommand(ctx, "env", "GOMOD")
 	if err != nil {
 		return nil, err
@@ -133,26 +134,25 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 	if err := write(copied, f); err != nil {
 		return nil, err
 	}
-	releases := map[string]string{}
+	releases := map[string]gomodule.Version{}
 	for _, c := range clients {
-		version, err := alone.goCommand(ctx, "list", "-mod=mod", "-m", "-f", "{{.Version}}", c.Module+"@"+c.Version)
-		if err != nil {
-			return nil, fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
+		if releases[c.Module], err = alone.replacement(ctx, copied, c); err != nil {
+			return nil, err
 		}
-		releases[c.Module] = version
 	}
 	if outvoted, err := isOutvoted(copied, clients); outvoted || err != nil {
 		return releases, err
 	}
-	if err := alone.require(ctx, copied, clients); err != nil {
+	required, _ := splitByDirective(clients, false)
+	if err := alone.require(ctx, copied, required); err != nil {
 		return nil, err
 	}
 	if f, err = parse(copied); err != nil {
 		return nil, err
 	}
 	for _, r := range f.Require {
-		if was := selected[r.Mod.Path]; semver.Compare(r.Mod.Version, was) < 0 {
-			releases[r.Mod.Path] = r.Mod.Version
+		if was := selected[r.Mod.Path]; semver.Compare(r.Mod.Version, was) < 0 && !oneOf(clients, r.Mod.Path) {
+			releases[r.Mod.Path] = r.Mod
 		}
 	}
 	return releases, nil

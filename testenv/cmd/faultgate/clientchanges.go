@@ -1,0 +1,130 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	gomodule "golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+// dependency is a module in the version that one side is built with.
+type dependency struct {
+	module string
+	buildlist.Version
+}
+
+// build is a client on one side, followed by its parts. It is empty if the side does not have the client.
+type build []dependency
+
+func (b build) same(other build) bool {
+	return slices.EqualFunc(b, other, func(x, y dependency) bool { return x.module == y.module && x.Same(y.Version) })
+}
+
+// err returns why a version is unknown.
+func (b build) err() error {
+	for _, d := range b {
+		if d.Err != nil {
+			return d.Err
+		}
+	}
+	return nil
+}
+
+// clients returns the build as the suite takes it, with directories as they are in the working tree.
+func (b build) clients() []suite.Client {
+	var all []suite.Client
+	for _, d := range b {
+		all = append(all, suite.Client{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")})
+	}
+	return all
+}
+
+// clientChange is a client on both sides, which may be the same.
+type clientChange struct{ base, head build }
+
+// module returns the client's path on the head, or on the base if the head does not have it.
+func (ch clientChange) module() string { return slices.Concat(ch.head, ch.base)[0].module }
+
+func (ch clientChange) differs() bool { return !ch.base.same(ch.head) }
+
+// inPlace reports whether both sides take the client from one directory of the working tree.
+func (ch clientChange) inPlace() bool {
+	return len(ch.base) > 0 && len(ch.head) > 0 && ch.head[0].IsDirectory() && ch.base[0].Source == ch.head[0].Source
+}
+
+func (ch clientChange) untested(reason string) gate.Untested {
+	shown := func(b build) string {
+		if len(b) == 0 {
+			return "none"
+		}
+		return strings.TrimPrefix(suite.Set{Clients: b.clients()}.String(), ch.module()+" ")
+	}
+	return gate.Untested{Module: ch.module(), Base: shown(ch.base), Head: shown(ch.head), Reason: reason}
+}
+
+// note returns the sentence for a change that needs no verdict.
+func (ch clientChange) note(reason string) string {
+	u := ch.untested(reason)
+	return fmt.Sprintf("%s is not compared (%s, %s): %s", u.Module, u.Base, u.Head, reason)
+}
+
+// family returns what all module paths of a client have in common.
+func family(module string) string {
+	prefix, _, _ := gomodule.SplitPathVersion(library.Current(module))
+	return prefix
+}
+
+// pairClients returns each client that a side has. A client that moved to another module path is paired with its
+// former self.
+func pairClients(clients []string, parts suite.Parts, base, head map[string]buildlist.Version) []clientChange {
+	buildOf := func(side map[string]buildlist.Version, client string) build {
+		if _, has := side[client]; !has {
+			return nil
+		}
+		var b build
+		for _, module := range parts.With([]string{client}) {
+			if v, has := side[module]; has {
+				b = append(b, dependency{module, v})
+			}
+		}
+		return b
+	}
+	var all []clientChange
+	paired := map[string]bool{}
+	for _, client := range clients {
+		ch := clientChange{buildOf(base, client), buildOf(head, client)}
+		if ch.head == nil {
+			continue
+		}
+		paired[client] = true
+		for _, former := range clients {
+			if ch.base == nil && family(former) == family(client) {
+				ch.base, paired[former] = buildOf(base, former), true
+			}
+		}
+		all = append(all, ch)
+	}
+	for _, client := range clients {
+		if b := buildOf(base, client); b != nil && !paired[client] {
+			all = append(all, clientChange{base: b})
+		}
+	}
+	return all
+}
+
+// ownerOf returns the client whose repository has a module, as franz-go has pkg/kadm, or "".
+func ownerOf(module string, clients []string) string {
+	for _, client := range clients {
+		if suite.Within(module, client) && family(module) != family(client) {
+			return client
+		}
+	}
+	return ""
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	gomodule "golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+// scope is what a comparison has to test.
+type scope struct {
+	// base is nil if the module is new.
+	base, head *buildlist.Module
+	// changed are the clients that need a verdict, and same those under test that did not change.
+	changed, same []clientChange
+	// untested are the changed clients that cannot get one.
+	untested []gate.Untested
+	// code reports whether the source of the user's own cases, or of what they test, changed.
+	code bool
+	// tested are the clients that there are cases for.
+	tested []string
+	// cases is nil until they are listed.
+	cases gate.Catalogue
+}
+
+// findScope determines what changed. Most changes touch no client, so brokerfault's cases are built only if they
+// are needed.
+func (p *compare) findScope(c *cobra.Command, s *suite.Suite, sc *scope, headFiles *buildlist.Export, at *about) error {
+	if p.own && sc.head.Commit != "" {
+		here, err := filepath.Abs(".")
+		if err == nil {
+			s.Dir, err = headFiles.Dir(c.Context(), here)
+		}
+		if err != nil {
+			return exitEnvironment(c, err)
+		}
+	}
+	var parts suite.Parts
+	var err error
+	if sc.tested, parts = s.ClientsInSource(c.Context()); p.own || sc.tested == nil {
+		if sc.cases, err = p.catalogue(c, s); err != nil {
+			return err
+		}
+		sc.tested = sc.cases.Clients()
+	}
+	changes, err := p.changes(c, sc, parts, at)
+	if err == nil {
+		err = p.classify(c, sc, changes, at)
+	}
+	if err == nil && p.own {
+		sc.code, err = codeChanged(c, s, sc, headFiles, at)
+	}
+	if err != nil {
+		return unresolved(c, err)
+	}
+	switch {
+	case sc.cases != nil:
+	case len(sc.changed) > 0:
+		s.Libraries = pathsOf(sc.changed)
+		sc.cases, err = p.catalogue(c, s)
+	case p.pattern != "" && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
+		_, err = p.cataloguePreferring(c, s, pathsOf(sc.same))
+	}
+	return err
+}
+
+// changes returns the broker clients of both sides, in the versions that are deployed.
+func (p *compare) changes(c *cobra.Command, sc *scope, parts suite.Parts, at *about) ([]clientChange, error) {
+	dirs, err := p.servicesOf(sc.head)
+	if err != nil {
+		return nil, err
+	}
+	if dirs == nil || sc.base != nil && !sc.base.InPlace() { // A copy of a go.mod has no service.
+		return p.changesIn(c.Context(), sc.tested, parts, sc.base, sc.head)
+	}
+	all, err := p.serviceChanges(c.Context(), dirs, sc.tested, parts, sc.base, sc.head)
+	if err != nil {
+		return nil, err
+	}
+	at.note(c, "the client versions are those of the service in "+strings.Join(dirs, " and "))
+	if !p.own {
+		return all, nil
+	}
+	ofTests, err := p.changesIn(c.Context(), sc.tested, parts, sc.base, sc.head)
+	for _, ch := range ofTests {
+		if slices.Contains(sc.tested, ch.module()) && indexOf(all, ch.module()) < 0 {
+			all = append(all, ch)
+		}
+	}
+	return all, err
+}
+
+// classify sorts the clients into those to test, those that cannot be tested, and those that need no verdict.
+func (p *compare) classify(c *cobra.Command, sc *scope, changes []clientChange, at *about) error {
+	for _, ch := range changes {
+		module := ch.module()
+		_, known := library.Of(module)
+		tested := slices.Contains(sc.tested, module)
+		unknown := cmp.Or(ch.head.err(), ch.base.err())
+		sibling := func(other clientChange) bool { return library.Current(other.module()) == library.Current(module) }
+		switch {
+		case p.own && tested && ch.head != nil && ch.head[0].IsDirectory() && (module == sc.head.Path() || !known && (ch.inPlace() || ch.base == nil)):
+			// The user's own code is compared by its files.
+		case !ch.differs():
+			if tested {
+				sc.same = append(sc.same, ch)
+			}
+		case gomodule.MatchPrefixPatterns(strings.Join(p.ignored, ","), module):
+			at.note(c, ch.note("--ignore names it"))
+		case ch.head == nil:
+			at.note(c, ch.note("the head does not have it"))
+		case unknown != nil && (tested || known):
+			return unknown
+		case !tested && ownerOf(module, slices.Concat(sc.tested, library.Paths())) != "":
+			at.note(c, ch.note("it is an add-on that the client is not built from"))
+		case !tested && !known && ch.inPlace():
+			at.note(c, ch.note("it is local code; compare --own runs your tests of it"))
+		case !tested:
+			sc.untested = append(sc.untested, ch.untested(p.noCase(module)))
+		case !p.own && slices.ContainsFunc(sc.changed, sibling):
+			sc.untested = append(sc.untested, ch.untested("the library changed under both of its module paths; compare one at a time, with --ignore for the other"))
+		default:
+			sc.changed = append(sc.changed, ch)
+		}
+	}
+	return nil
+}
+
+// noCase explains what to do about a changed client that no selected case tests.
+func (p *compare) noCase(module string) string {
+	remedy := "write a test of it (docs/conformance.md) and run compare --own"
+	if _, known := library.Of(module); known {
+		remedy = "compare without --own, --case and --packages"
+	}
+	return fmt.Sprintf("no selected case tests it: %s, or accept the change with --ignore %s", remedy, module)
+}
+
+// codeChanged reports whether the source of the user's own cases differs between the sides.
+func codeChanged(c *cobra.Command, s *suite.Suite, sc *scope, headFiles *buildlist.Export, at *about) (bool, error) {
+	switch {
+	case sc.base == nil:
+		return true, nil
+	case sc.base.Commit == "" && sc.base.InPlace() && sc.base.Dir() != sc.head.Dir() && sc.base.Path() == sc.head.Path():
+		return true, nil // It is another checkout.
+	case sc.base.Commit == "" && sc.head.Commit == "":
+		at.note(c, "only versions are compared; name a git revision as --base to compare your own code too")
+		return false, nil
+	}
+	files, err := buildlist.ChangedFiles(c.Context(), sc.base, sc.head)
+	if err != nil {
+		return false, err
+	}
+	for i, file := range files {
+		dir, err := headFiles.Dir(c.Context(), filepath.Dir(file))
+		if err != nil {
+			return false, err
+		}
+		files[i] = filepath.Join(dir, filepath.Base(file))
+	}
+	if files, err = s.Inputs(c.Context(), sc.cases, files); len(files) == 0 {
+		return false, err
+	}
+	names := filepath.Base(files[0])
+	if len(files) > 1 {
+		names += fmt.Sprintf(" and %d more", len(files)-1)
+	}
+	at.note(c, "the code under test changed: "+names)
+	return true, nil
+}
+
+// pathsOf returns the module paths of clients.
+func pathsOf(changes []clientChange) []string {
+	var all []string
+	for _, ch := range changes {
+		all = append(all, ch.module())
+	}
+	return all
+}

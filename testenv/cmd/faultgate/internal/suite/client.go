@@ -1,0 +1,106 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+	gomodule "golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+// Client is the code to build a client module, or a part of one, from.
+type Client struct {
+	Module string
+	// Version is a version of the module, FORK@VERSION, or an absolute directory.
+	Version string
+	// Label names a temporary directory in reports. Empty is Version.
+	Label string `json:",omitempty"`
+}
+
+func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }
+
+// isUpstream reports whether the code is a version of the module itself.
+func (c Client) isUpstream() bool { return !c.isDirectory() && !strings.Contains(c.Version, "@") }
+
+func (c Client) shown() string { return cmp.Or(c.Label, c.Version) }
+
+// query returns the argument with which the go command finds a release or a fork.
+func (c Client) query() string {
+	if c.isUpstream() {
+		return c.Module + "@" + c.Version
+	}
+	return c.Version
+}
+
+// parseSource validates one version of --client, and makes a directory absolute.
+func parseSource(module, source string) (string, error) {
+	if fork, version, is := strings.Cut(source, "@"); is && !modfile.IsDirectoryPath(source) {
+		if gomodule.CheckPath(fork) != nil || version == "" {
+			return "", fmt.Errorf("invalid fork %q: want MODULE@VERSION", source)
+		}
+		if fork == module {
+			return version, nil
+		}
+		return source, nil
+	}
+	if !modfile.IsDirectoryPath(source) {
+		if strings.Count(source, ".") > 1 && semver.IsValid("v"+source) {
+			return "", fmt.Errorf("a Go module's version begins with v: v%s", source)
+		}
+		return source, nil
+	}
+	text, err := os.ReadFile(filepath.Join(source, "go.mod"))
+	if err != nil {
+		return "", fmt.Errorf("the directory is not a module: %w", err)
+	}
+	// A fork may have any path, but another library is a mistake.
+	declared := modfile.ModulePath(text)
+	if lib, known := library.Of(declared); known && lib.Module != library.Current(module) {
+		return "", fmt.Errorf("the directory has the module %s", declared)
+	}
+	return filepath.Abs(source)
+}
+
+// replacement returns the right-hand side of the replace directive for a client.
+func (s *Suite) replacement(ctx context.Context, gomod string, c Client) (gomodule.Version, error) {
+	if c.isDirectory() {
+		return gomodule.Version{Path: c.Version}, nil
+	}
+	version, err := s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.query())
+	if err != nil {
+		return gomodule.Version{}, fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
+	}
+	module, _, _ := strings.Cut(c.query(), "@")
+	return gomodule.Version{Path: module, Version: version}, nil
+}
+
+// carries reports whether a module carries the requests of one of the clients.
+func carries(module string, clients []Client) bool {
+	return slices.ContainsFunc(clients, func(c Client) bool {
+		lib, _ := library.Of(c.Module)
+		return slices.Contains(lib.Carriers, module)
+	})
+}
+
+// overrides reports whether the clients take the place of a pinned version of a module. A carrier that was pinned for
+// one version of a client may not compile with another one.
+func overrides(clients []Client, module string) bool {
+	return oneOf(clients, module) || carries(module, clients)
+}
+
+// withPinned adds the pinned versions that the clients do not override.
+func (s *Suite) withPinned(clients []Client) []Client {
+	rest := slices.DeleteFunc(slices.Clone(s.Pinned), func(c Client) bool { return overrides(clients, c.Module) })
+	return slices.Concat(clients, rest)
+}
+
+// Pin adds clients to Pinned, in place of other versions of them.
+func (s *Suite) Pin(clients []Client) { s.Pinned = s.withPinned(clients) }

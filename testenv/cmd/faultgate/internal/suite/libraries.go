@@ -1,0 +1,192 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+)
+
+// The cases of most libraries are in the module testenv/clients, so that importers of testenv do not require those
+// libraries. The command embeds that module, and builds each library's cases in a temporary module.
+const (
+	clientsDir    = "testenv/clients"
+	clientsModule = rootModule + "/" + clientsDir
+	rootModule    = "github.com/brokerfault/brokerfault"
+)
+
+// embeds reports whether the cases of a client are among the embedded ones.
+func (s *Suite) embeds(module string) bool {
+	lib, _ := library.Of(module)
+	return s.builtin && lib.Package != ""
+}
+
+// Builtin reports whether the suite has brokerfault's cases.
+func (s *Suite) Builtin() bool { return s.builtin }
+
+// rootPackages returns the entries of Packages that are in the suite's own module.
+func (s *Suite) rootPackages() []string {
+	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return s.builtin && Within(importPattern(p), clientsModule) })
+}
+
+func importPattern(pattern string) string {
+	if modfile.IsDirectoryPath(pattern) {
+		return path.Join(rootModule, pattern)
+	}
+	return pattern
+}
+
+// NeedsListing reports whether Packages names embedded cases, which only a run of listed cases reaches.
+func (s *Suite) NeedsListing() bool { return len(s.rootPackages()) < len(s.Packages) }
+
+// selection returns the modules to look for cases in: the suite's own, and those of embedded libraries.
+func (s *Suite) selection() (root bool, embedded []string) {
+	if !s.builtin {
+		return true, nil
+	}
+	named := strings.TrimSuffix(s.Named, "/")
+	inRoot := slices.ContainsFunc([]string{named, "testenv/" + named, "docs/" + named}, func(dir string) bool {
+		_, err := os.Stat(filepath.Join(s.Dir, dir))
+		return err == nil && hasBrokerPrefix(named, Brokers)
+	})
+	inClients := named != "" && slices.ContainsFunc(library.All, func(l library.Library) bool { return l.Package == named })
+	for _, module := range s.wanted() {
+		lib, _ := library.Of(module)
+		matches := func(pattern string) bool {
+			prefix, _, wildcard := strings.Cut(importPattern(pattern), "...")
+			pkg := clientsModule + "/" + lib.Package
+			return pkg == prefix || wildcard && strings.HasPrefix(pkg+"/", prefix)
+		}
+		switch {
+		case lib.Package == "":
+			root = !inClients && len(s.rootPackages()) > 0
+		case !inRoot && (!inClients || named == lib.Package) && slices.ContainsFunc(s.Packages, matches):
+			embedded = append(embedded, module)
+		}
+	}
+	return root, embedded
+}
+
+// wanted returns one module path for each library that Libraries names, directly or by a carrier.
+func (s *Suite) wanted() []string {
+	var modules []string
+	for _, lib := range library.All {
+		named := func(module string) bool { return slices.Contains(s.Libraries, module) }
+		switch {
+		case len(s.Libraries) == 0, named(lib.Module), slices.ContainsFunc(lib.Carriers, named):
+			modules = append(modules, lib.Module)
+		case named(lib.Former):
+			modules = append(modules, lib.Former)
+		}
+	}
+	return modules
+}
+
+// mayHaveWanted reports whether a package of the suite's own module can have cases of the wanted libraries.
+// Brokerfault's packages of cases are named after their broker.
+func (s *Suite) mayHaveWanted(pkg string) bool {
+	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(s.wanted(), func(module string) bool {
+		lib, _ := library.Of(module)
+		return lib.Package == "" && hasBrokerPrefix(path.Base(pkg), []string{lib.Broker})
+	})
+}
+
+func hasBrokerPrefix(name string, brokers []string) bool {
+	return slices.ContainsFunc(brokers, func(broker string) bool { return strings.HasPrefix(name, broker) })
+}
+
+// errNeedsCgo is returned for a library that this machine cannot compile.
+var errNeedsCgo = errors.New("it needs cgo: install a C compiler and set CGO_ENABLED=1")
+
+// inEmbedded calls use with a suite in a temporary module that has the cases of one library.
+func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) error) error {
+	lib, _ := library.Of(module)
+	if lib.Cgo {
+		if enabled, err := s.goCommand(ctx, "env", "CGO_ENABLED"); err == nil && enabled != "1" {
+			return fmt.Errorf("build %s: %w", module, errNeedsCgo)
+		}
+	}
+	files, err := adapters.Files(module)
+	if err != nil {
+		return err
+	}
+	if files["go.mod"], err = workspace.Relocate("go.mod", files["go.mod"], func(workspace.Directory) (string, error) { return s.Dir, nil }); err != nil {
+		return fmt.Errorf("edit the embedded go.mod: %w", err)
+	}
+	dir, remove, err := supervisor.TempDir("", "faultgate-")
+	if err != nil {
+		return err
+	}
+	defer remove()
+	for name, text := range files {
+		file := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
+			return fmt.Errorf("write the cases of %s: %w", module, err)
+		}
+	}
+	one := *s
+	one.Dir, one.Packages, one.builtin, one.Untidy = dir, []string{"./" + lib.Package}, false, true
+	return use(&one)
+}
+
+// runModules runs the suite's cases in each module that has some.
+func (s *Suite) runModules(ctx context.Context, set Set) *gate.Report {
+	if !s.builtin || s.only == nil {
+		return s.runModule(ctx, set)
+	}
+	all := gate.NewReport()
+	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e gate.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
+		all.Add(s.Only(inRoot).runModule(ctx, set.where(func(c Client) bool { return !s.embeds(c.Module) })))
+	}
+	for _, module := range s.only.Clients() {
+		if !s.embeds(module) {
+			continue
+		}
+		cases := s.only.Of(module)
+		own := set.where(func(c Client) bool { return library.Current(c.Module) == library.Current(module) })
+		if len(own.Clients) > 0 {
+			module = own.Clients[0].Module // The set may have the library's other path.
+		}
+		if err := s.Only(cases).inEmbedded(ctx, module, func(one *Suite) error {
+			all.Add(one.runModule(ctx, own))
+			return nil
+		}); err != nil {
+			all.Environment = append(all.Environment, gate.Failure{Output: err.Error()})
+		}
+	}
+	return all
+}
+
+// eachModule calls use for each selected module. A library that needs cgo is skipped without it, unless it was
+// asked for.
+func (s *Suite) eachModule(ctx context.Context, use func(one *Suite, embedded string) error) error {
+	root, embedded := s.selection()
+	if root {
+		one := *s
+		one.Packages = s.rootPackages()
+		if err := use(&one, ""); err != nil {
+			return err
+		}
+	}
+	for _, module := range embedded {
+		err := s.inEmbedded(ctx, module, func(one *Suite) error { return use(one, module) })
+		if errors.Is(err, errNeedsCgo) && len(s.Libraries) == 0 {
+			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the cases of %s are skipped: %v\n", module, errNeedsCgo)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
