@@ -22,7 +22,9 @@ func documents(t *testing.T) []string {
 	t.Helper()
 	pages, err := filepath.Glob(root + "docs/*.md")
 	require.NoError(t, err)
-	return append(pages, root+"README.md", root+"CONTRIBUTING.md")
+	findings, err := filepath.Glob(root + "docs/findings/*.md")
+	require.NoError(t, err)
+	return append(slices.Concat(pages, findings), root+"README.md", root+"CONTRIBUTING.md")
 }
 
 // called is the command in a line of a document, with what is said to it.
