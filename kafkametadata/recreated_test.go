@@ -44,14 +44,18 @@ var recreatedConsumer = testenv.Case{
 		Evidence: "silent: on 3.9.2 neither an error nor a new record within 15 s",
 		Fails:    "the consumer has an error or the new records",
 		Symptom:  testenv.Stall,
-		Versions: ">=v1.21.5 <v1.22.3",
+	}, {
+		Client:   "v1.20.6",
+		Evidence: "neither an error nor a record arrives",
+		Fails:    "the consumer has an error or the new records",
+		Symptom:  testenv.Stall,
+		Versions: ">=v1.20.6 <v1.22.3",
 	}, {
 		Client:   "v1.20.7",
 		Broker:   "3.5.1",
 		Evidence: "silent within 15 s; it fetches again and again, and is answered INCONSISTENT_TOPIC_ID",
 		Fails:    "the consumer has an error or the new records",
 		Symptom:  testenv.Stall,
-		Versions: ">=v1.20.7 <v1.22.3",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v1.22.3"}, {Client: "v1.22.4"}},
 }
@@ -67,7 +71,12 @@ var recreatedOffsets = testenv.Case{
 		Evidence: "on 3.9.2 the offset 310 of the old topic is stored for the new one, which ends at 20",
 		Fails:    noOldOffset,
 		Symptom:  testenv.Violation,
-		Versions: ">=v1.21.5 <v1.22.3",
+	}, {
+		Client:   "v1.20.6",
+		Evidence: "the offset of the old topic is stored for the new one",
+		Fails:    noOldOffset,
+		Symptom:  testenv.Violation,
+		Versions: ">=v1.20.6 <v1.22.3",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v1.22.3"}, {Client: "v1.22.4"}},
 }

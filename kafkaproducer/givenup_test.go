@@ -26,7 +26,8 @@ func TestRecordsAfterAGivenUpOneAreStored(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.20.7", Fails: stored, Evidence: lost, Symptom: testenv.Loss, Versions: ">=v1.20.7 <v1.22.2"},
+			{Client: "v1.20.6", Fails: stored, Evidence: lost, Symptom: testenv.Loss, Versions: ">=v1.20.6 <v1.22.2"},
+			{Client: "v1.20.7", Fails: stored, Evidence: lost, Symptom: testenv.Loss},
 			{Client: "v1.22.1", Fails: stored, Evidence: lost, Symptom: testenv.Loss},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.2"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
