@@ -39,7 +39,9 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
 	}
 	p.spec, p.handle = spec, k
-	return e.start(p).plan.handle.(*Kafka)
+	started := e.start(p).plan.handle.(*Kafka)
+	e.awaitProducerIDs(started)
+	return started
 }
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {

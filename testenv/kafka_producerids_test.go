@@ -1,0 +1,16 @@
+package testenv
+
+import (
+	"testing"
+	"time"
+)
+
+func TestFreshKafkaAssignsAProducerIDAtTheFirstRequest(t *testing.T) {
+	startsBrokers(t)
+	t.Parallel()
+	e := New(t, Case{Name: "testenv/producer-ids", Claim: "a fresh broker assigns a producer ID at the first request"})
+	k := e.StartKafka(KafkaSpec{})
+	e.Check("the first request succeeds", k.assignsProducerIDs)
+	e.Inject(k.Pause()).Heal() // a verdict needs a fault
+	e.Recovers("later requests succeed", 20*time.Second, k.assignsProducerIDs)
+}
