@@ -37,12 +37,12 @@ var clientGo = pulsartest.Client{
 			Helps:    "subscribe again when Receive returns ConsumerClosed, or use a broker that asks whether the old connection is alive, as 3.0.2 does",
 		}},
 		"reader-queue": {{
-			Client: "v0.21.0", Versions: ">=v0.21.0", Check: "consumer/complete", Symptom: testenv.Loss,
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
 			Fails: "the same reader reads the others", Open: "no public report was found",
 			Evidence: "the message after the one that was being handled never comes; a fresh reader reads them all",
 		}},
 		"closed-while-reconnecting": {{
-			Client: "v0.21.0", Versions: ">=v0.21.0", Check: "broker/no-producer", Symptom: testenv.Stall,
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "broker/no-producer", Symptom: testenv.Stall,
 			Fails: "the broker has no producer", Open: "https://github.com/milvus-io/milvus/issues/53492",
 			Evidence: "a closed producer is registered on the broker until the client's connections are closed",
 		}},

@@ -13,17 +13,20 @@ import (
 )
 
 func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
-	const returnsError = "RefreshMetadata returns an error while the partition has no leader"
+	const (
+		returnsError = "RefreshMetadata returns an error while the partition has no leader"
+		returnsNil   = "RefreshMetadata returned nil while each running broker reported LEADER_NOT_AVAILABLE"
+	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaclients/leaderless-refresh",
 		Claim:  "RefreshMetadata returns an error while a partition of the topic has no leader, and the same client sends once it has one",
 		Issue:  "https://github.com/IBM/sarama/pull/3525",
 		Client: saramaClient,
 		Broker: "kafka",
-		KnownBad: []testenv.Combination{{
-			Client: "v1.48.0", Symptom: testenv.Violation, Fails: returnsError,
-			Evidence: "RefreshMetadata returned nil while each running broker reported LEADER_NOT_AVAILABLE",
-		}},
+		KnownBad: []testenv.Combination{
+			{Client: "v1.40.0", Symptom: testenv.Violation, Fails: returnsError, Evidence: returnsNil},
+			{Client: "v1.48.0", Versions: ">=v1.38.1 <v1.48.1", Symptom: testenv.Violation, Fails: returnsError, Evidence: returnsNil},
+		},
 		KnownGood: []testenv.Combination{{Client: "v1.48.1"}, {Client: "v1.61.1"}},
 	})
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})

@@ -22,7 +22,8 @@ var retry = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v2.1.1", Versions: ">=v2.1.0 <=v2.1.2", Evidence: sameBroker, Helps: moreRetries, Symptom: testenv.Violation, Fails: noSendFails, Open: retryReport},
+		{Client: "v2.1.0", Versions: ">=v2.1.0 <=v2.1.2", Evidence: sameBroker, Helps: moreRetries, Symptom: testenv.Violation, Fails: noSendFails, Open: retryReport},
+		{Client: "v2.1.1", Evidence: sameBroker, Helps: moreRetries, Symptom: testenv.Violation, Fails: noSendFails, Open: retryReport},
 		{Client: "v2.1.2", Evidence: sameBroker, Helps: moreRetries, Symptom: testenv.Violation, Fails: noSendFails, Open: retryReport},
 	},
 	KnownGood: []testenv.Combination{{Client: unreleased}},

@@ -53,7 +53,8 @@ import (
 )
 
 // %[3]s runs every claim of %[4]s with %[5]s. To test your own wrapper, call it in
-// Produce and Consume, with the settings of your service.
+// Produce and Consume, with the settings of your service. If the wrapper avoids a bug that
+// KnownBad lists for the library, delete that entry.
 func %[3]s(t *testing.T) {
 	%[4]s.Test(t, %[6]s)
 }
