@@ -22,6 +22,8 @@ type Build struct {
 // Check returns an error unless the build has the client versions of one of the services. The error ends with the
 // command that fixes the tests module. Modules that were chosen deliberately are exempt, with their parts.
 func (m *Module) Check(ctx context.Context, services []*Module, b Build, chosen []string) error {
+	m.checking.Lock()
+	defer m.checking.Unlock()
 	if i := slices.IndexFunc(services, func(s *Module) bool { return s.Path == b.Clients[0] }); i >= 0 {
 		services = services[i : i+1] // The wrapper identifies its service.
 	}
@@ -34,6 +36,10 @@ func (m *Module) Check(ctx context.Context, services []*Module, b Build, chosen 
 			continue
 		}
 		err := m.compare(s, b, chosen)
+		// After an edit of go.mod without go mod tidy, the listed carrier may be too old for the client.
+		if err != nil && s.resolveBuildList(ctx) == nil {
+			err = m.compare(s, b, chosen)
+		}
 		if err == nil {
 			return nil
 		}

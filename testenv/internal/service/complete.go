@@ -14,17 +14,27 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
 )
 
-// complete adds the indirect requirements that go.mod omits, in memory. Only a go.mod from before Go 1.17 or an
-// untidy one omits any, so the go command is rarely needed.
+// listsAll reports whether go.mod lists its indirect requirements, unlike one from before Go 1.17 or an untidy one.
+func (m *Module) listsAll() bool {
+	lacksCarrier := func(l library.Library) bool {
+		return m.required(l.Module) != "" && slices.ContainsFunc(l.Carriers, func(c string) bool { return m.required(c) == "" })
+	}
+	unpruned := m.file.Go == nil || version.Compare("go"+m.file.Go.Version, "go1.17") < 0
+	return len(m.file.Require) == 0 || !unpruned && !slices.ContainsFunc(library.All, lacksCarrier)
+}
+
+// complete resolves the build list unless go.mod lists it.
 func (m *Module) complete(ctx context.Context) error {
+	if m.listsAll() {
+		return nil
+	}
+	return m.resolveBuildList(ctx)
+}
+
+// resolveBuildList raises the client requirements, in memory, to the versions that the go command selects.
+// It may need the network.
+func (m *Module) resolveBuildList(ctx context.Context) error {
 	m.completion.Do(func() {
-		lacksCarrier := func(l library.Library) bool {
-			return m.required(l.Module) != "" && slices.ContainsFunc(l.Carriers, func(c string) bool { return m.required(c) == "" })
-		}
-		unpruned := m.file.Go == nil || version.Compare("go"+m.file.Go.Version, "go1.17") < 0
-		if len(m.file.Require) == 0 || !unpruned && !slices.ContainsFunc(library.All, lacksCarrier) {
-			return
-		}
 		if err := m.addBuildList(ctx); err != nil {
 			m.incomplete = fmt.Errorf("read the versions of %s: %w", m.Path, err)
 		}
@@ -55,8 +65,9 @@ func (m *Module) addBuildList(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
 	}
+	listsAll := m.listsAll() // Other modules of the graph then provide no package.
 	for line := range strings.Lines(string(out)) {
-		if fields := strings.Fields(line); len(fields) == 2 {
+		if fields := strings.Fields(line); len(fields) == 2 && (m.required(fields[0]) != "" || !listsAll) {
 			m.file.AddNewRequire(fields[0], fields[1], true)
 		}
 	}

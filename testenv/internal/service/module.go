@@ -22,6 +22,7 @@ type Module struct {
 	peers  []*Module         // the workspace's other modules, except the tests module
 	reader reader
 
+	checking   sync.Mutex // Check may change the requirements of the services
 	completion sync.Once
 	incomplete error // why the completion failed
 }

@@ -24,6 +24,8 @@ type files map[string]string
 func (all files) write(t *testing.T) string {
 	t.Helper()
 	t.Setenv("GOWORK", "")
+	t.Setenv("GOPROXY", "off")
+	t.Setenv("GOMODCACHE", t.TempDir())
 	root := t.TempDir()
 	for name, text := range all {
 		if base := filepath.Base(name); (base == "go.mod" || base == "go.work") && !strings.Contains(text, ";go 1.") {
@@ -102,6 +104,10 @@ func TestCheckGivesTheCommandThatPinsTheServicesVersions(t *testing.T) {
 		"go.work raises":   {files{"go.mod": orders, "go.work": "use .;use ./a", "a/go.mod": "module a;require " + franz + " v1.21.0"}, "", "@v1.21.0 "},
 		"tests in go.work": {files{"go.mod": bumped, "go.work": "use .;use ./t", "t/go.mod": "module t;" + replace + " => " + franz + " v1.20.6"}, "", "@v1.21.0)"},
 		"one of two":       {files: files{"a/go.mod": bumped, "b/go.mod": orders, "t/go.mod": "module t;replace a => ../a;replace b => ../b"}},
+		"carrier not yet tidied": {files{
+			"go.mod":   orders + ";" + replace + " => ./x;replace " + kmsg + " v1.12.0 => ./old;replace " + kmsg + " v1.13.0 => ./new",
+			"x/go.mod": "module " + franz + ";require " + kmsg + " v1.13.0", "old/go.mod": "module " + kmsg, "new/go.mod": "module " + kmsg,
+		}, "", kmsg + "=../new "},
 		"indirect before Go 1.17": {files{
 			"go.mod":   "module orders;go 1.16;require a.org/bus v0.0.0;replace a.org/bus => ./a;" + replace + " => ./x",
 			"a/go.mod": "module a.org/bus;go 1.16;require " + franz + " v1.0.0", "x/go.mod": "module " + franz + ";go 1.16",
