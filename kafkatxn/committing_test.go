@@ -14,6 +14,8 @@ import (
 
 const (
 	commitID = "committing"
+	// witnessValue is the record of the witness, which the checks after it disregard.
+	witnessValue = "witness"
 	// commitBound is how long a commit may take to return after the end of its fault.
 	commitBound = 30 * time.Second
 	asReported  = "what shows is what was reported: all or nothing, once"
@@ -31,6 +33,8 @@ type committing struct {
 	outcome atomic.Pointer[commitOutcome]
 	// allShow is the witness, if there is one, that the broker has committed all of it.
 	allShow testenv.Probe
+	// fenced says that the witness has taken over the transactional ID.
+	fenced bool
 }
 
 type commitOutcome struct{ err error }
@@ -64,7 +68,7 @@ func (s *scene) rebuiltCommits(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	return commits(c, "witness")(ctx)
+	return commits(c, witnessValue)(ctx)
 }
 
 // promptly is a short backoff.
@@ -112,11 +116,13 @@ func (c *committing) settles() {
 	next := c.client
 	if err := c.outcome.Load().err; err == nil {
 		shows, reported = append(shows, inTransaction...), 1
-	} else {
+	} else if !c.fenced {
 		c.env.Note("the commit returned: %v", err)
 		c.env.Within("what was not committed is aborted", commitBound, testenv.NoRetry(func(ctx context.Context) error {
 			return aborts(ctx, c.client)
 		}))
+	}
+	if reported == 0 || c.fenced {
 		next = c.rebuilt()
 	}
 	c.env.RecordCount("commit_reported_done", reported)

@@ -54,14 +54,15 @@ func (r *reader) hasRead(want ...string) testenv.Probe {
 	return func(context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if slices.Equal(r.values, want) {
+		values := slices.DeleteFunc(slices.Clone(r.values), func(v string) bool { return v == witnessValue })
+		if slices.Equal(values, want) {
 			return nil
 		}
 		err := fmt.Errorf("%s has read %q, not %q", r.name, r.values, want)
 		if r.last != nil {
 			err = fmt.Errorf("%w; its last error: %w", err, r.last)
 		}
-		if symptom := deviation(r.values, want); symptom != "" {
+		if symptom := deviation(values, want); symptom != "" {
 			return testenv.Permanent(testenv.WithSymptom(symptom, err))
 		}
 		return err

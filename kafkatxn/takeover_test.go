@@ -36,6 +36,6 @@ func TestCommitLeavesCoordinatorThatHangs(t *testing.T) {
 	c := newCommitting(t, env, threeBrokers(env))
 	env.Inject(c.kafka.Node(c.coordinator(ofTransaction, c.id(commitID))).Pause().Then(c.begins).Lasting())
 	env.Witness("a rebuilt client commits", c.rebuiltCommits)
-	env.Recovers(returnsInTime, 20*time.Second, c.returned)
+	c.fenced = !env.Named("commit/returns").Recovers(returnsInTime, 20*time.Second, c.returned)
 	c.settles()
 }

@@ -82,10 +82,12 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 		}
 		return nil
 	})
-	env.Within("the producer sends after the eviction", 5*time.Second, all.sendsAgain(producer))
+	if !env.Named("producer/resumes").Within("the producer sends after the eviction", 5*time.Second, all.sendsAgain(producer)) {
+		return
+	}
 	// What is evicted while a consumer reads is a gap that no client can help.
 	s.endEviction(t, all.sendsAgain(producer))
-	env.Within("the subscription goes on with the newest, in order", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+	env.Named("consumer/newest", "producer").Within("the subscription goes on with the newest, in order", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return newestOnly(ctx, client, s.topic, all.sent()-1)
 	}))
 }

@@ -35,7 +35,8 @@ type Case struct {
 	// Shares.
 	Concurrent bool
 	// Help is the address of a page with what helps clients in which the claim does not hold, or empty. A
-	// message that blames the client ends with it, unless the failure is listed in KnownBad.
+	// message that blames the client ends with it, unless the failure is listed in KnownBad, a panic, or
+	// loss in a named check.
 	Help string
 	// KnownBad are combinations in which the claim was seen to fail. A test
 	// run with one of them is red.

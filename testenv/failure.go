@@ -130,7 +130,9 @@ func (e *Env) advice(f failure) string {
 	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
 		text = "; " + hinted.Hint
 	}
-	if f.result.atFault == evidence.Client && f.Symptom != Panic && e.c.Help != "" {
+	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
+	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && text == ""
+	if f.result.atFault == evidence.Client && !bug && e.c.Help != "" {
 		text += "; what helps: " + e.c.Help
 	}
 	return text

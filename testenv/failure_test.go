@@ -181,6 +181,8 @@ func TestKnownBugGetsNoAdviceAboutSettings(t *testing.T) {
 		})
 		require.Regexp(t, want, d.attrs["reason"])
 	}
+	d, _ := afterFault(t, Case{Help: "settings"}, func(e *Env) { e.Named("topic/stored").Check("stored", hasRead(1, 3)) })
+	require.NotContains(t, d.attrs["reason"], "settings")
 }
 
 // This depends on package testing itself, so it runs in a subprocess and without the double.
