@@ -28,6 +28,7 @@ func TestVersionBelongsToModuleWhateverSymbolIs(t *testing.T) {
 		New(tb, Case{Client: Client{Module: "github.com/IBM/sarama", Symbol: kgo.NewClient}})
 	})
 	require.Equal(t, string(evidence.BadScenario), d.attrs["reason_kind"])
+	require.Contains(t, d.attrs["reason"], franzModule)
 	require.Equal(t, unversioned, d.attrs["client_version"])
 }
 

@@ -93,6 +93,9 @@ func TestReleasedTrackRecordOpensWhole(t *testing.T) {
 	record, err := trackrecord.Read(releasedDir + name)
 	require.NoError(t, err)
 	assertKeepsFile(t, name, record)
+	for _, s := range record { // Unknown fields are written back too, so check that these were decoded.
+		assert.NotContains(t, []string{s.Broker, s.BrokerVersion, s.Runtime, s.Symptom}, "", s.Case)
+	}
 }
 
 // assertKeepsFile asserts that every value of a stored file is still there when its decoded form is written again.
