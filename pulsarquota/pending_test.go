@@ -18,10 +18,11 @@ var pendingSends = testenv.Case{
 	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client:     underTest,
 	Concurrent: true,
+	// Without a Symptom the test ends at the known failure: the later checks need the sends that hang.
 	KnownBad: []testenv.Combination{
 		{
 			Client: "v0.18.0", Evidence: "sends during the block end in timeouts, not in the quota error",
-			Fails: "twenty sends during the block are taken", Symptom: testenv.Stall, Versions: quotaBug,
+			Fails: "twenty sends during the block are taken", Versions: quotaBug,
 		},
 	},
 }

@@ -109,7 +109,7 @@ func TestAuditUsesTheVersionOfTheWorkspace(t *testing.T) {
 func TestAuditLooksBeyondAnUntidyGoMod(t *testing.T) {
 	auditedModule(t, "require example.com/bus v1.0.0\nreplace example.com/bus => ./bus\nreplace github.com/IBM/sarama => ./fork",
 		"bus/go.mod", "module example.com/bus\nrequire github.com/IBM/sarama v1.60.0", "fork/go.mod", "module github.com/IBM/sarama")
-	assert.Equal(t, "github.com/IBM/sarama", auditClients(t, gate.ExitNothingRan)[0].Module)
+	assert.DirExists(t, auditClients(t, gate.ExitNothingRan)[0].Replacement)
 
 	auditedModule(t, "require example.com/unavailable v1.0.0")
 	assert.Equal(t, audit.Unresolved, auditClients(t, gate.ExitEnvironment)[0].Coverage)

@@ -95,7 +95,7 @@ func (m *Module) Dependencies(ctx context.Context) []Dependency {
 		case source.Fork != "": // the library's other module path
 			all = append(all, m.release(source.Fork, source.Version))
 		case inBuild:
-			all = append(all, Dependency{Module: path, Replacement: v.Instead})
+			all = append(all, Dependency{Module: path, Replacement: v.Source})
 		case source.Version != "":
 			all = append(all, m.release(path, source.Version))
 		}
