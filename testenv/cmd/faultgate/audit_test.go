@@ -103,7 +103,7 @@ func TestAuditUsesTheVersionOfTheWorkspace(t *testing.T) {
 		"go.work", "go 1.22\nuse .\nuse ./other", "other/go.mod", "module other\nrequire github.com/IBM/sarama v1.60.0")
 	assert.Equal(t, "v1.60.0", auditClients(t, gate.ExitFailed, "cmd")[0].Version)
 	t.Setenv("GOWORK", "off")
-	assert.Equal(t, "v1.47.0", auditClients(t, gate.ExitOK, "go.mod")[0].Version)
+	assert.Equal(t, "v1.47.0", auditClients(t, gate.ExitFailed, "-strict", "go.mod")[0].Version)
 }
 
 func TestAuditLooksBeyondAnUntidyGoMod(t *testing.T) {
