@@ -208,3 +208,13 @@ func TestCleanUpSkipsAKnownFailureAndContainsALaterPanic(t *testing.T) {
 	require.Contains(t, string(out), "--- FAIL: "+t.Name()+"/panics")
 	require.Contains(t, string(out), "--- SKIP: "+t.Name()+"/returns")
 }
+
+func TestUnversionedWrapperHasTheKnownFailuresOfItsLibrary(t *testing.T) {
+	bad := knownStall
+	bad.Client = franzClient.Version()
+	c := Case{Broker: "kafka", Client: Client{Module: "example.com/orders/bus", Symbol: franzClient.Symbol}, KnownBad: []Combination{bad}}
+	d, _ := afterFault(t, c, stallConsumer)
+	require.True(t, d.Skipped(), d.text())
+	d, _ = afterFault(t, c, func(e *Env) { e.Check("it reads", succeeds) })
+	require.False(t, d.Failed(), "a wrapper may work around the bug")
+}

@@ -24,18 +24,25 @@ func (e *Env) checkListed() {
 }
 
 // knownBad returns the entries for the versions of this run: those that were tested with the
-// client's version, and those that only have it in their range.
+// client's version, and those that only have it in their range. A wrapper without a version has the
+// entries of its library, all inferred, because it may work around a bug.
 func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
-	client := e.c.Client.Version()
+	own := e.c.Client.Version()
+	client := own
+	if own == unversioned && len(e.c.KnownBad) > 0 {
+		if under := e.c.Client.built().Under(e.clientBroker()); len(under) == 1 {
+			client = versionOf(under[0].Source)
+		}
+	}
 	onBroker := func(c Combination) bool { return c.Broker == "" || c.Broker == e.version }
 	good := slices.ContainsFunc(e.c.KnownGood, func(c Combination) bool { return c.Client == client && onBroker(c) })
 	for _, c := range e.c.KnownBad {
 		switch bad := evidence.Combination(c); {
 		case !onBroker(c):
-		case bad.Tested(client):
+		case bad.Tested(own):
 			tested = append(tested, bad)
 		case bad.Covers(client) && !good:
-			bad.Evidence += fmt.Sprintf(" (seen with %s, inferred for %s)", bad.Client, client)
+			bad.Evidence += fmt.Sprintf(" (seen with %s, inferred for this build)", bad.Client)
 			inferred = append(inferred, bad)
 		}
 	}
@@ -75,7 +82,7 @@ func (e *Env) checkHeld() {
 		if inferred[0].Sometimes {
 			e.recordListed(inferred[0])
 		}
-		e.say("listed", "the claim held with a version in the known-bad range %s", inferred[0].Versions)
+		e.say("listed", "the claim held although the failure of %s is inferred for this build", inferred[0].Client)
 	}
 }
 
