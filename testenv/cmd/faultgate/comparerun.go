@@ -42,7 +42,7 @@ func (p *compare) runTrial(c *cobra.Command, s *suite.Suite, t trial) (*gate.Com
 	result := decide()
 	for range maxRepeats {
 		again := t.cases.Among(result.Unsettled()...)
-		if len(again) == 0 || c.Context().Err() != nil {
+		if len(again) == 0 {
 			break
 		}
 		_, _ = fmt.Fprintln(s.Stderr, "repeat the cases whose results differ, on both sides")

@@ -134,7 +134,7 @@ func anchors(t *testing.T, page string) []string {
 // declared is where one is declared, but for the fields of a struct.
 var (
 	exported = regexp.MustCompile(`\b(?:testenv|env)\.([A-Z]\w+)`)
-	declared = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const )([A-Z]\w+)`)
+	declared = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const )([A-Z]\w+)|^\t([A-Z]\w+) +(?:\w+ +)?= `)
 )
 
 func TestNamesOfTestenvInTheDocumentsAreThere(t *testing.T) {
@@ -148,7 +148,7 @@ func TestNamesOfTestenvInTheDocumentsAreThere(t *testing.T) {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		for _, name := range declared.FindAllStringSubmatch(string(text), -1) {
-			there[name[1]] = true
+			there[name[1]+name[2]] = true
 		}
 	}
 	for _, file := range documents(t) {
