@@ -105,7 +105,7 @@ jobs:
           # A client can also change without a go.mod: in its own repository, in a directory, or in a submodule.
           files=(go.mod '*/go.mod' go.work '*/go.work')
           client='(kafka|sarama|franz-go|pulsar|rocketmq|golang.org/grpc)'
-          if [ -n "$from" ] && [ ! -e .gitmodules ] && git diff --quiet "$from" HEAD -- "${files[@]}" &&
+          if [ -n "$from" ] && [ ! -e .gitmodules ] && git diff --quiet "$from" HEAD -- "${files[@]}" vendor '*/vendor/*' &&
             ! git grep --quiet --ignore-case --extended-regexp -e "^module.*$client" -e "$client.*=>[[:space:]\"]*[./]" -- "${files[@]}"; then
             allow "no go.mod differs from $base"
           fi

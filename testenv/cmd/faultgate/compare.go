@@ -142,12 +142,15 @@ func (p *compare) unchanged(c *cobra.Command, sc *scope, at about) error {
 	for _, ch := range sc.same {
 		same.Clients = append(same.Clients, ch.head.clients()...)
 	}
-	if same.IsZero() {
+	if same.IsZero() && !sc.ignored {
 		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have none of the clients under test in common: %s",
 			p.base, p.head, strings.Join(sc.tested, ", ")))
 	}
 	nothing := "allow: both have the same versions of the clients under test: " + same.String()
-	none := &gate.Comparison{Base: same.String(), Head: same.String(), Changes: []gate.Change{}, Other: []gate.Failure{}}
+	if same.IsZero() {
+		nothing = "allow: --ignore names every client that changed"
+	}
+	none := &gate.Comparison{Base: nameOf(same, p.base), Head: nameOf(same, p.head), Changes: []gate.Change{}, Other: []gate.Failure{}}
 	return p.print(c, shown{
 		result: compared{"allow", none, at}, text: nothing + "\n", junit: junitOf(none),
 		markdown: func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() },

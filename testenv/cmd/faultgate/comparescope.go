@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -24,6 +23,8 @@ type scope struct {
 	changed, same []clientChange
 	// untested are the changed clients that cannot get one.
 	untested []gate.Untested
+	// ignored reports whether --ignore accepted a change.
+	ignored bool
 	// code reports whether the source of the user's own cases, or of what they test, changed.
 	code bool
 	// tested are the clients that there are cases for.
@@ -55,6 +56,9 @@ func (p *compare) findScope(c *cobra.Command, s *suite.Suite, sc *scope, headFil
 	changes, err := p.changes(c, sc, parts, at)
 	if err == nil {
 		err = p.classify(c, sc, changes, at)
+	}
+	if err == nil {
+		err = p.hiddenChanges(c, sc, at)
 	}
 	if err == nil && p.own {
 		sc.code, err = codeChanged(c, s, sc, headFiles, at)
@@ -114,7 +118,8 @@ func (p *compare) classify(c *cobra.Command, sc *scope, changes []clientChange, 
 			if tested {
 				sc.same = append(sc.same, ch)
 			}
-		case gomodule.MatchPrefixPatterns(strings.Join(p.ignored, ","), module):
+		case p.ignores(module):
+			sc.ignored = true
 			at.note(c, ch.note("--ignore names it"))
 		case ch.head == nil:
 			at.note(c, ch.note("the head does not have it"))

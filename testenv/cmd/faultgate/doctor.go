@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,7 @@ func newDoctor() *cobra.Command {
 			"could work and 3 if not.",
 		Args: arguments(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
+			_, _ = fmt.Fprintln(c.ErrOrStderr(), "check this machine")
 			r := doctor.Examine(c.Context())
 			if c.Context().Err() != nil { // what it did not find may be there
 				return exitEnvironment(c, errors.New("interrupted"))

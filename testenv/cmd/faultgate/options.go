@@ -84,7 +84,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 		find = s.Here
 	}
 	if err := find(c.Context()); err != nil {
-		return nil, err
+		return nil, unresolved(c, err)
 	}
 	if err := s.CheckPackages(); err != nil {
 		return nil, fmt.Errorf("--packages %w", err)

@@ -50,6 +50,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.26\n\nrequire "+other+" "+version+"\n"), 0o600))
 	}
 	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1, "where nothing else is compared")
+	require.Len(t, decision(t, gate.ExitOK, "-base", "only-before.mod", "-head", "only-after.mod", ignore).Notes, 1)
 	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1, "beside a client that passes")
 	_, words = says(t, gate.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")
 	require.Contains(t, words, "build the tests", "only the cases tell whether one has that name")

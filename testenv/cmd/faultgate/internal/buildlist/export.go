@@ -69,7 +69,7 @@ func (e *Export) write(ctx context.Context) error {
 			}
 		}
 	}
-	if work := e.side.work; work != "" && !c.holds(work) {
+	if work := e.side.UntrackedWorkspace(); work != "" {
 		return e.relocate(ctx, work, filepath.Join(temp, "go.work"))
 	}
 	return nil

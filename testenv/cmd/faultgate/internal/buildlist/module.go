@@ -248,3 +248,21 @@ func (m *Module) Requires() []string {
 	}
 	return all
 }
+
+// Required returns the version of a module in the go.mod's require directives, or "".
+func (m *Module) Required(module string) string {
+	for _, r := range m.gomod.Require {
+		if r.Mod.Path == module {
+			return r.Mod.Version
+		}
+	}
+	return ""
+}
+
+// UntrackedWorkspace returns the go.work that a revision is read with although its commit lacks the file, or "".
+func (m *Module) UntrackedWorkspace() string {
+	if m.work == "" || m.commit == nil || m.commit.holds(m.work) {
+		return ""
+	}
+	return m.work
+}

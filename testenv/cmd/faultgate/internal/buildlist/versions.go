@@ -160,9 +160,7 @@ func (m *Module) listsAll() bool {
 	return m.gomod.Go != nil && version.Compare("go"+m.gomod.Go.Version, "go1.17") >= 0
 }
 
-func (m *Module) lists(module string) bool {
-	return slices.ContainsFunc(m.gomod.Require, func(r *modfile.Require) bool { return r.Mod.Path == module })
-}
+func (m *Module) lists(module string) bool { return m.Required(module) != "" }
 
 // list runs go list -m on the copies.
 func (m *Module) list(ctx context.Context, dir, work string, args ...string) (string, error) {

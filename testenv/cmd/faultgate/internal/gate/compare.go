@@ -124,6 +124,9 @@ func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Compari
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.Kind = judge(ch)
+		if (b.Interrupted || h.Interrupted) && ch.Kind == Regressed && ch.unsettled() && !ch.heaviest().Symptom.Conclusive() {
+			ch.Kind = Environment // The repeats that would confirm it were cut off.
+		}
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
 			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), (*Cell).holds)

@@ -135,3 +135,11 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 		require.Contains(t, c.Text(), "too old")
 	}
 }
+
+func TestInterruptedRepeatsBlockOnlyOnWhatIsCertain(t *testing.T) {
+	for letter, decision := range map[byte]string{'s': "undecided", 'l': "block"} {
+		b := &Report{Cells: []Cell{runOfLetter('.'), runOfLetter('.')}}
+		h := &Report{Cells: []Cell{runOfLetter(letter), runOfLetter('e')}, Interrupted: true}
+		require.Equal(t, decision, Compare("old", "new", b, h).Decision())
+	}
+}
