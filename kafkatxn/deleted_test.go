@@ -37,8 +37,8 @@ func TestTopicDeletedInsideTransactionHoldsUpNothingElse(t *testing.T) {
 			if err := client.ProduceSync(ctx, &kgo.Record{Topic: doomed, Value: []byte("lost")}).FirstErr(); err != nil {
 				return err
 			}
-			_, err := s.admin.DeleteTopic(ctx, doomed)
-			return err
+			deleted, err := s.admin.DeleteTopics(ctx, doomed)
+			return errors.Join(err, deleted[doomed].Err)
 		},
 		Bites: func(ctx context.Context) error {
 			topics, err := s.admin.ListTopics(ctx, doomed)

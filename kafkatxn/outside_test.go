@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"reflect"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -84,7 +85,11 @@ func (o *outside) produce(ctx context.Context, value string) (answer, err error)
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Records = batch(o.producer.ProducerID, o.producer.ProducerEpoch, value)
 	t := kmsg.NewProduceRequestTopic()
-	t.Topic, t.TopicID = o.orders, topic.ID
+	t.Topic = o.orders
+	// Produce v13 needs the topic ID. The case also has to compile with a service's kmsg from before that version.
+	if id := reflect.ValueOf(&t).Elem().FieldByName("TopicID"); id.IsValid() {
+		id.Set(reflect.ValueOf([16]byte(topic.ID)))
+	}
 	t.Partitions = append(t.Partitions, p)
 	r := kmsg.NewPtrProduceRequest()
 	r.TransactionID, r.Acks, r.TimeoutMillis = kmsg.StringPtr(o.id(hangingID)), -1, 5000

@@ -87,5 +87,5 @@ func (s *scene) moveLeader(ctx context.Context) error {
 	var moves kadm.AlterPartitionAssignmentsReq
 	moves.Assign(s.orders, 0, others)
 	moved, err := s.admin.AlterPartitionAssignments(ctx, moves)
-	return errors.Join(err, moved.Error())
+	return errors.Join(err, moved[s.orders][0].Err)
 }
