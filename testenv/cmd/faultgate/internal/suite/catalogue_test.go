@@ -211,6 +211,6 @@ func TestSubtestRunsAloneWhereOtherCasesAreBesideIt(t *testing.T) {
 		"-run=^TestAll$/^versions$":      {versions}, // on another version its subtests have other names
 		"-run=^TestAlone$":               {elsewhere},
 	} {
-		require.Equal(t, want, s.Only(cases).Flags[0])
+		require.Equal(t, want, s.Only(cases).selects[0])
 	}
 }

@@ -67,6 +67,7 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if err != nil {
 		return nil, err
 	}
+	outvoted = outvoted || s.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {
 		if err := s.require(ctx, copied, slices.Concat(required, s.partsOfForks(ctx, copied, clients))); err != nil {
