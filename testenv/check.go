@@ -16,6 +16,8 @@ type NamedCheck struct {
 	id    string // empty for the waits of Env
 	needs []string
 	once  bool // the probe is not retried
+	// advisory says that a failure is a warning.
+	advisory bool
 }
 
 var checkID = regexp.MustCompile(`^[a-z0-9-]+(/[a-z0-9-]+)?$`)

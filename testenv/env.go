@@ -46,6 +46,7 @@ type Env struct {
 	counts        map[string]int
 	result        result
 	failures      failures
+	warnings      []evidence.FailedCheck
 	relaunch      func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
 	began         time.Time
 	timings       map[phase]time.Duration

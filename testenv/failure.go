@@ -61,6 +61,9 @@ const maxFailures = 25
 func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 	e := c.env
 	e.t.Helper()
+	if c.warn(claim, err) {
+		return
+	}
 	e.preserve() // the witness takes its time
 	e.endIfUnproven(claim, err)
 	found := c.classify(claim, err)

@@ -127,6 +127,22 @@ func (e *Env) markLogs() {
 	}
 }
 
+// Last lets the fault last for a duration, which BROKERFAULT_SCALE does not change. It checks
+// nothing: use [Env.Holds] for a claim about that time.
+func (i *Injected) Last(d time.Duration) {
+	e := i.env
+	e.t.Helper()
+	if d < 0 {
+		e.endUnproven(evidence.BadScenario, "let %q last: negative duration %v", i.fault.Name, d)
+	}
+	e.Note("%s: lasts for %v", i.fault.Name, d)
+	select {
+	case <-time.After(d):
+	case <-e.ctx.Done():
+		e.endUnproven(e.interrupted(nil), "let %q last: %v", i.fault.Name, context.Cause(e.ctx))
+	}
+}
+
 // Heal undoes the fault; a second call does nothing. The clock of Recovers
 // starts when it returns.
 func (i *Injected) Heal() {

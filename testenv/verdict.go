@@ -200,6 +200,7 @@ func (e *Env) report() {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		e.RecordCount(name, counts[name])
 	}
+	e.reportWarnings()
 	e.attr("verdict", string(e.result.verdict))
 	for key, value := range map[string]string{
 		"at_fault": string(e.result.atFault), "reason_kind": string(e.result.kind), "failed_wait": e.result.wait, "reason": e.result.reason,

@@ -53,6 +53,29 @@ jobs:
           path: ${{ runner.temp }}/trackrecord.json
           if-no-files-found: ignore
 
+  # Every claim must blame a deliberately faulty client, and no slow but correct one.
+  faulty-clients:
+    name: faulty clients (${{ matrix.suite }})
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [kafkatest, pulsartest, rocketmqtest]
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+      - run: go test -count=1 -timeout 80m -skip '^Test(FranzGo|PulsarClientGo|RocketMQClients)' ./testenv/${{ matrix.suite }}
+        env:
+          BROKERFAULT_PROFILE: full
+          BROKERFAULT_BACKEND: process
+
   # The repository's track record with what this night saw: docs/cases.md says how it is committed.
   record:
     needs: controls

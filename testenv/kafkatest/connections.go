@@ -1,7 +1,6 @@
 package kafkatest
 
 import (
-	"context"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -59,11 +58,12 @@ var responsesLost = claim{
 	needs: producer,
 	spec:  threeBrokers,
 	test: func(s *scene) {
+		s.bypass = true
 		orders := s.topic("orders", 2)
 		s.judges(orders, false)
 		st := s.sends(s.producer(s.at("producer", 1)), orders)
 		lost := s.env.Inject(s.kafka.Lose(testenv.KafkaResponses(kmsg.Produce.Int16())))
-		s.env.Holds("responses are lost", 2*time.Second, func(context.Context) error { return nil })
+		lost.Last(2 * time.Second)
 		lost.Heal()
 		s.sendsOn(st, "records are acknowledged again", 30*time.Second)
 		s.storesAll(st)

@@ -33,7 +33,8 @@ func startsBrokers(t *testing.T) {
 func TestFranzGo(t *testing.T) {
 	startsBrokers(t)
 	kafkatest.Test(t, kafkatest.Client{
-		Client: franzGo, Produce: produce, Consume: consume, Transact: transact,
+		Client: franzGo, Produce: produce, Consume: consume, TryConsume: tryConsume, Transact: transact,
+		Strict: true, ReadCommitted: true,
 		KnownBad: map[string][]testenv.Combination{
 			"callers-give-up": {{
 				Client: "v1.20.6", Check: "topic/stored", Symptom: testenv.Loss,
@@ -108,7 +109,8 @@ func transact(at kafkatest.Cluster, id string) (kafkatest.Transactions, error) {
 }
 
 func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second))...)
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)
 	if err != nil {
 		return err
 	}
@@ -119,6 +121,15 @@ func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, han
 		findNewTopic(c, fetches, topic)
 	}
 	return ctx.Err()
+}
+
+// tryConsume retries a record until it is handled. The client commits a batch only after the next poll.
+func tryConsume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
+	return consume(ctx, at, group, topic, func(value string) {
+		for ctx.Err() == nil && handle(value) != nil {
+			<-time.After(100 * time.Millisecond)
+		}
+	})
 }
 
 // findNewTopic resumes consuming a topic that was deleted and recreated. The client only reports an error.

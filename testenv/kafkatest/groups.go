@@ -27,7 +27,7 @@ var coordinatorPaused = claim{
 		st := s.sends(s.producer(s.at("producer", 1)), orders)
 		m := s.joins(st, s.at("consumer", 1))
 		paused := s.env.Inject(s.kafka.Node(coordinator).Pause())
-		s.env.Holds("the coordinator hangs", 15*time.Second, func(context.Context) error { return nil })
+		paused.Last(15 * time.Second)
 		paused.Heal()
 		s.readsOn(m, "the same member reads on", 45*time.Second)
 		s.env.Named("consumer/commits").Recovers("its group commits", m.received.Load().Budget(s.env, 45*time.Second), s.committed(m.group, orders))

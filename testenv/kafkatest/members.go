@@ -57,7 +57,7 @@ var memberKilled = claim{
 		}
 		for _, p := range g.partitions {
 			s.env.Named("producer/returns").Check("the last call for "+p.sent.Name()+" returns", p.sent.Stop)
-			s.env.Named("consumer/complete").Within("each record of "+p.sent.Name()+" was read", p.received.Budget(s.env, 30*time.Second), p.received.HasAll(ledger.Limits{Repeats: ledger.Anywhere}))
+			s.env.Named("consumer/complete").Within("each record of "+p.sent.Name()+" was read", p.received.Budget(s.env, 30*time.Second), p.received.HasAll(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: s.client.reorders()}))
 		}
 		s.env.Named("consumer/no-replay").Check("no record was read again that was committed", g.repeatsNothing)
 	},

@@ -62,7 +62,7 @@ var topicRecreated = claim{
 		s.readsOn(m, "the same member reads the new topic", 45*time.Second)
 		if m != nil {
 			s.env.Named("consumer/first-records", "producer").Check("it has read the first records of the new topic", func(context.Context) error {
-				return reads.Check(ledger.Limits{Repeats: ledger.Anywhere})
+				return reads.Check(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: s.client.reorders()})
 			})
 		}
 		s.storesAll(st)

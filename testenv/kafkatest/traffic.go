@@ -41,11 +41,7 @@ func (s *scene) producer(at Cluster) Send {
 
 func (s *scene) sendWith(c *kgo.Client) Send {
 	return func(ctx context.Context, topic string, values ...string) error {
-		records := make([]*kgo.Record, len(values))
-		for i, v := range values {
-			records[i] = &kgo.Record{Topic: topic, Value: s.client.form().Stored(v)}
-		}
-		return c.ProduceSync(ctx, records...).FirstErr()
+		return c.ProduceSync(ctx, s.records(topic, 0, values)...).FirstErr()
 	}
 }
 
@@ -269,6 +265,7 @@ func (s *scene) handlesAll(m *member) {
 	}
 	limits := s.limits()
 	limits.Repeats = ledger.Anywhere // a group promises each record at least once
+	limits.AnyOrder = s.client.reorders()
 	s.env.Witness("a member of a fresh group reads all of it", s.freshReads(m.of, limits))
 	r := m.received.Load()
 	s.env.Named("consumer/complete", "topic/stored").Within("the same member reads all that was acknowledged, in order", r.Budget(s.env, 30*time.Second), r.HasAll(limits))

@@ -21,10 +21,14 @@ func TestMain(m *testing.M) {
 }
 
 var clientGo = pulsartest.Client{
-	Client:  testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
-	Produce: produce,
-	Consume: consume,
-	Read:    read,
+	Client:     testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
+	Produce:    produce,
+	Consume:    consume,
+	TryConsume: tryConsume,
+	Read:       read,
+	Strict:     true,
+	// A queued message waits for its receipt or for SendTimeout.
+	IgnoresContext: true,
 	KnownBad: map[string][]testenv.Combination{
 		"quota-exception": {{
 			Client: "v0.18.0", Check: "producer/resumes", Symptom: testenv.Stall,
@@ -102,12 +106,17 @@ func produceWith(at pulsartest.Cluster, options pulsar.ProducerOptions) (pulsart
 }
 
 func consume(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
+	return tryConsume(ctx, at, topic, subscription, func(value string) error { handle(value); return nil })
+}
+
+func tryConsume(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string) error) error {
 	c, err := connect(at)
 	if err != nil {
 		return err
 	}
 	consumer, err := c.Subscribe(pulsar.ConsumerOptions{
 		Topic: topic, SubscriptionName: subscription, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+		NackRedeliveryDelay: time.Second, // the default is a minute
 	})
 	if err != nil {
 		return err
@@ -118,8 +127,9 @@ func consume(ctx context.Context, at pulsartest.Cluster, topic, subscription str
 		if err != nil {
 			return err
 		}
-		handle(string(m.Payload()))
-		if err := consumer.Ack(m); err != nil {
+		if handle(string(m.Payload())) != nil {
+			consumer.Nack(m)
+		} else if err := consumer.Ack(m); err != nil {
 			return err
 		}
 	}

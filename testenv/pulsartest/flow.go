@@ -75,6 +75,7 @@ func (s *scene) producer(topic string) (send Send, produces bool) {
 			traffic.Made(s.env, "a producer", err)
 		}
 	}
+	s.bypass = false // the fault must hit this producer instead
 	s.env.Note("the client under test has no producer: another client sends")
 	p := s.otherProducer(pulsar.ProducerOptions{Topic: topic})
 	return func(ctx context.Context, values ...string) error { return s.sendAll(ctx, p, values...) }, false
@@ -95,7 +96,11 @@ func (s *scene) otherProducer(options pulsar.ProducerOptions) pulsar.Producer {
 func (s *scene) sendAll(ctx context.Context, p pulsar.Producer, values ...string) error {
 	outcomes := make(chan error, len(values))
 	for _, v := range values {
-		p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: s.client.form().Stored(v)}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { outcomes <- err })
+		m := &pulsar.ProducerMessage{Payload: s.client.form().Stored(v)}
+		if s.client.Key != nil {
+			m.Key = s.client.Key(v)
+		}
+		p.SendAsync(ctx, m, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { outcomes <- err })
 	}
 	var errs error
 	for range values {
@@ -184,7 +189,7 @@ func (f *flow) hasAll() {
 	if f.consumer == nil {
 		return
 	}
-	limits = ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: f.client.AnyOrder}
+	limits = ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: f.client.reorders()}
 	f.env.Witness("a fresh consumer reads all of it", f.withOther(func(ctx context.Context, c pulsar.Client) error {
 		r := f.stream.Receiver()
 		return f.consumeUntil(ctx, c, f.topic, r.Handle, r.HasAll(limits))

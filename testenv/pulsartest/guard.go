@@ -19,6 +19,11 @@ func (c Client) guarded() Client {
 			return traffic.Call("Consume", func() error { return consume(ctx, at, topic, subscription, handle) })
 		}
 	}
+	if consume := c.TryConsume; consume != nil {
+		c.TryConsume = func(ctx context.Context, at Cluster, topic, subscription string, handle func(string) error) error {
+			return traffic.Call("TryConsume", func() error { return consume(ctx, at, topic, subscription, handle) })
+		}
+	}
 	if read := c.Read; read != nil {
 		c.Read = func(ctx context.Context, at Cluster, topic string, handle func(string)) error {
 			return traffic.Call("Read", func() error { return read(ctx, at, topic, handle) })
@@ -29,3 +34,6 @@ func (c Client) guarded() Client {
 
 // form is how the client stores values.
 func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
+
+// reorders reports whether the consumer may change the order within a partition.
+func (c Client) reorders() bool { return c.AnyOrder || c.Key != nil }

@@ -44,6 +44,9 @@ type Client struct {
 	// has returned. It returns when ctx ends, or with the error after which a service has to call
 	// it again.
 	Consume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string)) error
+	// TryConsume is Consume with a handler that can fail. After an error the message must not be
+	// acknowledged, and has to be delivered again within a minute. TryConsume may return; it is restarted then.
+	TryConsume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string) error) error
 	// Read reads a topic from its start, without a subscription of its own, and calls handle in the
 	// same way. It returns when ctx ends, or with an error as Consume does.
 	Read func(ctx context.Context, at Cluster, topic string, handle func(value string)) error
@@ -54,6 +57,17 @@ type Client struct {
 	Decode func(stored []byte) (value string, err error)
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool
+	// Key returns the message key of a value, for a consumer that keeps order only per key, such as a
+	// keyed worker pool. The reference client gives its messages these keys. Nil is order per partition.
+	Key func(value string) string
+	// Shared says that the subscription admits several consumers, so that claims may start two.
+	Shared bool
+	// IgnoresContext says that Send may keep blocking after its context has ended.
+	IgnoresContext bool
+	// Strict turns warnings into failures. They are about retry storms, leaks, slow shutdown and the
+	// like: docs/conformance.md lists them. Unless IgnoresContext is set, stop may then be called while
+	// cancelled calls of Send are pending. Send is also called concurrently.
+	Strict bool
 	// Claims are the names of the claims to test: "restart". Empty is all of them.
 	Claims []string
 	// KnownBad and KnownGood are those of [testenv.Case], by the name of the claim: "restart".
@@ -84,10 +98,10 @@ type claim struct {
 }
 
 // all has the claims in the order in which they are tested.
-var all = []claim{
+var all = append([]claim{
 	restart, killed, hangs, unloaded, quotaException, quotaHold, silent, idle,
 	consumerQueue, readerQueue, closedWhileReconnecting, receiptsLost,
-}
+}, sharedClaims()...)
 
 // Test runs every claim with a client. Claims whose faults hit the client's own connections alone are
 // tested at the same time, on one broker; the others have a broker to themselves, three at a time.
@@ -107,7 +121,7 @@ func suite() claims.Suite[Client] {
 func (c Client) subject() claims.Subject {
 	return claims.Subject{
 		Client: c.Client, Name: c.Name, Claims: c.Claims, KnownBad: c.KnownBad, KnownGood: c.KnownGood,
-		Empty: c.Produce == nil && c.Consume == nil && c.Read == nil,
+		Empty: c.Produce == nil && c.Consume == nil && c.TryConsume == nil && c.Read == nil,
 	}
 }
 

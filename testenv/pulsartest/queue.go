@@ -26,7 +26,7 @@ var consumerQueue = claim{
 			s.env.Unsupported("the client has no consumer")
 		}
 		q := s.newQueue()
-		limits := ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: s.client.AnyOrder}
+		limits := ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: s.client.reorders()}
 		s.env.Witness("a fresh consumer gets all messages", s.withOther(func(ctx context.Context, c pulsar.Client) error {
 			r := q.stream.Receiver()
 			return s.consumeUntil(ctx, c, q.topic, r.Handle, r.HasAll(limits))

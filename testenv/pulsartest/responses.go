@@ -1,7 +1,6 @@
 package pulsartest
 
 import (
-	"context"
 	"net/http"
 	"time"
 
@@ -20,10 +19,11 @@ var receiptsLost = claim{
 			s.env.Unsupported("the client has no producer")
 		}
 		s.require(s.broker.Admin(s.env.Context(), http.MethodPost, "/admin/v2/namespaces/"+s.namespace+"/deduplication", true, nil))
+		s.bypass = true
 		f := s.flows()
 		f.deduplicated = true
 		lost := s.env.Inject(s.broker.Lose(testenv.PulsarFromBroker("SEND_RECEIPT")))
-		s.env.Holds("receipts are lost", 2*time.Second, func(context.Context) error { return nil })
+		lost.Last(2 * time.Second)
 		lost.Heal()
 		f.recovers(30 * time.Second)
 	},

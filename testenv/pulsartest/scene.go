@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,8 @@ type scene struct {
 	broker    *testenv.Pulsar
 	client    Client
 	namespace string
+	// bypass says that the reference clients connect past the links.
+	bypass bool
 }
 
 // newScene starts the broker, or takes over that of an earlier claim, and makes a
@@ -39,7 +42,12 @@ type scene struct {
 func newScene(t testing.TB, env *testenv.Env, c Client) *scene {
 	t.Helper()
 	c.form().Check(env)
-	s := &scene{t: t, env: env, client: c, broker: env.StartPulsar(spec)}
+	return sceneOn(t, env, c, env.StartPulsar(spec))
+}
+
+func sceneOn(t testing.TB, env *testenv.Env, c Client, broker *testenv.Pulsar) *scene {
+	t.Helper()
+	s := &scene{t: t, env: env, client: c, broker: broker}
 	var err error
 	s.namespace, err = s.broker.CreateNamespace(env.Context(), env.UniqueName("pulsartest"))
 	s.require(err)
@@ -64,10 +72,18 @@ func (s *scene) at() Cluster {
 
 // other makes a client of the harness's own, which is the same whatever is under test.
 func (s *scene) other() (pulsar.Client, error) {
+	url := s.broker.ServiceURL()
+	if s.bypass {
+		direct, err := s.broker.Bypass(strings.TrimPrefix(url, "pulsar://"))
+		if err != nil {
+			return nil, err
+		}
+		url = "pulsar://" + direct
+	}
 	logger := logrus.New()
 	logger.SetOutput(s.env.Log("harness"))
 	return pulsar.NewClient(pulsar.ClientOptions{
-		URL: s.broker.ServiceURL(), OperationTimeout: 5 * time.Second, ConnectionTimeout: 5 * time.Second, KeepAliveInterval: 5 * time.Second,
+		URL: url, OperationTimeout: 5 * time.Second, ConnectionTimeout: 5 * time.Second, KeepAliveInterval: 5 * time.Second,
 		Logger: log.NewLoggerWithLogrus(logger),
 	})
 }

@@ -66,10 +66,12 @@ func official() rocketmqtest.Client {
 		Client:  testenv.Client{Module: "github.com/apache/rocketmq-clients/golang/v5", Symbol: rmq.NewProducer},
 		Produce: produce,
 		Consume: consume,
+		Strict:  true,
 		KnownBad: map[string][]testenv.Combination{
 			"proxy-killed":        {refusedByNewProxy},
 			"proxy-restarted":     {refusedByNewProxy},
 			"receive-answer-lost": {heldForLostReceive},
+			"repeated-restarts":   {keepsConnections},
 		},
 	}
 }
@@ -82,6 +84,13 @@ var heldForLostReceive = testenv.Combination{
 	Open:  "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client and ordered groups; no report of the Go client was found",
 	Evidence: "the messages of the lost answer, up to 32, do not come in the 30 s that are watched: the proxy extends the time in which they are invisible. " +
 		"The simple consumer, for which it does not, gets them after 12 s",
+}
+
+var keepsConnections = testenv.Combination{
+	Client: "v5.1.4", Versions: ">=v5.1.3 <=v5.1.4", Check: "connections/released", Symptom: testenv.Violation,
+	Fails: "the closed clients leave no connections open", Open: "https://github.com/apache/rocketmq-clients/pull/1305",
+	Evidence: "each stopped producer keeps its connection and goroutines for the 45 s that are watched: GracefulStop does not shut down the client manager that Start created",
+	Helps:    "keep one producer for the life of the process",
 }
 
 var refusedByNewProxy = testenv.Combination{

@@ -58,6 +58,9 @@ type Client struct {
 	// that one does the same. Without them, values are stored as they are.
 	Encode func(value string) []byte
 	Decode func(stored []byte) (value string, err error)
+	// Strict turns warnings into failures. They are about retry storms, leaks, slow shutdown and the
+	// like: docs/conformance.md lists them. Send is then also called concurrently.
+	Strict bool
 	// Claims are the names of the claims to test: "broker-killed". Empty is all of them.
 	Claims []string
 	// KnownBad and KnownGood are those of [testenv.Case], by the name of the claim:
@@ -116,10 +119,10 @@ type claim struct {
 }
 
 // all has the claims in the order in which they are tested.
-var all = []claim{
+var all = append([]claim{
 	brokerKilled, brokerRestarted, brokerPaused, proxyKilled, proxyRestarted, proxyPaused, nameServerKilled,
 	sendAnswerLost, receiveAnswerLost, ackLost, deadLetter,
-}
+}, sharedClaims()...)
 
 // Test runs every claim with a client. Claims whose faults hit the client's own connections alone are
 // tested at the same time, on one broker; the others have a broker to themselves, three at a time. Those

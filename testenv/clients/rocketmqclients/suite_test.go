@@ -9,6 +9,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
@@ -18,14 +19,24 @@ func TestRocketMQClientGo(t *testing.T) {
 		Remoting: true, // it connects to the name server and the brokers, not to a proxy
 		Produce:  produce,
 		Consume:  consume,
+		KnownBad: knownBad,
+		Strict:   true,
 	})
 }
 
 func TestRocketMQClientGoOrdered(t *testing.T) {
 	rocketmqtest.Test(t, rocketmqtest.Client{
 		Client: underTest, Name: "rocketmq-client-go-fifo", Remoting: true, Ordered: true, Produce: produce, Consume: consumeInOrder,
+		Strict: true, KnownBad: knownBad,
 	})
 }
+
+var knownBad = map[string][]testenv.Combination{"repeated-restarts": {{
+	Client: "v2.1.2", Versions: ">=v2.1.0", Check: "connections/released", Symptom: testenv.Violation,
+	Fails: "the closed clients leave no connections open", Open: "no public report was found",
+	Evidence: "each producer leaves a connection open for the 45 s that are watched: Shutdown closes the connections to brokers, but not the one to the name server",
+	Helps:    "keep one producer for the life of the process",
+}}}
 
 func resolver(at rocketmqtest.Cluster) primitive.NsResolver {
 	return primitive.NewPassthroughResolver([]string{at.NameServer})

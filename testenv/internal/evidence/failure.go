@@ -39,6 +39,8 @@ type FailedCheck struct {
 	// Listed says that a KnownBad entry describes the failure, and Sometimes that it is listed as flaky.
 	Listed    bool `json:"listed,omitempty"`
 	Sometimes bool `json:"sometimes,omitempty"`
+	// Warning says that the check is advisory, so its failure did not fail the test.
+	Warning bool `json:"warning,omitempty"`
 	// Follows is the ID of an earlier failed check that explains this failure, or empty.
 	Follows string `json:"follows,omitempty"`
 }
@@ -64,6 +66,8 @@ func (f FailedCheck) Label() string {
 	switch {
 	case f.Follows != "":
 		return fmt.Sprintf("%v (after %s)", f, f.Follows)
+	case f.Warning:
+		return fmt.Sprintf("%v (warning)", f)
 	case f.Listed:
 		return fmt.Sprintf("%v (known)", f)
 	}

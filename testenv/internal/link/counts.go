@@ -41,3 +41,6 @@ func (l *Link) Counts() Counts {
 		Touched:       l.counts.touched.Load(),
 	}
 }
+
+// Open returns the number of connections that neither side has ended.
+func (l *Link) Open() int { return l.eachOpen(func(*session) bool { return true }) }

@@ -94,6 +94,14 @@ func (l *Link) Forward(target func() (string, error)) {
 	l.target = target
 }
 
+// Target returns the address that a new connection would be forwarded to.
+func (l *Link) Target() (string, error) {
+	l.mu.Lock()
+	target := l.target
+	l.mu.Unlock()
+	return target()
+}
+
 // Relayed declares that a relay in front of the target accepts connections even if the target
 // then refuses them. Such a connection ends before any byte has arrived from the target. The link
 // then resets it, as it would be reset without a relay. Docker's port proxy is such a relay while

@@ -20,7 +20,7 @@ import (
 var texts string
 
 // Impacts lists what a bug can do to a service, the worst first.
-var Impacts = []string{"loss", "duplicates", "order", "stall", "errors", "delay", "diagnostics"}
+var Impacts = []string{"loss", "duplicates", "order", "stall", "errors", "delay", "leak", "diagnostics"}
 
 // Database has the findings of all clients and brokers.
 type Database []*Product

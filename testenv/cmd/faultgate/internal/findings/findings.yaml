@@ -405,6 +405,19 @@
       workaround: >-
         Set `Producer.RequiredAcks = sarama.WaitForAll`.
 
+    - title: An idempotent producer can lose acknowledged records after a connection error
+      cases: [kafkaclients/repeated-outages/sarama, kafkaclients/calls-cancelled/sarama]
+      impact: loss
+      description: >-
+        When a connection breaks while several goroutines send, the producer retries their records in different batches. The
+        broker rejects these as out of sequence, and the producer starts a new epoch while queued records keep their old
+        sequence numbers. Many sends fail, and in some runs a few that succeeded are not stored.
+      workaround: >-
+        Set `Producer.Idempotent = false`, which uses no sequence numbers, and tolerate duplicates.
+      fixed: v1.48.0
+      reports:
+        - https://github.com/IBM/sarama/issues/1430
+
     - title: A producer stalls in the middle of a batch after its idle connection is closed
       cases: [kafkaclients/stalled-idempotent-batch, kafkaclients/stalled-batch]
       impact: stall
@@ -469,6 +482,38 @@
       workaround: >-
         Set `RequiredAcks: kafka.RequireAll`.
 
+    - title: A read-committed Reader delivers aborted records
+      cases: [kafkaclients/transactions-aborted/kafka-go]
+      impact: duplicates
+      description: >-
+        A `Reader` with `IsolationLevel: kafka.ReadCommitted` ignores the list of aborted transactions in a fetch response
+        and delivers their records. If the producer retries the transaction, the service processes them twice.
+      workaround: >-
+        Use another client for topics that transactional producers write to.
+      reports:
+        - https://github.com/segmentio/kafka-go/issues/1332
+
+    - title: A Reader whose topic does not exist rebalances in a loop or never reads it
+      cases: [kafkaclients/topic-created-late/kafka-go]
+      impact: stall
+      description: >-
+        With `WatchPartitionChanges`, a `Reader` rejoins its group without a pause until the topic exists, with hundreds
+        of connections and requests a second, and may still miss its creation. Without that setting it always does.
+      workaround: >-
+        Create the topic before the `Reader`.
+      reports:
+        - https://github.com/segmentio/kafka-go/issues/800
+
+    - title: Writer.Close blocks during an outage
+      cases: [kafkaclients/close-during-outage/kafka-go]
+      impact: delay
+      design: true
+      description: >-
+        `Close` waits while each queued batch of a partition uses up `MaxAttempts` in turn, even if its caller has
+        cancelled. With 16 callers and the default settings it took more than 45 s.
+      workaround: >-
+        Call `Close` in a goroutine and limit the wait.
+
     - title: ReadMessage commits a record before it is processed
       cases: [kafkaclients/handler-hangs/kafka-go-readme]
       impact: loss
@@ -514,6 +559,17 @@
   broker: Kafka
   recommended: v2.14.1
   findings:
+    - title: Consumer.Close can hang during an outage
+      cases: [kafkaclients/close-during-outage/confluent-kafka-go]
+      impact: stall
+      description: >-
+        While no broker is reachable, `Close` sometimes blocks far beyond `session.timeout.ms`. It waits without a limit for
+        librdkafka, which does not leave the group while a commit is pending.
+      workaround: >-
+        Call `Close` in a goroutine and limit the wait.
+      reports:
+        - https://github.com/confluentinc/librdkafka/issues/3740
+
     - title: By default a producer waits 49 s after its connections are silently dropped
       cases: [kafkaclients/connections-silent/confluent-kafka-go-by-default]
       impact: delay
@@ -581,6 +637,20 @@
   broker: RocketMQ
   recommended: v5.1.4
   findings:
+    - title: A stopped producer keeps its connection and goroutines
+      cases:
+        - rocketmqtest/repeated-restarts/rocketmq-clients
+        - rocketmqtest/repeated-restarts/rocketmq-clients-fifo
+        - rocketmqtest/repeated-restarts/rocketmq-clients-simple
+      impact: leak
+      description: >-
+        `Start` creates a client manager that `GracefulStop` does not shut down. A service that replaces its producers
+        accumulates connections to the proxy and goroutines.
+      workaround: >-
+        Keep one producer for the life of the process.
+      reports:
+        - https://github.com/apache/rocketmq-clients/pull/1305
+
     - title: One lost response can block a FIFO queue for three hours
       cases:
         - rocketmqpop/push-lost-answer
@@ -638,6 +708,17 @@
   broker: RocketMQ
   recommended: v2.1.2
   findings:
+    - title: Shutdown leaves the connection to the name server open
+      cases:
+        - rocketmqclients/repeated-restarts/rocketmq-client-go
+        - rocketmqclients/repeated-restarts/rocketmq-client-go-fifo
+      impact: leak
+      description: >-
+        `Shutdown` closes only the connections to brokers. A service that replaces its producers accumulates connections to
+        the name server, each with a goroutine.
+      workaround: >-
+        Keep one producer for the life of the process.
+
     - title: Sends fail for up to 30 s although another broker has the topic
       cases: [rocketmqclients/retry-elsewhere]
       impact: errors

@@ -31,11 +31,11 @@ func (n CheckCount) String() string {
 	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.example.Label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
 }
 
-// checks returns the failed checks of a run. If testenv recorded none, as for an assertion or in
+// checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
 // an older version, it derives one from the verdict.
 func (c *Cell) checks() []evidence.FailedCheck {
 	if len(c.FailedChecks) > 0 || !c.Fails() {
-		return c.FailedChecks
+		return slices.Concat(c.FailedChecks, c.Warnings)
 	}
 	f := evidence.FailedCheck{
 		Check: cmp.Or(evidence.CheckID(c.FailedWait), evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
@@ -44,13 +44,13 @@ func (c *Cell) checks() []evidence.FailedCheck {
 	if c.ReasonKind == evidence.Panicked || c.ReasonKind == evidence.NoVerdict {
 		f.Symptom = evidence.Panic
 	}
-	return []evidence.FailedCheck{f}
+	return append([]evidence.FailedCheck{f}, c.Warnings...)
 }
 
-// CheckLabels lists the recorded failed checks in one line.
+// CheckLabels lists the recorded failed checks and warnings in one line.
 func (c Cell) CheckLabels() string {
 	var labels []string
-	for _, f := range c.FailedChecks {
+	for _, f := range slices.Concat(c.FailedChecks, c.Warnings) {
 		if !slices.Contains(labels, f.Label()) {
 			labels = append(labels, f.Label())
 		}

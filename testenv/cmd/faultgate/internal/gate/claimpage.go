@@ -84,6 +84,8 @@ func (c Cell) inClaimGrid(section string) string {
 		return fmt.Sprintf("[! no verdict](#%s)", anchor(section))
 	case !c.survived():
 		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(strings.TrimSuffix(c.Words(), ", as listed")), anchor(section))
+	case len(c.Warnings) > 0:
+		return fmt.Sprintf("✓ [with warnings](#%s)", anchor(section))
 	case c.RecoveryMS != nil && c.BudgetMS != nil:
 		return fmt.Sprintf("✓ %s of %s", brief(*c.RecoveryMS), brief(*c.BudgetMS)) + c.atTimes(section)
 	}
@@ -114,7 +116,7 @@ func (r *Report) failures(g ClaimGrid) string {
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {
 			failed := slices.DeleteFunc(slices.Clone(cells), func(n int) bool {
-				return r.Cells[n].survived() && r.Cells[n].Sometimes == "" || r.Cells[n].Verdict == evidence.NotRun
+				return r.Cells[n].survived() && r.Cells[n].Sometimes == "" && len(r.Cells[n].Warnings) == 0 || r.Cells[n].Verdict == evidence.NotRun
 			})
 			for i, n := range failed {
 				if i == 0 {

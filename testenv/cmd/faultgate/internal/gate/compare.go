@@ -92,7 +92,7 @@ func CompareFailures(base, head string, b, h *Report) *Comparison {
 		switch {
 		case ch.Base == nil && leftOut(ch.Head):
 			return NotRun
-		case ch.Base == nil && ch.Head.holds():
+		case ch.Base == nil && ch.Head.holds() && !ch.Head.NeedsBase():
 			return Holds
 		}
 		return ch.kind()
@@ -201,7 +201,9 @@ func (ch *Change) expectedToVary(n CheckCount) bool {
 
 // headFailsAsListed reports whether every failure of head is listed, or a consequence.
 func (ch *Change) headFailsAsListed() bool {
-	return all(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || n.example.Listed || n.example.Follows != "" })
+	return all(ch.Checks, func(n CheckCount) bool {
+		return n.Head == 0 || n.example.Listed || n.example.Warning || n.example.Follows != ""
+	})
 }
 
 // NothingPassed reports whether head never passed and has an unlisted failure in common with base.
@@ -221,17 +223,20 @@ func (c *Cell) holds() bool {
 func leftOut(c *Cell) bool { return c != nil && c.Outcome() == LeftOut }
 
 // Failing returns the names of the cases for whose judgement a base is needed: in some run the claim did not
-// hold. Those without a verdict are not among them.
+// hold, or had a warning. Those without a verdict are not among them.
 func (r *Report) Failing() []string {
 	var names []string
 	for i := range r.Cells {
-		if c := &r.Cells[i]; c.Fails() {
+		if c := &r.Cells[i]; c.NeedsBase() {
 			names = append(names, c.Case)
 		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// NeedsBase reports whether the run may be a regression.
+func (c *Cell) NeedsBase() bool { return c.Fails() || reached(c) && len(c.Warnings) > 0 }
 
 // Fails reports whether the claim did not hold, which takes a verdict.
 func (c *Cell) Fails() bool { return reached(c) && !c.holds() }

@@ -3,6 +3,7 @@ package gate
 import (
 	"math"
 	"math/bits"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,6 +23,7 @@ func runOfLetter(letter byte) Cell {
 	c := map[byte]Cell{
 		'.': {Verdict: evidence.Recovered},
 		'~': {Verdict: evidence.Recovered, Sometimes: stall.Check},
+		'w': {Verdict: evidence.Recovered, Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}},
 		'b': {Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault},
 		'e': {Verdict: evidence.Environment},
 		's': fails(stall),
@@ -49,6 +51,9 @@ func settle(base, head string) (c *Comparison, runs int) {
 func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 	for name, test := range map[string]struct{ base, head, decision, closing string }{
 		"both pass":                      {".", ".", "allow", "1 unchanged"},
+		"a new warning":                  {"...", "www", "block", "1 regressed"},
+		"a single warning":               {".....", "w....", "allow", "1 unchanged"},
+		"an old warning":                 {"w", "w", "allow", "1 unchanged"},
 		"a fix":                          {"s", ".", "allow", "1 fixed"},
 		"a deterministic stall":          {"...", "sss", "block", "1 regressed"},
 		"a frequent stall":               {".....", "s.s.s", "block", "1 regressed"},
@@ -134,6 +139,17 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 		}
 		require.Contains(t, c.Text(), "too old")
 	}
+}
+
+func TestWarningIsShownAndNeedsABase(t *testing.T) {
+	r, cell := NewReport(), runOfLetter('w')
+	cell.ClaimID, cell.Subject = "one", "bus"
+	r.Cells = []Cell{cell}
+	require.Equal(t, []string{"orders/one"}, r.Failing())
+	var text strings.Builder
+	require.NoError(t, r.Print(&text))
+	require.Contains(t, text.String(), "warning: stall in producer/closes: it hangs")
+	require.Contains(t, r.Markdown(), "producer/closes")
 }
 
 func TestInterruptedRepeatsBlockOnlyOnWhatIsCertain(t *testing.T) {

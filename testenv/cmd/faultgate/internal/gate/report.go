@@ -50,6 +50,8 @@ type Cell struct {
 	FailedWait string              `json:"failed_wait,omitempty"`
 	// FailedChecks are all failures of the run, in order. Reports of earlier versions have none.
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
+	// Warnings are the advisory checks that failed.
+	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
 	// Replay is the command that runs a failed case again.
 	Replay string `json:"replay,omitempty"`
 	// Output is the end of what a failed test has printed, where the reason is an

@@ -46,7 +46,7 @@ func (r *Runs) summarize() *Cell {
 		return nil
 	}
 	worst := slices.MaxFunc(cells, func(a, b *Cell) int {
-		return cmp.Or(cmp.Compare(a.severity(), b.severity()), cmp.Compare(a.provenBugs(), b.provenBugs()),
+		return cmp.Or(cmp.Compare(a.severity(), b.severity()), cmp.Compare(a.provenBugs(), b.provenBugs()), cmp.Compare(len(a.Warnings), len(b.Warnings)),
 			cmp.Compare(*cmp.Or(a.RecoveryMS, new(int64)), *cmp.Or(b.RecoveryMS, new(int64))))
 	})
 	r.Worst = count(cells, func(c *Cell) bool { return c.severity() == worst.severity() })

@@ -39,6 +39,9 @@ func (r *Report) Print(w io.Writer) error {
 		if len(c.FailedChecks) > 0 {
 			b.WriteString(line("%s: failed checks: %s", name, c.CheckLabels()))
 		}
+		for _, w := range c.Warnings {
+			b.WriteString(line("%s: warning: %v: %s", name, w, w.Reason))
+		}
 		if c.Replay != "" {
 			b.WriteString(line("%s: replay: %s", name, c.Replay))
 		}
@@ -205,6 +208,9 @@ func (c Cell) Words() string {
 		s += ", but failed"
 	case c.Verdict == evidence.Recovered && c.Sometimes != "":
 		s += " in this run"
+	}
+	if len(c.Warnings) > 0 {
+		s += ", with warnings"
 	}
 	return s
 }

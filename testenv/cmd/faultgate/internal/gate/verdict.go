@@ -152,6 +152,11 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute failed_checks: %v", err)})
 		}
 	}
+	if v := t.attrs["warnings"]; v != "" {
+		if err := json.Unmarshal([]byte(v), &cell.Warnings); err != nil {
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute warnings: %v", err)})
+		}
+	}
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
 		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {

@@ -34,7 +34,7 @@ func (s *Suite) RunFailures(ctx context.Context, cases gate.Catalogue, before, a
 		if s.Finished != nil {
 			s.Finished(p)
 		}
-		if p.Cell != nil && p.Cell.Fails() {
+		if p.Cell != nil && p.Cell.NeedsBase() {
 			note(p.Cell.Case)
 		}
 	}

@@ -1,0 +1,92 @@
+package claimstest
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Expectation is a client with the checks that it must fail in a claim. Without any, it must pass.
+type Expectation[T any] struct {
+	Name, Claim  string
+	Client       T
+	Fails, Warns []string
+	// Full leaves it to the profile "full".
+	Full bool
+}
+
+func full() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
+
+// Expect tests all clients concurrently, so that they share a broker.
+func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.Subject, T), all []Expectation[T]) {
+	t.Helper()
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("faulty clients are not cases")
+	}
+	t.Parallel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, e := range all {
+		if e.Full && !full() {
+			continue
+		}
+		subject, client := prepare(e.Client)
+		subject.Name, subject.KnownBad = e.Name, map[string][]testenv.Combination{}
+		for _, id := range e.Fails { // a claim continues after listed failures
+			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Check: id, Open: "on purpose"})
+		}
+		running.Go(func() {
+			t.Run(e.Claim+","+e.Name, func(t *testing.T) {
+				reported := map[string]string{}
+				t.Run("verdict", func(t *testing.T) {
+					suite.TestClaim(expecting{&attributes{t, reported}, slices.Concat(e.Fails, e.Warns)}, subject, e.Claim, client)
+				})
+				e.compare(t, reported)
+			})
+		})
+	}
+}
+
+func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
+	t.Helper()
+	ids := func(attribute string) (ids []string) {
+		var checks []evidence.FailedCheck
+		require.NoError(t, json.Unmarshal([]byte(cmp.Or(reported[attribute], "[]")), &checks))
+		for _, c := range checks {
+			ids = append(ids, c.Check)
+		}
+		return ids
+	}
+	require.Subset(t, ids("failed_checks"), e.Fails, reported["reason"])
+	require.Subset(t, ids("warnings"), e.Warns, reported["reason"])
+	if len(e.Fails) == 0 {
+		require.Equal(t, "recovered", reported["verdict"], reported["reason"])
+	} else {
+		require.Equal(t, "client", reported["at_fault"], reported["reason"])
+	}
+}
+
+// expecting is a test that knows which checks will fail.
+type expecting struct {
+	*attributes
+	checks []string
+}
+
+// Shortens tells the conformance engine not to wait long for such a check.
+func (e expecting) Shortens(check string) bool { return !full() && slices.Contains(e.checks, check) }
+
+func (e expecting) Attr(key, value string) {
+	if of, part, is := evidence.Continues(key, value); is {
+		e.reported[of] += part
+	}
+	e.attributes.Attr(key, value)
+}

@@ -1,0 +1,112 @@
+// Package conformance is the engine of the claims that all brokers share. One workload records one
+// history, and one validator checks it. A claim is a row of steps in table.go; a suite supplies a
+// [Driver] for its broker and the [Client] under test.
+package conformance
+
+import (
+	"context"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// Driver is the reference client for one topic and one consumer group. Its connections must bypass
+// the links, so that it cannot absorb a fault or satisfy its proof.
+type Driver interface {
+	// Links returns the broker whose links the client under test uses.
+	Links() *testenv.Broker
+	// String names the topic and the group.
+	String() string
+	// Size returns the initial number of partitions, and the number of records in the largest burst.
+	Size() (partitions, burst int)
+	// CreateTopic spreads the partitions over all brokers.
+	CreateTopic(ctx context.Context, partitions int) error
+	// Append stores values in a partition. It is called concurrently.
+	Append(ctx context.Context, partition int, values []string) error
+	// Read returns the records of a partition, at least up to the value last.
+	Read(ctx context.Context, partition int, last string) ([]Record, error)
+}
+
+// Record is a stored value. Offsets do not decrease within a partition.
+type Record struct {
+	Offset int64
+	Value  string
+}
+
+// A driver implements those of the following interfaces that apply to its broker. They decide which
+// claims and checks it gets.
+type (
+	// Committer has groups with a committed position.
+	Committer interface {
+		// Committed returns, for each partition, the offset below which all records are committed.
+		Committed(ctx context.Context, partitions int) ([]int64, error)
+	}
+	// Coordinator has groups whose members divide the partitions.
+	Coordinator interface {
+		// Members returns the size of the group, including members that are still joining.
+		Members(ctx context.Context) (int, error)
+		// Evict removes all members, which saves waiting for their session timeout.
+		Evict(ctx context.Context) error
+	}
+	// Interceptor sees the client's frames.
+	Interceptor interface {
+		// Lose returns the fault that drops one kind of frame and resets its connection.
+		Lose(Frames) testenv.Fault
+	}
+	// Counter counts requests.
+	Counter interface {
+		// Lookups counts the requests that neither send, fetch nor commit records.
+		Lookups() int
+	}
+	// Mover can take partitions away from their leaders.
+	Mover interface {
+		MoveLeaders(partitions int) testenv.Fault
+	}
+	// Grower can raise the number of partitions.
+	Grower interface {
+		Grow(ctx context.Context, partitions int) error
+	}
+	// Transactor can append values in a transaction.
+	Transactor interface {
+		Transact(ctx context.Context, byPartition [][]string, commit bool) error
+	}
+)
+
+// Frames is a kind of frame.
+type Frames int
+
+// The frames that acknowledge a send, deliver records, and commit them.
+const (
+	Acks Frames = iota
+	Deliveries
+	Commits
+)
+
+// Send returns nil once all values are acknowledged.
+type Send = func(ctx context.Context, values ...string) error
+
+// Client is the client under test, bound to the driver's topic and group.
+type Client struct {
+	// Produce and Consume are nil if the client lacks that part.
+	Produce func() (send Send, stop func(), err error)
+	Consume func(ctx context.Context, handle func(value string) error) error
+	// Release closes what outlives producers and consumers. It may be nil.
+	Release func()
+	// Refreshes reports whether the client has adopted the claim's short metadata refresh interval.
+	Refreshes func() bool
+	Promises
+}
+
+// Promises are the guarantees that a client is held to.
+type Promises struct {
+	// Strict turns warnings into failures.
+	Strict bool
+	// OneCaller forbids concurrent calls of Send, and OneMember a second consumer in the group.
+	OneCaller, OneMember bool
+	// IgnoresContext allows Send to outlast its context.
+	IgnoresContext bool
+	// Repeats allows duplicates in the topic, and any order within one call.
+	Repeats bool
+	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.
+	AnyOrder bool
+	Key      func(value string) string
+}

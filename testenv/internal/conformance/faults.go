@@ -1,0 +1,155 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// latency keeps several requests in flight when the next fault hits.
+const latency = 40 * time.Millisecond
+
+// A client that backs off stays below these rates on any machine, since load only slows it down. A
+// loop without a pause exceeds them many times.
+const (
+	attemptsPerSecond = 100 // for each producer and consumer
+	attemptsPerCall   = 5
+)
+
+func (r *run) inject(f testenv.Fault) {
+	r.setHealthy(time.Time{})
+	if len(r.faults) == 0 {
+		r.faultsSince = time.Now()
+	}
+	r.faults = append(r.faults, r.env.Inject(f))
+}
+
+// heal ends all faults and returns the callers to their usual pace.
+func (r *run) heal() {
+	if len(r.faults) == 0 {
+		return
+	}
+	for _, f := range slices.Backward(r.faults) {
+		f.Heal()
+	}
+	r.faults = nil
+	r.rushing.Store(false)
+	r.impatient.Store(false)
+	// An exponential back-off may last as long again as the fault.
+	r.setHealthy(time.Now().Add(time.Since(r.faultsSince)))
+}
+
+func (r *run) setHealthy(since time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.healthySince = since
+}
+
+func (r *run) healthyFor() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.healthySince.IsZero() {
+		return 0
+	}
+	return time.Since(r.healthySince)
+}
+
+// rush has all callers send without a pause over a slow network.
+func (r *run) rush() {
+	r.rushing.Store(true)
+	r.inject(r.driver.Links().Latency(latency))
+	r.faults[len(r.faults)-1].Last(10 * latency)
+}
+
+func (r *run) shortenDeadlines() { r.impatient.Store(true) }
+
+func (r *run) cut() { r.inject(r.driver.Links().Cut()) }
+
+// last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
+func last(d time.Duration) step {
+	return func(r *run) {
+		began, calls, before := time.Now(), r.calls.Load(), r.attempts()
+		r.faults[len(r.faults)-1].Last(d)
+		attempts := r.attempts() - before
+		took := time.Since(began)
+		// The extra second allows for immediate first retries.
+		limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
+		r.env.Note("%d connections and lookups; the limit is %d", attempts, limit)
+		r.expect("retries/back-off").Check("the client backs off between retries", func(context.Context) error {
+			if attempts > limit {
+				return fmt.Errorf("%d connections and lookups in %v; the limit is %d", attempts, took.Round(time.Millisecond), limit)
+			}
+			return nil
+		})
+	}
+}
+
+func (r *run) attempts() int {
+	n, _ := r.driver.Links().ConnectionCounts()
+	if c, ok := r.driver.(Counter); ok {
+		n += c.Lookups()
+	}
+	return n
+}
+
+// lose returns the step that drops a kind of frame for a second.
+func lose(kind Frames) step {
+	return func(r *run) {
+		f := r.driver.(Interceptor).Lose(kind)
+		f.BitesWithin = consumerPatience
+		r.inject(f.Then(func(context.Context) error { r.burst(); return nil }))
+		r.faults[len(r.faults)-1].Last(time.Second)
+	}
+}
+
+func (r *run) moveLeaders() { r.inject(r.driver.(Mover).MoveLeaders(int(r.partitions.Load()))) }
+
+// writable is the proof that all partitions exist.
+func (r *run) writable(ctx context.Context) error {
+	_, err := r.appendToAll(ctx, 5)
+	return err
+}
+
+func (r *run) addPartitions() {
+	partitions := r.partitions.Load() + 2
+	r.inject(testenv.Fault{Name: "partitions are added", Bites: r.writable, Apply: func(ctx context.Context) error {
+		err := r.driver.(Grower).Grow(ctx, int(partitions))
+		if err == nil {
+			r.partitions.Store(partitions)
+		}
+		return err
+	}})
+}
+
+// joinWithoutTopic starts a member before its topic exists.
+func (r *run) joinWithoutTopic() {
+	before := r.driver.Links().BytesFromClients()
+	r.join()
+	contacted := func(context.Context) error {
+		if r.driver.Links().BytesFromClients() == before && r.load(&r.fatal) == nil {
+			return fmt.Errorf("the consumer has sent no request (%v)", r.driver)
+		}
+		return nil
+	}
+	r.inject(testenv.Fault{Name: "the topic does not exist", Apply: func(context.Context) error { return nil }, Bites: contacted})
+}
+
+// abortTransactions alternates aborted and committed transactions on all partitions.
+func (r *run) abortTransactions() {
+	r.inject(testenv.Fault{Name: "transactions are aborted", Bites: r.writable, BitesWithin: time.Minute, Apply: func(ctx context.Context) error {
+		for _, o := range []outcome{aborted, acknowledged, aborted, aborted, acknowledged} {
+			values := make([][]string, r.partitions.Load())
+			for p := range values {
+				values[p] = r.history.issue(reference, 3)
+			}
+			if err := r.driver.(Transactor).Transact(ctx, values, o == acknowledged); err != nil {
+				return err
+			}
+			r.history.resolve(slices.Concat(values...), o)
+		}
+		return nil
+	}})
+}

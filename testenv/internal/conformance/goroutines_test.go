@@ -1,0 +1,40 @@
+package conformance
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
+)
+
+func linger(until <-chan struct{}) { <-until }
+
+func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leaky, singleton, end := newOwner(), newOwner(), make(chan struct{})
+		for _, o := range []owner{leaky, leaky, singleton} {
+			go func() {
+				o.newInstance()()
+				go linger(end)
+				go linger(end)
+			}()
+		}
+		synctest.Wait()
+		leaked, shared := leaky.leaked(), singleton.leaked()
+		close(end)
+		synctest.Wait()
+		require.Len(t, leaked, 1)
+		require.Regexp(t, `^4 in .*\.linger$`, leaked[0])
+		require.Empty(t, shared)
+		require.Empty(t, leaky.leaked())
+	})
+}
+
+func FuzzGoroutineProfile(f *testing.F) {
+	f.Add("total 2\n1 @ 0x1\n# labels: {\"o\":\"1\"}\n#\t0x1\tf+0x1\tf.go:1\n\n1 @ 0x1\n# labels: {\"o\":\"2\"}\n#\t0x1\tf+0x1\tf.go:1\n")
+	f.Fuzz(func(t *testing.T, profile string) {
+		if len(owner("o").leakedIn(profile)) > 0 {
+			require.Contains(t, profile, `"o":`)
+		}
+	})
+}

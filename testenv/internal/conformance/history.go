@@ -1,0 +1,170 @@
+package conformance
+
+import (
+	"slices"
+	"strconv"
+	"sync"
+)
+
+// reference is the caller of the records that the driver appends.
+const reference = -1
+
+type outcome int
+
+const (
+	unknown outcome = iota // pending or failed: the record may be stored or not
+	acknowledged
+	aborted
+)
+
+// entry is the history of one record. Its value is its position in the history, counted from 1.
+// Times are ticks of the history's logical clock; zero is never.
+type entry struct {
+	caller, call int
+	outcome      outcome
+	deliveries   []delivery
+	handled      int // when a handler first returned nil
+}
+
+type delivery struct{ at, member int }
+
+// commit is an observation of the committed offsets, recorded after the broker reported them.
+type commit struct {
+	at      int
+	offsets []int64
+}
+
+// history records what the clients did. It has no wall-clock times, so its verdicts do not depend on load.
+type history struct {
+	mu      sync.Mutex
+	clock   int
+	entries []*entry
+	commits []commit
+	// resumed has the committed offsets at the start of each member that joined an empty group.
+	resumed map[int][]int64
+	// foreign are delivered values that nobody sent.
+	foreign []string
+	// waiting counts the acknowledged records that are not handled.
+	waiting int
+}
+
+func (h *history) tick() int {
+	h.clock++
+	return h.clock
+}
+
+// find returns nil for a value that was never issued.
+func (h *history) find(value string) *entry {
+	n, err := strconv.Atoi(value)
+	if err != nil || n < 1 || n > len(h.entries) {
+		return nil
+	}
+	return h.entries[n-1]
+}
+
+// issue returns new values for one call.
+func (h *history) issue(caller, n int) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	call, values := h.tick(), make([]string, n)
+	for i := range values {
+		h.entries = append(h.entries, &entry{caller: caller, call: call})
+		values[i] = strconv.Itoa(len(h.entries))
+	}
+	return values
+}
+
+func (h *history) resolve(values []string, o outcome) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, v := range values {
+		e := h.find(v)
+		if e.outcome = o; o == acknowledged && e.handled == 0 {
+			h.waiting++
+		}
+	}
+}
+
+// deliver reports whether this is the record's first delivery.
+func (h *history) deliver(member int, value string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	e := h.find(value)
+	if e == nil {
+		h.foreign = append(h.foreign, value)
+		return false
+	}
+	e.deliveries = append(e.deliveries, delivery{h.tick(), member})
+	return len(e.deliveries) == 1
+}
+
+func (h *history) finish(value string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if e := h.find(value); e != nil && e.handled == 0 {
+		if e.handled = h.tick(); e.outcome == acknowledged {
+			h.waiting--
+		}
+	}
+}
+
+func (h *history) observe(offsets []int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if n := len(h.commits); n == 0 || !slices.Equal(h.commits[n-1].offsets, offsets) {
+		h.commits = append(h.commits, commit{h.tick(), offsets})
+	}
+}
+
+func (h *history) resume(member int, offsets []int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.resumed == nil {
+		h.resumed = map[int][]int64{}
+	}
+	h.resumed[member] = offsets
+}
+
+func (h *history) backlog() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.waiting
+}
+
+func (h *history) size() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.entries)
+}
+
+// unhandled counts those of the first n records that are not handled.
+func (h *history) unhandled(n int) int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	left := 0
+	for _, e := range h.entries[:n] {
+		if e.handled == 0 {
+			left++
+		}
+	}
+	return left
+}
+
+func (h *history) isHandled(value string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.find(value).handled > 0
+}
+
+// acknowledged returns the values that are acknowledged so far.
+func (h *history) acknowledged() []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var values []string
+	for i, e := range h.entries {
+		if e.outcome == acknowledged {
+			values = append(values, strconv.Itoa(i+1))
+		}
+	}
+	return values
+}

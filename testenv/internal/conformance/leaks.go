@@ -1,0 +1,67 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
+)
+
+// restartRepeatedly replaces producer and consumer several times, so that leaked connections add up.
+// Connections that stay open without adding up belong to a pool of the process, or to an earlier test.
+func (r *run) restartRepeatedly() {
+	const restarts = 4
+	for i := range restarts {
+		r.stopProducer()
+		r.leaveAll()
+		if i == 0 {
+			r.allow(2*time.Second, r.fewerConnections(1))
+			_, open := r.driver.Links().ConnectionCounts()
+			r.leakingAt = open + restarts - 1 // one may have been closing
+		}
+		r.startProducer()
+		r.rejoin()
+		r.resume()
+	}
+}
+
+func (r *run) fewerConnections(limit int) goal {
+	return func(context.Context) (int, error) {
+		if _, open := r.driver.Links().ConnectionCounts(); open >= limit {
+			return open, testenv.WithSymptom(testenv.Violation, fmt.Errorf("%d connections are open, and their number grew with the restarts", open))
+		}
+		return 0, nil
+	}
+}
+
+// release closes what outlives producers and consumers.
+func (r *run) release() {
+	if r.client.Release == nil || r.unclosed {
+		return
+	}
+	done := make(chan struct{})
+	r.env.Go(func(context.Context) {
+		defer close(done)
+		r.noteFatal(traffic.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }))
+	})
+	r.unclosed = !r.await(r.expect("client/closes"), "the client closes", lingerLimit, closed(done, "it is still closing"))
+}
+
+func (r *run) verifyReleased() {
+	if r.release(); r.unclosed {
+		return
+	}
+	limit := lingerLimit
+	if r.leakingAt > 0 && !r.await(r.expect("connections/released"), "the closed clients leave no connections open", producerPatience, r.fewerConnections(r.leakingAt)) {
+		limit = time.Second // the goroutines have had the same time
+	}
+	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(ctx context.Context) (int, error) {
+		leaked := r.owner.leaked()
+		if len(leaked) > 0 {
+			sleep(ctx, 500*time.Millisecond) // a profile stops the world
+		}
+		return len(leaked), testenv.WithSymptom(testenv.Violation, offence("goroutines", leaked))
+	})
+}

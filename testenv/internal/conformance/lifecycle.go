@@ -1,0 +1,239 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+func (r *run) createTopic() {
+	partitions, _ := r.driver.Size()
+	if err := r.driver.CreateTopic(r.env.Context(), partitions); err != nil {
+		r.t.Fatal(err)
+	}
+	r.partitions.Store(int64(partitions))
+}
+
+func (r *run) startProducer() { r.producer = r.newProducer(r.runCallers) }
+
+// start returns the step that creates the topic and waits until a producer and a group of this size work.
+func start(members int) step {
+	return func(r *run) {
+		r.createTopic()
+		r.startProducer()
+		for range members {
+			r.join()
+		}
+		r.await(r.require("producer/starts"), "every caller's records are acknowledged before the fault", producerPatience, r.producer.acknowledges(1))
+		if len(r.members) > 0 {
+			r.await(r.require("consumer/starts"), "every partition is consumed before the fault", consumerPatience, r.consumes())
+			r.allow(patience, r.shares())
+		}
+		r.calibrate()
+	}
+}
+
+// calibrate sizes the bursts to the client: it sends growing ones until one is slow.
+func (r *run) calibrate() {
+	const growth, quick = 4, 4 * time.Second
+	_, largest := r.driver.Size()
+	for size := int64(3 * callers); size < int64(largest); size *= growth {
+		began := time.Now()
+		if !r.allow(quick, r.producer.sendBurst(size)) || len(r.members) > 0 && !r.allow(quick-time.Since(began), r.consumes()) {
+			break
+		}
+		fits := int64(float64(size) * quick.Seconds() / time.Since(began).Seconds())
+		r.burstSize.Store(min(growth*size, max(size, fits)))
+		if fits < 3*size/2 {
+			break
+		}
+	}
+	r.env.RecordCount("burst size", int(r.burstSize.Load()))
+}
+
+// burst fills the producer's queues.
+func (r *run) burst() { r.producer.sendBurst(r.burstSize.Load()) }
+
+// backlog fills the consumer's queues, also while the client's producer is cut off.
+func (r *run) backlog() {
+	if r.client.Consume != nil {
+		r.prepare("the reference client appends a backlog", func(ctx context.Context) error {
+			_, err := r.appendToAll(ctx, int(r.burstSize.Load()/2/r.partitions.Load()))
+			return err
+		})
+	}
+}
+
+// resume checks that all callers and all partitions make progress.
+func (r *run) resume() {
+	r.await(r.require("producer/resumes"), "every caller's records are acknowledged", producerPatience, r.producer.acknowledges(2))
+	if len(r.members) > 0 {
+		r.await(r.require("consumer/resumes"), "every partition is consumed", consumerPatience, r.consumes())
+	}
+}
+
+func (r *run) share() {
+	r.await(r.expect("consumer/shares"), "every member receives records", consumerPatience, r.shares())
+}
+
+// discover checks that the group finds new partitions. If it does not, a restart lets the other checks run.
+func (r *run) discover() {
+	if !r.await(r.expect("metadata/discovers"), "the group discovers the new partitions", patience, r.consumes()) {
+		r.leaveAll()
+		r.rejoin()
+	}
+}
+
+func (r *run) requireRefresh() {
+	if !r.client.Refreshes() {
+		r.env.Unsupported("the client does not take its refresh interval from Cluster.MetadataRefresh")
+	}
+}
+
+func (r *run) awaitCalls(p *producer) bool {
+	return r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, closed(p.idle, "a call is pending"))
+}
+
+func (r *run) closeProducer(p *producer) {
+	p.close()
+	if !r.await(r.expect("producer/closes"), "the producer's stop function returns", producerPatience, closed(p.closed, "it is still running")) {
+		r.unclosed = true
+	}
+}
+
+// interruptProducer shuts the producer down with records queued, if the client allows that.
+func (r *run) interruptProducer() {
+	p := r.producer
+	if p.drain(); r.mayInterrupt() {
+		p.cancel()
+		r.closeProducer(p)
+	} else if r.allow(time.Second, closed(p.idle, "a call is pending")) {
+		r.closeProducer(p)
+	}
+}
+
+// stopProducer closes the producer after its pending calls have returned.
+func (r *run) stopProducer() {
+	if r.producer.drain(); r.awaitCalls(r.producer) {
+		r.closeProducer(r.producer)
+	}
+}
+
+// replaceProducer follows a shutdown during an outage. The broker may then still hold the producer's
+// name, so only a strict client must provide the successor.
+func (r *run) replaceProducer() {
+	if r.stopProducer(); !r.client.Strict {
+		r.client.Produce = nil
+	}
+	r.startProducer()
+}
+
+// cancelDuringOutage checks that Send respects its context. It uses a producer that has sent nothing,
+// because an idempotent one cannot abandon a record that may have reached the broker.
+func (r *run) cancelDuringOutage() {
+	r.stopProducer()
+	outage, begin := context.WithCancel(r.env.Context())
+	defer begin()
+	p := r.newProducer(func(_, calls context.Context, _ *producer, send Send) {
+		if <-outage.Done(); !r.client.IgnoresContext {
+			ctx, cancel := context.WithTimeout(calls, time.Second)
+			defer cancel()
+			r.noteFatal(r.call(ctx, 0, 1, send))
+		}
+	})
+	r.producer = p
+	r.await(r.require("producer/starts"), "a new producer is created", producerPatience, closed(p.created, "Produce has not succeeded"))
+	r.cut()
+	begin()
+	const pending = "the call is pending; if the library takes no context, set Client.IgnoresContext"
+	if r.await(r.expect("send/cancels"), "Send returns when its context ends", 10*time.Second, closed(p.idle, pending)) || r.mayInterrupt() {
+		r.closeProducer(p)
+	}
+}
+
+func (r *run) cancelMembers() {
+	for _, m := range r.members {
+		m.cancel()
+	}
+}
+
+// leave stops the oldest member. It may first work off its queue.
+func (r *run) leave() {
+	m, before := r.members[0], r.history.size()
+	r.members = r.members[1:]
+	m.cancel()
+	returned := closed(m.done, "it is still running")
+	if !r.await(r.expect("consumer/closes"), "Consume returns when its context ends", consumerPatience, func(ctx context.Context) (int, error) {
+		_, err := returned(ctx)
+		return r.history.unhandled(before), err
+	}) {
+		r.unclosed = true
+	}
+}
+
+func (r *run) leaveAll() {
+	for r.cancelMembers(); len(r.members) > 0; {
+		r.leave()
+	}
+}
+
+// rejoin starts a member of the empty group, which must resume at the committed offsets.
+func (r *run) rejoin() {
+	if r.client.Consume == nil {
+		return
+	}
+	next := r.joined + 1
+	r.prepare("the reference client reads the committed offsets", func(ctx context.Context) error {
+		if c, ok := r.driver.(Coordinator); ok {
+			if err := c.Evict(ctx); err != nil {
+				return err
+			}
+		}
+		offsets, err := r.committed(ctx)
+		r.history.resume(next, offsets)
+		return err
+	})
+	r.join()
+}
+
+// rebalance adds a member and returns as soon as the coordinator knows it.
+func (r *run) rebalance() {
+	r.join()
+	r.allow(patience, func(ctx context.Context) (int, error) {
+		n, err := r.driver.(Coordinator).Members(ctx)
+		if err == nil && n < len(r.members) {
+			err = fmt.Errorf("the group has %d members", n)
+		}
+		return 0, err
+	})
+}
+
+func (r *run) hangHandler() { r.setTrap("the handler hangs on one record", &trap{}) }
+func (r *run) failHandler() { r.setTrap("the handler fails on one record", &trap{fails: true}) }
+
+func (r *run) setTrap(name string, t *trap) {
+	t.release = make(chan struct{})
+	r.inject(testenv.Fault{
+		Name: name, BitesWithin: consumerPatience,
+		Apply: func(ctx context.Context) error {
+			r.trap.Store(t)
+			_, err := r.appendToAll(ctx, 5)
+			return err
+		},
+		Bites: func(context.Context) error {
+			if t.victim.Load() == nil {
+				return errors.New("no record was delivered")
+			}
+			return nil
+		},
+		Heal: func(context.Context) error {
+			if r.trap.CompareAndSwap(t, nil) {
+				close(t.release)
+			}
+			return nil
+		},
+	})
+}

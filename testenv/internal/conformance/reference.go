@@ -1,0 +1,85 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// appendToAll has the reference client append n records to each partition. It returns the last value of each.
+func (r *run) appendToAll(ctx context.Context, n int) ([]string, error) {
+	last := make([]string, r.partitions.Load())
+	var group errgroup.Group
+	for p := range last {
+		group.Go(func() error {
+			values := r.history.issue(reference, n)
+			last[p] = values[n-1]
+			if err := r.driver.Append(ctx, p, values); err != nil {
+				return fmt.Errorf("append to partition %d: %w", p, err)
+			}
+			r.history.resolve(values, acknowledged)
+			return nil
+		})
+	}
+	return last, group.Wait()
+}
+
+// readBack reads the whole topic.
+func (r *run) readBack(ctx context.Context) (*validator, error) {
+	due := r.history.acknowledged()
+	last, err := r.appendToAll(ctx, 1)
+	if err != nil {
+		return nil, err
+	}
+	log := make([][]Record, len(last))
+	for p := range log {
+		if log[p], err = r.driver.Read(ctx, p, last[p]); err != nil {
+			return nil, fmt.Errorf("read partition %d: %w", p, err)
+		}
+	}
+	return newValidator(&r.history, r.client.Promises, due, log), nil
+}
+
+func (r *run) witness(ctx context.Context) error {
+	v, err := r.readBack(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := r.committed(ctx); err != nil {
+		return err
+	}
+	return offence("the broker lost records of the reference client", v.list((*validator).lostByBroker))
+}
+
+// committed returns the group's offsets, or nil if there are none to ask for.
+func (r *run) committed(ctx context.Context) ([]int64, error) {
+	c, ok := r.driver.(Committer)
+	if !ok || r.client.Consume == nil || r.partitions.Load() == 0 {
+		return nil, nil
+	}
+	return c.Committed(ctx, int(r.partitions.Load()))
+}
+
+func (r *run) watchCommits(ctx context.Context) {
+	for ; ctx.Err() == nil; sleep(ctx, 400*time.Millisecond) {
+		if offsets, err := r.committed(ctx); err == nil && offsets != nil {
+			r.history.observe(offsets)
+		}
+	}
+}
+
+// awaitCommit gives the group time to commit something that a successor could replay.
+func (r *run) awaitCommit() {
+	r.allow(patience, func(ctx context.Context) (int, error) {
+		offsets, err := r.committed(ctx)
+		if len(offsets) > 0 && slices.Max(offsets) <= 0 {
+			sleep(ctx, 200*time.Millisecond)
+			err = errors.New("nothing is committed")
+		}
+		return 0, err
+	})
+}

@@ -1,0 +1,218 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// A wait fails when the client has made no progress for this long, so a slow client passes.
+const (
+	producerPatience = 45 * time.Second
+	// A rebalance may have to wait for a lost member: 45 to 60 s with default settings.
+	consumerPatience = 75 * time.Second
+	patience         = 30 * time.Second
+	// lingerLimit lets a request that was pending at Close time out (30 s by default), and its back-off end.
+	lingerLimit = 75 * time.Second
+	// waitLimit ends a wait whatever the progress.
+	waitLimit = 4 * time.Minute
+)
+
+// run is one test of a claim. Its steps run on the test's goroutine.
+type run struct {
+	t       testing.TB
+	env     *testenv.Env
+	driver  Driver
+	client  Client
+	scale   float64
+	history history
+	owner   owner
+
+	partitions atomic.Int64 // zero until the topic exists
+	// burstSize is how many records the client sends and handles in a few seconds.
+	burstSize atomic.Int64
+	// rushing takes away the callers' pauses, and impatient gives their calls short deadlines.
+	rushing, impatient atomic.Bool
+	calls              atomic.Int64
+	trap               atomic.Pointer[trap]
+
+	producer    *producer
+	members     []*member // the oldest first
+	joined      int
+	faults      []*testenv.Injected // the active ones
+	faultsSince time.Time
+	// unclosed says that a producer or consumer did not close, which explains any leak.
+	unclosed bool
+	// leakingAt is how many connections prove a leak at the end. Zero is unknown.
+	leakingAt int
+
+	mu sync.Mutex
+	// healthySince is zero while a fault is active.
+	healthySince time.Time
+	fatal        error // a panic of the client, or errors.ErrUnsupported
+	timedOut     error // a call that hung on a healthy broker and then failed
+	gaveUp       error // what Consume returned unprompted
+}
+
+// Test runs the claim's steps and then all checks.
+func (c Claim) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
+	t.Helper()
+	switch c.Needs {
+	case Producer:
+		client.Consume = nil
+	case Consumer:
+		client.Produce = nil
+	}
+	if client.Produce == nil && client.Consume == nil {
+		env.Unsupported("the client has no %s", [...]string{Either: "producer and no consumer", Producer: "producer", Consumer: "consumer"}[c.Needs])
+	}
+	s, err := settings.FromEnvironment()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner()}
+	r.burstSize.Store(callers)
+	env.WitnessUnderFault("the reference client writes and reads every partition", r.witness)
+	env.Go(r.watchCommits)
+	for _, step := range c.steps {
+		step(r)
+	}
+	r.verify()
+}
+
+type check struct {
+	testenv.NamedCheck
+	id string
+}
+
+// require returns a check that every client must pass.
+func (r *run) require(id string, needs ...string) check { return check{r.env.Named(id, needs...), id} }
+
+// expect returns a check that goes beyond the basic contract of a client.
+func (r *run) expect(id string, needs ...string) check {
+	c := r.require(id, needs...)
+	if !r.client.Strict {
+		c.NamedCheck = c.Advisory()
+	}
+	return c
+}
+
+// limit scales the time limit of a check. The test of a deliberately faulty client may shorten it.
+func (r *run) limit(id string, d time.Duration) time.Duration {
+	if t, ok := r.t.(interface{ Shortens(check string) bool }); ok && t.Shortens(id) {
+		return d / 8
+	}
+	return r.scaled(d)
+}
+
+func (r *run) scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * r.scale) }
+
+// goal returns nil once it is reached. Until then, left measures the remaining work.
+type goal func(ctx context.Context) (left int, err error)
+
+const pollInterval = 50 * time.Millisecond
+
+// await waits for a goal as long as the client gets closer to it.
+func (r *run) await(c check, claim string, patience time.Duration, g goal) bool {
+	r.t.Helper()
+	least, since := math.MaxInt, time.Now()
+	patience = r.limit(c.id, patience)
+	reached := c.Within(claim, waitLimit, func(ctx context.Context) error {
+		if fatal := r.load(&r.fatal); errors.Is(fatal, errors.ErrUnsupported) {
+			return nil
+		} else if fatal != nil {
+			return testenv.Permanent(fatal)
+		}
+		left, err := g(ctx)
+		switch {
+		case err == nil:
+			return nil
+		case left < least:
+			least, since = left, time.Now()
+		case time.Since(since) > patience:
+			// The deadline error makes it a stall, unless the goal has set another symptom.
+			return testenv.Permanent(fmt.Errorf("%w: %w", noProgress(patience), err))
+		}
+		sleep(ctx, pollInterval)
+		return err
+	})
+	if fatal := r.load(&r.fatal); errors.Is(fatal, errors.ErrUnsupported) {
+		r.env.Unsupported("%v", fatal)
+	}
+	return reached
+}
+
+type noProgress time.Duration
+
+func (d noProgress) Error() string { return "no progress for " + time.Duration(d).String() }
+func (noProgress) Unwrap() error   { return context.DeadlineExceeded }
+
+// allow gives the client some time to reach a goal that it is not held to.
+func (r *run) allow(limit time.Duration, g goal) bool {
+	ctx, cancel := context.WithTimeout(r.env.Context(), limit)
+	defer cancel()
+	for ; ctx.Err() == nil && r.load(&r.fatal) == nil; sleep(ctx, pollInterval) {
+		if _, err := g(ctx); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// closed returns the goal that a channel is closed.
+func closed(done <-chan struct{}, otherwise string) goal {
+	return func(context.Context) (int, error) {
+		select {
+		case <-done:
+			return 0, nil
+		default:
+			return 1, errors.New(otherwise)
+		}
+	}
+}
+
+// prepare retries an action of the reference client.
+func (r *run) prepare(claim string, action testenv.Probe) bool {
+	r.t.Helper()
+	return r.env.Named("reference/works").Within(claim, time.Minute, action)
+}
+
+// keep stores the first error in a field that mu guards.
+func (r *run) keep(field *error, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if *field == nil {
+		*field = err
+	}
+}
+
+func (r *run) load(field *error) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return *field
+}
+
+// noteFatal records an error of the client that ends the claim, and reports whether err is one.
+func (r *run) noteFatal(err error) bool {
+	fatal := errors.As(err, new(*panicking.Client)) || errors.Is(err, errors.ErrUnsupported)
+	if fatal {
+		r.keep(&r.fatal, err)
+	}
+	return fatal
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

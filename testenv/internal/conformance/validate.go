@@ -1,0 +1,226 @@
+package conformance
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// validator compares a history with the contents of the topic.
+type validator struct {
+	*history
+	Promises
+	// due are the values that were acknowledged before the topic was read.
+	due    []string
+	log    [][]Record
+	copies map[string]int
+}
+
+func newValidator(h *history, p Promises, due []string, log [][]Record) *validator {
+	v := &validator{history: h, Promises: p, due: due, log: log, copies: map[string]int{}}
+	for _, r := range slices.Concat(log...) {
+		v.copies[r.Value]++
+	}
+	return v
+}
+
+// rule is a safety property: further events cannot undo a violation.
+type rule struct {
+	id, claim string
+	symptom   testenv.Symptom
+	offenders func(*validator) []string
+}
+
+var topicRules = []rule{
+	{"topic/no-loss", "every acknowledged record is stored", testenv.Loss, (*validator).lost},
+	{"topic/no-duplicates", "no acknowledged record is stored more often than promised", testenv.Duplicates, (*validator).duplicated},
+	{"topic/order", "each caller's records are stored in order", testenv.Order, (*validator).storedLate},
+	{"topic/no-phantoms", "only records that were sent are stored", testenv.Phantom, (*validator).neverSent},
+}
+
+var consumerRules = []rule{
+	{"consumer/no-early-commit", "no record is committed before it is handled", testenv.Loss, (*validator).committedEarly},
+	{"consumer/order", "records are delivered in the promised order", testenv.Order, (*validator).deliveredLate},
+	{"consumer/no-phantoms", "no aborted or unknown record is delivered", testenv.Phantom, (*validator).phantoms},
+	{"consumer/no-replay", "a restarted consumer gets no committed record", testenv.Duplicates, (*validator).replayed},
+}
+
+func (v *validator) list(offenders func(*validator) []string) []string {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return offenders(v)
+}
+
+// offence returns an error that shows the first offenders, or nil if there are none.
+func offence(what string, offenders []string) error {
+	const shown = 4
+	switch n := len(offenders); {
+	case n == 0:
+		return nil
+	case n > shown:
+		return fmt.Errorf("%s: %s and %d more", what, strings.Join(offenders[:shown], ", "), n-shown)
+	}
+	return fmt.Errorf("%s: %s", what, strings.Join(offenders, ", "))
+}
+
+// placed is a stored record with its history.
+type placed struct {
+	Record
+	*entry
+	partition int
+}
+
+func (p placed) String() string {
+	return fmt.Sprintf("%s (partition %d, offset %d)", p.Value, p.partition, p.Offset)
+}
+
+func (p placed) below(offsets []int64) bool {
+	return p.partition < len(offsets) && p.Offset < offsets[p.partition]
+}
+
+// stored yields the records that a consumer must get, in the order of each partition.
+func (v *validator) stored() iter.Seq[placed] {
+	return func(yield func(placed) bool) {
+		for partition, records := range v.log {
+			for _, r := range records {
+				if e := v.find(r.Value); e != nil && e.outcome != aborted && !yield(placed{r, e, partition}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (v *validator) where(offends func(placed) bool) (found []string) {
+	for p := range v.stored() {
+		if offends(p) {
+			found = append(found, p.String())
+		}
+	}
+	return found
+}
+
+func (v *validator) lost() []string {
+	return slices.DeleteFunc(slices.Clone(v.due), func(value string) bool { return v.copies[value] > 0 })
+}
+
+// lostByBroker returns the reference client's lost records.
+func (v *validator) lostByBroker() []string {
+	return slices.DeleteFunc(v.lost(), func(value string) bool { return v.find(value).caller != reference })
+}
+
+func (v *validator) duplicated() []string {
+	return v.where(func(p placed) bool {
+		return !v.Repeats && p.caller != reference && p.outcome == acknowledged && v.copies[p.Value] > 1
+	})
+}
+
+// storedLate ignores duplicates and failed calls: an abandoned attempt may arrive at any time.
+func (v *validator) storedLate() []string {
+	type lane struct {
+		partition, caller int
+		key               string
+	}
+	latest := map[lane]int{}
+	return v.where(func(p placed) bool {
+		if p.caller == reference || p.outcome != acknowledged || v.copies[p.Value] > 1 {
+			return false
+		}
+		l, rank := lane{p.partition, p.caller, v.key(p.Value)}, p.call
+		if !v.Repeats {
+			rank, _ = strconv.Atoi(p.Value)
+		}
+		latest[l] = max(latest[l], rank)
+		return rank < latest[l]
+	})
+}
+
+func (v *validator) key(value string) string {
+	if v.Key == nil {
+		return ""
+	}
+	return v.Key(value)
+}
+
+func (v *validator) neverSent() (found []string) {
+	for _, r := range slices.Concat(v.log...) {
+		if v.find(r.Value) == nil {
+			found = append(found, fmt.Sprintf("%.40q", r.Value))
+		}
+	}
+	return found
+}
+
+// committedAt returns when the record was first seen to be committed, or zero.
+func (v *validator) committedAt(p placed) int {
+	for _, c := range v.commits {
+		if p.below(c.offsets) {
+			return c.at
+		}
+	}
+	return 0
+}
+
+func (v *validator) committedEarly() []string {
+	return v.where(func(p placed) bool {
+		at := v.committedAt(p)
+		return at > 0 && (p.handled == 0 || p.handled > at)
+	})
+}
+
+// deliveredLate compares first deliveries only, since a group may go back to its committed offset.
+func (v *validator) deliveredLate() []string {
+	type lane struct {
+		partition int
+		key       string
+	}
+	latest := map[lane]int{}
+	return v.where(func(p placed) bool {
+		if v.AnyOrder || len(p.deliveries) == 0 || v.copies[p.Value] > 1 {
+			return false
+		}
+		l, at := lane{p.partition, v.key(p.Value)}, p.deliveries[0].at
+		latest[l] = max(latest[l], at)
+		return at < latest[l]
+	})
+}
+
+func (v *validator) phantoms() (found []string) {
+	for i, e := range v.entries {
+		if e.outcome == aborted && len(e.deliveries) > 0 {
+			found = append(found, fmt.Sprintf("%d (aborted)", i+1))
+		}
+	}
+	for _, value := range v.foreign {
+		if v.copies[value] == 0 {
+			found = append(found, fmt.Sprintf("%.40q", value))
+		}
+	}
+	return found
+}
+
+func (v *validator) replayed() []string {
+	return v.where(func(p placed) bool {
+		return v.copies[p.Value] == 1 && slices.ContainsFunc(p.deliveries, func(d delivery) bool { return p.below(v.resumed[d.member]) })
+	})
+}
+
+// outstanding leaves out committed records, which will not come any more: committedEarly reports those.
+func (v *validator) outstanding() []string {
+	return v.where(func(p placed) bool { return p.handled == 0 && v.committedAt(p) == 0 })
+}
+
+func (v *validator) uncommitted() []string {
+	return v.where(func(p placed) bool { return v.committedAt(p) == 0 })
+}
+
+// deliveredTwice returns those of the values that were delivered more than once.
+func (h *history) deliveredTwice(values []string) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(values), func(value string) bool { return len(h.find(value).deliveries) < 2 })
+}

@@ -1,0 +1,105 @@
+package conformance
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// hints name the setting that may explain a failed rule.
+var hints = map[string]string{
+	"topic/no-duplicates":  "if the producer is not meant to be idempotent, set Client.Repeats",
+	"consumer/order":       "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
+	"consumer/no-phantoms": "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
+}
+
+// verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
+func (r *run) verify() {
+	r.heal()
+	r.resume()
+	r.await(r.expect("producer/stops-failing"), "no call fails any more", producerPatience, r.producer.stopsFailing())
+	r.stopProducer()
+	var v *validator
+	if !r.prepare("the reference client reads the topic", func(ctx context.Context) (err error) {
+		v, err = r.readBack(ctx)
+		return err
+	}) {
+		return
+	}
+	r.env.RecordCount("acknowledged", len(v.due))
+	r.apply(v, topicRules)
+	if r.client.Consume != nil {
+		r.verifyConsumer(v)
+	}
+	r.expect("producer/no-timeouts").Check("no call hangs until its timeout after the fault", func(context.Context) error {
+		return testenv.WithSymptom(testenv.Stall, r.load(&r.timedOut))
+	})
+	r.verifyReleased()
+}
+
+func (r *run) apply(v *validator, rules []rule) {
+	for _, rule := range rules {
+		r.env.Named(rule.id).Check(rule.claim, func(context.Context) error {
+			err := offence("violated by records", v.list(rule.offenders))
+			if hint := hints[rule.id]; err != nil && hint != "" {
+				err = &evidence.HintedError{Err: err, Hint: hint}
+			}
+			return testenv.WithSymptom(rule.symptom, err)
+		})
+	}
+}
+
+func (r *run) verifyConsumer(v *validator) {
+	none := func(what string, records func(*validator) []string) goal {
+		return func(context.Context) (int, error) {
+			left := v.list(records)
+			return len(left), offence(what, left)
+		}
+	}
+	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, none("not handled", (*validator).outstanding))
+	if _, ok := r.driver.(Committer); ok && settled {
+		settled = r.await(r.require("consumer/commits-all"), "every handled record is committed", consumerPatience, r.withTrickle(none("not committed", (*validator).uncommitted)))
+	}
+	r.apply(v, consumerRules)
+	if settled {
+		r.await(r.expect("consumer/delivers-once"), "a settled group gets each record once", patience, r.deliversOnce())
+	}
+	r.expect("consumer/keeps-running").Check("Consume does not return before its context ends", func(context.Context) error { return r.load(&r.gaveUp) })
+	r.leaveAll()
+}
+
+// withTrickle appends a few records while a goal is overdue. A commit may be lost or overwritten in a
+// rebalance, and a client need not repeat it until it has handled another record.
+func (r *run) withTrickle(g goal) goal {
+	since := time.Now()
+	return func(ctx context.Context) (int, error) {
+		if time.Since(since) > 10*time.Second {
+			since = time.Now()
+			_, _ = r.appendToAll(ctx, 1) // the witness reports a broker that rejects them
+		}
+		return g(ctx)
+	}
+}
+
+// deliversOnce returns the goal that one round of new records is delivered without a duplicate. A late
+// rebalance spoils one round; a consumer that runs twice spoils all.
+func (r *run) deliversOnce() goal {
+	return func(ctx context.Context) (int, error) {
+		ctx, cancel := context.WithTimeout(ctx, r.scaled(consumerPatience))
+		defer cancel()
+		round, err := r.appendToAll(ctx, 1)
+		if err != nil {
+			return 1, err
+		}
+		for slices.ContainsFunc(round, func(value string) bool { return !r.history.isHandled(value) }) {
+			if sleep(ctx, pollInterval); ctx.Err() != nil {
+				return 1, offence("not all handled", round)
+			}
+		}
+		sleep(ctx, 500*time.Millisecond) // time for a second delivery
+		return 1, testenv.WithSymptom(testenv.Duplicates, offence("delivered twice", r.history.deliveredTwice(round)))
+	}
+}

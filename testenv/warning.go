@@ -1,0 +1,53 @@
+package testenv
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Advisory returns the check as one whose failure is a warning: the wait returns false, and the test
+// continues and can pass. faultgate shows warnings, and compare treats a new one as a regression. A
+// panic, and a failure that KnownBad lists, remain failures.
+func (c NamedCheck) Advisory() NamedCheck {
+	c.advisory = true
+	return c
+}
+
+// warn records the failed wait as a warning if it is one, and reports whether it was.
+func (c NamedCheck) warn(claim string, err error) bool {
+	e := c.env
+	e.t.Helper()
+	if !c.advisory || e.interrupted(err) != "" {
+		return false
+	}
+	found := c.classify(claim, err)
+	if slices.ContainsFunc(found, func(f failure) bool { return f.Symptom == Panic || f.Listed && f.entry.NamesCheck() }) {
+		return false
+	}
+	e.judged = e.injected
+	for _, f := range found {
+		f.Warning, f.Claim, f.Reason = true, evidence.OneLine(f.Claim), evidence.OneLine(f.Reason)
+		e.warnings = append(e.warnings, f.FailedCheck)
+		e.say("warning", "%v: %s", f.FailedCheck, f.Reason)
+		if !testing.Verbose() { // the log of a passing test is not shown
+			fmt.Fprintf(os.Stderr, "warning: %s: %v: %s\n", e.t.Name(), f.FailedCheck, f.Reason)
+		}
+	}
+	return true
+}
+
+func (e *Env) reportWarnings() {
+	if len(e.warnings) == 0 {
+		return
+	}
+	text, err := json.Marshal(e.warnings)
+	if err != nil {
+		e.t.Errorf("record the warnings: %v", err)
+	}
+	e.attr("warnings", string(text))
+}
