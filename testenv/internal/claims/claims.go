@@ -46,6 +46,9 @@ type Claim struct {
 	// Concurrent says that the claim's faults hit nothing but the test's own topics, groups and
 	// connections, so that others are tested on the same broker at the same time.
 	Concurrent bool
+	// Heavy says that a Concurrent claim loads its broker. It starts after the other Concurrent claims,
+	// whose budgets do not allow for that.
+	Heavy bool
 }
 
 // Suite is all claims about clients of a kind of broker. T is what a claim's test is given
@@ -95,7 +98,7 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 // eachOf calls test for each claim: for at most atOnce claims at the same time, and for at most withBrokers of those
 // that are not Concurrent.
 func eachOf(claims []Claim, atOnce, withBrokers int, test func(Claim)) {
-	var running sync.WaitGroup
+	var running, light sync.WaitGroup
 	defer running.Wait()
 	slots := make(chan struct{}, atOnce)
 	one := func(c Claim) {
@@ -105,12 +108,20 @@ func eachOf(claims []Claim, atOnce, withBrokers int, test func(Claim)) {
 	}
 	others := make(chan Claim, len(claims))
 	for _, c := range claims {
-		if c.Concurrent {
-			running.Go(func() { one(c) })
-		} else {
+		if !c.Concurrent {
 			others <- c
+		} else if !c.Heavy {
+			light.Go(func() { one(c) })
 		}
 	}
+	running.Go(func() {
+		light.Wait()
+		for _, c := range claims {
+			if c.Concurrent && c.Heavy {
+				running.Go(func() { one(c) })
+			}
+		}
+	})
 	close(others)
 	for range withBrokers {
 		running.Go(func() {

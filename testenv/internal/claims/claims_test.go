@@ -76,3 +76,11 @@ func TestClientWithoutFunctionsIsRejected(t *testing.T) {
 	_, err := Suite[int]{}.check(Subject{Name: "orders", Empty: true})
 	require.ErrorContains(t, err, "has no functions")
 }
+
+func TestHeavyClaimsStartAfterTheOtherConcurrentOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		heavy, began := Claim{Concurrent: true, Heavy: true}, time.Now()
+		eachOf([]Claim{heavy, {Concurrent: true}, heavy}, 3, 1, func(Claim) { time.Sleep(time.Minute) })
+		require.Equal(t, 2*time.Minute, time.Since(began))
+	})
+}

@@ -18,10 +18,11 @@ type member struct {
 	latest    atomic.Pointer[error]
 }
 
-// trap makes the handler misbehave for the next new record, also when that record is delivered again.
+// trap makes the handler misbehave for the next new record.
 type trap struct {
 	victim atomic.Pointer[string]
-	// fails makes the handler return an error. Otherwise it blocks until release is closed.
+	// fails makes the handler return an error once: more could send the record to a dead-letter queue.
+	// Otherwise every delivery of the record blocks until release is closed.
 	fails   bool
 	release chan struct{}
 }
@@ -64,14 +65,10 @@ func (r *run) handle(m *member, value string) error {
 	first := r.history.deliver(m.id, value)
 	m.delivered.Add(1)
 	if t := r.trap.Load(); t != nil {
-		if first {
-			t.victim.CompareAndSwap(nil, &value)
+		if first && t.victim.CompareAndSwap(nil, &value) && t.fails {
+			return errHandler
 		}
-		if victim := t.victim.Load(); victim != nil && *victim == value {
-			if t.fails {
-				sleep(r.env.Context(), pollInterval) // the client may retry in a tight loop
-				return errHandler
-			}
+		if victim := t.victim.Load(); victim != nil && *victim == value && !t.fails {
 			<-t.release
 		}
 	}

@@ -155,9 +155,9 @@ func For(d Driver) []Claim {
 	return slices.DeleteFunc(slices.Clone(table), func(c Claim) bool { return c.on != nil && !c.on(d) })
 }
 
-// Listed returns the claim as a suite lists it. No step affects other tests on the same broker.
+// Listed returns the claim as a suite lists it. No fault hits other tests on the same broker.
 func (c Claim) Listed() claims.Claim {
-	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true}
+	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true, Heavy: true}
 }
 
 func is[T any](d Driver) bool {
