@@ -14,13 +14,13 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	type client = rocketmqtest.Client
 	producer := client{Produce: func(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
 		send, stop, err := produce(at, topic)
-		return func(ctx context.Context, values ...string) error { _ = send(ctx, values...); return nil }, stop, err
+		return func(ctx context.Context, values ...string) error { return send(ctx, values[1:]...) }, stop, err
 	}}
 	consumer := client{Consume: func(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
 		return consume(ctx, at, topic, group, func(value string) error { _ = handle(value); return nil })
 	}}
 	rocketmqtest.Expect(t, official().Client, []claimstest.Expectation[client]{
-		{Full: true, Claim: "outage-under-load", Name: "ignores-errors", Client: producer, Fails: []string{"topic/no-loss"}},
+		{Full: true, Claim: "outage-under-load", Name: "drops-values", Client: producer, Fails: []string{"topic/no-loss"}},
 		{Full: true, Claim: "handler-fails", Name: "ignores-errors", Client: consumer, Fails: []string{"consumer/complete"}},
 	})
 }
