@@ -13,13 +13,13 @@ import (
 // driver is the reference client of the shared claims.
 type driver struct {
 	*scene
-	topic, group string
-	reference    *rocketmq.ProxyClient
+	topic     string
+	reference *rocketmq.ProxyClient
 }
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
-func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.topic, d.group) }
+func (d *driver) String() string { return fmt.Sprintf("topic %q", d.topic) }
 
 // Size is one queue, because the proxy picks the queue of a message, and small bursts, because each
 // message takes a request.

@@ -8,7 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// Package kafkatest has a faulty client for each check and claim. These cover the RocketMQ driver.
+// Package kafkatest has a faulty client for each check and claim. This one covers the RocketMQ driver.
 func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	startsBrokers(t)
 	type client = rocketmqtest.Client
@@ -16,11 +16,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		send, stop, err := produce(at, topic)
 		return func(ctx context.Context, values ...string) error { return send(ctx, values[1:]...) }, stop, err
 	}}
-	consumer := client{Consume: func(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
-		return consume(ctx, at, topic, group, func(value string) error { _ = handle(value); return nil })
-	}}
 	rocketmqtest.Expect(t, official().Client, []claimstest.Expectation[client]{
 		{Full: true, Claim: "outage-under-load", Name: "drops-values", Client: producer, Fails: []string{"topic/no-loss"}},
-		{Full: true, Claim: "handler-fails", Name: "ignores-errors", Client: consumer, Fails: []string{"consumer/complete"}},
 	})
 }
