@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
@@ -111,10 +112,20 @@ func produceToLeader(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	return produceWith(at, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 }
 
-// produceUntilError sends nothing more after a record has failed.
+// firstError keeps the error of a produce request. franz-go silently retries a write to a connection that broke while
+// it was idle, so whether a record fails depends on timing.
+type firstError struct{ atomic.Pointer[error] }
+
+func (f *firstError) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, request kgo.BrokerE2E) {
+	if err := request.Err(); err != nil && key == kmsg.Produce.Int16() {
+		f.CompareAndSwap(nil, &err)
+	}
+}
+
+// produceUntilError sends nothing more after a record or a produce request has failed.
 func produceUntilError(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	send, stop, err := produceWith(at, kgo.RecordRetries(0), kgo.DisableIdempotentWrite(), kgo.AllowAutoTopicCreation())
-	var failed atomic.Pointer[error]
+	var failed firstError
+	send, stop, err := produceWith(at, kgo.RecordRetries(0), kgo.DisableIdempotentWrite(), kgo.AllowAutoTopicCreation(), kgo.WithHooks(&failed))
 	return func(ctx context.Context, topic string, values ...string) error {
 		if err := failed.Load(); err != nil {
 			return *err
