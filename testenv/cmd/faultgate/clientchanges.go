@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // dependency is a module in the version that one side is built with.
@@ -122,7 +123,7 @@ func pairClients(clients []string, parts suite.Parts, base, head map[string]buil
 // ownerOf returns the client whose repository has a module, as franz-go has pkg/kadm, or "".
 func ownerOf(module string, clients []string) string {
 	for _, client := range clients {
-		if suite.Within(module, client) && family(module) != family(client) {
+		if service.Within(module, client) && family(module) != family(client) {
 			return client
 		}
 	}

@@ -138,7 +138,7 @@ func (m *Module) complete() bool {
 }
 
 func (m *Module) buildList(ctx context.Context, paths []string) (map[string]buildlist.Version, error) {
-	_, head, err := buildlist.Open(ctx, m.Dir, m.Dir)
+	head, err := buildlist.OpenOne(ctx, m.Dir)
 	if err != nil {
 		return nil, err
 	}

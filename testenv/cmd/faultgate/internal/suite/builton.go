@@ -2,12 +2,12 @@ package suite
 
 import (
 	"slices"
-	"strings"
 
 	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // notClients are modules that have a broker in their path, but manage clusters or start them for tests.
@@ -25,7 +25,7 @@ func (src *source) builtOn(client string) []string {
 	var next []string
 	for path := range src.imported {
 		// What is built on testenv are the tests, where the wrapper is one's own.
-		if Within(path, client) && src.built[path] == "" {
+		if service.Within(path, client) && src.built[path] == "" {
 			next = append(next, path)
 		}
 	}
@@ -41,7 +41,7 @@ func (src *source) builtOn(client string) []string {
 		p := src.imported[path]
 		next = append(next, p.Imports...)
 		m := p.Module
-		if m == nil || Within(m.Path, client) {
+		if m == nil || service.Within(m.Path, client) {
 			continue
 		}
 		if _, known := library.Of(m.Path); known || !p.isLocal() && IsBrokerClient(m.Path) {
@@ -51,9 +51,6 @@ func (src *source) builtOn(client string) []string {
 	slices.Sort(found)
 	found = slices.Compact(found)
 	return slices.DeleteFunc(slices.Clone(found), func(m string) bool { // a companion goes with its client
-		return slices.ContainsFunc(found, func(other string) bool { return other != m && Within(m, other) })
+		return slices.ContainsFunc(found, func(other string) bool { return other != m && service.Within(m, other) })
 	})
 }
-
-// Within reports whether a path is another one or below it.
-func Within(path, of string) bool { return path == of || strings.HasPrefix(path, of+"/") }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // Inputs returns those of the files, given by absolute paths, that can change what the cases do: the Go files that
@@ -43,7 +44,7 @@ func (s *Suite) Inputs(ctx context.Context, cases gate.Catalogue, files []string
 			return false
 		}
 		for root := range modules {
-			if Within(root, file) || Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
+			if service.Within(root, file) || service.Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
 				return true
 			}
 		}

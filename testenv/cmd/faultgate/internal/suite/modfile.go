@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
@@ -122,7 +123,7 @@ func (s *Suite) partsOfForks(ctx context.Context, gomod string, clients []Client
 			continue
 		}
 		for _, r := range f.Require {
-			if Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
+			if service.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
 				parts = append(parts, Client{Module: r.Mod.Path, Version: r.Mod.Version})
 			}
 		}

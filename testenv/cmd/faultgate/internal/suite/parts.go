@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // Parts are the modules below a client's path that the client itself is built of, by client: pkg/kmsg of franz-go. They
@@ -40,7 +41,7 @@ func (src *source) parts() Parts {
 		client := p.Module.Path
 		for _, path := range p.Imports {
 			m := src.imported[path].Module
-			if m != nil && m.Path != client && Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
+			if m != nil && m.Path != client && service.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
 				all[client] = append(all[client], m.Path)
 			}
 		}
