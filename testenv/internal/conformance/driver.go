@@ -93,6 +93,8 @@ type Client struct {
 	Release func()
 	// Refreshes reports whether the client has adopted the claim's short metadata refresh interval.
 	Refreshes func() bool
+	// KnownBad has the client's entries for this claim.
+	KnownBad []testenv.Combination
 	Promises
 }
 

@@ -21,6 +21,8 @@ const (
 
 func (r *run) inject(f testenv.Fault) {
 	r.setHealthy(time.Time{})
+	r.pulse.begin()
+	r.recovered, r.healable = nil, r.healable || f.Heal != nil
 	if len(r.faults) == 0 {
 		r.faultsSince = time.Now()
 	}
@@ -35,7 +37,10 @@ func (r *run) heal() {
 	for _, f := range slices.Backward(r.faults) {
 		f.Heal()
 	}
-	r.faults = nil
+	if r.healable {
+		r.recovered = nil
+	}
+	r.faults, r.healable = nil, false
 	r.rushing.Store(false)
 	r.impatient.Store(false)
 	// An exponential back-off may last as long again as the fault.

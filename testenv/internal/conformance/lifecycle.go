@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -20,7 +21,11 @@ func (r *run) createTopic() {
 func (r *run) startProducer() { r.producer = r.newProducer(r.runCallers) }
 
 // start returns the step that creates the topic and waits until a producer and a group of this size work.
-func start(members int) step {
+// It then sizes the bursts.
+func start(members int) step { return repeat(1, StartLight(members), (*run).calibrate) }
+
+// StartLight is [Start] for a claim without bursts, which saves the traffic that sizes them.
+func StartLight(members int) Step {
 	return func(r *run) {
 		r.createTopic()
 		r.startProducer()
@@ -32,7 +37,6 @@ func start(members int) step {
 			r.await(r.require("consumer/starts"), "every partition is consumed before the fault", consumerPatience, r.consumes())
 			r.allow(patience, r.shares())
 		}
-		r.calibrate()
 	}
 }
 
@@ -69,9 +73,21 @@ func (r *run) backlog() {
 
 // resume checks that all callers and all partitions make progress.
 func (r *run) resume() {
-	r.await(r.require("producer/resumes"), "every caller's records are acknowledged", producerPatience, r.producer.acknowledges(2))
+	r.producerResumes(producerPatience)
 	if len(r.members) > 0 {
-		r.await(r.require("consumer/resumes"), "every partition is consumed", consumerPatience, r.consumes())
+		r.recovers(r.require("consumer/resumes"), "every partition is consumed", consumerPatience, r.consumes())
+	}
+}
+
+func (r *run) producerResumes(patience time.Duration) {
+	r.recovers(r.require("producer/resumes"), "every caller's records are acknowledged", patience, r.producer.acknowledges(2))
+}
+
+// recovers is await, and reports the recovery time if this is the check's first wait since a fault began or ended.
+func (r *run) recovers(c check, claim string, patience time.Duration, g goal) {
+	if r.await(c, claim, patience, g) && !slices.Contains(r.recovered, c.id) {
+		r.recovered = append(r.recovered, c.id)
+		r.env.RecordRecovery(claim, patience)
 	}
 }
 

@@ -127,7 +127,7 @@ func (r *run) awaitTurn(ctx context.Context, c *caller) bool {
 		switch {
 		case ctx.Err() != nil:
 			return false
-		case c.owed.Load() > 0, c.burst.Load() > 0, room && (r.rushing.Load() || time.Now().After(due)):
+		case c.owed.Load() > 0, c.burst.Load() > 0, room && !r.idling.Load() && (r.rushing.Load() || time.Now().After(due)):
 			return true
 		}
 	}
@@ -158,6 +158,9 @@ func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 	values, began := r.history.issue(caller, size), time.Now()
 	// The client gets a copy, which it may change.
 	err := traffic.Call("Send", func() error { return send(ctx, append([]string(nil), values...)...) })
+	if caller != reference {
+		r.pulse.record(began, err)
+	}
 	if err == nil {
 		r.history.resolve(values, acknowledged)
 	} else if hung := min(time.Since(began), r.healthyFor()); hung > r.limit("producer/no-timeouts", hungFor) && ctx.Err() == nil && caller != reference {

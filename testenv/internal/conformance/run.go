@@ -36,20 +36,28 @@ type run struct {
 	scale   float64
 	history history
 	owner   owner
+	aliases Aliases
+	pulse   pulse
 
 	partitions atomic.Int64 // zero until the topic exists
 	// burstSize is how many records the client sends and handles in a few seconds.
 	burstSize atomic.Int64
 	// rushing takes away the callers' pauses, and impatient gives their calls short deadlines.
 	rushing, impatient atomic.Bool
-	calls              atomic.Int64
-	trap               atomic.Pointer[trap]
+	// idling stops the callers, except for the calls that a check waits for.
+	idling atomic.Bool
+	calls  atomic.Int64
+	trap   atomic.Pointer[trap]
 
 	producer    *producer
 	members     []*member // the oldest first
 	joined      int
 	faults      []*testenv.Injected // the active ones
 	faultsSince time.Time
+	// recovered has the checks that have passed since a fault began or ended.
+	recovered []string
+	// healable says that an active fault needs healing.
+	healable bool
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
 	// leakingAt is how many connections prove a leak at the end. Zero is unknown.
@@ -79,31 +87,14 @@ func (c Claim) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner()}
+	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), aliases: c.Aliases}
 	r.burstSize.Store(callers)
-	env.WitnessUnderFault("the reference client writes and reads every partition", r.witness)
+	r.ResetWitness()
 	env.Go(r.watchCommits)
-	for _, step := range c.steps {
+	for _, step := range c.Steps {
 		step(r)
 	}
 	r.verify()
-}
-
-type check struct {
-	testenv.NamedCheck
-	id string
-}
-
-// require returns a check that every client must pass.
-func (r *run) require(id string, needs ...string) check { return check{r.env.Named(id, needs...), id} }
-
-// expect returns a check that goes beyond the basic contract of a client.
-func (r *run) expect(id string, needs ...string) check {
-	c := r.require(id, needs...)
-	if !r.client.Strict {
-		c.NamedCheck = c.Advisory()
-	}
-	return c
 }
 
 // limit scales the time limit of a check. The test of a deliberately faulty client may shorten it.
@@ -117,7 +108,7 @@ func (r *run) limit(id string, d time.Duration) time.Duration {
 func (r *run) scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * r.scale) }
 
 // goal returns nil once it is reached. Until then, left measures the remaining work.
-type goal func(ctx context.Context) (left int, err error)
+type goal = func(ctx context.Context) (left int, err error)
 
 const pollInterval = 50 * time.Millisecond
 

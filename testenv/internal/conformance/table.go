@@ -14,13 +14,16 @@ type Claim struct {
 	// Needs is the part of the client that is tested. The reference client stands in for a producer.
 	Needs Part
 	// Uses is what the suite must provide or verify before the claim runs.
-	Uses Feature
+	Uses  Feature
+	Steps []Step
+	// Aliases has the texts that checks had in earlier releases, by check ID. A check runs under such a
+	// text if [Client.KnownBad] names it in Fails.
+	Aliases Aliases
 
-	on    func(Driver) bool // nil is every driver
-	steps []step
+	on func(Driver) bool // nil is every driver
 }
 
-type step = func(*run)
+type step = Step
 
 // Part is a part of a client.
 type Part int
@@ -49,38 +52,38 @@ const RefreshInterval = 5 * time.Second
 var table = []Claim{{
 	Name:  "long-outage",
 	Text:  "clients resume after an outage of 35 s, which outlasts the usual timeouts and retries",
-	steps: []step{start(1), (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
+	Steps: []step{start(1), (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
 }, {
 	Name:  "outage-under-load",
 	Text:  "clients resume after an outage of 3 s, with bursts during and after it",
-	steps: []step{start(2), (*run).rush, (*run).cut, (*run).burst, (*run).backlog, last(3 * time.Second), (*run).heal, (*run).resume, (*run).burst},
+	Steps: []step{start(2), (*run).rush, (*run).cut, (*run).burst, (*run).backlog, last(3 * time.Second), (*run).heal, (*run).resume, (*run).burst},
 }, {
 	Name:  "repeated-outages",
 	Text:  "clients resume after each of three short outages that hit requests in flight",
-	steps: []step{start(1), repeat(3, (*run).rush, (*run).backlog, (*run).cut, last(300*time.Millisecond), (*run).heal, (*run).resume)},
+	Steps: []step{start(1), repeat(3, (*run).rush, (*run).backlog, (*run).cut, last(300*time.Millisecond), (*run).heal, (*run).resume)},
 }, {
 	Name:  "acks-lost-under-load",
 	Text:  "when acknowledgements are lost during a burst, the records of concurrent callers are stored as promised",
 	Needs: Producer, on: is[Interceptor],
-	steps: []step{start(0), (*run).rush, lose(Acks)},
+	Steps: []step{start(0), (*run).rush, lose(Acks)},
 }, {
 	Name:  "deliveries-lost-under-load",
 	Text:  "when deliveries and then commits are lost during a burst, the consumer skips nothing and commits everything",
 	Needs: Consumer, on: is[Interceptor],
-	steps: []step{start(1), lose(Deliveries), (*run).heal, (*run).resume, lose(Commits)},
+	Steps: []step{start(1), lose(Deliveries), (*run).heal, (*run).resume, lose(Commits)},
 }, {
 	Name: "partitions-move",
 	Text: "clients resume when every partition loses its leader twice during a burst",
 	Uses: LeaderMoves, on: is[Mover],
-	steps: []step{start(1), repeat(2, (*run).rush, (*run).burst, (*run).moveLeaders, last(time.Second), (*run).heal, (*run).resume)},
+	Steps: []step{start(1), repeat(2, (*run).rush, (*run).burst, (*run).moveLeaders, last(time.Second), (*run).heal, (*run).resume)},
 }, {
 	Name:  "start-during-outage",
 	Text:  "clients that start during an outage either return an error or work once it ends",
-	steps: []step{(*run).createTopic, (*run).backlog, (*run).cut, (*run).startProducer, (*run).join, last(3 * time.Second)},
+	Steps: []step{(*run).createTopic, (*run).backlog, (*run).cut, (*run).startProducer, (*run).join, last(3 * time.Second)},
 }, {
 	Name: "close-during-outage",
 	Text: "a producer and a consumer close during an outage with records queued, and their successors lose nothing",
-	steps: []step{
+	Steps: []step{
 		start(1), (*run).rush, (*run).cut, last(time.Second), (*run).cancelMembers, (*run).interruptProducer, (*run).leaveAll,
 		(*run).heal, (*run).replaceProducer, (*run).rejoin,
 	},
@@ -88,7 +91,7 @@ var table = []Claim{{
 	Name:  "calls-cancelled",
 	Text:  "cancelled calls do not harm the records of other callers, and Send returns with its context during an outage",
 	Needs: Producer,
-	steps: []step{
+	Steps: []step{
 		start(0), (*run).shortenDeadlines, (*run).rush, last(time.Second), (*run).cut, last(time.Second), (*run).heal, (*run).resume,
 		(*run).cancelDuringOutage, (*run).heal, (*run).replaceProducer,
 	},
@@ -96,30 +99,30 @@ var table = []Claim{{
 	Name:  "consumer-replaced",
 	Text:  "a consumer that stops with records queued commits only handled ones, and its successor resumes at the committed offsets",
 	Needs: Consumer,
-	steps: []step{
+	Steps: []step{
 		start(1), (*run).awaitCommit, (*run).hangHandler, (*run).backlog, (*run).cancelMembers, last(time.Second), (*run).heal, (*run).leaveAll,
 		(*run).backlog, (*run).rejoin,
 	},
 }, {
 	Name:  "repeated-restarts",
 	Text:  "clients that are closed and created again four times after an outage leave no connections or goroutines behind",
-	steps: []step{start(1), (*run).cut, (*run).heal, (*run).resume, (*run).restartRepeatedly},
+	Steps: []step{start(1), (*run).cut, (*run).heal, (*run).resume, (*run).restartRepeatedly},
 }, {
 	Name:  "one-record-hangs",
 	Text:  "while the handler hangs on one record and accepts all others, nothing is committed past that record",
 	Needs: Consumer, on: is[Committer],
 	// Clients commit every five seconds by default.
-	steps: []step{start(1), (*run).hangHandler, (*run).backlog, last(7 * time.Second)},
+	Steps: []step{start(1), (*run).hangHandler, (*run).backlog, last(7 * time.Second)},
 }, {
 	Name:  "handler-fails",
 	Text:  "a record whose handler fails is not committed, and is delivered again",
 	Needs: Consumer, Uses: HandlerErrors,
-	steps: []step{start(1), (*run).failHandler, last(2 * time.Second)},
+	Steps: []step{start(1), (*run).failHandler, last(2 * time.Second)},
 }, {
 	Name:  "members-change",
 	Text:  "a group skips nothing when a member joins while a handler is busy, and when another leaves during a rebalance",
 	Needs: Consumer, on: is[Coordinator],
-	steps: []step{
+	Steps: []step{
 		start(1), (*run).hangHandler, (*run).backlog, (*run).rebalance, last(4 * time.Second), (*run).heal, (*run).share,
 		(*run).burst, (*run).rebalance, (*run).leave, (*run).share,
 	},
@@ -127,18 +130,18 @@ var table = []Claim{{
 	Name:  "partitions-added",
 	Text:  "a running consumer reads partitions that are added to its topic, from their first record",
 	Needs: Consumer, Uses: MetadataRefresh, on: is[Grower],
-	steps: []step{start(1), (*run).requireRefresh, (*run).addPartitions, (*run).discover},
+	Steps: []step{start(1), (*run).requireRefresh, (*run).addPartitions, (*run).discover},
 }, {
 	Name:  "topic-created-late",
 	Text:  "a consumer that starts before its topic exists either returns an error or reads the topic once it is created",
 	Needs: Consumer, Uses: MetadataRefresh, on: is[Coordinator],
-	steps: []step{(*run).joinWithoutTopic, last(3 * time.Second), (*run).createTopic, (*run).startProducer, (*run).discover},
+	Steps: []step{(*run).joinWithoutTopic, last(3 * time.Second), (*run).createTopic, (*run).startProducer, (*run).discover},
 }, {
 	Name:  "transactions-aborted",
 	Text:  "a read-committed consumer gets every committed record, and neither aborted records nor transaction markers",
 	Needs: Consumer, Uses: ReadCommitted, on: is[Transactor],
 	// After the outage, one response has several transactions.
-	steps: []step{start(1), (*run).abortTransactions, (*run).resume, (*run).cut, (*run).abortTransactions},
+	Steps: []step{start(1), (*run).abortTransactions, (*run).resume, (*run).cut, (*run).abortTransactions},
 }}
 
 // Around returns a claim that injects a user's fault into the workload, and heals it after a time.
@@ -147,7 +150,7 @@ func Around(fault func() testenv.Fault, lasts time.Duration) Claim {
 		r.rushing.Store(true)
 		r.inject(fault())
 	}
-	return Claim{steps: []step{start(1), inject, (*run).burst, last(lasts), (*run).heal, (*run).resume, (*run).burst}}
+	return Claim{Steps: []step{start(1), inject, (*run).burst, last(lasts), (*run).heal, (*run).resume, (*run).burst}}
 }
 
 // For returns the claims that apply to a type of driver. d may be a nil pointer.

@@ -42,7 +42,7 @@ func (r *run) verify() {
 
 func (r *run) apply(v *validator, rules []rule) {
 	for _, rule := range rules {
-		r.env.Named(rule.id).Check(rule.claim, func(context.Context) error {
+		r.require(rule.id).Check(rule.claim, func(context.Context) error {
 			err := offence("violated by records", v.list(rule.offenders))
 			if hint := hints[rule.id]; err != nil && hint != "" {
 				err = &evidence.HintedError{Err: err, Hint: hint}
@@ -67,7 +67,7 @@ func (r *run) verifyConsumer(v *validator) {
 	if settled {
 		r.await(r.expect("consumer/delivers-once"), "a settled group gets each record once", patience, r.deliversOnce())
 	}
-	r.expect("consumer/keeps-running").Check("Consume does not return before its context ends", func(context.Context) error { return r.load(&r.gaveUp) })
+	r.expect("consumer/keeps-running", "consumer/resumes").Check("Consume does not return before its context ends", func(context.Context) error { return r.load(&r.gaveUp) })
 	r.leaveAll()
 }
 

@@ -1,0 +1,160 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+type (
+	// Run is one test of a claim.
+	Run = run
+	// Step is a part of a claim. It runs on the test's goroutine.
+	Step = func(*Run)
+)
+
+// The steps without parameters. A claim must end with a running producer and, if the client has a
+// consumer, with a member. It need not heal its last faults.
+var (
+	// CreateTopic, StartProducer and Join are the parts of [Start]. They do not wait for the client.
+	CreateTopic, StartProducer, Join Step = (*run).createTopic, (*run).startProducer, (*run).join
+	// StopProducer waits for pending calls, and InterruptProducer closes with records queued.
+	// ReplaceProducer follows the latter.
+	StopProducer, InterruptProducer, ReplaceProducer Step = (*run).stopProducer, (*run).interruptProducer, (*run).replaceProducer
+	// LeaveAll stops all members, and Rejoin starts one that must resume at the committed offsets.
+	LeaveAll, Rejoin Step = (*run).leaveAll, (*run).rejoin
+	// Rush has all callers send without a pause over a slow network, until Heal.
+	Rush Step = (*run).rush
+	// Burst fills the producer's queues, and Backlog the consumer's.
+	Burst, Backlog Step = (*run).burst, (*run).backlog
+	// Cut, HangHandler and FailHandler are faults. The latter two hit one record.
+	Cut, HangHandler, FailHandler Step = (*run).cut, (*run).hangHandler, (*run).failHandler
+	// Heal ends all active faults, and Resume checks that all callers and partitions make progress.
+	Heal, Resume Step = (*run).heal, (*run).resume
+)
+
+// Start returns the step that creates the topic, waits until a producer and a group of this size
+// work, and sizes the bursts.
+func Start(members int) Step { return start(members) }
+
+// Last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
+func Last(d time.Duration) Step { return last(d) }
+
+// Repeat returns a step that runs steps n times.
+func Repeat(n int, steps ...Step) Step { return repeat(n, steps...) }
+
+// With returns a step that needs the suite's driver.
+func With[D Driver](step func(D, *Run)) Step {
+	return func(r *Run) { step(r.driver.(D), r) }
+}
+
+// Inject returns the step that injects a fault of the suite.
+func Inject[D Driver](fault func(D) testenv.Fault) Step {
+	return func(r *Run) { r.inject(fault(r.driver.(D))) }
+}
+
+// Idle stops the callers, except for the calls that checks wait for.
+func Idle(r *Run) { r.idling.Store(true) }
+
+// ProducerResumes returns the step that waits for new acknowledgements of every caller
+// ("producer/resumes"). It fails after this long without progress.
+func ProducerResumes(patience time.Duration) Step {
+	return func(r *Run) { r.producerResumes(patience) }
+}
+
+// ConsumerResumes returns the step that waits until a new record of every partition is handled
+// ("consumer/resumes"). Unlike [Resume], it also fails if Consume has returned.
+func ConsumerResumes(patience time.Duration) Step {
+	return func(r *Run) {
+		if len(r.members) == 0 {
+			return
+		}
+		consumes := r.consumes()
+		r.recovers(r.require("consumer/resumes"), "the same consumer reads every partition", patience, func(ctx context.Context) (int, error) {
+			if err := r.load(&r.gaveUp); err != nil {
+				return 0, testenv.Permanent(testenv.WithSymptom(testenv.Stall, err))
+			}
+			return consumes(ctx)
+		})
+	}
+}
+
+// CommitsResume returns the step that waits until the committed offset of every partition has
+// advanced ("consumer/commits"). The driver must be a [Committer].
+func CommitsResume(patience time.Duration) Step {
+	return func(r *Run) {
+		if len(r.members) == 0 {
+			return
+		}
+		var before []int64
+		r.recovers(r.require("consumer/commits"), "the group commits every partition", patience, func(ctx context.Context) (int, error) {
+			ctx, cancel := context.WithTimeout(ctx, r.scaled(3*time.Second))
+			defer cancel()
+			offsets, err := r.committed(ctx)
+			if err != nil {
+				return int(r.partitions.Load()), err
+			}
+			if before == nil {
+				before = offsets
+			}
+			var stalled []string
+			for p, offset := range offsets {
+				if offset <= before[p] {
+					stalled = append(stalled, fmt.Sprintf("partition %d (offset %d)", p, offset))
+				}
+			}
+			if len(stalled) > 0 {
+				_, _ = r.appendToAll(ctx, 1) // the witness reports a broker that rejects them
+				sleep(ctx, 500*time.Millisecond)
+			}
+			return len(stalled), offence("no new commit", stalled)
+		})
+	}
+}
+
+// Inject injects a fault, which the next [Heal] ends.
+func (r *run) Inject(f testenv.Fault) { r.inject(f) }
+
+// Do runs steps.
+func (r *run) Do(steps ...Step) { repeat(1, steps...)(r) }
+
+// Within is a check of the suite that waits for a probe. id and needs are those of [testenv.Env.Named].
+func (r *run) Within(id, claim string, limit time.Duration, probe testenv.Probe, needs ...string) bool {
+	r.t.Helper()
+	return r.await(r.require(id, needs...), claim, limit, goalOf(probe))
+}
+
+// Expect is Within for a check that is a warning unless the client is strict.
+func (r *run) Expect(id, claim string, limit time.Duration, probe testenv.Probe, needs ...string) bool {
+	r.t.Helper()
+	return r.await(r.expect(id, needs...), claim, limit, goalOf(probe))
+}
+
+// Holds is a check of the suite that must succeed for a duration.
+func (r *run) Holds(id, claim string, d time.Duration, probe testenv.Probe, needs ...string) bool {
+	r.t.Helper()
+	return r.require(id, needs...).Holds(claim, d, probe)
+}
+
+// Check is a check of the suite that probes once.
+func (r *run) Check(id, claim string, probe testenv.Probe, needs ...string) bool {
+	r.t.Helper()
+	return r.require(id, needs...).Check(claim, probe)
+}
+
+func goalOf(probe testenv.Probe) goal {
+	return func(ctx context.Context) (int, error) { return 1, probe(ctx) }
+}
+
+// Append has the reference client append n records to each partition. The consumer must get them.
+func (r *run) Append(ctx context.Context, n int) error {
+	_, err := r.appendToAll(ctx, n)
+	return err
+}
+
+// ResetWitness registers the engine's witness, after a step that had its own.
+func (r *run) ResetWitness() {
+	r.env.WitnessUnderFault("the reference client writes and reads every partition", r.witness)
+}

@@ -1,0 +1,21 @@
+package testenv
+
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does.
+// Call it after a wait that has its own rule for giving up. It checks nothing.
+func (e *Env) RecordRecovery(claim string, budget time.Duration) {
+	e.t.Helper()
+	if e.recoveryStart.IsZero() || budget <= 0 || e.failures.continued() {
+		return
+	}
+	took, budget := time.Since(e.recoveryStart), e.scaled(budget)
+	e.sayWait(evidence.Begun(claim, budget).After(took), "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.recoveryEvent)
+	if e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget) {
+		e.result.took, e.result.budget = took, budget
+	}
+}
