@@ -3,6 +3,7 @@ package framing
 import (
 	"bytes"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,8 @@ type connection struct {
 	rules *Rules
 	// foreign is set once one direction has seen bytes that are not the protocol's.
 	foreign atomic.Bool
+	// mu guards the followers and replies of both directions.
+	mu sync.Mutex
 }
 
 // direction is the filter of one direction of a connection.
@@ -22,6 +25,14 @@ type direction struct {
 	conn *connection
 	is   link.Direction
 	read Reader
+
+	opposite  *direction
+	followers []Follower
+	// replies wait for the end of the current frame.
+	replies []byte
+
+	// mu guards the remaining fields, because replies are sent from another goroutine.
+	mu   sync.Mutex
 	next func([]byte)
 	// queue is nil until the first frame is held back. From then on all bytes go through the
 	// queue, because bytes that bypass it could overtake the frames in it.
@@ -32,11 +43,18 @@ type direction struct {
 	// dropped.
 	left    int
 	swallow bool
+	// whole collects the current frame, whose type is frameType. It is nil while a frame is streamed.
+	whole     []byte
+	frameType int
+	// ended says that nothing more is passed on.
+	ended bool
 }
 
 // Pass implements link.Filter. Bytes that may pass are passed on in pieces of the size in which
 // they arrived.
 func (d *direction) Pass(data []byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if len(d.head) > 0 {
 		data = append(d.head, data...)
 		d.head = nil
@@ -61,6 +79,12 @@ func (d *direction) Pass(data []byte) {
 			n := min(d.left, len(rest))
 			d.left -= n
 			skip(n)
+			if d.whole != nil {
+				d.whole = append(d.whole, rest[:n]...)
+			}
+			if d.left == 0 {
+				d.endFrame(flush)
+			}
 			continue
 		}
 		d.swallow = false
@@ -82,17 +106,33 @@ func (d *direction) Pass(data []byte) {
 				flush()
 				d.act(rule)
 			}
+			if !d.swallow && d.wantsWhole(frame.Type) {
+				d.swallow, d.whole, d.frameType = true, []byte{}, frame.Type
+			}
 		}
 	}
 	flush()
 }
 
+// endFrame edits a collected frame, and sends the replies that have waited for its end.
+func (d *direction) endFrame(flush func()) {
+	if d.whole != nil {
+		d.edit(d.frameType, d.whole)
+		d.whole = nil
+	}
+	if replies := d.takeReplies(); replies != nil {
+		flush()
+		d.emit(replies)
+	}
+}
+
 // End implements link.Filter.
 func (d *direction) End() {
-	if len(d.head) > 0 {
-		d.emit(d.head)
-		d.head = nil
-	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.emit(d.whole)
+	d.emit(d.head)
+	d.ended = true
 	if d.queue != nil {
 		d.queue.end()
 	}
@@ -130,6 +170,9 @@ func (d *direction) done(rule *Rule) {
 }
 
 func (d *direction) emit(data []byte) {
+	if d.ended || len(data) == 0 {
+		return
+	}
 	if d.queue == nil {
 		d.next(data)
 		return

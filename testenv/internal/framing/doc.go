@@ -4,7 +4,8 @@
 // packages kafka/frames, pulsar/frames and rocketmq/frames have one each, and test this package with
 // their frames.
 //
-// Frames pass as they arrive, piece by piece: only an incomplete beginning is held back. If a
+// Frames pass as they arrive, piece by piece: only an incomplete beginning is held back, and the
+// frames that an [Editor] is to see. If a
 // connection carries something that cannot be a frame of the protocol (TLS, another protocol),
 // everything from there on passes unchanged, in both directions.
 package framing

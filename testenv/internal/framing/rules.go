@@ -36,8 +36,9 @@ type Match struct {
 
 // Action is what a rule does to a frame.
 type Action struct {
-	kind  kind
-	delay time.Duration
+	kind   kind
+	delay  time.Duration
+	editor Editor
 }
 
 type kind int
@@ -111,8 +112,9 @@ func (r *Rules) Seen(frameType int, d link.Direction) int64 {
 func (r *Rules) Inspect(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 	shared := &connection{Conn: c, rules: r}
 	readUp, readDown := r.protocol()
-	return &direction{conn: shared, is: link.Up, read: readUp, next: nextUp},
-		&direction{conn: shared, is: link.Down, read: readDown, next: nextDown}
+	u := &direction{conn: shared, is: link.Up, read: readUp, next: nextUp}
+	u.opposite = &direction{conn: shared, is: link.Down, read: readDown, next: nextDown, opposite: u}
+	return u, u.opposite
 }
 
 func (r *Rules) change(change func([]*Rule) []*Rule) {
@@ -130,13 +132,34 @@ func (r *Rules) decide(frameType int, d link.Direction) *Rule {
 	r.seen[d][frameType].Add(1)
 	var acts *Rule
 	for _, rule := range *r.active.Load() {
-		if rule.match.Type != frameType || rule.match.Direction != d {
+		if rule.match.Type != frameType || rule.match.Direction != d || rule.action.editor != nil {
 			continue
 		}
-		n := rule.matched.Add(1)
-		if acts == nil && (rule.match.Nth == 0 || rule.match.Nth == n) {
+		if rule.selects() && acts == nil {
 			acts = rule
 		}
 	}
 	return acts
+}
+
+// editors returns the rules with an editor that may still act on a frame.
+func (r *Rules) editors(frameType int, d link.Direction) (rules []*Rule) {
+	for _, rule := range *r.active.Load() {
+		m := rule.match
+		if rule.action.editor != nil && m.Type == frameType && m.Direction == d && (m.Nth == 0 || rule.Matched() < m.Nth) {
+			rules = append(rules, rule)
+		}
+	}
+	return rules
+}
+
+// selects counts a matching frame, and reports whether the rule acts on it.
+func (r *Rule) selects() bool {
+	select {
+	case <-r.removed:
+		return false
+	default:
+		n := r.matched.Add(1)
+		return r.match.Nth == 0 || r.match.Nth == n
+	}
 }

@@ -11,6 +11,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Prefix is the beginning of every setting's name.
@@ -38,6 +41,10 @@ type Settings struct {
 	Cache     string
 	BaseImage string
 	List      bool
+	// Trials has selectors with commas between them.
+	Trials      string
+	SweepBudget time.Duration
+	SweepSeed   uint64
 }
 
 // BrokerVersion is the name of a broker and a version, or an image, in the notation of its setting.
@@ -77,6 +84,9 @@ var Table = []Setting{
 	{"BROKERFAULT_CACHE", "brokerfault in the user's cache directory", "an absolute path", "where jars are kept", cache},
 	{"BROKERFAULT_BASE_IMAGE", "eclipse-temurin:17-jre", "an image reference", "the image with a Java runtime that broker images are built on", image},
 	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it", flag(func(s *Settings) *bool { return &s.List })},
+	{"BROKERFAULT_TRIALS", "those that the test names, else all", "names of trials, or patterns with *, separated by commas", "the trials that a sweep runs", trials},
+	{"BROKERFAULT_SWEEP_BUDGET", "0", "a duration of up to 24h, such as 10m", "how long a sweep keeps starting random sequences of faults, after the single faults", sweepBudget},
+	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences", sweepSeed},
 }
 
 // FromEnvironment reads the process's environment.
@@ -187,6 +197,33 @@ func scale(s *Settings, value string) error {
 	}
 	s.Scale = f
 	return nil
+}
+
+func trials(s *Settings, value string) error {
+	for selector := range strings.SplitSeq(value, ",") {
+		if err := sweep.CheckSelector(selector); err != nil {
+			return err
+		}
+	}
+	s.Trials = value
+	return nil
+}
+
+func sweepBudget(s *Settings, value string) error {
+	d, err := time.ParseDuration(value)
+	if err != nil || d < 0 || d > 24*time.Hour {
+		return errBad
+	}
+	s.SweepBudget = d
+	return nil
+}
+
+func sweepSeed(s *Settings, value string) error {
+	seed, err := strconv.ParseUint(value, 10, 64)
+	if err == nil {
+		s.SweepSeed = seed
+	}
+	return err
 }
 
 func cache(s *Settings, value string) error {

@@ -1,0 +1,137 @@
+package conformance
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// Sweep describes the sweep of one client. D is the suite's driver.
+type Sweep[D Driver] struct {
+	// Broker is "kafka", "pulsar" or "rocketmq".
+	Broker string
+	// Requests are in the order in which their trials start, so the slow ones come first.
+	Requests []Request[D]
+	// Events are faults of the cluster itself. Sequences have them as faults of the request "cluster".
+	Events []Way[D]
+	// Start starts the broker of a trial, or of the fault-free run, whose trial is nil. Each call of bind
+	// returns a driver with a new topic and group, and the client for them.
+	Start func(t testing.TB, env *testenv.Env, trial sweep.Trial) (bind func() (D, Client))
+}
+
+// Request is a request of one part of a client. A trial runs only that part, so a request that both
+// parts make has two entries, such as "producer-metadata" and "consumer-metadata".
+type Request[D Driver] struct {
+	Name string
+	// Of is Producer or Consumer.
+	Of Part
+	// Phases limits the phases of its trials. Nil is each phase in which the client makes the request.
+	Phases []sweep.Phase
+	// Count returns how many have reached the driver's links.
+	Count func(D) int
+	// Polls says that a correct client may repeat it without a pause.
+	Polls bool
+	Ways  []Way[D]
+}
+
+// Way is one way to fail.
+type Way[D Driver] struct {
+	Name string
+	// Extents are those that it has. Nil is Once and Lasting.
+	Extents []sweep.Extent
+	// Fault returns a fault that hits the first request, or all of them if the extent lasts. Its Apply
+	// must not block, and its Bites is called every few milliseconds.
+	Fault func(D, sweep.Extent) testenv.Fault
+	// Watch, if it is not nil, is called when the fault-free run begins. Its result counts the requests
+	// that can have this fault, in place of Request.Count.
+	Watch func(D) (count func() int)
+	// Exclusive says that an event hits every test on the broker.
+	Exclusive bool
+}
+
+// Cluster is the request in the name of an event.
+const Cluster = "cluster"
+
+// phasesOf has the phases of each part in the order of the fault-free run.
+var phasesOf = map[Part][]sweep.Phase{
+	Consumer: {sweep.Start, sweep.Run, sweep.Rebalance, sweep.Restart, sweep.Reconnect, sweep.Close},
+	Producer: {sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close, sweep.Transact},
+}
+
+func (w Way[D]) extents() []sweep.Extent {
+	if w.Extents == nil {
+		return []sweep.Extent{sweep.Once, sweep.Lasting}
+	}
+	return w.Extents
+}
+
+// trials returns the single-fault trials of one way in one phase.
+func (q Request[D]) trials(phase sweep.Phase, w Way[D]) (trials []sweep.Trial) {
+	if q.Phases != nil && !slices.Contains(q.Phases, phase) {
+		return nil
+	}
+	for _, extent := range w.extents() {
+		trials = append(trials, sweep.Trial{{Phase: phase, Request: q.Name, Fault: w.Name, Extent: extent}})
+	}
+	return trials
+}
+
+// possible returns the single-fault trials of a client that makes every request in every phase.
+func (s Sweep[D]) possible() (trials []sweep.Trial) {
+	for _, q := range s.Requests {
+		for _, phase := range phasesOf[q.Of] {
+			for _, w := range q.Ways {
+				trials = append(trials, q.trials(phase, w)...)
+			}
+		}
+	}
+	return trials
+}
+
+// point is a step with its entries in the table.
+type point[D Driver] struct {
+	sweep.Step
+	request Request[D]
+	way     Way[D]
+}
+
+// resolve looks up the steps of a trial, and returns the part of the client that they are about.
+func (s Sweep[D]) resolve(trial sweep.Trial) (points []point[D], part Part, err error) {
+	requests := append(slices.Clone(s.Requests), Request[D]{Name: Cluster, Ways: s.Events})
+	for _, step := range trial {
+		p := point[D]{Step: step}
+		if p.request, err = named(requests, func(q Request[D]) string { return q.Name }, step.Request); err != nil {
+			return nil, 0, fmt.Errorf("trial %s: request %w", trial, err)
+		}
+		if p.way, err = named(p.request.Ways, func(w Way[D]) string { return w.Name }, step.Fault); err != nil {
+			return nil, 0, fmt.Errorf("trial %s: fault %w", trial, err)
+		}
+		switch of := p.request.Of; {
+		case !slices.Contains(p.way.extents(), step.Extent):
+			return nil, 0, fmt.Errorf("trial %s: the extents of %s are %v", trial, step.Fault, p.way.extents())
+		case of == Either:
+		case part != Either && of != part:
+			return nil, 0, fmt.Errorf("trial %s: it mixes requests of the producer and the consumer", trial)
+		case !slices.Contains(phasesOf[of], trial[0].Phase):
+			return nil, 0, fmt.Errorf("trial %s: the phases of %s are %v", trial, step.Request, phasesOf[of])
+		default:
+			part = of
+		}
+		points = append(points, p)
+	}
+	return points, part, nil
+}
+
+func named[T any](all []T, nameOf func(T) string, name string) (none T, err error) {
+	var names []string
+	for _, one := range all {
+		if nameOf(one) == name {
+			return one, nil
+		}
+		names = append(names, nameOf(one))
+	}
+	return none, fmt.Errorf("%q is not one of %v", name, names)
+}

@@ -1,0 +1,122 @@
+package framing
+
+import (
+	"slices"
+	"time"
+)
+
+// Editor gets a whole frame, which it must not change, and returns what becomes of it. Nil passes it on.
+//
+// It calls take once it knows that its fault applies, and changes something only if take returns
+// true. That is how [Match.Nth] counts only the frames that can have the fault.
+type Editor func(frame []byte, take func() bool) *Outcome
+
+// Outcome is what becomes of a frame.
+type Outcome struct {
+	// Forward replaces the frame. Empty drops it.
+	Forward []byte
+	// Reply goes to the frame's sender, between two frames of the other direction.
+	Reply []byte
+	// Opposite and Following edit the connection's later frames of the other and of the same direction.
+	// They outlast the rule. Either may be nil.
+	Opposite, Following Follower
+	// Reset resets the connection after Forward. No later frame of this direction passes.
+	Reset bool
+}
+
+// Follower returns the replacement of a whole frame, and whether it wants no further frames.
+type Follower func(frame []byte) (forward []byte, done bool)
+
+// Edit collects each frame and hands it to an editor.
+func Edit(e Editor) Action { return Action{editor: e} }
+
+// Truncate passes on the size and the first half of a frame, and then resets its connection.
+func Truncate() Action {
+	return Edit(func(frame []byte, take func() bool) *Outcome {
+		if !take() {
+			return nil
+		}
+		return &Outcome{Forward: frame[:(SizeBytes+len(frame))/2], Reset: true}
+	})
+}
+
+// resetPause lets the receiver read the last bytes, which a reset might discard.
+const resetPause = 50 * time.Millisecond
+
+// wantsWhole reports whether a frame has to be collected before it is passed on.
+func (d *direction) wantsWhole(frameType int) bool {
+	d.conn.mu.Lock()
+	defer d.conn.mu.Unlock()
+	return len(d.followers) > 0 || d.conn.rules.editors(frameType, d.is) != nil
+}
+
+// edit passes a whole frame through the followers and the first editor that wants it.
+func (d *direction) edit(frameType int, frame []byte) {
+	if frame = d.follow(frame); len(frame) == 0 {
+		return
+	}
+	for _, rule := range d.conn.rules.editors(frameType, d.is) {
+		take := func() bool {
+			taken := rule.selects()
+			if taken {
+				d.done(rule)
+			}
+			return taken
+		}
+		if o := rule.action.editor(frame, take); o != nil {
+			d.apply(o)
+			return
+		}
+	}
+	d.emit(frame)
+}
+
+func (d *direction) follow(frame []byte) []byte {
+	d.conn.mu.Lock()
+	defer d.conn.mu.Unlock()
+	d.followers = slices.DeleteFunc(d.followers, func(f Follower) (done bool) {
+		if len(frame) > 0 {
+			frame, done = f(frame)
+		}
+		return done
+	})
+	return frame
+}
+
+func (d *direction) apply(o *Outcome) {
+	d.conn.mu.Lock()
+	if o.Following != nil {
+		d.followers = append(d.followers, o.Following)
+	}
+	if o.Opposite != nil {
+		d.opposite.followers = append(d.opposite.followers, o.Opposite)
+	}
+	d.opposite.replies = append(d.opposite.replies, o.Reply...)
+	d.conn.mu.Unlock()
+	if len(o.Forward) > 0 {
+		d.emit(o.Forward)
+	}
+	if len(o.Reply) > 0 {
+		go func() { // the other direction may be idle, or blocked by its receiver
+			d.opposite.mu.Lock()
+			defer d.opposite.mu.Unlock()
+			if d.opposite.left == 0 {
+				d.opposite.emit(d.opposite.takeReplies())
+			}
+		}()
+	}
+	if o.Reset {
+		d.put(item{do: func() {
+			time.Sleep(resetPause)
+			d.conn.Reset()
+		}})
+		d.ended = true
+	}
+}
+
+func (d *direction) takeReplies() (replies []byte) {
+	d.conn.mu.Lock()
+	defer d.conn.mu.Unlock()
+	replies, d.replies = d.replies, nil
+	return replies
+}

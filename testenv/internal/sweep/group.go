@@ -1,0 +1,42 @@
+package sweep
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Failure is a failed trial with its first failed check.
+type Failure struct {
+	Trial          Trial
+	Check, Symptom string
+}
+
+// Group joins the failures that probably have one cause: the same check fails in the same way after
+// faults of the same requests. A sequence joins the group of a failed trial that has only some of its
+// faults. Each group begins with its simplest trial.
+func Group(failures []Failure) [][]Failure {
+	var groups [][]Failure
+	for _, f := range slices.SortedFunc(slices.Values(failures), bySimplicity) {
+		i := slices.IndexFunc(groups, func(g []Failure) bool { return slices.ContainsFunc(g, f.sharesCause) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], f)
+	}
+	return groups
+}
+
+func (f Failure) sharesCause(simpler Failure) bool {
+	return f.Check == simpler.Check && f.Symptom == simpler.Symptom &&
+		(slices.EqualFunc(f.Trial, simpler.Trial, func(a, b Step) bool { return a.Request == b.Request }) ||
+			slices.ContainsFunc(f.Trial.Shorter(), func(t Trial) bool { return slices.Equal(t, simpler.Trial) }))
+}
+
+func bySimplicity(a, b Failure) int {
+	return cmp.Or(
+		len(a.Trial)-len(b.Trial),
+		slices.Index(Extents, a.Trial[0].Extent)-slices.Index(Extents, b.Trial[0].Extent),
+		slices.Index(Phases, a.Trial[0].Phase)-slices.Index(Phases, b.Trial[0].Phase),
+		cmp.Compare(a.Trial.String(), b.Trial.String()),
+	)
+}
