@@ -57,8 +57,14 @@ func (s *scene) newDriver(uses conformance.Feature) *driver {
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, refreshes := d.client, new(atomic.Bool)
 	bound := conformance.Client{Refreshes: refreshes.Load, Promises: conformance.Promises{
-		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats, AnyOrder: c.AnyOrder, Key: c.Key,
+		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats, AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
 	}}
+	if c.Transact != nil {
+		bound.Transact = func() (conformance.Transactions, error) {
+			t, err := c.Transact(d.at("producer", 1), d.topic)
+			return conformance.Transactions{Begin: t.Begin, Send: to(t.Send, d.topic), End: t.End, Close: t.Close}, err
+		}
+	}
 	if c.Produce != nil {
 		bound.Produce = func() (conformance.Send, func(), error) {
 			send, stop, err := c.Produce(d.at("producer", 1))

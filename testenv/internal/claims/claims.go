@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Subject is the client under test.
@@ -63,8 +64,8 @@ type Suite[T any] struct {
 	Run func(t testing.TB, env *testenv.Env, c Claim, with T)
 }
 
-// help has the settings with which each client passes the claims, and leads to what it fails all the same.
-const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
+// Help has the settings with which each client passes the claims, and leads to what it fails all the same.
+const Help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
 
 // brokersAtOnce is how many claims are tested at the same time that need a broker to themselves.
 const brokersAtOnce = 3
@@ -157,7 +158,7 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		Client:     subject.Client,
 		Shares:     !c.Alone,
 		Concurrent: c.Concurrent,
-		Help:       help,
+		Help:       Help,
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})
@@ -166,9 +167,8 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 
 var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// check returns the subject's name. A misspelled claim would go untested, or leave a known defect
-// unlisted, so it is an error.
-func (s Suite[T]) check(subject Subject) (string, error) {
+// CheckedName returns the name that ends the subject's case names, or an error if the subject is invalid.
+func (subject Subject) CheckedName() (string, error) {
 	name := subject.Name
 	if name == "" {
 		name = evidence.LibraryName(subject.Client.Module)
@@ -178,6 +178,16 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	}
 	if subject.Empty {
 		return "", fmt.Errorf("the client %q has no functions, so nothing would be tested: set Client.Produce or Client.Consume", name)
+	}
+	return name, nil
+}
+
+// check returns the subject's name. A misspelled claim would go untested, or leave a known bug
+// unlisted, so it is an error.
+func (s Suite[T]) check(subject Subject) (string, error) {
+	name, err := subject.CheckedName()
+	if err != nil {
+		return "", err
 	}
 	all := make([]string, len(s.Claims))
 	for i, c := range s.Claims {
@@ -190,7 +200,7 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	}
 	for _, listed := range []map[string][]testenv.Combination{subject.KnownBad, subject.KnownGood} {
 		for _, claim := range slices.Sorted(maps.Keys(listed)) {
-			if !slices.Contains(all, claim) {
+			if !slices.Contains(all, claim) && !sweep.IsKey(claim) {
 				return "", fmt.Errorf("KnownBad or KnownGood of %s lists the claim %q, which does not exist: the claims are %s", name, claim, strings.Join(all, ", "))
 			}
 		}

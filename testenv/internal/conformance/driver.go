@@ -22,7 +22,7 @@ type Driver interface {
 	CreateTopic(ctx context.Context, partitions int) error
 	// Append stores values in a partition. It is called concurrently.
 	Append(ctx context.Context, partition int, values []string) error
-	// Read returns the records of a partition, at least up to the value last.
+	// Read returns the records of a partition, at least up to the value last. It omits aborted records.
 	Read(ctx context.Context, partition int, last string) ([]Record, error)
 }
 
@@ -89,6 +89,8 @@ type Client struct {
 	// Produce and Consume are nil if the client lacks that part.
 	Produce func() (send Send, stop func(), err error)
 	Consume func(ctx context.Context, handle func(value string) error) error
+	// Transact creates a transactional producer, always with the same ID. It is nil if the client has none.
+	Transact func() (Transactions, error)
 	// Release closes what outlives producers and consumers. It may be nil.
 	Release func()
 	// Refreshes reports whether the client has adopted the claim's short metadata refresh interval.
@@ -108,6 +110,8 @@ type Promises struct {
 	IgnoresContext bool
 	// Repeats allows duplicates in the topic, and any order within one call.
 	Repeats bool
+	// ReadCommitted says that the consumer skips aborted records.
+	ReadCommitted bool
 	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.
 	AnyOrder bool
 	Key      func(value string) string

@@ -15,6 +15,7 @@ const (
 	unknown outcome = iota // pending or failed: the record may be stored or not
 	acknowledged
 	aborted
+	abandoned // its send failed in a transaction, which was then aborted
 )
 
 // entry is the history of one record. Its value is its position in the history, counted from 1.

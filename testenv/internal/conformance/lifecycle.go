@@ -16,6 +16,7 @@ func (r *run) createTopic() {
 		r.t.Fatal(err)
 	}
 	r.partitions.Store(int64(partitions))
+	r.env.Go(r.watchCommits)
 }
 
 func (r *run) startProducer() { r.producer = r.newProducer(r.runCallers) }

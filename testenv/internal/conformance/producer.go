@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -45,7 +46,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	calls, cancel := context.WithCancel(r.env.Context())
 	running, drain := context.WithCancel(calls)
 	p := &producer{drain: drain, cancel: cancel, created: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{})}
-	produce, label, n := r.client.Produce, r.owner.newInstance(), callers
+	produce, label, n := r.client.Produce, r.owner.newInstance(), r.callers
 	if produce == nil {
 		produce, label, n = r.referenceProducer, func() {}, int(r.partitions.Load())
 	} else if r.client.OneCaller {
@@ -140,6 +141,9 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 	} else {
 		size = 1 + rand.N(min(4, r.burstSize.Load()/callers))
 	}
+	if r.transactional {
+		size = max(size, 3) // so that a transaction can be torn
+	}
 	if r.impatient.Load() && rand.N(2) == 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, rand.N(4*latency))
@@ -158,6 +162,9 @@ func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 	values, began := r.history.issue(caller, size), time.Now()
 	// The client gets a copy, which it may change.
 	err := traffic.Call("Send", func() error { return send(ctx, append([]string(nil), values...)...) })
+	if errors.Is(err, errAborted) {
+		return r.call(ctx, caller, size, send)
+	}
 	if caller != reference {
 		r.pulse.record(began, err)
 	}

@@ -37,7 +37,10 @@ type run struct {
 	history history
 	owner   owner
 	aliases Aliases
-	pulse   pulse
+	callers int
+	// transactional says that the producer is Client.Transact.
+	transactional bool
+	pulse         pulse
 
 	partitions atomic.Int64 // zero until the topic exists
 	// burstSize is how many records the client sends and handles in a few seconds.
@@ -80,21 +83,28 @@ func (c Claim) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
 	case Consumer:
 		client.Produce = nil
 	}
-	if client.Produce == nil && client.Consume == nil {
+	if client.Produce == nil && client.Consume == nil && c.Needs != TransactionalProducer {
 		env.Unsupported("the client has no %s", [...]string{Either: "producer and no consumer", Producer: "producer", Consumer: "consumer"}[c.Needs])
 	}
+	r := newRun(t, env, d, client)
+	r.aliases = c.Aliases
+	if c.Needs == TransactionalProducer {
+		r.useTransactions()
+	}
+	r.Do(c.Steps...)
+	r.verify()
+}
+
+func newRun(t testing.TB, env *testenv.Env, d Driver, client Client) *run {
+	t.Helper()
 	s, err := settings.FromEnvironment()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), aliases: c.Aliases}
+	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), callers: callers}
 	r.burstSize.Store(callers)
 	r.ResetWitness()
-	env.Go(r.watchCommits)
-	for _, step := range c.Steps {
-		step(r)
-	}
-	r.verify()
+	return r
 }
 
 // limit scales the time limit of a check. The test of a deliberately faulty client may shorten it.

@@ -33,6 +33,8 @@ const (
 	Either Part = iota
 	Producer
 	Consumer
+	// TransactionalProducer is tested with the consumer, if that is read-committed.
+	TransactionalProducer
 )
 
 // Feature is something that not every client or broker version has.

@@ -31,6 +31,9 @@ func (r *run) verify() {
 	}
 	r.env.RecordCount("acknowledged", len(v.due))
 	r.apply(v, topicRules)
+	if r.transactional {
+		r.apply(v, transactionRules)
+	}
 	if r.client.Consume != nil {
 		r.verifyConsumer(v)
 	}
