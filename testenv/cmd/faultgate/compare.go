@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -130,9 +131,9 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	}
 	result.Untested = slices.Concat(sc.untested, withoutVerdict(sc, result))
 	return p.print(c, shown{
-		result: compared{result.Decision(), result, *at}, text: result.Text(), junit: junitOf(result),
-		markdown: func() string { return result.Markdown() + at.markdown() },
-		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Details: result.Details(), Report: both},
+		result: compared{result.Decision(), result, *at}, text: render.ComparisonText(result), junit: junitOf(result),
+		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },
+		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Comparison: result, Report: both},
 	}, result.ExitCode())
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
@@ -61,7 +62,7 @@ func newControls() *cobra.Command {
 				}
 			}
 			return o.print(c, shown{
-				result: controls, text: controls.Text(), markdown: controls.Markdown,
+				result: controls, text: render.ControlsText(controls), markdown: func() string { return render.ControlsMarkdown(controls) },
 				page:  &htmlreport.Page{Title: controls.Title(), Code: n, Report: report},
 				junit: func(w io.Writer) error { return junitxml.WriteControls(w, controls) },
 			}, n)

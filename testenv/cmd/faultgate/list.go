@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 func newList() *cobra.Command {
@@ -31,9 +32,9 @@ func newList() *cobra.Command {
 				return err
 			}
 			if markdown {
-				return o.print(c, shown{result: cases, text: cases.Markdown()}, gate.ExitOK)
+				return o.print(c, shown{result: cases, text: render.CatalogueMarkdown(cases)}, gate.ExitOK)
 			}
-			return o.print(c, shown{result: cases, text: cases.Text(terminalWidth(c.OutOrStdout()))}, gate.ExitOK)
+			return o.print(c, shown{result: cases, text: render.CatalogueText(cases, terminalWidth(c.OutOrStdout()))}, gate.ExitOK)
 		},
 	}
 	o.addCases(c)

@@ -32,10 +32,7 @@ func newMerge() *cobra.Command {
 					complain(c.ErrOrStderr(), errors.New(f.Output))
 				}
 			}
-			s, err := ofReport(r)
-			if err != nil {
-				return err
-			}
+			s := ofReport(r)
 			return o.print(c, s, r.ExitCode())
 		},
 	}

@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -73,10 +72,10 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	stderr := &lines{w: c.ErrOrStderr()}
+	stderr := progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
 	s := &suite.Suite{
 		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
-		Finished: (&progress{out: stderr}).tell,
+		Finished: stderr.Report,
 	}
 	_, _ = fmt.Fprintln(stderr, "find the cases and read the module versions")
 	find := s.Locate
@@ -226,16 +225,4 @@ func code(n int) error {
 		return nil
 	}
 	return exit(n)
-}
-
-// lines lets the go command's messages and our progress share a writer.
-type lines struct {
-	mu sync.Mutex
-	w  io.Writer
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.w.Write(p)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 // toStdout is the name by which a flag that takes a file means stdout.
@@ -129,16 +130,13 @@ type shown struct {
 	junit    func(io.Writer) error
 }
 
-// ofReport are the forms of a run's report.
-func ofReport(r *gate.Report) (shown, error) {
-	var text bytes.Buffer
-	if err := r.Print(&text); err != nil {
-		return shown{}, err
-	}
+// ofReport returns a run's report in every format.
+func ofReport(r *gate.Report) shown {
 	return shown{
-		result: r, text: text.String(), markdown: r.Markdown, page: &htmlreport.Page{Report: r},
-		junit: func(w io.Writer) error { return junitxml.Write(w, r) },
-	}, nil
+		result: r, text: render.ReportText(r), page: &htmlreport.Page{Report: r},
+		markdown: func() string { return render.ReportMarkdown(r) },
+		junit:    func(w io.Writer) error { return junitxml.Write(w, r) },
+	}
 }
 
 // print writes the result and ends with its code, also where something could not be

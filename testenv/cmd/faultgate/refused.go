@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 // refused writes the files that were asked for where there is no comparison, and returns the error: a file of an earlier
@@ -27,7 +28,7 @@ func (p *compare) refused(c *cobra.Command, sc *scope, at about, err error) erro
 		none.Untested = append(none.Untested, ch.untested("its cases did not run"))
 	}
 	if failure := p.write(c, shown{
-		result: compared{none.Decision(), none, at}, markdown: func() string { return none.Markdown() + at.markdown() }, junit: junitOf(none),
+		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),
 		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: gate.NewReport()},
 	}); failure != nil {
 		complain(c.ErrOrStderr(), failure)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 // report makes pages of recorded results.
@@ -61,7 +62,7 @@ func (p *report) make(c *cobra.Command, from string) error {
 	}
 	if p.markdown != "" {
 		if err := written(c, "page", p.markdown, func(w io.Writer) error {
-			_, err := io.WriteString(w, r.MarkdownPage())
+			_, err := io.WriteString(w, render.MarkdownPage(r))
 			return err
 		}); err != nil {
 			return err

@@ -96,10 +96,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	report.Shard = r.shard
 	report.Origins = []gate.Origin{originOf(c, goTestFlags, began, s.Revision())}
-	all, err := ofReport(report)
-	if err != nil {
-		return err
-	}
+	all := ofReport(report)
 	return r.print(c, all, report.ExitCode())
 }
 

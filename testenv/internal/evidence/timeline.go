@@ -10,8 +10,9 @@ import (
 
 // Timeline records events in order, with the time since its start.
 type Timeline struct {
-	mu  sync.Mutex
-	was Record
+	mu     sync.Mutex
+	was    Record
+	series Series
 }
 
 // Record is a timeline as WriteJSON writes it.

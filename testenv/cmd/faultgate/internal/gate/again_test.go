@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -49,23 +48,4 @@ func TestFailedAssertionIsToldInItsOwnWords(t *testing.T) {
 	)
 	require.Equal(t, "x_test.go:24: \n        \tError:      \tNot equal: 5 and 4", r.Cells[0].Output)
 	require.Equal(t, "go test -run T", r.Cells[0].Replay)
-}
-
-func TestReportsNameFailedChecksAndTheLibraryUnderAWrapper(t *testing.T) {
-	r := collected(
-		`{"Action":"run","Package":"p","Test":"T"}`,
-		`{"Action":"attr","Package":"p","Test":"T","Key":"case","Value":"p/t"}`,
-		`{"Action":"attr","Package":"p","Test":"T","Key":"built_on","Value":"sarama v1.60.0"}`,
-		`{"Action":"attr","Package":"p","Test":"T","Key":"failed_checks","Value":"[{\"check\":\"topic/stored\",\"symptom\":\"loss\"}]"}`,
-		`{"Action":"attr","Package":"p","Test":"T","Key":"verdict","Value":"not recovered"}`,
-		`{"Action":"fail","Package":"p","Test":"T"}`,
-	)
-	r.Cells[0].ClaimID, r.Cells[0].Subject = "t", "bus"
-	var printed strings.Builder
-	require.NoError(t, r.Print(&printed))
-	c := Compare("old", "new", r, r)
-	for _, text := range []string{printed.String(), r.Markdown(), c.Text(), c.Markdown()} {
-		require.Contains(t, text, "sarama v1.60.0")
-		require.Contains(t, text, "loss in topic/stored")
-	}
 }

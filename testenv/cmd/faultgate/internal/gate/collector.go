@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -61,12 +62,14 @@ func (c *Collector) Silent() bool {
 // Begin says that go test starts now; until a first test runs, it compiles.
 func (c *Collector) Begin() { c.began = time.Now() }
 
-// Progress is a test that ended.
+// Progress is news of a test: its end, or one of the events below.
 type Progress struct {
 	Package, Test, Result string
 	Elapsed               float64
-	// WaitsFor is set while the test goes on, and waits for this before it starts a broker.
-	WaitsFor string
+	// WaitsFor is set if the test is still running. Case is then the name of its case, if it has one.
+	WaitsFor, Case string
+	// Trials is set if the test is a sweep that is about to run this many more trials.
+	Trials int
 	// Cell is nil if the test is no case.
 	Cell *Cell
 	// BuiltOn has the versions of the clients that a wrapper is built on: "sarama v1.61.1".
@@ -142,7 +145,12 @@ func (c *Collector) event(t *test, e event) {
 		}
 		t.attrs[e.Key] = e.Value
 		if e.Key == "waits_for" && c.Finished != nil {
-			c.Finished(Progress{Package: t.pkg, Test: t.name, WaitsFor: e.Value})
+			c.Finished(Progress{Package: t.pkg, Test: t.name, Case: t.attrs["case"], WaitsFor: e.Value})
+		}
+		if e.Key == "trials" && c.Finished != nil {
+			if n, _ := strconv.Atoi(e.Value); n > 0 {
+				c.Finished(Progress{Package: t.pkg, Test: t.name, Trials: n})
+			}
 		}
 	case "artifacts":
 		t.artifacts = e.Path

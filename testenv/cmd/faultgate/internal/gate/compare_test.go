@@ -62,34 +62,6 @@ func TestChangeIsJudgedByMoreThanItsVerdicts(t *testing.T) {
 	}
 }
 
-// An upgrade is allowed although a claim fails, so the output has to say why it does.
-func TestClaimThatFailsWithBothIsExplainedUnlessItIsListed(t *testing.T) {
-	fails := Cell{Case: "orders/late", Verdict: evidence.NotRecovered, Result: failed, ReasonKind: evidence.WaitFailed, FailedWait: "it sends", Reason: "it sends: not within 5s"}
-	both := NewReport()
-	both.Cells = []Cell{fails, {Case: "orders/other", Test: "Other", Verdict: evidence.Recovered}}
-	c := Compare("base", "head", both, both)
-	const why = "orders/late: failing on both sides: the remaining checks did not run: it sends: not within 5s\n"
-	require.Equal(t, ExitOK, c.ExitCode())
-	require.Contains(t, c.Text(), why)
-	require.Contains(t, c.Markdown(), why)
-
-	both.Cells[0].Result = skipped
-	require.NotContains(t, Compare("base", "head", both, both).Text(), "not within 5s")
-}
-
-func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
-	b, h := NewReport(), NewReport()
-	b.Interrupted = true
-	b.Cells = []Cell{{Case: "orders/one", Verdict: evidence.Environment, Reason: "the test did not end"}}
-	h.Cells = []Cell{{Case: "orders/one", Verdict: evidence.NotRecovered, Result: skipped, Reason: "it stays silent"}}
-	for _, text := range []string{CompareFailures("old", "new", b, h).Text(), CompareFailures("old", "new", b, h).Markdown()} {
-		require.Contains(t, text, "orders/one: environment: the test did not end\n")
-		require.NotContains(t, text, "silent")
-		require.NotContains(t, text, "no verdict:", "the interrupt is of no single test")
-		require.Contains(t, text, "the comparison was interrupted, so this is not all")
-	}
-}
-
 func TestCaseThatCannotRunHereDoesNotDecide(t *testing.T) {
 	holds, leftOut := Cell{Case: "p/a", Test: "A", Verdict: evidence.Recovered}, Cell{Case: "p/disk", Test: "D", Verdict: evidence.NotRun, Result: skipped}
 	both := NewReport()

@@ -5,9 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/table"
-
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -122,37 +119,4 @@ func (all Controls) Title() string {
 		}
 	}
 	return fmt.Sprintf("%d of %d combinations are as listed", n, len(all))
-}
-
-// Text is a table for a terminal, with the reasons of what is not as listed below it.
-func (all Controls) Text() string {
-	return forTerminal(all.table(escape.Terminal)) + "\n" + all.reasons(line)
-}
-
-// Markdown is the same for a page.
-func (all Controls) Markdown() string {
-	text := "### " + all.Title() + "\n\n" + all.table(escape.Markdown).RenderMarkdown() + "\n"
-	if reasons := all.reasons(item); reasons != "" {
-		text += "\n" + reasons
-	}
-	return text
-}
-
-func (all Controls) table(shown func(string) string) table.Writer {
-	rows := make([][]string, len(all))
-	for i, c := range all {
-		rows[i] = each(shown, c.Case, c.At.String(), c.Listed(), c.Outcome)
-	}
-	return tableOf([]string{"case", "at", "listed as", "outcome"}, rows)
-}
-
-// reasons are those of what is not as listed, each written as a line or as an item.
-func (all Controls) reasons(written func(format string, args ...any) string) string {
-	var b strings.Builder
-	for _, c := range all {
-		if c.Outcome != AsListed {
-			b.WriteString(written("%s at %s: %s: %s", c.Case, c.At, c.Outcome, c.Reason))
-		}
-	}
-	return b.String()
 }

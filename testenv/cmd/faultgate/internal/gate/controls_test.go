@@ -47,29 +47,6 @@ func TestOnlyTheListedFailureIsAsListed(t *testing.T) {
 	}
 }
 
-// Of a test that is run several times the worst counts, whichever came last.
-func TestOneFailureOfARepeatedTestIsARegression(t *testing.T) {
-	report := func(verdicts ...evidence.Verdict) *Report {
-		r := NewReport()
-		for _, v := range verdicts {
-			r.Cells = append(r.Cells, Cell{Case: "p/c", Package: "p", Test: "T", Verdict: v})
-		}
-		return r
-	}
-	good := report(evidence.Recovered, evidence.Recovered)
-	for _, head := range []*Report{
-		report(evidence.NotRecovered, evidence.Recovered), report(evidence.Recovered, evidence.NotRecovered),
-		report(evidence.Environment, evidence.NotRecovered),
-	} {
-		c := Compare("base", "head", good, head)
-		require.Equal(t, ExitFailed, c.ExitCode())
-		require.Contains(t, c.Text(), "recovered, 2 of 2 runs")
-		require.Contains(t, c.Text(), "not recovered, 1 of 2 runs")
-	}
-	require.Equal(t, ExitEnvironment, Compare("base", "head", good, report(evidence.Recovered, evidence.Environment, evidence.Recovered)).ExitCode())
-	require.Equal(t, ExitOK, Compare("base", "head", good, good).ExitCode())
-}
-
 func TestOfSeveralRecoveriesTheSlowestCounts(t *testing.T) {
 	report := func(took ...int64) *Report {
 		r := NewReport()

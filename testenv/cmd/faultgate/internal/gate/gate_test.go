@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -140,56 +139,29 @@ func TestExitCodeOfOneCase(t *testing.T) {
 	}
 }
 
-func TestReasonsOfOneCaseSayWithWhichVersions(t *testing.T) {
-	var out strings.Builder
-	r := NewReport()
-	for _, with := range []string{"a/b v1.0.0", "a/b v1.1.0"} {
-		r.Cells = append(r.Cells, Cell{Case: "x/y", With: with, Verdict: evidence.NotRecovered, Reason: "it hangs"})
-	}
-	r.Cells = append(r.Cells, Cell{Case: "x/z", With: "a/b v1.1.0", Verdict: evidence.NotRecovered, Reason: "it hangs"})
-	require.NoError(t, r.Print(&out))
-	for _, want := range []string{"x/y with a/b v1.0.0: not recovered: it hangs\n", "x/y with a/b v1.1.0: not recovered: it hangs\n", "x/z: not recovered: it hangs\n"} {
-		assert.Contains(t, out.String(), want)
-	}
-}
-
-func TestReportTellsWhyACaseFailsThatRecovers(t *testing.T) {
-	var out strings.Builder
-	r := stream(failed, "case", "x/y", "verdict", string(evidence.Recovered), "reason", "it is listed as known-bad").Report(false)
-	require.NoError(t, r.Print(&out))
-	assert.Contains(t, out.String(), "recovered, but failed")
-	assert.Contains(t, out.String(), "x/y: recovered: it is listed as known-bad")
-}
-
 func TestUnreadableNumberIsTold(t *testing.T) {
 	r := stream(passed, "case", "x/y", "verdict", "recovered", "recovery_ms", "soon").Report(false)
 	require.Len(t, r.Environment, 1)
 	assert.Contains(t, r.Environment[0].Output, `recovery_ms is "soon"`)
 }
 
-func TestTableShowsVersionsVerdictAndTimes(t *testing.T) {
-	var b bytes.Buffer
-	require.NoError(t, collect(t, "good", "bad", "broken").Report(false).Print(&b))
-	for _, want := range []string{
-		"recovery of budget", "pulsar-client-go v0.18.0", "pulsar 3.0.2", "2.14s of 30s", "not recovered (client)", "- of 30s",
-		"listed as known-bad: not recovered in 63 s", "undefined: undefined1", "1 recovered, 1 not recovered, 2 not run; 1 other failures",
-	} {
-		assert.Contains(t, b.String(), want)
-	}
-}
-
-func TestProgressHasALineForEachFinishedTest(t *testing.T) {
-	var lines []string
-	c := collect(t)
-	c.Finished = func(p Progress) { lines = append(lines, p.String()) }
-	b, err := os.ReadFile("testdata/bad.jsonl")
-	require.NoError(t, err)
-	_, _ = c.Write(b)
-	require.Len(t, lines, 2)
-	assert.Contains(t, lines[0], "pulsarquota/self-heal, pulsar-client-go v0.18.0, pulsar 3.0.2: not recovered (client) within 30s")
-}
-
 func TestFirstLineOfABuildFailureIsTheCompilersError(t *testing.T) {
 	require.Equal(t, "orders_test.go:7:2: undefined: x", firstLine("# example.com/orders\norders_test.go:7:2: undefined: x\nFAIL\n"))
 	require.Equal(t, "its package failed", firstLine("# example.com/orders\n\n"))
+}
+
+func TestAttributesSayWhereACellsTimeWent(t *testing.T) {
+	var c Collector
+	c.Begin()
+	for _, line := range []string{
+		`{"Action":"run","Package":"p","Test":"T"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"case","Value":"p/t"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"verdict","Value":"recovered"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"spent_ms.start","Value":"1234"}`,
+		`{"Action":"pass","Package":"p","Test":"T"}`,
+	} {
+		_, _ = c.Write([]byte(line + "\n"))
+	}
+	r := c.Report(false)
+	require.Equal(t, map[string]int64{"start": 1234}, r.Cells[0].SpentMS)
 }

@@ -95,10 +95,9 @@ func TestPassingRunsDoNotEraseLoss(t *testing.T) {
 	}
 	c := Compare("old", "new", b, h)
 	require.True(t, c.Blocks())
-	for _, text := range []string{c.Text(), c.Markdown()} {
-		require.Contains(t, text, "regressed: 5 records are lost")
-		require.Contains(t, text, "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
-	}
+	text := strings.Join(c.Details(), "\n")
+	require.Contains(t, text, "regressed: 5 records are lost")
+	require.Contains(t, text, "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
 }
 
 // All 1024 sequences of five runs on each side are weighted by their probability.
@@ -134,22 +133,18 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 		c, _ := settle(".", head)
 		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
 		require.Equal(t, want, c.ExitCode())
-		for _, text := range []string{c.Text(), c.Markdown(), c.Closing()} {
+		for _, text := range []string{strings.Join(c.Details(), "\n"), c.Closing()} {
 			require.Contains(t, text, "not tested: sarama v1.0.0 to v1.1.0")
 		}
-		require.Contains(t, c.Text(), "too old")
+		require.Contains(t, strings.Join(c.Details(), "\n"), "too old")
 	}
 }
 
-func TestWarningIsShownAndNeedsABase(t *testing.T) {
+func TestWarningNeedsABase(t *testing.T) {
 	r, cell := NewReport(), runOfLetter('w')
 	cell.ClaimID, cell.Subject = "one", "bus"
 	r.Cells = []Cell{cell}
 	require.Equal(t, []string{"orders/one"}, r.Failing())
-	var text strings.Builder
-	require.NoError(t, r.Print(&text))
-	require.Contains(t, text.String(), "warning: stall in producer/closes: it hangs")
-	require.Contains(t, r.Markdown(), "producer/closes")
 }
 
 func TestInterruptedRepeatsBlockOnlyOnWhatIsCertain(t *testing.T) {

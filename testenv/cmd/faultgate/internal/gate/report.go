@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -52,6 +53,8 @@ type Cell struct {
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
 	// Warnings are the advisory checks that failed.
 	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
+	// Details explain the verdict.
+	Details evidence.Details `json:"details,omitzero"`
 	// Replay is the command that runs a failed case again.
 	Replay string `json:"replay,omitempty"`
 	// Output is the end of what a failed test has printed, where the reason is an
@@ -192,3 +195,20 @@ func (r *Report) ExitCode() int {
 	}
 	return ExitOK
 }
+
+// ClientName is the client's name as people say it.
+func (c Cell) ClientName() string { return evidence.LibraryName(c.Client) }
+
+// Version returns the client's version, and for a wrapper the libraries under it.
+func (c Cell) Version() string {
+	if c.BuiltOn == "" {
+		return c.ClientVersion
+	}
+	return strings.TrimSpace(strings.TrimPrefix(c.ClientVersion, "unversioned") + " with " + c.BuiltOn)
+}
+
+// Claimed reports whether the cell belongs to a claim grid.
+func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
+
+// TestFailed reports whether go test failed the test.
+func (c Cell) TestFailed() bool { return c.Result == failed }

@@ -147,16 +147,16 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		listing: listing{t.attrs["known_bad_at"], t.attrs["known_good_at"]},
 	}
 	var bad []Failure
-	if v := t.attrs["failed_checks"]; v != "" {
-		if err := json.Unmarshal([]byte(v), &cell.FailedChecks); err != nil {
-			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute failed_checks: %v", err)})
+	decode := func(name string, into any) {
+		if v := t.attrs[name]; v != "" {
+			if err := json.Unmarshal([]byte(v), into); err != nil {
+				bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", name, err)})
+			}
 		}
 	}
-	if v := t.attrs["warnings"]; v != "" {
-		if err := json.Unmarshal([]byte(v), &cell.Warnings); err != nil {
-			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute warnings: %v", err)})
-		}
-	}
+	decode("failed_checks", &cell.FailedChecks)
+	decode("warnings", &cell.Warnings)
+	decode("details", &cell.Details)
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
 		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -60,7 +61,7 @@ type cell struct {
 // part is a part of the time that tests took.
 type part struct{ What, Time string }
 
-func partsOf(spent []gate.Spent) []part {
+func partsOf(spent []render.Spent) []part {
 	var all []part
 	for _, s := range spent {
 		all = append(all, part{s.What, duration(s.MS)})
@@ -101,7 +102,7 @@ func cellOf(c gate.Cell, number int, dir string) *cell {
 	if c.ElapsedMS > 0 {
 		v.Elapsed = duration(c.ElapsedMS)
 	}
-	v.Times = partsOf(c.Spent())
+	v.Times = partsOf(render.SpentBy(c))
 	for _, name := range slices.Sorted(maps.Keys(c.Evidence)) {
 		v.Counts = append(v.Counts, count{strings.ReplaceAll(name, "_", " "), c.Evidence[name]})
 	}
@@ -204,3 +205,6 @@ func (c *cell) ReportedAt() string {
 	}
 	return ""
 }
+
+// Words returns the verdict as the tables show it.
+func (c *cell) Words() string { return render.Verdict(c.Cell) }

@@ -1,21 +1,24 @@
 package htmlreport
 
-import "github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+import (
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+)
 
 // claimGrid is a gate's claim grid with the cells that its verdicts lead to.
 type claimGrid struct {
-	gate.ClaimGrid
+	render.ClaimGrid
 	Rows []claimRow
 }
 
 type claimRow struct {
-	gate.ClaimRow
+	render.ClaimRow
 	Cells [][]*cell
 }
 
 func claimGrids(r *gate.Report, cells []*cell) []claimGrid {
 	var all []claimGrid
-	for _, g := range r.ClaimGrids() {
+	for _, g := range render.ClaimGrids(r) {
 		grid := claimGrid{ClaimGrid: g}
 		for _, claim := range g.Claims {
 			row := claimRow{ClaimRow: claim}

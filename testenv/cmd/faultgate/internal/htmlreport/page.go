@@ -13,6 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 // Page is what the page shows.
@@ -24,8 +25,8 @@ type Page struct {
 	Code  int
 	// Lead is a sentence below it, or empty.
 	Lead string
-	// Details are lines for the summary, such as the counts of a comparison.
-	Details []string
+	// Comparison is set if the report has the runs of a base and a head.
+	Comparison *gate.Comparison
 	// Dir is where the page will be: links to artifacts are relative to it. Empty is
 	// the current directory.
 	Dir string
@@ -109,7 +110,7 @@ func viewOf(p Page, dir string) view {
 	}
 	end := conclusions[p.Code]
 	v := view{
-		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Details: p.Details, Made: p.Made, Times: partsOf(r.Spent()),
+		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Details: p.details(), Made: p.Made, Times: partsOf(render.TotalSpent(r)),
 		Interrupted: r.Interrupted, Origins: r.Origins, Failures: r.Failures, Environment: r.Environment,
 	}
 	counts := map[gate.Outcome]int{}
@@ -169,4 +170,11 @@ func sections(cells []*cell) []section {
 		all = append(all, *byName[name])
 	}
 	return all
+}
+
+func (p Page) details() []string {
+	if p.Comparison == nil {
+		return nil
+	}
+	return p.Comparison.Details()
 }

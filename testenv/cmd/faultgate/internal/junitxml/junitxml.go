@@ -14,6 +14,7 @@ import (
 	"github.com/jstemmer/go-junit-report/v2/junit"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 // Write writes the report.
@@ -117,7 +118,7 @@ func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsui
 
 func testcase(c gate.Cell) junit.Testcase {
 	t := junit.Testcase{Name: c.Case, Classname: c.Package, Time: seconds(c.ElapsedMS), SystemOut: &junit.Output{Data: legal(details(c))}}
-	result := &junit.Result{Message: c.Words(), Type: string(c.Verdict), Data: legal(c.Reason)}
+	result := &junit.Result{Message: render.Verdict(c), Type: string(c.Verdict), Data: legal(c.Reason)}
 	if c.Reason != "" {
 		result.Message += ": " + c.Reason
 	}
@@ -162,7 +163,7 @@ func details(c gate.Cell) string {
 // verdictOf returns the verdict, and the recovery time if there is one.
 func verdictOf(c gate.Cell) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "verdict: %s\n", c.Words())
+	fmt.Fprintf(&b, "verdict: %s\n", render.Verdict(c))
 	if c.RecoveryMS != nil {
 		fmt.Fprintf(&b, "recovery_ms: %d\n", *c.RecoveryMS)
 	}

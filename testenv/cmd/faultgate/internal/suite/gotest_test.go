@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -47,9 +47,7 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 		assert.Equal(t, evidence.Environment, c.Verdict)
 	}
 	assert.Equal(t, gate.ExitEnvironment, r.ExitCode())
-	var b bytes.Buffer
-	require.NoError(t, r.Print(&b))
-	assert.Contains(t, b.String(), "interrupted")
+	assert.Contains(t, render.ReportText(r), "interrupted")
 }
 
 func TestPackagesGetAnHourUnlessGOFLAGSSetsALimit(t *testing.T) {
@@ -61,7 +59,7 @@ func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	var lines []string
 	// The upgrade changes the clients of two brokers, and the wrapper is one of Kafka.
 	set := Set{Clients: []Client{{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"}}}
-	tell := set.namingBuiltOn(func(p gate.Progress) { lines = append(lines, p.String()) })
+	tell := set.namingBuiltOn(func(p gate.Progress) { lines = append(lines, render.ProgressLine(p)) })
 	for _, client := range []string{"github.com/orders/bus", "github.com/IBM/sarama"} {
 		tell(gate.Progress{Result: "pass", Cell: &gate.Cell{Case: "bus/restart", Client: client, ClientVersion: "v1.0.0", Broker: "kafka", Verdict: evidence.Recovered}})
 	}

@@ -5,47 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/jedib0t/go-pretty/v6/table"
-
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 )
 
-// Text is the comparison for a terminal.
-func (c *Comparison) Text() string {
-	var b strings.Builder
-	b.WriteString(line("%s", c.Title()) + "\n")
-	if len(c.Changes) > 0 {
-		b.WriteString(forTerminal(c.table(escape.Terminal)) + "\n\n")
-	}
-	for _, detail := range c.Details() {
-		b.WriteString(line("%s", detail))
-	}
-	b.WriteString(list("no verdict", c.Other))
-	b.WriteString(line("%s", c.Closing()))
-	return b.String()
-}
-
-// Markdown is the comparison for a pull request.
-func (c *Comparison) Markdown() string {
-	var b strings.Builder
-	b.WriteString("### " + escape.Markdown(c.Title()) + "\n\n")
-	if len(c.Changes) > 0 {
-		b.WriteString(c.table(escape.Markdown).RenderMarkdown() + "\n\n")
-	}
-	for _, detail := range c.Details() {
-		b.WriteString(item("%s", detail))
-	}
-	for _, f := range c.Other {
-		b.WriteString(item("%s\n%s", f.heading("no verdict"), f.Output))
-	}
-	b.WriteString("\n" + escape.Markdown(c.Closing()) + "\n")
-	return b.String()
-}
-
-// item is one of a list in Markdown.
-func item(format string, args ...any) string {
-	return "- " + escape.Markdown(strings.TrimSpace(fmt.Sprintf(format, args...))) + "\n"
+// Title is the decision, and on what.
+func (c *Comparison) Title() string {
+	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
 }
 
 // Details returns a line for each untested client, each reason, and each count of a failed check.
@@ -84,39 +48,6 @@ func (ch Change) Label() Kind {
 		return flaky
 	}
 	return ch.Kind
-}
-
-// Title is the decision, and on what.
-func (c *Comparison) Title() string {
-	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
-}
-
-func (c *Comparison) table(shown func(string) string) table.Writer {
-	rows := make([][]string, len(c.Changes))
-	for i, ch := range c.Changes {
-		rows[i] = each(shown, string(ch.Label()), ch.Case, ch.broker(), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns))
-	}
-	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
-}
-
-func (ch Change) broker() string {
-	for _, c := range []*Cell{ch.Head, ch.Base} {
-		if c != nil {
-			return version(c.Broker, c.BrokerVersion)
-		}
-	}
-	return ""
-}
-
-func verdictOf(c *Cell, runs Runs) string {
-	if c == nil {
-		return "did not run"
-	}
-	words := strings.TrimSpace(c.Words() + " " + c.recovery())
-	if runs.All > 1 {
-		words += fmt.Sprintf(", %d of %d runs", runs.Worst, runs.All)
-	}
-	return words
 }
 
 // Reason is that of head, else that of base. Where one side has no verdict, its reason comes first.

@@ -1,8 +1,10 @@
-package gate
+package render
 
 import (
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 )
 
 // phases are the parts of a test's time, in their order, and what people call them.
@@ -22,17 +24,17 @@ type Spent struct {
 	MS   int64
 }
 
-// Spent says where the time of the cell's test went; nothing if the test does not say.
-func (c Cell) Spent() []Spent {
+// SpentBy says where the time of the cell's test went; nothing if the test does not say.
+func SpentBy(c gate.Cell) []Spent {
 	if len(c.SpentMS) == 0 {
 		return nil
 	}
 	return parts(c.SpentMS)
 }
 
-// Spent says where the time of all cells went, summed up over tests that ran side by side,
+// TotalSpent says where the time of all cells went, summed up over tests that ran side by side,
 // and how long they took to build; nothing if no cell says.
-func (r *Report) Spent() []Spent {
+func TotalSpent(r *gate.Report) []Spent {
 	sums := map[string]int64{}
 	for _, c := range r.Cells {
 		for name, ms := range c.SpentMS {
@@ -53,10 +55,10 @@ func parts(of map[string]int64) []Spent {
 	return all
 }
 
-// spent is Spent in a line; "" if no cell says.
-func (r *Report) spent() string {
+// spentLine is Spent in a line; "" if no cell says.
+func spentLine(r *gate.Report) string {
 	var words []string
-	for _, s := range r.Spent() {
+	for _, s := range TotalSpent(r) {
 		words = append(words, s.What+" "+seconds(s.MS))
 	}
 	if len(words) == 0 {

@@ -1,4 +1,4 @@
-package gate
+package render
 
 import (
 	"fmt"
@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // claimed is a cell of a suite of claims.
-func claimed(id, subject, version, broker string) Cell {
-	return Cell{
+func claimed(id, subject, version, broker string) gate.Cell {
+	return gate.Cell{
 		Case: "clients/" + id + "/" + subject, ClaimID: id, Claim: "the client survives " + id, Subject: subject,
 		Client: "example.com/" + subject, ClientVersion: version, Broker: "kafka", BrokerVersion: broker,
 		Verdict: evidence.Recovered, Result: passed, RecoveryMS: new(int64(5300)), BudgetMS: new(int64(30_000)),
@@ -21,10 +22,10 @@ func claimed(id, subject, version, broker string) Cell {
 }
 
 func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
-	r := NewReport()
+	r := gate.NewReport()
 	notRun := claimed("transactions", "kafka-go", "v0.4.51", "")
 	notRun.Verdict, notRun.RecoveryMS, notRun.BudgetMS = evidence.NotRun, nil, nil
-	r.Cells = []Cell{
+	r.Cells = []gate.Cell{
 		{Case: "kafkatxn/hanging", Broker: "kafka", BrokerVersion: "3.9.2"}, // of no suite
 		claimed("leader-killed", "sarama", "v1.62.0", "3.9.2"),
 		claimed("leader-killed", "sarama", "v1.9.0", "3.9.2"),
@@ -44,22 +45,22 @@ func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
 			{"bad-name", "the client survives bad-name", [][]int{nil, {4}}},
 			{"transactions", "the client survives transactions", [][]int{{6}, nil}},
 		}},
-	}, r.ClaimGrids(), "what did not run has no broker version, and is in each grid")
+	}, ClaimGrids(r), "what did not run has no broker version, and is in each grid")
 	inContainers := claimed("transactions", "kafka-go", "v0.4.51", "3.9.2")
 	inContainers.Runtime = "container"
 	r.Cells = append(r.Cells, inContainers)
-	require.Equal(t, [][]int{{7}, nil, nil}, r.ClaimGrids()[0].Claims[1].Cells, "it ran in containers")
+	require.Equal(t, [][]int{{7}, nil, nil}, ClaimGrids(r)[0].Claims[1].Cells, "it ran in containers")
 
 	r.Cells = r.Cells[:1]
-	require.Empty(t, r.ClaimGrids())
+	require.Empty(t, ClaimGrids(r))
 
 	// A test that did not run reported neither version.
-	entry := Entry{Case: "clients/bad-name/sarama", ClaimID: "bad-name", Subject: "sarama", Client: "example.com/sarama", Broker: "kafka"}
-	r.Cells = []Cell{entry.without("TestSarama/bad-name", "the run was cut off"), claimed("leader-killed", "sarama", "v1.62.0", "3.9.2")}
+	absent := gate.Cell{Case: "clients/bad-name/sarama", ClaimID: "bad-name", Subject: "sarama", Client: "example.com/sarama", Broker: "kafka", Verdict: evidence.Environment}
+	r.Cells = []gate.Cell{absent, claimed("leader-killed", "sarama", "v1.62.0", "3.9.2")}
 	require.Equal(t, []ClaimGrid{{"kafka", "3.9.2", []Subject{sarama}, []ClaimRow{
 		{"bad-name", "", [][]int{{0}}}, {"leader-killed", "the client survives leader-killed", [][]int{{1}}},
-	}}}, r.ClaimGrids())
-	require.Contains(t, r.Markdown(), "| bad-name | [! no verdict](#bad-name-sarama-v1620-on-kafka-392) |")
+	}}}, ClaimGrids(r))
+	require.Contains(t, ReportMarkdown(r), "| bad-name | [! no verdict](#bad-name-sarama-v1620-on-kafka-392) |")
 }
 
 func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
@@ -69,17 +70,17 @@ func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
 	hangs.Helps, hangs.Reported = "list the addresses in another order", "https://example.com/issues/1"
 	notRun := claimed("transactions", "kafka-go", "v0.4.51", "3.9.2")
 	notRun.Verdict, notRun.RecoveryMS, notRun.BudgetMS, notRun.Reason, notRun.Result = evidence.NotRun, nil, nil, "kafka-go has no transactions", skipped
-	r := NewReport()
+	r := gate.NewReport()
 	wrapped := claimed("coordinator-hangs", "our-bus", "v1.22.3", "3.9.2")
 	wrapped.Client, wrapped.RecoveryMS = "example.com/franz-go", new(int64(47))
-	r.Cells = []Cell{hangs, claimed("coordinator-hangs", "franz-go", "v1.22.3", "3.9.2"), notRun, wrapped}
-	own := Origin{
+	r.Cells = []gate.Cell{hangs, claimed("coordinator-hangs", "franz-go", "v1.22.3", "3.9.2"), notRun, wrapped}
+	own := gate.Origin{
 		Started: time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC), Command: "go tool faultgate run -own", Machine: "linux/amd64, 2 processors", Revision: "0123456789ab",
 	}
 	later := own
 	later.Started, later.Command = own.Started.Add(time.Hour), "go tool faultgate run"
-	r.Origins = []Origin{own, later}
-	page := r.MarkdownPage()
+	r.Origins = []gate.Origin{own, later}
+	page := MarkdownPage(r)
 	for _, want := range []string{
 		"# Which clients survive what\n",
 		"2026-01-31", "```sh\ngo tool faultgate run -own\ngo tool faultgate run\n```\n", "linux/amd64, 2 processors", "0123456789ab",
@@ -104,28 +105,28 @@ func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
 		"| ✓ 5.3s of 30s, [not always](#coordinator-hangs-franz-go-v1223-on-kafka-392) |",
 		"\n### coordinator-hangs: franz-go v1.22.3 on kafka 3.9.2\n\n- **Why:** asks any address\n- **Fails in some runs only:** it reads\n",
 	} {
-		assert.Contains(t, r.MarkdownPage(), want)
+		assert.Contains(t, MarkdownPage(r), want)
 	}
 
-	r.Cells = append(r.Cells, on("3.9.2"))
-	assert.Contains(t, r.Markdown(), "| case |")
-	assert.Contains(t, r.Markdown(), "| kafkatxn/one |")
-	assert.NotContains(t, r.Markdown(), "# Which", "a summary has other titles above it")
+	r.Cells = append(r.Cells, gate.Cell{Case: "kafkatxn/one", Verdict: evidence.Recovered})
+	assert.Contains(t, ReportMarkdown(r), "| case |")
+	assert.Contains(t, ReportMarkdown(r), "| kafkatxn/one |")
+	assert.NotContains(t, ReportMarkdown(r), "# Which", "a summary has other titles above it")
 }
 
 // BenchmarkClaimPage has its time grow with the cells, not with their square.
 func BenchmarkClaimPage(b *testing.B) {
 	for _, claims := range []int{1_000, 10_000} {
 		b.Run(fmt.Sprintf("claims=%d", claims), func(b *testing.B) {
-			r := NewReport()
+			r := gate.NewReport()
 			for i := range claims {
 				for _, client := range []string{"franz-go", "kafka-go", "sarama"} {
 					r.Cells = append(r.Cells, claimed(fmt.Sprintf("claim-%d", i), client, "v1.0.0", "3.9.2"))
 				}
 			}
 			for b.Loop() {
-				require.Len(b, r.ClaimGrids()[0].Claims, claims)
-				r.MarkdownPage()
+				require.Len(b, ClaimGrids(r)[0].Claims, claims)
+				MarkdownPage(r)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package gate
+package render
 
 import (
 	"fmt"
@@ -7,14 +7,15 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // MarkdownPage returns Markdown as a page of its own, with a title, and with the commands that the
 // report comes from.
-func (r *Report) MarkdownPage() string {
+func MarkdownPage(r *gate.Report) string {
 	var b strings.Builder
-	if slices.ContainsFunc(r.Cells, Cell.Claimed) {
+	if slices.ContainsFunc(r.Cells, gate.Cell.Claimed) {
 		b.WriteString("# Which clients survive what\n\n" +
 			"Each client is held to the same claims on real brokers: a fault is injected, and the client has to go on by itself.\n" +
 			"✓ has the time of the recovery and its budget. ✗ names who is at fault, and leads to what was seen, why, and what helps.\n\n")
@@ -33,13 +34,13 @@ func (r *Report) MarkdownPage() string {
 	for _, head := range heads {
 		b.WriteString(head + "\n\n" + escape.CodeBlock("sh", strings.Join(commands[head], "\n")) + "\n\n")
 	}
-	return b.String() + r.Markdown()
+	return b.String() + ReportMarkdown(r)
 }
 
 // claimsMarkdown returns the claim grids, each with what did not hold, or nothing.
-func (r *Report) claimsMarkdown() string {
+func claimsMarkdown(r *gate.Report) string {
 	var b strings.Builder
-	for _, g := range r.ClaimGrids() {
+	for _, g := range ClaimGrids(r) {
 		head := []string{"claim"}
 		for _, client := range g.Clients {
 			head = append(head, escape.Markdown(client.String()))
@@ -50,13 +51,13 @@ func (r *Report) claimsMarkdown() string {
 			for at, cells := range claim.Cells {
 				var words []string
 				for _, n := range cells {
-					words = append(words, r.Cells[n].inClaimGrid(g.failure(claim, at)))
+					words = append(words, inClaimGrid(r.Cells[n], g.failure(claim, at)))
 				}
 				rows[i] = append(rows[i], strings.Join(words, "<br>"))
 			}
 		}
 		fmt.Fprintf(&b, "## %s\n\n%s\n\n", escape.Markdown(g.Title()), tableOf(head, rows).RenderMarkdown())
-		b.WriteString(g.texts() + r.notRun(g) + r.failures(g))
+		b.WriteString(g.texts() + notRun(r, g) + failures(r, g))
 	}
 	return b.String()
 }
@@ -76,24 +77,24 @@ func (g ClaimGrid) texts() string {
 }
 
 // inClaimGrid returns a cell's verdict as Markdown, with a link to the section of a failure.
-func (c Cell) inClaimGrid(section string) string {
+func inClaimGrid(c gate.Cell, section string) string {
 	switch {
 	case c.Verdict == evidence.NotRun:
 		return "– not run"
 	case c.Verdict == evidence.Environment:
 		return fmt.Sprintf("[! no verdict](#%s)", anchor(section))
-	case !c.survived():
-		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(strings.TrimSuffix(c.Words(), ", as listed")), anchor(section))
+	case !survived(c):
+		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(strings.TrimSuffix(Verdict(c), ", as listed")), anchor(section))
 	case len(c.Warnings) > 0:
 		return fmt.Sprintf("✓ [with warnings](#%s)", anchor(section))
 	case c.RecoveryMS != nil && c.BudgetMS != nil:
-		return fmt.Sprintf("✓ %s of %s", brief(*c.RecoveryMS), brief(*c.BudgetMS)) + c.atTimes(section)
+		return fmt.Sprintf("✓ %s of %s", brief(*c.RecoveryMS), brief(*c.BudgetMS)) + flakyLink(c, section)
 	}
-	return "✓ " + string(c.Verdict) + c.atTimes(section)
+	return "✓ " + string(c.Verdict) + flakyLink(c, section)
 }
 
-// atTimes says of a claim that held that it does not always, with a link to the section on that.
-func (c Cell) atTimes(section string) string {
+// flakyLink says of a claim that held that it does not always, with a link to the section on that.
+func flakyLink(c gate.Cell, section string) string {
 	if c.Sometimes == "" {
 		return ""
 	}
@@ -101,8 +102,8 @@ func (c Cell) atTimes(section string) string {
 }
 
 // survived reports whether the claim held, also where it was listed as one that does not.
-func (c Cell) survived() bool {
-	return c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
+func survived(c gate.Cell) bool {
+	return c.Verdict == evidence.Recovered && (!c.TestFailed() || c.ReasonKind == evidence.HoldsThoughListed)
 }
 
 // failure is the title of the section about what a client did not hold.
@@ -111,18 +112,18 @@ func (g ClaimGrid) failure(claim ClaimRow, client int) string {
 }
 
 // failures returns a section for each claim that a client did not hold, or does not always.
-func (r *Report) failures(g ClaimGrid) string {
+func failures(r *gate.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {
 			failed := slices.DeleteFunc(slices.Clone(cells), func(n int) bool {
-				return r.Cells[n].survived() && r.Cells[n].Sometimes == "" && len(r.Cells[n].Warnings) == 0 || r.Cells[n].Verdict == evidence.NotRun
+				return survived(r.Cells[n]) && r.Cells[n].Sometimes == "" && len(r.Cells[n].Warnings) == 0 || r.Cells[n].Verdict == evidence.NotRun
 			})
 			for i, n := range failed {
 				if i == 0 {
 					fmt.Fprintf(&b, "### %s\n\n", escape.Markdown(g.failure(claim, at)))
 				}
-				b.WriteString(r.Cells[n].account() + "\n")
+				b.WriteString(account(r.Cells[n]) + "\n")
 			}
 		}
 	}
@@ -130,7 +131,7 @@ func (r *Report) failures(g ClaimGrid) string {
 }
 
 // account returns what was seen, why, and what helps.
-func (c Cell) account() string {
+func account(c gate.Cell) string {
 	var b strings.Builder
 	for _, item := range []struct{ name, text string }{
 		{"What was seen", escape.Markdown(c.Reason)}, {"Why", escape.Markdown(c.KnownBad)},
@@ -146,7 +147,7 @@ func (c Cell) account() string {
 }
 
 // notRun lists the claims that did not run, with the reasons.
-func (r *Report) notRun(g ClaimGrid) string {
+func notRun(r *gate.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {

@@ -1,4 +1,4 @@
-package gate
+package render
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -22,7 +23,7 @@ type Subject struct{ Name, Module, Version string }
 
 // String is "sarama v1.62.0", or "our-bus (sarama v1.62.0)" for a wrapper.
 func (s Subject) String() string {
-	library := Cell{Client: s.Module}.ClientName()
+	library := gate.Cell{Client: s.Module}.ClientName()
 	if library == "" || library == s.Name {
 		return version(s.Name, s.Version)
 	}
@@ -41,14 +42,11 @@ type ClaimRow struct {
 // Title is "kafka 3.9.2".
 func (g ClaimGrid) Title() string { return version(g.Broker, g.BrokerVersion) }
 
-// Claimed reports whether the cell belongs to a claim grid.
-func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
-
-func (c Cell) subject() Subject { return Subject{c.Subject, c.Client, c.Version()} }
+func subjectOf(c gate.Cell) Subject { return Subject{c.Subject, c.Client, c.Version()} }
 
 // ClaimGrids returns a grid for each version of a broker. A cell without a broker version, as of a
 // claim that does not apply to a client, is in all grids of its broker.
-func (r *Report) ClaimGrids() []ClaimGrid {
+func ClaimGrids(r *gate.Report) []ClaimGrid {
 	type brokerVersion struct{ broker, version string }
 	cells, hasVersion := map[brokerVersion][]int{}, map[string]bool{}
 	for i, c := range r.Cells {
@@ -68,17 +66,17 @@ func (r *Report) ClaimGrids() []ClaimGrid {
 		case hasVersion[of.broker]:
 			continue
 		}
-		grids = append(grids, r.claimGrid(of.broker, of.version, own))
+		grids = append(grids, claimGrid(r, of.broker, of.version, own))
 	}
 	slices.SortFunc(grids, func(a, b ClaimGrid) int {
-		return cmp.Or(strings.Compare(a.Broker, b.Broker), ByVersion(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.BrokerVersion, b.BrokerVersion))
+		return cmp.Or(strings.Compare(a.Broker, b.Broker), gate.ByVersion(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.BrokerVersion, b.BrokerVersion))
 	})
 	return grids
 }
 
 // thatRan leaves out what did not run if another cell did: a claim may need containers, and have run
 // in these as well.
-func thatRan(cells []Cell, some []int) []int {
+func thatRan(cells []gate.Cell, some []int) []int {
 	notRun := func(n int) bool { return cells[n].Verdict == evidence.NotRun }
 	if slices.ContainsFunc(some, func(n int) bool { return !notRun(n) }) {
 		return slices.DeleteFunc(some, notRun)
@@ -87,7 +85,7 @@ func thatRan(cells []Cell, some []int) []int {
 }
 
 // claimGrid returns the grid of some cells, given by their indexes in the report's order.
-func (r *Report) claimGrid(broker, brokerVersion string, own []int) ClaimGrid {
+func claimGrid(r *gate.Report, broker, brokerVersion string, own []int) ClaimGrid {
 	g := ClaimGrid{Broker: broker, BrokerVersion: brokerVersion}
 	versionless := func(s Subject) Subject { return Subject{Name: s.Name, Module: s.Module} }
 
@@ -95,7 +93,7 @@ func (r *Report) claimGrid(broker, brokerVersion string, own []int) ClaimGrid {
 	for _, n := range own {
 		c := r.Cells[n]
 		texts[c.ClaimID] = cmp.Or(texts[c.ClaimID], c.Claim)
-		if client := versionless(c.subject()); !slices.Contains(versions[client], c.Version()) {
+		if client := versionless(subjectOf(c)); !slices.Contains(versions[client], c.Version()) {
 			versions[client] = append(versions[client], c.Version())
 		}
 	}
@@ -108,7 +106,7 @@ func (r *Report) claimGrid(broker, brokerVersion string, own []int) ClaimGrid {
 		}
 	}
 	slices.SortFunc(g.Clients, func(a, b Subject) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), ByVersion(a.Version, b.Version), strings.Compare(a.Version, b.Version))
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), gate.ByVersion(a.Version, b.Version), strings.Compare(a.Version, b.Version))
 	})
 	columns := map[Subject][]int{}
 	for i, s := range g.Clients {
@@ -125,7 +123,7 @@ func (r *Report) claimGrid(broker, brokerVersion string, own []int) ClaimGrid {
 	}
 	for _, n := range own {
 		row := g.Claims[rows[r.Cells[n].ClaimID]]
-		for _, at := range columns[r.Cells[n].subject()] {
+		for _, at := range columns[subjectOf(r.Cells[n])] {
 			row.Cells[at] = append(row.Cells[at], n)
 		}
 	}

@@ -1,4 +1,4 @@
-package gate
+package render
 
 import (
 	"strings"
@@ -6,26 +6,28 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 )
 
-func listedCases() Catalogue {
-	return Catalogue{
+func listedCases() gate.Catalogue {
+	return gate.Catalogue{
 		{
 			Case: "kafkatxn/unconfirmed-commit-same-client", Claim: "a client whose commit was unconfirmed and then aborted commits the next transaction",
-			KnownBad:  []Combination{{Client: "v1.22.3", Broker: "3.5.1", Open: "there"}, {Client: "v1.22.3", Broker: "3.9.2"}},
-			KnownGood: []Combination{{Client: "v1.22.3", Broker: "4.4.0"}}, Issue: "https://github.com/twmb/franz-go/issues/855",
+			KnownBad:  []gate.Combination{{Client: "v1.22.3", Broker: "3.5.1", Open: "there"}, {Client: "v1.22.3", Broker: "3.9.2"}},
+			KnownGood: []gate.Combination{{Client: "v1.22.3", Broker: "4.4.0"}}, Issue: "https://github.com/twmb/franz-go/issues/855",
 		},
 		{Case: "kafkatxn/zombie", Claim: "a zombie is fenced with a typed error"},
 	}
 }
 
 func TestListIsNotWiderThanItsTerminal(t *testing.T) {
-	unlimited := listedCases().Text(0)
+	unlimited := CatalogueText(listedCases(), 0)
 	natural := text.LongestLineLen(unlimited)
 	require.Greater(t, natural, 200)
-	require.Equal(t, unlimited, listedCases().Text(natural), "what fits stays as it is")
+	require.Equal(t, unlimited, CatalogueText(listedCases(), natural), "what fits stays as it is")
 	for width := natural - 1; width >= 61; width-- {
-		shown := listedCases().Text(width)
+		shown := CatalogueText(listedCases(), width)
 		require.LessOrEqual(t, text.LongestLineLen(shown), width, shown)
 		require.Contains(t, shown, "kafkatxn/unconfirmed-commit-same-client", "a name is not broken")
 		words := strings.FieldsFunc(shown, func(r rune) bool { return strings.ContainsRune(" \n│─┌┐└┘├┤┬┴┼", r) })
@@ -45,6 +47,6 @@ func TestListInANarrowTerminalHasAParagraphForEachCase(t *testing.T) {
   report: https://github.com/twmb/franz-go/issues/855
 kafkatxn/zombie
   a zombie is fenced with a typed error
-`, listedCases().Text(60))
-	require.Contains(t, listedCases().Text(30), "\n  report: https://github.com/twmb/franz-go/issues/855\n", "an address is not broken")
+`, CatalogueText(listedCases(), 60))
+	require.Contains(t, CatalogueText(listedCases(), 30), "\n  report: https://github.com/twmb/franz-go/issues/855\n", "an address is not broken")
 }

@@ -1,4 +1,4 @@
-package gate
+package render
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 )
 
 // narrowest is how few characters a column of sentences can be read in.
@@ -14,23 +15,23 @@ const narrowest = 24
 
 var catalogueHead = []string{"case", "claim", "known-bad", "known-good", "report"}
 
-// row is for the terminal, or with the functions for Markdown for a page, where the report
+// entryRow is for the terminal, or with the functions for Markdown for a page, where the report
 // is a link.
-func (e Entry) row(shown, link func(string) string) []string {
+func entryRow(e gate.Entry, shown, link func(string) string) []string {
 	return []string{shown(e.Case), shown(e.Claim), shown(joined(e.KnownBad)), shown(joined(e.KnownGood)), link(e.Issue)}
 }
 
-func (e Entry) terminalRow() []string { return e.row(escape.Terminal, escape.Terminal) }
+func terminalRow(e gate.Entry) []string { return entryRow(e, escape.Terminal, escape.Terminal) }
 
-// Text is the catalogue for a terminal of so many characters a line; 0 is for no terminal,
+// CatalogueText is the catalogue for a terminal of so many characters a line; 0 is for no terminal,
 // where a line has no end. A table that would be wider has its cells broken into lines,
 // but for the names of the cases. Where that leaves no room, each case is a paragraph.
-func (c Catalogue) Text(width int) string {
-	t := c.table(escape.Terminal, escape.Terminal)
+func CatalogueText(c gate.Catalogue, width int) string {
+	t := catalogueTable(c, escape.Terminal, escape.Terminal)
 	if width > 0 {
-		most := c.columnWidth(width)
+		most := columnWidth(c, width)
 		if most < narrowest {
-			return c.paragraphs(width)
+			return paragraphs(c, width)
 		}
 		var columns []table.ColumnConfig
 		for _, name := range catalogueHead[1:] {
@@ -43,14 +44,14 @@ func (c Catalogue) Text(width int) string {
 
 // columnWidth is how wide a column beside the first may be, so that the table is not
 // wider than the terminal.
-func (c Catalogue) columnWidth(terminal int) int {
+func columnWidth(c gate.Catalogue, terminal int) int {
 	natural := make([]int, len(catalogueHead))
 	for i, name := range catalogueHead {
 		natural[i] = text.StringWidth(name)
 	}
 	widest := 0
 	for _, e := range c {
-		for i, cell := range e.terminalRow() {
+		for i, cell := range terminalRow(e) {
 			natural[i] = max(natural[i], text.StringWidth(cell))
 			widest = max(widest, natural[i])
 		}
@@ -70,11 +71,11 @@ func (c Catalogue) columnWidth(terminal int) int {
 
 // paragraphs is the catalogue without columns. What is copied from a terminal, a name or
 // an address, is not broken.
-func (c Catalogue) paragraphs(width int) string {
+func paragraphs(c gate.Catalogue, width int) string {
 	var b strings.Builder
 	for _, e := range c {
 		b.WriteString(line("%s", e.Case))
-		for i, cell := range e.terminalRow()[1:] {
+		for i, cell := range terminalRow(e)[1:] {
 			switch name := catalogueHead[i+1]; {
 			case cell == "":
 				continue
@@ -92,20 +93,20 @@ func (c Catalogue) paragraphs(width int) string {
 	return b.String()
 }
 
-// Markdown is the catalogue for a page.
-func (c Catalogue) Markdown() string {
-	return c.table(escape.Markdown, escape.Link).RenderMarkdown() + "\n"
+// CatalogueMarkdown is the catalogue for a page.
+func CatalogueMarkdown(c gate.Catalogue) string {
+	return catalogueTable(c, escape.Markdown, escape.Link).RenderMarkdown() + "\n"
 }
 
-func (c Catalogue) table(shown, link func(string) string) table.Writer {
+func catalogueTable(c gate.Catalogue, shown, link func(string) string) table.Writer {
 	rows := make([][]string, len(c))
 	for i, e := range c {
-		rows[i] = e.row(shown, link)
+		rows[i] = entryRow(e, shown, link)
 	}
 	return tableOf(catalogueHead, rows)
 }
 
-func joined(all []Combination) string {
+func joined(all []gate.Combination) string {
 	words := make([]string, len(all))
 	for i, c := range all {
 		words[i] = c.String()

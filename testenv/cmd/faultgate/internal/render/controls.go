@@ -1,0 +1,43 @@
+package render
+
+import (
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+// ControlsText is a table for a terminal, with the reasons of what is not as listed below it.
+func ControlsText(all gate.Controls) string {
+	return forTerminal(controlsTable(all, escape.Terminal)) + "\n" + controlReasons(all, line)
+}
+
+// ControlsMarkdown is the same for a page.
+func ControlsMarkdown(all gate.Controls) string {
+	text := "### " + all.Title() + "\n\n" + controlsTable(all, escape.Markdown).RenderMarkdown() + "\n"
+	if reasons := controlReasons(all, item); reasons != "" {
+		text += "\n" + reasons
+	}
+	return text
+}
+
+func controlsTable(all gate.Controls, shown func(string) string) table.Writer {
+	rows := make([][]string, len(all))
+	for i, c := range all {
+		rows[i] = each(shown, c.Case, c.At.String(), c.Listed(), c.Outcome)
+	}
+	return tableOf([]string{"case", "at", "listed as", "outcome"}, rows)
+}
+
+// controlReasons are those of what is not as listed, each written as a line or as an item.
+func controlReasons(all gate.Controls, written func(format string, args ...any) string) string {
+	var b strings.Builder
+	for _, c := range all {
+		if c.Outcome != gate.AsListed {
+			b.WriteString(written("%s at %s: %s: %s", c.Case, c.At, c.Outcome, c.Reason))
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,2 @@
+// Package render lays out reports, comparisons and catalogues for the terminal and as Markdown.
+package render

@@ -1,0 +1,106 @@
+package render
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const passed, failed, skipped = "pass", "fail", "skip"
+
+// collect reads recorded streams; those under testdata are of real go test -json runs.
+func collect(t *testing.T, names ...string) *gate.Collector {
+	t.Helper()
+	var c gate.Collector
+	for _, name := range names {
+		b, err := os.ReadFile(filepath.Join("../gate/testdata", name+".jsonl"))
+		require.NoError(t, err)
+		// In pieces that end within lines, as a pipe delivers them.
+		for len(b) > 0 {
+			n := min(100, len(b))
+			_, err := c.Write(b[:n])
+			require.NoError(t, err)
+			b = b[n:]
+		}
+	}
+	return &c
+}
+
+func collected(lines ...string) *gate.Report {
+	var c gate.Collector
+	for _, line := range lines {
+		_, _ = c.Write([]byte(line + "\n"))
+	}
+	return c.Report(false)
+}
+
+func TestReasonsOfOneCaseSayWithWhichVersions(t *testing.T) {
+	r := gate.NewReport()
+	for _, with := range []string{"a/b v1.0.0", "a/b v1.1.0"} {
+		r.Cells = append(r.Cells, gate.Cell{Case: "x/y", With: with, Verdict: evidence.NotRecovered, Reason: "it hangs"})
+	}
+	r.Cells = append(r.Cells, gate.Cell{Case: "x/z", With: "a/b v1.1.0", Verdict: evidence.NotRecovered, Reason: "it hangs"})
+	out := ReportText(r)
+	for _, want := range []string{"x/y with a/b v1.0.0: not recovered: it hangs\n", "x/y with a/b v1.1.0: not recovered: it hangs\n", "x/z: not recovered: it hangs\n"} {
+		assert.Contains(t, out, want)
+	}
+}
+
+func TestReportTellsWhyACaseFailsThatRecovers(t *testing.T) {
+	r := &gate.Report{Cells: []gate.Cell{{Case: "x/y", Result: failed, Verdict: evidence.Recovered, Reason: "it is listed as known-bad"}}}
+	out := ReportText(r)
+	assert.Contains(t, out, "recovered, but failed")
+	assert.Contains(t, out, "x/y: recovered: it is listed as known-bad")
+}
+
+func TestTableShowsVersionsVerdictAndTimes(t *testing.T) {
+	b := ReportText(collect(t, "good", "bad", "broken").Report(false))
+	for _, want := range []string{
+		"recovery of budget", "pulsar-client-go v0.18.0", "pulsar 3.0.2", "2.14s of 30s", "not recovered (client)", "- of 30s",
+		"listed as known-bad: not recovered in 63 s", "undefined: undefined1", "1 recovered, 1 not recovered, 2 not run; 1 other failures",
+	} {
+		assert.Contains(t, b, want)
+	}
+}
+
+func TestProgressHasALineForEachFinishedTest(t *testing.T) {
+	var lines []string
+	c := collect(t)
+	c.Finished = func(p gate.Progress) { lines = append(lines, ProgressLine(p)) }
+	b, err := os.ReadFile("../gate/testdata/bad.jsonl")
+	require.NoError(t, err)
+	_, _ = c.Write(b)
+	require.Len(t, lines, 2)
+	assert.Contains(t, lines[0], "pulsarquota/self-heal, pulsar-client-go v0.18.0, pulsar 3.0.2: not recovered (client) within 30s")
+}
+
+func TestReportsNameFailedChecksAndTheLibraryUnderAWrapper(t *testing.T) {
+	r := collected(
+		`{"Action":"run","Package":"p","Test":"T"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"case","Value":"p/t"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"built_on","Value":"sarama v1.60.0"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"failed_checks","Value":"[{\"check\":\"topic/stored\",\"symptom\":\"loss\"}]"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"verdict","Value":"not recovered"}`,
+		`{"Action":"fail","Package":"p","Test":"T"}`,
+	)
+	r.Cells[0].ClaimID, r.Cells[0].Subject = "t", "bus"
+	printed := ReportText(r)
+	c := gate.Compare("old", "new", r, r)
+	for _, text := range []string{printed, ReportMarkdown(r), ComparisonText(c), ComparisonMarkdown(c)} {
+		require.Contains(t, text, "sarama v1.60.0")
+		require.Contains(t, text, "loss in topic/stored")
+	}
+}
+
+func TestWarningIsShown(t *testing.T) {
+	r := &gate.Report{Cells: []gate.Cell{{Case: "orders/one", ClaimID: "one", Subject: "bus", Verdict: evidence.Recovered,
+		Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}}}}
+	require.Contains(t, ReportText(r), "warning: stall in producer/closes: it hangs")
+	require.Contains(t, ReportMarkdown(r), "producer/closes")
+}

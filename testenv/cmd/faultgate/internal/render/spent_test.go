@@ -1,0 +1,21 @@
+package render
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+func TestReportSaysWhereTheTimeWent(t *testing.T) {
+	r := gate.NewReport()
+	require.Empty(t, spentLine(r))
+	r.BuildMS = 1500
+	r.Cells = []gate.Cell{
+		{SpentMS: map[string]int64{"start": 2000, "recovery": 300}},
+		{SpentMS: map[string]int64{"start": 1000, "scenario": 4000}},
+	}
+	text := ReportText(r)
+	require.Contains(t, text, "build 1.5s, download, images and class archives 0s, waiting for other starts 0s, start 3s, fault and observation 4s, recovery 300ms, clean-up 0s\n")
+}
