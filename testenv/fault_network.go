@@ -24,23 +24,68 @@ import (
 const (
 	// silentFor is how long a handshake waits before its silence counts as such.
 	silentFor = time.Second
-	// mostLatency and mostRate bound what can be proven: above, a wait of minutes, or a
+	// maxLatency and maxRate bound what can be proven: above, a wait of minutes, or a
 	// rate that a busy machine may well have without a throttle.
-	mostLatency = time.Minute
-	mostRate    = 16 << 20
+	maxLatency = time.Minute
+	maxRate    = 16 << 20
 )
 
 // Cut returns the fault of a network that resets every connection between clients
 // and broker. It heals by letting new connections through.
 func (b *Broker) Cut() Fault {
 	return b.onLinks("the links to "+b.name+" are cut", linkFault{
-		kind: "cut",
-		lay:  (*link.Link).Cut,
-		lift: (*link.Link).Restore,
+		kind:  "cut",
+		apply: infallible((*link.Link).Cut),
+		undo:  infallible((*link.Link).Restore),
 		bites: func(ctx context.Context, at linkPort) error {
 			return at.refuses(ctx, b.env.scaled(silentFor))
 		},
 	})
+}
+
+// Unreachable returns the fault of a network that drops all packets between clients and the broker:
+// dials time out, and open connections go silent. The other brokers still reach it, so nothing fails
+// over; for that, use [Broker.PowerOff]. Healing resets the connections that lost bytes. TCP
+// keep-alive probes are still acknowledged.
+func (b *Broker) Unreachable() Fault {
+	return b.onLinks(b.name+" is unreachable", linkFault{
+		kind:  "unreachable",
+		apply: func(l *link.Link) error { return l.SetUnreachable(true) },
+		undo:  func(l *link.Link) error { return l.SetUnreachable(false) },
+		bites: func(ctx context.Context, at linkPort) error {
+			switch err := tryDial(ctx, at.link.Address(), silentFor); {
+			case err == nil:
+				return fmt.Errorf("%s still accepts connections", at.name)
+			case !timedOut(err):
+				return found("a dial of %s did not time out: %w", at.name, err)
+			}
+			// The caller's deadline proves nothing.
+			if end, bounded := ctx.Deadline(); bounded && !time.Now().Before(end) {
+				return found("a dial of %s was cut short: %w", at.name, context.DeadlineExceeded)
+			}
+			return nil
+		},
+	})
+}
+
+func tryDial(ctx context.Context, address string, timeout time.Duration) error {
+	dialer := net.Dialer{Timeout: timeout}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// dialIsRefused succeeds if nothing listens at an address.
+func dialIsRefused(ctx context.Context, address string) error {
+	switch err := tryDial(ctx, address, dial.Limit); {
+	case err == nil:
+		return fmt.Errorf("%s still accepts connections", address)
+	case !errors.Is(err, syscall.ECONNREFUSED):
+		return err
+	}
+	return nil
 }
 
 // CutToBroker returns the fault of a network in which nothing that clients send reaches the
@@ -64,9 +109,9 @@ func (b *Broker) oneWay(d link.Direction, name string) Fault {
 		return l.Counts().SwallowedDown
 	}
 	return b.onLinks(name, linkFault{
-		kind: name,
-		lay:  func(l *link.Link) { l.Swallow(d) },
-		lift: func(l *link.Link) { l.Deliver(d) },
+		kind:  name,
+		apply: infallible(func(l *link.Link) { l.Swallow(d) }),
+		undo:  infallible(func(l *link.Link) { l.Deliver(d) }),
 		bites: func(ctx context.Context, at linkPort) error {
 			before := swallowed(at.link)
 			ctx, cancel := context.WithTimeout(ctx, b.env.scaled(silentFor))
@@ -89,13 +134,13 @@ func (b *Broker) Latency(d time.Duration) Fault {
 	f := b.onLinks(fmt.Sprintf("the links to %s are %v long", b.name, d), linkFault{
 		kind: "latency",
 		check: func() error {
-			if d < time.Millisecond || d > mostLatency {
-				return fmt.Errorf("a latency of %v: it can be 1ms to %v", d, mostLatency)
+			if d < time.Millisecond || d > maxLatency {
+				return fmt.Errorf("a latency of %v: it can be 1ms to %v", d, maxLatency)
 			}
 			return nil
 		},
-		lay:  func(l *link.Link) { l.Delay(d) },
-		lift: func(l *link.Link) { l.Delay(0) },
+		apply: infallible(func(l *link.Link) { l.Delay(d) }),
+		undo:  infallible(func(l *link.Link) { l.Delay(0) }),
 		bites: func(ctx context.Context, at linkPort) error {
 			conn, err := dial.Within(ctx, at.link.Address(), 2*d+dial.Limit)
 			if err != nil {
@@ -112,7 +157,7 @@ func (b *Broker) Latency(d time.Duration) Fault {
 			return nil
 		},
 	})
-	f.BitesWithin = 2*min(max(d, 0), mostLatency) + 30*time.Second
+	f.BitesWithin = 2*min(max(d, 0), maxLatency) + 30*time.Second
 	return f
 }
 
@@ -123,13 +168,13 @@ func (b *Broker) Throttle(bytesPerSecond int) Fault {
 	return b.onLinks(fmt.Sprintf("the links to %s pass %d bytes a second", b.name, bytesPerSecond), linkFault{
 		kind: "throttle",
 		check: func() error {
-			if rate < 1 || rate > mostRate {
-				return fmt.Errorf("a throttle to %d bytes a second: it can be 1 to %d", rate, mostRate)
+			if rate < 1 || rate > maxRate {
+				return fmt.Errorf("a throttle to %d bytes a second: it can be 1 to %d", rate, maxRate)
 			}
 			return nil
 		},
-		lay:  func(l *link.Link) { l.Throttle(rate) },
-		lift: func(l *link.Link) { l.Throttle(0) },
+		apply: infallible(func(l *link.Link) { l.Throttle(rate) }),
+		undo:  infallible(func(l *link.Link) { l.Throttle(0) }),
 		bites: func(ctx context.Context, at linkPort) error {
 			// Few handshakes are long enough to be measured.
 			n := max(1, rate/4)
@@ -231,13 +276,13 @@ func (b *Broker) RefuseConnections() Fault {
 			}
 			return err
 		},
-		lay: (*link.Link).Refuse,
-		lift: func(l *link.Link) {
+		apply: infallible((*link.Link).Refuse),
+		undo: infallible(func(l *link.Link) {
 			l.Admit()
 			if o := before[l]; o != nil {
 				_ = o.conn.Close()
 			}
-		},
+		}),
 		bites: func(ctx context.Context, at linkPort) error {
 			if err := at.refuses(ctx, b.env.scaled(silentFor)); err != nil {
 				return err
@@ -323,10 +368,17 @@ type linkFault struct {
 	check func() error
 	// prepare, if it is not nil, is done at each link before it is hurt.
 	prepare func(ctx context.Context, at linkPort) error
-	// lay does it to a link, and lift undoes it.
-	lay, lift func(l *link.Link)
+	// apply injects the fault at a link, and undo removes it.
+	apply, undo func(l *link.Link) error
 	// bites proves it at one link. The links are asked at the same time.
 	bites func(ctx context.Context, at linkPort) error
+}
+
+func infallible(change func(*link.Link)) func(*link.Link) error {
+	return func(l *link.Link) error {
+		change(l)
+		return nil
+	}
 }
 
 // linkPort is a link, and what makes a client's first round trip through it.
@@ -373,7 +425,7 @@ func (l *activeFaults) release(ports []linkPort, kind string) {
 
 // onLinks returns the fault of all of the broker's links.
 func (b *Broker) onLinks(name string, f linkFault) Fault {
-	var lying []linkPort
+	var active []linkPort
 	return Fault{
 		Name: name,
 		Apply: func(ctx context.Context) error {
@@ -389,7 +441,7 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 			if err := b.env.activeFaults.take(ports, f.kind); err != nil {
 				return err
 			}
-			lying = ports
+			active = ports
 			for _, at := range ports {
 				if f.prepare == nil {
 					continue
@@ -399,17 +451,21 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 				}
 			}
 			for _, at := range ports {
-				f.lay(at.link)
+				if err := f.apply(at.link); err != nil {
+					return err
+				}
 			}
 			return nil
 		},
 		Bites: func(ctx context.Context) error { return b.eachLink(ctx, f.bites) },
 		Heal: func(context.Context) error {
-			for _, at := range lying {
-				f.lift(at.link)
+			for _, at := range active {
+				if err := f.undo(at.link); err != nil {
+					return err
+				}
 			}
-			b.env.activeFaults.release(lying, f.kind)
-			lying = nil
+			b.env.activeFaults.release(active, f.kind)
+			active = nil
 			return nil
 		},
 	}

@@ -71,6 +71,7 @@ var linkFaults = map[string]func(b *Broker) Fault{
 	"cut to clients": (*Broker).CutToClients,
 	"latency":        func(b *Broker) Fault { return b.Latency(long) },
 	"throttle":       func(b *Broker) Fault { return b.Throttle(100_000) },
+	"unreachable":    (*Broker).Unreachable,
 	"refusal":        (*Broker).RefuseConnections,
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,18 +15,20 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
 
-// Kill returns the fault of a broker whose nodes all end at once (SIGKILL). It heals by
-// starting them again, with their data and at the same client addresses.
+// Kill returns the fault of a crash: all nodes get SIGKILL, open connections end, and new ones are
+// refused. Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Kill() Fault {
 	return Fault{
 		ofBroker: true,
 		Name:     b.name + " is killed",
 		Apply: func(ctx context.Context) error {
-			var errs error
+			// The ports close first, because clients redial as soon as their connections end.
+			errs := b.setLinksDown(true)
 			for _, n := range slices.Backward(b.nodes) {
 				b.state.markDown(n.Name())
 				errs = errors.Join(errs, n.Kill(ctx))
@@ -39,20 +42,71 @@ func (b *Broker) Kill() Fault {
 	}
 }
 
-// Stop returns the fault of a broker whose nodes shut down in an orderly way (SIGTERM), all at
-// once, and a ZooKeeper once its brokers have exited. It heals by starting them again, with their
-// data and at the same client addresses. A node that takes longer than 20 s is killed, and the
-// timeline says so.
+// PowerOff returns the fault of a host that disappears: [Broker.Kill] and [Broker.Unreachable]
+// together. The cluster fails over, but clients get no reset, and their dials time out.
+func (b *Broker) PowerOff() Fault {
+	network, process := b.Unreachable(), b.Kill()
+	f := process
+	f.Name = b.name + " is powered off"
+	f.Apply = inOrder(network.Apply, process.Apply)
+	f.Bites = inOrder(network.Bites, process.Bites)
+	f.Heal = inOrder(network.Heal, process.Heal)
+	return f
+}
+
+// inOrder returns a function that runs the steps until one fails.
+func inOrder(steps ...func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for _, step := range steps {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// Stop returns the fault of a graceful shutdown: all nodes get SIGTERM, ZooKeeper last, and new
+// connections are refused. A node that takes longer than 20 s is killed, which the timeline records.
+// Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Stop() Fault {
 	return Fault{
 		ofBroker:     true,
 		Name:         b.name + " is stopped",
-		Apply:        b.stop,
+		Apply:        b.shutDown,
 		Bites:        b.refusesConnections,
 		BitesWithin:  2*stopGrace + 30*time.Second,
 		Heal:         NoRetry(b.startAgain),
 		endsUnhealed: true,
 	}
+}
+
+// shutDown stops the nodes. Each link refuses connections once its node does.
+func (b *Broker) shutDown(ctx context.Context) error {
+	return errors.Join(b.eachNodeLink((*link.Link).Follow), b.stop(ctx), b.setLinksDown(true))
+}
+
+// startUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
+func (b *Broker) startUp(ctx context.Context) error {
+	if err := errors.Join(b.eachNodeLink((*link.Link).Follow), b.start(ctx)); err != nil {
+		return err
+	}
+	return b.setLinksDown(false)
+}
+
+func (b *Broker) setLinksDown(down bool) error {
+	return b.eachNodeLink(func(l *link.Link) error { return l.SetDown(down) })
+}
+
+// eachNodeLink applies a function to the links of the selected nodes.
+func (b *Broker) eachNodeLink(apply func(*link.Link) error) error {
+	var errs error
+	for name, l := range b.links {
+		if slices.ContainsFunc(b.nodes, func(n runtime.Node) bool { return n.Name() == path.Dir(name) }) {
+			errs = errors.Join(errs, apply(l))
+		}
+	}
+	return errs
 }
 
 // startAgain starts the nodes that are still down: the heal of another fault may have started them
@@ -65,7 +119,7 @@ func (b *Broker) startAgain(ctx context.Context) error {
 			down.nodes = append(down.nodes, n)
 		}
 	}
-	return down.start(ctx)
+	return down.startUp(ctx)
 }
 
 // Restart returns a one-shot fault: the broker is stopped (SIGTERM), started again with
@@ -76,14 +130,14 @@ func (b *Broker) Restart() Fault {
 		ofBroker: true,
 		Name:     b.name + " is restarted",
 		Apply: func(ctx context.Context) error {
-			if err := b.stop(ctx); err != nil {
+			if err := b.shutDown(ctx); err != nil {
 				return err
 			}
 			if err := b.refusesConnections(ctx); err != nil {
 				return err
 			}
 			wasGone = true
-			return b.start(ctx)
+			return b.startUp(ctx)
 		},
 		Bites: func(ctx context.Context) error {
 			if !wasGone {
@@ -128,9 +182,17 @@ func (b *Broker) Pause() Fault {
 	}
 }
 
-// refusesConnections succeeds if connections are refused or reset at every port that has a handshake.
+// refusesConnections succeeds if the nodes themselves are gone, and their links refuse dials.
 func (b *Broker) refusesConnections(ctx context.Context) error {
-	return b.checkHandshakes(ctx, wasRefused)
+	if err := b.checkHandshakes(ctx, wasRefused); err != nil {
+		return err
+	}
+	return b.eachNodeLink(func(l *link.Link) error {
+		if l.Unreachable() {
+			return nil
+		}
+		return dialIsRefused(ctx, l.Address())
+	})
 }
 
 // unresponsive succeeds if connections are accepted there but nothing answers.
@@ -254,7 +316,7 @@ func (b *Broker) RestartWith(c Change) Fault {
 			if err := b.fetch(ctx, next); err != nil {
 				return err
 			}
-			if err := b.stop(ctx); err != nil {
+			if err := b.shutDown(ctx); err != nil {
 				return err
 			}
 			if err := b.refusesConnections(ctx); err != nil {
@@ -266,7 +328,7 @@ func (b *Broker) RestartWith(c Change) Fault {
 					return err
 				}
 			}
-			return b.start(ctx)
+			return b.startUp(ctx)
 		},
 		Bites: func(ctx context.Context) error {
 			if len(logs) == 0 {

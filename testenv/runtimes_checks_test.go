@@ -36,7 +36,7 @@ func requireNoBareEnd(t *testing.T, b *Broker, happens func()) {
 				switch {
 				case errors.Is(err, io.EOF):
 					ended.Add(1)
-				case errors.Is(err, syscall.ECONNRESET):
+				case errors.Is(err, syscall.ECONNREFUSED):
 					refused.Add(1)
 				}
 				// Without it each address takes a processor from the brokers that start.

@@ -21,21 +21,17 @@ import (
 	"time"
 )
 
-const (
-	// dialTimeout bounds the dial of a target that neither accepts nor refuses.
-	dialTimeout = 10 * time.Second
-	// acceptPause keeps accept from busy-looping while there are no free file descriptors.
-	acceptPause = 10 * time.Millisecond
-)
+// dialTimeout bounds the dial of a target that neither accepts nor refuses.
+const dialTimeout = 10 * time.Second
 
 var errNoTarget = errors.New("link has no target yet")
 
 // Link forwards connections from its address to a target.
 type Link struct {
-	name     string
-	listener *net.TCPListener
-	counts   counters
-	shape    atomic.Pointer[shape]
+	name   string
+	host   host
+	counts counters
+	shape  atomic.Pointer[shape]
 	// swallowing is indexed by Direction.
 	swallowing [2]atomic.Bool
 
@@ -64,26 +60,27 @@ type Link struct {
 // Listen opens the address on 127.0.0.1. Connections are reset until Forward is
 // called. The name appears in errors only.
 func Listen(name string) (*Link, error) {
-	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		return nil, fmt.Errorf("listen for link %q: %w", name, err)
-	}
 	life, end := context.WithCancel(context.Background())
 	l := &Link{
 		name:     name,
-		listener: listener,
+		host:     host{unfollow: func() {}},
 		life:     life,
 		end:      end,
 		target:   func() (string, error) { return "", errNoTarget },
 		sessions: map[*session]struct{}{},
 	}
 	l.shape.Store(&shape{})
-	l.worker.Go(l.accept)
+	p, err := openPort(l.accept)
+	if err != nil {
+		end()
+		return nil, fmt.Errorf("listen for link %q: %w", name, err)
+	}
+	l.host.port.Store(p)
 	return l, nil
 }
 
 // Address returns the link's host:port. It never changes.
-func (l *Link) Address() string { return l.listener.Addr().String() }
+func (l *Link) Address() string { return l.host.port.Load().address.String() }
 
 // Forward sets the target of new connections. The function is called for each connection, since a
 // broker's real port may change with a restart. It must not block, because Close waits for it. An
@@ -136,11 +133,11 @@ func (l *Link) Restore() {
 	l.cut = false
 }
 
-// Blocked reports whether a new connection gets no answer: it is reset, or what one side sends is swallowed.
+// Blocked reports whether a new connection fails or gets no response.
 func (l *Link) Blocked() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.cut || l.refusing || l.swallowing[Up].Load() || l.swallowing[Down].Load()
+	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.swallowing[Up].Load() || l.swallowing[Down].Load()
 }
 
 // Close resets all connections, closes the address and waits for the link's
@@ -154,7 +151,10 @@ func (l *Link) Close() error {
 		}
 		l.mu.Unlock()
 		l.end()
-		if err := l.listener.Close(); err != nil {
+		l.host.mu.Lock()
+		err := l.host.port.Load().close()
+		l.host.mu.Unlock()
+		if err != nil {
 			l.closeError = fmt.Errorf("close link %q: %w", l.name, err)
 		}
 		l.worker.Wait()
@@ -162,29 +162,15 @@ func (l *Link) Close() error {
 	return l.closeError
 }
 
-func (l *Link) accept() {
-	for {
-		client, err := l.listener.AcceptTCP()
-		if err == nil {
-			l.counts.accepted.Add(1)
-			l.mu.Lock()
-			target, inspect := l.target, l.inspect
-			if l.settled != nil {
-				target = l.settling(target, l.settled)
-			}
-			l.mu.Unlock()
-			l.admit(client, target, inspect)
-			continue
-		}
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		select {
-		case <-time.After(acceptPause):
-		case <-l.life.Done():
-			return
-		}
+func (l *Link) accept(client *net.TCPConn) {
+	l.counts.accepted.Add(1)
+	l.mu.Lock()
+	target, inspect := l.target, l.inspect
+	if l.settled != nil {
+		target = l.settling(target, l.settled)
 	}
+	l.mu.Unlock()
+	l.admit(client, target, inspect)
 }
 
 // admit registers a connection before its target is dialled, so that a Cut during the dial resets

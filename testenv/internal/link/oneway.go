@@ -17,21 +17,21 @@ func (l *Link) Swallow(d Direction) { l.swallowing[d].Store(true) }
 // Deliver ends a Swallow. Connections that lost bytes are reset, because a network cannot cause a
 // gap in a stream.
 func (l *Link) Deliver(d Direction) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.swallowing[d].Store(false)
-	for s := range l.sessions {
-		if s.pipe(d).lost.Load() && !s.silent.Load() {
-			s.abort(&l.counts.reset)
-		}
-	}
+	l.resetLossy()
 }
 
-func (s *session) pipe(d Direction) *pipe {
-	if d == Up {
-		return s.up
+// resetLossy resets the connections that have lost bytes in a direction that now passes again.
+func (l *Link) resetLossy() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for s := range l.sessions {
+		for _, p := range []*pipe{s.up, s.down} {
+			if p.lost.Load() && !p.swallowing() {
+				s.abort(&l.counts.reset)
+			}
+		}
 	}
-	return s.down
 }
 
 // swallows reports whether to drop n bytes of this direction, or its end. It counts what a fault
@@ -55,5 +55,5 @@ func (p *pipe) swallows(n int) bool {
 }
 
 func (p *pipe) swallowing() bool {
-	return p.session.link.swallowing[p.direction].Load() || p.session.silent.Load()
+	return p.session.link.swallowing[p.direction].Load() || p.session.silent.Load() || p.session.link.Unreachable()
 }

@@ -1,0 +1,88 @@
+package link
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+)
+
+// portState is the outcome of a dial.
+type portState int
+
+const (
+	accepting portState = iota
+	refusing            // the dial fails with ECONNREFUSED
+	dropping            // the dial times out
+)
+
+// acceptPause keeps accept from busy-looping while there are no free file descriptors.
+const acceptPause = 10 * time.Millisecond
+
+var loopback = net.IPv4(127, 0, 0, 1)
+
+// port is a loopback address that can stop accepting connections. It is not safe for concurrent use.
+type port struct {
+	socket
+	address *net.TCPAddr
+	state   portState
+	handle  func(*net.TCPConn)
+	loop    sync.WaitGroup
+}
+
+func openPort(handle func(*net.TCPConn)) (*port, error) {
+	listener, err := listen()
+	if err != nil {
+		return nil, err
+	}
+	p := &port{socket: socket{listener: listener}, address: listener.Addr().(*net.TCPAddr), handle: handle}
+	p.loop.Go(p.accept)
+	return p, nil
+}
+
+func (p *port) set(state portState) error {
+	if state == p.state {
+		return nil
+	}
+	p.stopAccepting()
+	if err := p.enter(state); err != nil {
+		p.state = refusing // a later call has to restart the accept loop
+		return fmt.Errorf("change the listener at %s: %w", p.address, err)
+	}
+	p.state = state
+	if state == accepting {
+		_ = p.listener.SetDeadline(time.Time{})
+		p.loop.Go(p.accept)
+	}
+	return nil
+}
+
+func (p *port) stopAccepting() {
+	_ = p.listener.SetDeadline(time.Unix(1, 0)) // fails only if the listener is closed
+	p.loop.Wait()
+}
+
+func (p *port) accept() {
+	for {
+		client, err := p.listener.AcceptTCP()
+		var failure net.Error
+		switch {
+		case err == nil:
+			p.handle(client)
+		case errors.Is(err, net.ErrClosed), errors.As(err, &failure) && failure.Timeout():
+			return
+		default:
+			time.Sleep(acceptPause)
+		}
+	}
+}
+
+func (p *port) close() error {
+	p.stopAccepting()
+	p.release()
+	if err := p.listener.Close(); !errors.Is(err, net.ErrClosed) {
+		return err
+	}
+	return nil
+}

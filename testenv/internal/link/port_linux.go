@@ -1,0 +1,85 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// fillTimeout bounds the dial that fills the accept queue. It expires if a client filled it first.
+const fillTimeout = 200 * time.Millisecond
+
+// socket stays bound in every state, so the kernel assigns its port to no other program.
+type socket struct {
+	listener *net.TCPListener
+	filler   net.Conn
+}
+
+// listen binds a free port by its number: shutdown would release a port that the kernel chose.
+func listen() (*net.TCPListener, error) {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(fd)
+	if err := unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte(loopback.To4())}); err != nil {
+		return nil, err
+	}
+	if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1); err != nil {
+		return nil, err
+	}
+	name, err := unix.Getsockname(fd)
+	if err != nil {
+		return nil, err
+	}
+	// Go listens with Multipath TCP by default, whose sockets treat shutdown and listen differently.
+	var config net.ListenConfig
+	config.SetMultipathTCP(false)
+	address := net.TCPAddr{IP: loopback, Port: name.(*unix.SockaddrInet4).Port}
+	listener, err := config.Listen(context.Background(), "tcp4", address.String())
+	if err != nil {
+		return nil, err
+	}
+	return listener.(*net.TCPListener), nil
+}
+
+func (p *port) enter(state portState) error {
+	p.release()
+	switch state {
+	case accepting:
+		return p.control(func(fd int) error { return unix.Listen(fd, unix.SOMAXCONN) })
+	case refusing:
+		return p.control(func(fd int) error { return unix.Shutdown(fd, unix.SHUT_RD) })
+	}
+	// Linux drops a SYN while the accept queue is full. A backlog of zero holds one connection.
+	err := p.control(func(fd int) error { return unix.Listen(fd, 0) })
+	if err != nil {
+		return err
+	}
+	dialer := net.Dialer{Timeout: fillTimeout}
+	p.filler, err = dialer.DialContext(context.Background(), "tcp4", p.address.String())
+	if failure := net.Error(nil); errors.As(err, &failure) && failure.Timeout() {
+		return nil
+	}
+	return err
+}
+
+func (s *socket) control(call func(fd int) error) error {
+	raw, err := s.listener.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var result error
+	err = raw.Control(func(fd uintptr) { result = call(int(fd)) })
+	return errors.Join(err, result)
+}
+
+func (s *socket) release() {
+	if s.filler != nil {
+		_ = s.filler.Close()
+		s.filler = nil
+	}
+}
