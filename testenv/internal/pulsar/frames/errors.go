@@ -1,0 +1,115 @@
+package frames
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+)
+
+// serverErrors has the values of ServerError that can be injected.
+var serverErrors = map[string]uint64{
+	"MetadataError": 1, "PersistenceError": 2, "ConsumerBusy": 5, "ServiceNotReady": 6, "ProducerBlockedQuotaExceededError": 7,
+	"ProducerBlockedQuotaExceededException": 8, "TooManyRequests": 14, "ProducerBusy": 16,
+}
+
+const injectedText = "injected by brokerfault"
+
+// failures has the transient errors of Pulsar 3.0 (ServerCnx, TopicLookupBase, PersistentTopic).
+var failures = []struct {
+	command    string
+	fromBroker bool
+	codes      []string
+}{
+	{"PARTITIONED_METADATA", false, []string{"ServiceNotReady", "TooManyRequests"}},
+	{"LOOKUP", false, []string{"ServiceNotReady", "TooManyRequests", "MetadataError"}},
+	{"PRODUCER", false, []string{
+		"ServiceNotReady", "MetadataError", "PersistenceError", "ProducerBusy", "ProducerBlockedQuotaExceededError", "ProducerBlockedQuotaExceededException",
+	}},
+	{"SUBSCRIBE", false, []string{"ServiceNotReady", "MetadataError", "PersistenceError", "ConsumerBusy"}},
+	{"SEND", false, []string{"PersistenceError", "ChecksumError", "CLOSE_PRODUCER"}},
+	{"SEND_RECEIPT", true, []string{"PersistenceError", "CLOSE_PRODUCER"}},
+	{"FLOW", false, []string{"CLOSE_CONSUMER"}},
+	{"ACK", false, []string{"CLOSE_CONSUMER"}},
+	{"MESSAGE", true, []string{"CLOSE_CONSUMER"}},
+}
+
+// Codes returns the codes that [Fail] accepts for a command.
+func Codes(command string, fromBroker bool) []string {
+	for _, f := range failures {
+		if f.command == command && f.fromBroker == fromBroker {
+			return f.codes
+		}
+	}
+	return nil
+}
+
+// NamesTopic reports whether a command has the name of a topic.
+func NamesTopic(command string) bool {
+	return slices.Contains([]int{wire.Partitions, wire.Lookup, wire.Producer, wire.Subscribe}, types[command])
+}
+
+// Fail returns the action that fails a command, or an error if no broker fails it that way. Unless the
+// topic is empty, commands for other topics pass.
+func Fail(command string, fromBroker bool, code, topic string) (framing.Action, error) {
+	codes := Codes(command, fromBroker)
+	switch {
+	case codes == nil:
+		names := map[bool][]string{}
+		for _, f := range failures {
+			names[f.fromBroker] = append(names[f.fromBroker], f.command)
+		}
+		return framing.Action{}, fmt.Errorf("this command has no transient error: valid commands are %s from clients, and %s from the broker",
+			strings.Join(names[false], ", "), strings.Join(names[true], ", "))
+	case !slices.Contains(codes, code):
+		return framing.Action{}, fmt.Errorf("invalid code %q for %s: valid codes are %s", code, command, strings.Join(codes, ", "))
+	case topic != "" && !NamesTopic(command):
+		return framing.Action{}, fmt.Errorf("%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
+	}
+	return framing.Edit(func(frame []byte, take func() bool) *framing.Outcome {
+		c, err := wire.Parse(frame)
+		if err != nil || topic != "" && wire.FullName(c.Text(wire.Topic)) != wire.FullName(topic) {
+			return nil
+		}
+		if o := outcome(c, code); o != nil && take() {
+			return o
+		}
+		return nil
+	}), nil
+}
+
+// outcome returns nil if the command cannot have the error.
+func outcome(c wire.Command, code string) *framing.Outcome {
+	switch {
+	case code == "CLOSE_CONSUMER":
+		return consumers.disconnect(c, nil)
+	case code == "CLOSE_PRODUCER":
+		return producers.disconnect(c, nil)
+	case code == "ChecksumError":
+		return corrupt(c)
+	case c.Type == wire.Send, c.Type == wire.SendReceipt:
+		// After a failed write, a broker disconnects the topic's producers and then reports the error.
+		failed := wire.Fields{}.WithUint(wire.Handle, c.Uint(wire.Handle)).WithUint(wire.Sequence, c.Uint(wire.Sequence)).
+			WithUint(wire.SendErrorCode, serverErrors[code]).WithText(wire.SendErrorText, injectedText)
+		return producers.disconnect(c, wire.Command{Type: wire.SendError, Fields: failed}.Frame())
+	}
+	return &framing.Outcome{Reply: rejection(c, serverErrors[code]).Frame()}
+}
+
+func rejection(request wire.Command, code uint64) (r wire.Command) {
+	switch request.Type {
+	case wire.Lookup:
+		r.Type = wire.LookupResponse
+		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).WithUint(wire.LookupResponseCode, code).WithText(wire.LookupResponseText, injectedText)
+	case wire.Partitions:
+		r.Type = wire.PartitionsResponse
+		r.Fields = r.WithUint(wire.PartitionsResponseKind, wire.PartitionsFailed).WithUint(wire.PartitionsResponseCode, code).WithText(wire.PartitionsResponseText, injectedText)
+	default:
+		r.Type = wire.Error
+		r.Fields = r.WithUint(wire.ErrorCode, code).WithText(wire.ErrorText, injectedText)
+	}
+	r.Fields = r.WithUint(wire.RequestID[r.Type], request.Uint(wire.RequestID[request.Type]))
+	return r
+}

@@ -1,0 +1,138 @@
+package reference
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+)
+
+const (
+	// silenceLimit ends a connection on which an awaited frame does not arrive.
+	silenceLimit = 20 * time.Second
+	maxRedirects = 8
+)
+
+// conn has one producer or one reader, whose ID is zero, and one request at a time.
+type conn struct {
+	net.Conn
+	in       *bufio.Reader
+	broker   string // as advertised
+	requests uint64
+}
+
+func (c *Client) dial(ctx context.Context, broker string) (*conn, error) {
+	address, err := c.Resolve(broker)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := (&net.Dialer{Timeout: silenceLimit}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	config, token := c.Credentials()
+	if config != nil {
+		raw = tls.Client(raw, config)
+	}
+	to := &conn{Conn: raw, in: bufio.NewReader(raw), broker: broker}
+	if _, err := to.call(ctx, wire.NewConnect(token), wire.Connected); err != nil {
+		to.Close()
+		return nil, fmt.Errorf("connect to %s: %w", broker, err)
+	}
+	return to, nil
+}
+
+// dialOwner connects to the broker that serves a topic.
+func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
+	broker, authoritative := c.Brokers[rand.N(len(c.Brokers))], uint64(0)
+	for range maxRedirects {
+		to, err := c.dial(ctx, broker)
+		if err != nil {
+			return nil, err
+		}
+		lookup := wire.Fields{}.WithText(wire.Topic, topic).WithUint(wire.LookupAuthoritative, authoritative)
+		found, err := to.call(ctx, wire.Command{Type: wire.Lookup, Fields: lookup}, wire.LookupResponse)
+		if err != nil {
+			to.Close()
+			return nil, fmt.Errorf("look up: %w", err)
+		}
+		if found.Uint(wire.LookupResponseProxied) == 0 {
+			_, broker, _ = strings.Cut(cmp.Or(found.Text(wire.LookupResponseTLSURL), found.Text(wire.LookupResponseURL)), "://")
+		}
+		final := found.Uint(wire.LookupResponseKind) != wire.LookupRedirect
+		if final && broker == to.broker {
+			return to, nil
+		}
+		to.Close()
+		if final {
+			return c.dial(ctx, broker)
+		}
+		authoritative = found.Uint(wire.LookupResponseAuthoritative)
+	}
+	return nil, errors.New("look up: too many redirects")
+}
+
+// bound limits the next read or write by silenceLimit and by the context.
+func (c *conn) bound(ctx context.Context) (release func() bool) {
+	_ = c.SetDeadline(time.Now().Add(silenceLimit)) // only a closed connection fails, as its I/O will
+	return context.AfterFunc(ctx, func() { c.Close() })
+}
+
+func (c *conn) write(ctx context.Context, frames []byte) error {
+	defer c.bound(ctx)()
+	_, err := c.Write(frames)
+	return err
+}
+
+func (c *conn) call(ctx context.Context, request wire.Command, response int) (wire.Command, error) {
+	if field, ok := wire.RequestID[request.Type]; ok {
+		c.requests++
+		request.Fields = request.WithUint(field, c.requests)
+	}
+	if err := c.write(ctx, request.Frame()); err != nil {
+		return wire.Command{}, err
+	}
+	return c.await(ctx, response)
+}
+
+// await returns the next command of a type, or the error that the broker sends instead.
+func (c *conn) await(ctx context.Context, want int) (wire.Command, error) {
+	defer c.bound(ctx)()
+	for {
+		got, err := wire.Read(c.in)
+		if err == nil {
+			err = rejection(got)
+		}
+		if err == nil && got.Type == wire.Ping {
+			_, err = c.Write(wire.Command{Type: wire.Pong}.Frame())
+		}
+		if err != nil || got.Type == want {
+			return got, err
+		}
+	}
+}
+
+func rejection(c wire.Command) error {
+	var code, text wire.Field
+	switch {
+	case c.Type == wire.Error:
+		code, text = wire.ErrorCode, wire.ErrorText
+	case c.Type == wire.SendError:
+		code, text = wire.SendErrorCode, wire.SendErrorText
+	case c.Type == wire.LookupResponse && c.Uint(wire.LookupResponseKind) == wire.LookupFailed:
+		code, text = wire.LookupResponseCode, wire.LookupResponseText
+	case c.Type == wire.CloseProducer, c.Type == wire.CloseConsumer:
+		return errors.New("closed by the broker")
+	default:
+		return nil
+	}
+	return fmt.Errorf("broker error %d: %s", c.Uint(code), c.Text(text))
+}

@@ -1,0 +1,150 @@
+// Package wire encodes and decodes the commands and entries of Pulsar's binary protocol that the harness uses.
+//
+// The generated code of PulsarApi.proto is internal to pulsar-client-go, whose version is under test, so
+// this package addresses fields by number.
+package wire
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// maxFrame exceeds the message size that any broker is configured for.
+const maxFrame = 1 << 27
+
+// ErrMalformed means that bytes do not follow the protocol.
+var ErrMalformed = errors.New("malformed Pulsar frame")
+
+// Field is the number of a field in a protobuf message.
+type Field = protowire.Number
+
+// Fields is an encoded protobuf message.
+type Fields []byte
+
+// WithUint appends an integer, enum or bool field.
+func (f Fields) WithUint(field Field, value uint64) Fields {
+	return protowire.AppendVarint(protowire.AppendTag(f, field, protowire.VarintType), value)
+}
+
+// WithBytes appends a bytes or message field.
+func (f Fields) WithBytes(field Field, value []byte) Fields {
+	return protowire.AppendBytes(protowire.AppendTag(f, field, protowire.BytesType), value)
+}
+
+// WithText appends a string field.
+func (f Fields) WithText(field Field, value string) Fields { return f.WithBytes(field, []byte(value)) }
+
+// find returns the encoded value of a field's first occurrence, or nil.
+func (f Fields) find(field Field, kind protowire.Type) []byte {
+	for len(f) > 0 {
+		number, found, size := protowire.ConsumeField(f)
+		if size < 0 {
+			return nil
+		}
+		if number == field && found == kind {
+			_, _, tag := protowire.ConsumeTag(f)
+			return f[tag:size]
+		}
+		f = f[size:]
+	}
+	return nil
+}
+
+// HasUint reports whether an integer field is present.
+func (f Fields) HasUint(field Field) bool { return f.find(field, protowire.VarintType) != nil }
+
+// Uint returns an integer, enum or bool field, or zero.
+func (f Fields) Uint(field Field) uint64 {
+	value, _ := protowire.ConsumeVarint(f.find(field, protowire.VarintType))
+	return value
+}
+
+// Nested returns a message field, or nil.
+func (f Fields) Nested(field Field) Fields {
+	value, _ := protowire.ConsumeBytes(f.find(field, protowire.BytesType))
+	return value
+}
+
+// Text returns a string field, or "".
+func (f Fields) Text(field Field) string { return string(f.Nested(field)) }
+
+// Command is a BaseCommand, which has its type in field 1 and its fields in the field with the type's number.
+type Command struct {
+	Type int
+	Fields
+	// Entry follows the command in SEND and MESSAGE frames.
+	Entry []byte
+}
+
+// Frame encodes the command.
+func (c Command) Frame() []byte {
+	base := Fields{}.WithUint(1, uint64(c.Type)).WithBytes(Field(c.Type), c.Fields)
+	frame := binary.BigEndian.AppendUint32(nil, uint32(4+len(base)+len(c.Entry)))
+	return append(appendSized(frame, base), c.Entry...)
+}
+
+// Parse decodes a whole frame. The command refers to the frame's memory.
+func Parse(frame []byte) (Command, error) {
+	content, _, _ := cutSized(frame)
+	base, entry, ok := cutSized(content)
+	number := base.Uint(1)
+	if !ok || number < Connect || number > uint64(protowire.MaxValidNumber) {
+		return Command{}, ErrMalformed
+	}
+	return Command{Type: int(number), Fields: base.Nested(Field(number)), Entry: entry}, nil
+}
+
+// Read reads and decodes one frame.
+func Read(r io.Reader) (Command, error) {
+	frame := make([]byte, 4)
+	if _, err := io.ReadFull(r, frame); err != nil {
+		return Command{}, err
+	}
+	size := binary.BigEndian.Uint32(frame)
+	if size > maxFrame {
+		return Command{}, fmt.Errorf("%w: %d bytes", ErrMalformed, size)
+	}
+	frame = append(frame, make([]byte, size)...)
+	if _, err := io.ReadFull(r, frame[4:]); err != nil {
+		return Command{}, err
+	}
+	return Parse(frame)
+}
+
+// NewConnect returns the harness's CONNECT command. The token may be empty.
+func NewConnect(token string) Command {
+	// Version 12 has batches, checksums and GET_LAST_MESSAGE_ID.
+	f := Fields{}.WithText(ConnectClient, "brokerfault").WithUint(ConnectProtocol, 12)
+	if token != "" {
+		f = f.WithText(ConnectAuthData, token).WithText(ConnectAuthMethod, "token")
+	}
+	return Command{Type: Connect, Fields: f}
+}
+
+func appendSized(b, content []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(b, uint32(len(content))), content...)
+}
+
+func cutSized(b []byte) (content Fields, rest []byte, ok bool) {
+	if len(b) < 4 || uint64(binary.BigEndian.Uint32(b)) > uint64(len(b)-4) {
+		return nil, nil, false
+	}
+	end := 4 + int(binary.BigEndian.Uint32(b))
+	return b[4:end:end], b[end:], true
+}
+
+// FullName expands the short forms of a topic's name, "orders" and "tenant/namespace/orders".
+func FullName(topic string) string {
+	switch {
+	case strings.Contains(topic, "://"):
+		return topic
+	case strings.Count(topic, "/") < 2:
+		return "persistent://public/default/" + topic
+	}
+	return "persistent://" + topic
+}

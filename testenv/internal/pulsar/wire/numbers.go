@@ -1,0 +1,75 @@
+package wire
+
+// Values of BaseCommand.Type.
+const (
+	Connect            = 2
+	Connected          = 3
+	Subscribe          = 4
+	Producer           = 5
+	Send               = 6
+	SendReceipt        = 7
+	SendError          = 8
+	Message            = 9
+	Ack                = 10
+	Flow               = 11
+	Success            = 13
+	Error              = 14
+	CloseProducer      = 15
+	CloseConsumer      = 16
+	ProducerSuccess    = 17
+	Ping               = 18
+	Pong               = 19
+	Partitions         = 21
+	PartitionsResponse = 22
+	Lookup             = 23
+	LookupResponse     = 24
+	LastID             = 29
+	LastIDResponse     = 30
+)
+
+// Fields that several commands share.
+const (
+	// Topic is in LOOKUP, PARTITIONED_METADATA, PRODUCER and SUBSCRIBE.
+	Topic Field = 1
+	// Handle is the producer or consumer ID in SEND, its responses, MESSAGE, ACK, FLOW,
+	// GET_LAST_MESSAGE_ID and both CLOSE commands.
+	Handle Field = 1
+	// Sequence is in SEND and its responses.
+	Sequence Field = 2
+)
+
+// Fields of single commands, prefixed with the command.
+const (
+	ConnectClient, ConnectAuthData, ConnectProtocol, ConnectAuthMethod Field = 1, 3, 4, 5
+
+	SubscribeName, SubscribeType, SubscribeConsumer, SubscribeDurable, SubscribeStart Field = 2, 3, 4, 8, 9
+
+	LookupAuthoritative Field = 3
+
+	LookupResponseURL, LookupResponseTLSURL, LookupResponseKind, LookupResponseAuthoritative Field = 1, 2, 3, 5
+	LookupResponseCode, LookupResponseText, LookupResponseProxied                            Field = 6, 7, 8
+
+	PartitionsResponseKind, PartitionsResponseCode, PartitionsResponseText Field = 3, 4, 5
+
+	ProducerID                   Field = 2
+	ProducerSuccessName          Field = 2
+	SendCount                    Field = 3
+	SendErrorCode, SendErrorText Field = 3, 4
+	ErrorCode, ErrorText         Field = 2, 3
+	FlowPermits                  Field = 2
+	MessageID                    Field = 2
+	LastIDResponseID             Field = 1
+	IDLedger, IDEntry            Field = 1, 2
+)
+
+// Values of LookupResponseKind and PartitionsResponseKind.
+const (
+	LookupRedirect, LookupFailed = 0, 2
+	PartitionsFailed             = 1
+)
+
+// RequestID has the field with the request ID, by type of command.
+var RequestID = map[int]Field{
+	Subscribe: 5, Producer: 3, Success: 1, Error: 1, CloseProducer: 2, CloseConsumer: 2, ProducerSuccess: 1,
+	Partitions: 2, PartitionsResponse: 2, Lookup: 2, LookupResponse: 4, LastID: 2, LastIDResponse: 2,
+}
