@@ -34,7 +34,7 @@ func (f frameFault) fault() Fault {
 		},
 		Bites: func(context.Context) error {
 			if rule.Acted() == 0 {
-				return fmt.Errorf("%d of these frames were seen, and none was %s", rule.Matched(), f.become)
+				return framing.Missed{Matched: rule.Matched(), Become: f.become}
 			}
 			return nil
 		},

@@ -1,12 +1,14 @@
 package testenv
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 )
 
@@ -34,7 +36,7 @@ func (f KafkaFrames) Only(n int) KafkaFrames {
 }
 
 // Hold keeps frames back; what follows one in its direction of its connection waits
-// behind it. It takes effect when one is held, and heals by letting them go on.
+// behind it. It takes effect when one is held, and heals by releasing them.
 func (k *Kafka) Hold(f KafkaFrames) Fault { return k.frames(f, "held", framing.Hold()) }
 
 // Delay hands frames on d after they have arrived; what follows one in its direction of
@@ -48,9 +50,55 @@ func (k *Kafka) Delay(f KafkaFrames, d time.Duration) Fault {
 // dropped. After the heal all frames pass.
 func (k *Kafka) Drop(f KafkaFrames) Fault { return k.frames(f, "dropped", framing.Drop()) }
 
-// Lose swallows frames and resets the connection of each. It takes effect when one was lost. The
+// Lose drops frames and resets the connection of each. It takes effect when one was lost. The
 // heal lets later ones pass.
 func (k *Kafka) Lose(f KafkaFrames) Fault { return k.frames(f, "lost", framing.Lose()) }
+
+// Truncate passes on the first half of responses, and resets the connection of each. It takes effect
+// when one was truncated.
+func (k *Kafka) Truncate(f KafkaFrames) Fault { return k.frames(f, "truncated", framing.Truncate()) }
+
+// Fail makes requests fail with an error code, such as kerr.NotCoordinator.Code. With [KafkaRequests]
+// the broker does not apply them. With [KafkaResponses] it does, and its response is replaced. The
+// fault takes effect when one has failed.
+//
+// A code that no broker sends in that situation is rejected, with a list of the valid ones. Requests
+// that cannot get the code, such as a Produce with acks=1 for NOT_ENOUGH_REPLICAS, pass and are not
+// counted for Only. So do those of a version that the build's kmsg does not know. Fail needs Kafka 0.10.
+func (k *Kafka) Fail(f KafkaFrames, code int16) Fault { return k.fail(f, code, nil) }
+
+// AnyPartition is, for [Kafka.FailPartition], whichever partition the error can hit first.
+const AnyPartition = frames.FirstPartition
+
+// FailPartition is [Kafka.Fail] for one partition of each topic. The rest of a request succeeds.
+func (k *Kafka) FailPartition(f KafkaFrames, code int16, partition int) Fault {
+	return k.fail(f, code, &partition)
+}
+
+func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
+	failure, partition := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}, frames.AllPartitions
+	become := "rejected with " + failure.Name()
+	if f.Answers {
+		become = "replaced with " + failure.Name()
+	}
+	if only != nil {
+		partition, become = *only, become+" for one partition"
+	}
+	match := func() (framing.Match, error) {
+		switch err := failure.Check(); {
+		case err != nil:
+			return framing.Match{}, err
+		case only != nil && !failure.OfPartition():
+			return framing.Match{}, fmt.Errorf("%s does not hit a single partition of %s: use Fail", failure.Name(), failure.Key.Name())
+		case only != nil && partition < AnyPartition:
+			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
+		case k.Before(0, 10):
+			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
+		}
+		return KafkaRequests(f.Key).Only(f.Nth).match(k.protocol.TLS()) // the editor follows a request to its response
+	}
+	return frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: framing.Edit(failure.Editor(partition))}.fault()
+}
 
 // Requests returns how many requests with this API key have reached the links since the start,
 // those of the harness's own metadata probes included: readiness, and the proofs of a kill, a
@@ -85,14 +133,14 @@ func (f KafkaFrames) match(tls bool) (framing.Match, error) {
 	return m, nil
 }
 
-// String says it in words: "answer 2 to Metadata".
+// String says it in words: "response 2 to Metadata".
 func (f KafkaFrames) String() string {
 	api := kmsg.NameForKey(f.Key)
 	switch {
 	case f.Answers && f.Nth > 0:
-		return fmt.Sprintf("answer %d to %s", f.Nth, api)
+		return fmt.Sprintf("response %d to %s", f.Nth, api)
 	case f.Answers:
-		return "answers to " + api
+		return "responses to " + api
 	case f.Nth > 0:
 		return fmt.Sprintf("%s request %d", api, f.Nth)
 	}

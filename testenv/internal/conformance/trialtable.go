@@ -34,7 +34,9 @@ type Request[D Driver] struct {
 	Count func(D) int
 	// Polls says that a correct client may repeat it without a pause.
 	Polls bool
-	Ways  []Way[D]
+	// Recovers says that clients make it to recover, so sequences have it even if the fault-free run does not.
+	Recovers bool
+	Ways     []Way[D]
 }
 
 // Way is one way to fail.

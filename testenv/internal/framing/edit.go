@@ -22,6 +22,8 @@ type Outcome struct {
 	Opposite, Following Follower
 	// Reset resets the connection after Forward. No later frame of this direction passes.
 	Reset bool
+	// Undecided leaves the frame to later editors: only the followers count, and they may call take.
+	Undecided bool
 }
 
 // Follower returns the replacement of a whole frame, and whether it wants no further frames.
@@ -63,7 +65,9 @@ func (d *direction) edit(frameType int, frame []byte) {
 			}
 			return taken
 		}
-		if o := rule.action.editor(frame, take); o != nil {
+		if o := rule.action.editor(frame, take); o != nil && o.Undecided {
+			d.apply(&Outcome{Opposite: o.Opposite, Following: o.Following})
+		} else if o != nil {
 			d.apply(o)
 			return
 		}

@@ -1,6 +1,7 @@
 package framing
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -99,6 +100,17 @@ func (r *Rule) Matched() int64 { return r.matched.Load() }
 
 // Acted returns how many frames the rule has acted on.
 func (r *Rule) Acted() int64 { return r.acted.Load() }
+
+// Missed is the error of a rule that has not acted yet.
+type Missed struct {
+	Matched int64
+	// Become is what the rule makes of frames: "dropped".
+	Become string
+}
+
+func (m Missed) Error() string {
+	return fmt.Sprintf("%d of these frames were seen, and none was %s", m.Matched, m.Become)
+}
 
 // Seen returns how many frames of a type have arrived in a direction.
 func (r *Rules) Seen(frameType int, d link.Direction) int64 {

@@ -1,0 +1,181 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+const (
+	// lastingFor is how long a lasting fault stays after its first hit.
+	lastingFor = 3 * time.Second
+	// period is longer than the usual intervals of heartbeats, commits and metadata retries.
+	period = 6 * time.Second
+	// trialCallers is enough to have several requests in flight.
+	trialCallers = 4
+)
+
+// phase makes the client do something while a fault waits for its request.
+type phase struct {
+	// prepare comes before the fault, and finish after it. begin does not wait for the client.
+	prepare, begin, finish []step
+	// over returns the goal that the client has done it. Nil is that records flow.
+	over func(*run) goal
+	// periodic says that the client's timers decide when its requests come.
+	periodic bool
+}
+
+// startPhase has records waiting, which a consumer skips if it starts at a wrong offset.
+var startPhase = phase{prepare: []step{(*run).createTopic, (*run).backlog}, begin: []step{(*run).startProducer, (*run).join}}
+
+var phases = map[sweep.Phase]phase{
+	sweep.Start:     startPhase,
+	sweep.Transact:  startPhase,
+	sweep.Run:       {begin: []step{(*run).burst}, periodic: true},
+	sweep.Rebalance: {begin: []step{(*run).burst, (*run).join}, over: (*run).shares, finish: []step{(*run).share}},
+	sweep.Restart:   {prepare: []step{(*run).awaitCommit, (*run).leaveAll, (*run).backlog}, begin: []step{(*run).rejoin}},
+	sweep.Reconnect: {prepare: []step{(*run).cut}, begin: []step{(*run).burst, (*run).heal}, periodic: true},
+	sweep.Close:     {begin: []step{(*run).beginClose}, over: (*run).hasClosed, finish: []step{(*run).reopen}},
+}
+
+func (p phase) goal(r *run) goal {
+	switch {
+	case p.over != nil:
+		return p.over(r)
+	case len(r.members) > 0:
+		return r.consumes()
+	}
+	return r.producer.acknowledges(2)
+}
+
+func (r *run) beginClose() {
+	if r.cancelMembers(); r.client.Consume == nil {
+		p := r.producer
+		p.drain()
+		r.env.Go(func(context.Context) { <-p.idle; p.close() })
+	}
+}
+
+func (r *run) hasClosed() goal {
+	if r.client.Consume == nil {
+		return closed(r.producer.closed, "the producer is still closing")
+	}
+	return closed(r.members[0].done, "the consumer is still closing")
+}
+
+func (r *run) reopen() {
+	if r.client.Consume == nil {
+		r.replaceProducer()
+		return
+	}
+	r.Do((*run).leaveAll, (*run).backlog, (*run).rejoin)
+}
+
+// trialClaim returns a claim with a light workload for one part of the client.
+func trialClaim(part Part, first sweep.Phase, steps ...step) Claim {
+	c := Claim{Needs: part, Steps: append([]step{func(r *run) { r.callers = trialCallers }}, steps...)}
+	if first == sweep.Transact {
+		c.Uses = Transactions
+	}
+	return c
+}
+
+// try runs the faults of a trial, and then all checks. The verdict is "not run" if one of them hit nothing.
+func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part, d D, client Client) {
+	t.Helper()
+	first, missed := points[0].Phase, -1
+	const notReached = "not reached: the client made no request that %s applies to"
+	trialClaim(part, first, func(r *run) {
+		in := phases[first]
+		if first != sweep.Start && first != sweep.Transact {
+			StartLight(1)(r)
+		}
+		r.Do(in.prepare...)
+		missed = slices.IndexFunc(points, func(p point[D]) bool { return !p.hit(r, d, in) })
+		if missed == 0 && r.load(&r.fatal) == nil {
+			env.Unsupported(notReached, points[0].Step)
+		}
+		r.Do(in.finish...)
+	}).Test(t, env, d, client)
+	if missed >= 0 {
+		env.Unsupported(notReached, points[missed].Step)
+	}
+}
+
+// hit injects the point's fault and heals it. It reports whether the fault took effect.
+func (p point[D]) hit(r *run, d D, in phase) bool {
+	f := p.way.Fault(d, p.Extent)
+	if p.Phase == sweep.Recovery {
+		in.begin = nil
+	}
+	if p.Request == Cluster {
+		r.Do(in.begin...)
+	} else if r.reaches(f, in) {
+		f.Apply = func(context.Context) error { return nil }
+	} else {
+		return false
+	}
+	if r.inject(f); p.Extent.Lasts() {
+		p.last(r, d)
+	}
+	r.heal()
+	return true
+}
+
+// reaches applies a fault, begins the phase, and reports whether the fault hits before the phase is well over.
+func (r *run) reaches(f testenv.Fault, in phase) bool {
+	ctx, cancel := context.WithCancel(r.env.Context())
+	defer cancel()
+	if err := f.Apply(ctx); err != nil {
+		r.t.Fatalf("inject %q: %v", f.Name, err)
+	}
+	r.Do(in.begin...)
+	over := in.goal(r)
+	r.env.Go(func(context.Context) {
+		defer cancel()
+		r.allow(r.scaled(consumerPatience), func(limit context.Context) (int, error) {
+			if isDone(ctx) {
+				return 0, nil
+			}
+			return over(limit)
+		})
+		sleep(ctx, r.scaled(period))
+	})
+	// The next fault of a sequence must be active before the client retries.
+	for ; ctx.Err() == nil; sleep(ctx, 10*time.Millisecond) {
+		if f.Bites(ctx) == nil {
+			return true
+		}
+	}
+	if f.Heal != nil {
+		if err := f.Heal(r.env.Context()); err != nil {
+			r.t.Fatalf("heal %q: %v", f.Name, err)
+		}
+	}
+	return false
+}
+
+func isDone(ctx context.Context) bool { return ctx.Err() != nil }
+
+// last lets the fault last, and checks that the client does not repeat the request without a pause.
+func (p point[D]) last(r *run, d D) {
+	if p.request.Count == nil || p.request.Polls {
+		last(lastingFor)(r)
+		return
+	}
+	began, before, calls := time.Now(), p.request.Count(d), r.calls.Load()
+	last(lastingFor)(r)
+	made, took := p.request.Count(d)-before, time.Since(began)
+	limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
+	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
+		if made > limit {
+			return fmt.Errorf("%d %s requests in %v; the limit is %d", made, p.Request, took.Round(time.Millisecond), limit)
+		}
+		return nil
+	})
+}

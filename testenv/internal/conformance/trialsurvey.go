@@ -1,0 +1,92 @@
+package conformance
+
+import (
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// survey is the fault-free run. It takes each part of the client through its phases, and calls found
+// with the trials of each phase as soon as that is over.
+func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)) {
+	t.Helper()
+	bind := s.Start(t, env, nil)
+	for _, tour := range []struct {
+		part   Part
+		phases []sweep.Phase
+		has    func(Client) bool
+	}{
+		{Consumer, phasesOf[Consumer], func(c Client) bool { return c.Consume != nil }},
+		{Producer, []sweep.Phase{sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close}, func(c Client) bool { return c.Produce != nil }},
+		{Producer, []sweep.Phase{sweep.Transact}, func(c Client) bool { return c.Transact != nil }},
+	} {
+		d, client := bind()
+		if !tour.has(client) {
+			continue
+		}
+		trialClaim(tour.part, tour.phases[0], func(r *run) {
+			meters := s.meters(d, tour.part)
+			for _, name := range tour.phases {
+				if _, divides := r.driver.(Coordinator); name != sweep.Rebalance || divides && !client.OneMember {
+					surveyPhase(r, name, meters, found)
+				}
+			}
+			if tour.phases[0] == sweep.Transact && client.Produce == nil && client.Consume == nil {
+				r.cut() // a case without any fault has no verdict
+			}
+		}).Test(t, env, d, client)
+	}
+}
+
+// meter counts the requests that can fail in one way.
+type meter[D Driver] struct {
+	request Request[D]
+	way     Way[D]
+	count   func() int
+	// steady says that a running client makes them. It is then chance whether a short phase sees one.
+	steady bool
+}
+
+func (s Sweep[D]) meters(d D, part Part) (meters []*meter[D]) {
+	for _, q := range s.Requests {
+		for _, w := range q.Ways {
+			switch {
+			case q.Of != part:
+			case w.Watch != nil:
+				meters = append(meters, &meter[D]{request: q, way: w, count: w.Watch(d)})
+			default:
+				meters = append(meters, &meter[D]{request: q, way: w, count: func() int { return q.Count(d) }})
+			}
+		}
+	}
+	return meters
+}
+
+func surveyPhase[D Driver](r *run, name sweep.Phase, meters []*meter[D], found func(sweep.Trial)) {
+	in := phases[name]
+	r.Do(in.prepare...)
+	before := make([]int, len(meters))
+	for i, m := range meters {
+		before[i] = m.count()
+	}
+	r.Do(in.begin...)
+	if in.over == nil {
+		r.resume()
+	} else {
+		r.allow(r.scaled(consumerPatience), in.over(r)) // finish has the check
+	}
+	if in.periodic {
+		sleep(r.env.Context(), period)
+	}
+	for i, m := range meters {
+		seen := m.count() > before[i]
+		m.steady = m.steady || seen && name == sweep.Run
+		if seen || m.steady && name != sweep.Close {
+			for _, trial := range m.request.trials(name, m.way) {
+				found(trial)
+			}
+		}
+	}
+	r.Do(in.finish...)
+}

@@ -1,0 +1,170 @@
+package frames
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// ConsumerGroupHeartbeat is the request of KIP-848, which older versions of kmsg lack.
+const ConsumerGroupHeartbeat kmsg.Key = 68
+
+// The codes of transient errors.
+const (
+	unknownTopic           = 3
+	leaderNotAvailable     = 5
+	notLeader              = 6
+	timedOut               = 7
+	coordinatorLoading     = 14
+	noCoordinator          = 15
+	notCoordinator         = 16
+	tooFewReplicas         = 19
+	tooFewAfterAppend      = 20
+	rebalancing            = 27
+	concurrentTransactions = 51
+	notAttempted           = 55
+	storageError           = 56
+	unknownFetchSession    = 70
+	invalidFetchEpoch      = 71
+	fencedLeaderEpoch      = 74
+	unknownLeaderEpoch     = 75
+	offsetNotAvailable     = 78
+	unstableOffset         = 88
+	unknownTopicID         = 100
+)
+
+// codes has the errors that brokers send for a request that they have not applied, and for one that
+// they may have applied. Codes that report a change of a group's state are left out: a client may rely
+// on that change, so a test has to cause it.
+var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
+	kmsg.Produce:              {[]int16{unknownTopic, notLeader, tooFewReplicas, concurrentTransactions, storageError}, []int16{notLeader, timedOut, tooFewAfterAppend, storageError}},
+	kmsg.Fetch:                {[]int16{unknownTopic, notLeader, storageError, unknownFetchSession, invalidFetchEpoch, fencedLeaderEpoch, unknownLeaderEpoch, unknownTopicID}, nil},
+	kmsg.ListOffsets:          {[]int16{unknownTopic, leaderNotAvailable, notLeader, storageError, fencedLeaderEpoch, unknownLeaderEpoch, offsetNotAvailable}, nil},
+	kmsg.OffsetForLeaderEpoch: {[]int16{unknownTopic, notLeader, storageError, fencedLeaderEpoch, unknownLeaderEpoch}, nil},
+	kmsg.Metadata:             {[]int16{unknownTopic, leaderNotAvailable}, nil},
+	kmsg.FindCoordinator:      {[]int16{noCoordinator}, nil},
+	kmsg.JoinGroup:            {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{notCoordinator}},
+	kmsg.SyncGroup:            {[]int16{noCoordinator, notCoordinator, rebalancing}, []int16{noCoordinator, notCoordinator, rebalancing}},
+	kmsg.Heartbeat:            {[]int16{noCoordinator, notCoordinator}, nil},
+	kmsg.LeaveGroup:           {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, nil},
+	kmsg.OffsetCommit:         {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator}, []int16{timedOut, noCoordinator, notCoordinator}},
+	kmsg.OffsetFetch:          {[]int16{coordinatorLoading, noCoordinator, notCoordinator, unstableOffset}, nil},
+	kmsg.InitProducerID:       {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
+	kmsg.AddPartitionsToTxn:   {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
+	kmsg.AddOffsetsToTxn:      {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
+	kmsg.TxnOffsetCommit:      {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator}, []int16{timedOut, noCoordinator, notCoordinator}},
+	kmsg.EndTxn:               {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
+	ConsumerGroupHeartbeat:    {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
+}
+
+// Failure is an error response.
+type Failure struct {
+	Key  kmsg.Key
+	Code int16
+	// Applied says that the broker gets the request, and its response is replaced.
+	Applied bool
+}
+
+// Failures returns all that a broker can send for a request.
+func Failures(key kmsg.Key) (all []Failure) {
+	for _, code := range codes[key].rejected {
+		all = append(all, Failure{key, code, false})
+	}
+	for _, code := range codes[key].applied {
+		all = append(all, Failure{key, code, true})
+	}
+	return all
+}
+
+// Name returns the name of the code in Kafka's documentation.
+func (f Failure) Name() string {
+	if f.Code == notLeader {
+		return "NOT_LEADER_OR_FOLLOWER" // kerr has its former name
+	}
+	if e := kerr.TypedErrorForCode(f.Code); e != nil && e.Code == f.Code {
+		return e.Message
+	}
+	return fmt.Sprint("code ", f.Code)
+}
+
+// Check returns an error with the valid codes, unless a broker can fail in this way.
+func (f Failure) Check() error {
+	if slices.Contains(Failures(f.Key), f) {
+		return nil
+	}
+	valid := func(applied bool) string {
+		var names []string
+		for _, other := range Failures(f.Key) {
+			if other.Applied == applied {
+				names = append(names, fmt.Sprintf("%s (%d)", other.Name(), other.Code))
+			}
+		}
+		if names == nil {
+			return "none"
+		}
+		return strings.Join(names, ", ")
+	}
+	return fmt.Errorf("%s is not a transient error of these frames; valid for %s requests (not applied): %s; valid for their responses (maybe applied): %s",
+		f.Name(), f.Key.Name(), valid(false), valid(true))
+}
+
+// OfPartition reports whether the error can hit one partition and spare the others.
+func (f Failure) OfPartition() bool {
+	switch f.Key {
+	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch:
+		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID
+	case kmsg.Metadata:
+		return f.Code == leaderNotAvailable
+	}
+	return f.Code == unknownTopic || f.Code == unstableOffset
+}
+
+// fits reports whether a broker can send the error for this request, given its version and fields.
+func (f Failure) fits(request kmsg.Request) bool {
+	version := request.GetVersion()
+	switch f.Code {
+	case fencedLeaderEpoch, unknownLeaderEpoch:
+		return allPartitions(request, func(p reflect.Value) bool { return p.FieldByName("CurrentLeaderEpoch").Int() >= 0 })
+	case unknownTopicID:
+		return version >= 13
+	}
+	switch r := request.(type) {
+	case *kmsg.ProduceRequest:
+		switch f.Code {
+		case concurrentTransactions:
+			return version >= 12 && r.TransactionID != nil
+		case storageError:
+			if version < 4 {
+				return false
+			}
+		}
+		return r.Acks == -1 || !f.Applied && f.Code != tooFewReplicas
+	case *kmsg.FetchRequest:
+		if f.Code == unknownFetchSession || f.Code == invalidFetchEpoch {
+			return r.SessionEpoch > 0
+		}
+		return f.Code != storageError || version >= 6
+	case *kmsg.ListOffsetsRequest:
+		if f.Code == leaderNotAvailable || f.Code == offsetNotAvailable { // KIP-207
+			const earliest = -2
+			return version >= 1 && version >= 5 == (f.Code == offsetNotAvailable) &&
+				allPartitions(r, func(p reflect.Value) bool { return p.FieldByName("Timestamp").Int() != earliest })
+		}
+	case *kmsg.OffsetFetchRequest:
+		return f.Code != unstableOffset || r.RequireStable
+	case *kmsg.InitProducerIDRequest:
+		return f.Code == coordinatorLoading || r.TransactionalID != nil
+	case *kmsg.TxnOffsetCommitRequest:
+		return f.Code != coordinatorLoading || version >= 2
+	}
+	return true
+}
+
+// readOnly reports whether forwarding the request changes nothing that the error would deny.
+func (f Failure) readOnly() bool {
+	return slices.Contains([]kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}, f.Key)
+}

@@ -1,0 +1,162 @@
+package frames
+
+import (
+	"reflect"
+	"slices"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+)
+
+// Selections of partitions, besides a partition's number.
+const (
+	// FirstPartition is whichever partition the error can hit first.
+	FirstPartition = -1
+	AllPartitions  = -2
+)
+
+// Editor returns the editor of requests that makes them fail for a selection of partitions. The
+// failure must be valid.
+func (f Failure) Editor(partition int) framing.Editor {
+	e := &editor{Failure: f}
+	e.partition.Store(int64(partition))
+	return e.edit
+}
+
+type editor struct {
+	Failure
+	partition atomic.Int64
+}
+
+func (e *editor) hits(partition reflect.Value) bool {
+	e.partition.CompareAndSwap(FirstPartition, numberOf(partition))
+	selected := e.partition.Load()
+	return selected == AllPartitions || selected == numberOf(partition)
+}
+
+func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
+	x := decodeRequest(frame)
+	switch {
+	case x == nil || !e.fits(x.request):
+		return nil
+	case !e.Applied && !e.readOnly():
+		return e.reject(x, take)
+	}
+	return &framing.Outcome{Undecided: true, Opposite: x.onResponse(func(frame []byte) kmsg.Response {
+		if response := x.decodeResponse(frame); response != nil && e.spoil(x, response) && take() {
+			return response
+		}
+		return nil
+	})}
+}
+
+// spoil puts the error into the successful parts of a response, and reports whether there were any.
+func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
+	for _, part := range e.targets(response) {
+		if part.FieldByName("ErrorCode").Int() == 0 {
+			setError(part, e.Code)
+			spoiled = true
+		}
+	}
+	switch r := response.(type) {
+	case *kmsg.JoinGroupResponse:
+		r.MemberID = x.request.(*kmsg.JoinGroupRequest).MemberID
+	case *kmsg.MetadataResponse:
+		if e.Code == unknownTopic && len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
+			r.Topics = nil // a list of all topics leaves out the unknown ones
+		}
+	}
+	return spoiled
+}
+
+// targets returns the parts of a response that carry the error.
+func (e *editor) targets(response kmsg.Response) []reflect.Value {
+	top := fieldsOf(response)
+	switch {
+	case e.Key == kmsg.Metadata && e.Code == unknownTopic:
+		return children("Topics", top)
+	case e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && response.GetVersion() >= 2,
+		e.Code == unknownFetchSession, e.Code == invalidFetchEpoch, !top.FieldByName("Topics").IsValid():
+		if batched := slices.Concat(children("Groups", top), children("Coordinators", top)); len(batched) > 0 {
+			return batched
+		}
+		return []reflect.Value{top}
+	}
+	return slices.DeleteFunc(partitionsOf(response), func(p reflect.Value) bool { return !e.hits(p) })
+}
+
+// reject keeps the request, or its selected partitions, from the broker.
+func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
+	rejection, forwards := x.request.ResponseKind(), false
+	if !fieldsOf(rejection).FieldByName("Topics").IsValid() {
+		e.spoil(x, rejection)
+	} else if slices.ContainsFunc(partitionsOf(x.request), e.hits) {
+		forwards = e.split(x.request, rejection)
+	} else {
+		return nil
+	}
+	if !take() {
+		return nil
+	}
+	o := &framing.Outcome{Forward: x.placeholder(), Opposite: x.onResponse(func([]byte) kmsg.Response { return rejection })}
+	if forwards {
+		o.Forward, o.Opposite = x.encodeRequest(), x.onResponse(func(frame []byte) kmsg.Response {
+			response := x.decodeResponse(frame)
+			if response != nil {
+				merge(response, rejection)
+			}
+			return response
+		})
+	}
+	if produce, ok := x.request.(*kmsg.ProduceRequest); ok && produce.Acks == 0 { // it has no response
+		o.Opposite, o.Reset = nil, true
+		if !forwards {
+			o.Forward = nil
+		}
+	}
+	return o
+}
+
+// split moves the selected partitions from a request to its rejection, and reports whether others remain.
+func (e *editor) split(request kmsg.Request, rejection kmsg.Response) (remains bool) {
+	for _, topic := range children("Topics", fieldsOf(request)) {
+		rejected := addChild(fieldsOf(rejection).FieldByName("Topics"))
+		copyFields(rejected, topic, "Topic", "TopicID")
+		all := children("Partitions", topic)
+		topic.FieldByName("Partitions").SetZero()
+		for _, p := range all {
+			code := e.Code
+			switch {
+			case e.hits(p):
+			case e.Key == kmsg.AddPartitionsToTxn: // it adds all partitions or none
+				code = notAttempted
+			default:
+				addChild(topic.FieldByName("Partitions")).Set(p)
+				remains = true
+				continue
+			}
+			failed := addChild(rejected.FieldByName("Partitions"))
+			failed.FieldByName("Partition").SetInt(numberOf(p))
+			setError(failed, code)
+		}
+	}
+	return remains
+}
+
+// merge adds the partitions of a rejection to the broker's response for the others.
+func merge(response, rejection kmsg.Response) {
+	for _, rejected := range children("Topics", fieldsOf(rejection)) {
+		topics := children("Topics", fieldsOf(response))
+		i := slices.IndexFunc(topics, func(t reflect.Value) bool {
+			return t.FieldByName("Topic").Equal(rejected.FieldByName("Topic")) && t.FieldByName("TopicID").Equal(rejected.FieldByName("TopicID"))
+		})
+		if i < 0 {
+			addChild(fieldsOf(response).FieldByName("Topics")).Set(rejected)
+			continue
+		}
+		partitions := topics[i].FieldByName("Partitions")
+		partitions.Set(reflect.AppendSlice(partitions, rejected.FieldByName("Partitions")))
+	}
+}

@@ -1,0 +1,157 @@
+package frames
+
+import (
+	"encoding/binary"
+	"reflect"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+)
+
+// exchange is a decoded request.
+type exchange struct {
+	request kmsg.Request
+	// header is the request's, without the size. id is its correlation ID.
+	header, id []byte
+}
+
+// decodeRequest returns nil for a frame that is invalid, or of a version that kmsg does not know.
+func decodeRequest(frame []byte) *exchange {
+	r := kbin.Reader{Src: frame[framing.SizeBytes:]}
+	request, version, id := kmsg.RequestForKey(r.Int16()), r.Int16(), r.Span(4)
+	if request == nil || version > request.MaxVersion() {
+		return nil
+	}
+	request.SetVersion(version)
+	r.NullableString() // the client ID
+	if request.IsFlexible() {
+		kmsg.SkipTags(&r)
+	}
+	if !r.Ok() || request.ReadFrom(r.Src) != nil {
+		return nil
+	}
+	return &exchange{request, frame[framing.SizeBytes : len(frame)-len(r.Src)], id}
+}
+
+func frameOf(parts ...[]byte) []byte {
+	body := slices.Concat(parts...)
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
+}
+
+func (x *exchange) encodeRequest() []byte { return frameOf(x.header, x.request.AppendTo(nil)) }
+
+// placeholder returns a request without effect, ApiVersions v0. Its response keeps the request's place
+// among the responses of the connection.
+func (x *exchange) placeholder() []byte {
+	return frameOf([]byte{0, byte(kmsg.ApiVersions), 0, 0}, x.id, []byte{0, 0})
+}
+
+// decodeResponse returns nil for an invalid frame.
+func (x *exchange) decodeResponse(frame []byte) kmsg.Response {
+	r, response := kbin.Reader{Src: frame[responseBytes:]}, x.request.ResponseKind()
+	if x.request.IsFlexible() {
+		kmsg.SkipTags(&r)
+	}
+	if !r.Ok() || response.ReadFrom(r.Src) != nil {
+		return nil
+	}
+	return response
+}
+
+func (x *exchange) encodeResponse(response kmsg.Response) []byte {
+	var tags []byte
+	if x.request.IsFlexible() {
+		tags = []byte{0}
+	}
+	return frameOf(x.id, tags, response.AppendTo(nil))
+}
+
+// onResponse returns the follower that replaces the request's response, unless replace returns nil.
+func (x *exchange) onResponse(replace func(frame []byte) kmsg.Response) framing.Follower {
+	return func(frame []byte) ([]byte, bool) {
+		if !slices.Equal(frame[framing.SizeBytes:responseBytes], x.id) {
+			return frame, false
+		}
+		if response := replace(frame); response != nil {
+			return x.encodeResponse(response), true
+		}
+		return frame, true
+	}
+}
+
+// The messages of kmsg name their fields alike, but share no types, and have more fields with each
+// release. So they are read by reflection.
+
+func fieldsOf(message any) reflect.Value { return reflect.ValueOf(message).Elem() }
+
+// children returns the elements of a field of each struct that has it.
+func children(field string, structs ...reflect.Value) (all []reflect.Value) {
+	for _, s := range structs {
+		if list := s.FieldByName(field); list.IsValid() {
+			for i := range list.Len() {
+				all = append(all, list.Index(i))
+			}
+		}
+	}
+	return all
+}
+
+func partitionsOf(message any) []reflect.Value {
+	top := fieldsOf(message)
+	return children("Partitions", children("Topics", append(children("Groups", top), top)...)...)
+}
+
+// allPartitions reports whether a request has partitions, and all of them meet a condition.
+func allPartitions(request kmsg.Request, meets func(reflect.Value) bool) bool {
+	all := partitionsOf(request)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(p reflect.Value) bool { return !meets(p) })
+}
+
+func numberOf(partition reflect.Value) int64 {
+	if partition.CanInt() {
+		return partition.Int()
+	}
+	return partition.FieldByName("Partition").Int()
+}
+
+func copyFields(to, from reflect.Value, names ...string) {
+	for _, name := range names {
+		if t, f := to.FieldByName(name), from.FieldByName(name); t.IsValid() && f.IsValid() && t.Type() == f.Type() {
+			t.Set(f)
+		}
+	}
+}
+
+// addChild appends a zero element to a list and returns it.
+func addChild(list reflect.Value) reflect.Value {
+	list.Set(reflect.Append(list, reflect.Zero(list.Type().Elem())))
+	return list.Index(list.Len() - 1)
+}
+
+// setError makes a part of a response look as a broker sends it with an error: it keeps its identity,
+// and has no results.
+func setError(part reflect.Value, code int16) {
+	fresh := reflect.New(part.Type())
+	fresh.Interface().(interface{ Default() }).Default()
+	failed := fresh.Elem()
+	copyFields(failed, part, "Version", "Topic", "Partition", "Group", "Key", "Replicas", "ISR")
+	if failed.FieldByName("Leader").IsValid() { // a client ignores metadata with an older epoch
+		copyFields(failed, part, "LeaderEpoch")
+	}
+	for _, name := range []string{"Leader", "Offset", "BaseOffset", "EndOffset", "HighWatermark", "NodeID", "Port", "ProducerID", "ProducerEpoch"} {
+		if f := failed.FieldByName(name); f.IsValid() {
+			f.SetInt(-1)
+		}
+	}
+	if f := failed.FieldByName("RecordBatches"); f.IsValid() {
+		f.SetBytes([]byte{})
+	}
+	if f := failed.FieldByName("Metadata"); f.IsValid() {
+		f.Set(reflect.ValueOf(new(string)))
+	}
+	failed.FieldByName("ErrorCode").SetInt(int64(code))
+	part.Set(failed)
+}
