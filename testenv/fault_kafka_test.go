@@ -51,12 +51,12 @@ func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
 	k := &Kafka{wire: frames.New()}
 	for want, f := range map[string]Fault{
-		"Produce requests are held":               k.Hold(KafkaFrames{}),
-		"answers to Metadata are delayed by 1s":   k.Delay(KafkaFrames{Key: 3, Answers: true}, time.Second),
-		"Metadata request 2 is dropped":           k.Drop(KafkaFrames{Key: 3, Nth: 2}),
-		"answer 1 to EndTxn is lost":              k.Lose(KafkaFrames{Key: 26, Answers: true, Nth: 1}),
-		"answers to AddPartitionsToTxn are held":  k.Hold(KafkaFrames{Key: 24, Answers: true}),
-		"OffsetCommit request 7 is delayed by 5s": k.Delay(KafkaFrames{Key: 8, Nth: 7}, 5*time.Second),
+		"Produce requests are held":                k.Hold(KafkaFrames{}),
+		"responses to Metadata are delayed by 1s":  k.Delay(KafkaFrames{Key: 3, Answers: true}, time.Second),
+		"Metadata request 2 is dropped":            k.Drop(KafkaFrames{Key: 3, Nth: 2}),
+		"response 1 to EndTxn is lost":             k.Lose(KafkaFrames{Key: 26, Answers: true, Nth: 1}),
+		"responses to AddPartitionsToTxn are held": k.Hold(KafkaFrames{Key: 24, Answers: true}),
+		"OffsetCommit request 7 is delayed by 5s":  k.Delay(KafkaFrames{Key: 8, Nth: 7}, 5*time.Second),
 	} {
 		require.Equal(t, want, f.Name)
 	}

@@ -78,9 +78,9 @@ func (r *run) reopen() {
 
 // trialClaim returns a claim with a light workload for one part of the client.
 func trialClaim(part Part, first sweep.Phase, steps ...step) Claim {
-	c := Claim{Needs: part, Steps: append([]step{func(r *run) { r.callers = trialCallers }}, steps...)}
+	c := Claim{Needs: part, Steps: append([]step{func(r *run) { r.callers = min(r.callers, trialCallers) }}, steps...)}
 	if first == sweep.Transact {
-		c.Uses = Transactions
+		c.Needs = TransactionalProducer
 	}
 	return c
 }
@@ -89,6 +89,9 @@ func trialClaim(part Part, first sweep.Phase, steps ...step) Claim {
 func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part, d D, client Client) {
 	t.Helper()
 	first, missed := points[0].Phase, -1
+	if part == Producer {
+		client.Consume = nil // also in transactions
+	}
 	const notReached = "not reached: the client made no request that %s applies to"
 	trialClaim(part, first, func(r *run) {
 		in := phases[first]

@@ -22,8 +22,8 @@ type pacer struct {
 	running    sync.WaitGroup
 }
 
-func newPacer() *pacer {
-	return &pacer{busy: make(chan struct{}, min(20*runtime.GOMAXPROCS(0), 80)), open: make(chan struct{}, cmp.Or(parallel.Asked(), maxTrials))}
+func newPacer(limit int) *pacer {
+	return &pacer{busy: make(chan struct{}, min(20*runtime.GOMAXPROCS(0), 80)), open: make(chan struct{}, cmp.Or(limit, parallel.Asked(), maxTrials))}
 }
 
 // start waits for room, and runs a trial on a new goroutine.

@@ -25,6 +25,9 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 		if !tour.has(client) {
 			continue
 		}
+		if tour.part == Producer {
+			client.Consume = nil
+		}
 		trialClaim(tour.part, tour.phases[0], func(r *run) {
 			meters := s.meters(d, tour.part)
 			for _, name := range tour.phases {
@@ -32,7 +35,7 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 					surveyPhase(r, name, meters, found)
 				}
 			}
-			if tour.phases[0] == sweep.Transact && client.Produce == nil && client.Consume == nil {
+			if tour.phases[0] == sweep.Transact && client.Produce == nil {
 				r.cut() // a case without any fault has no verdict
 			}
 		}).Test(t, env, d, client)

@@ -44,14 +44,19 @@ func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string)
 		selectors = strings.Split(set.Trials, ",")
 	}
 	client := s.check(t, subject, selectors)
-	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(packagename.OfTest(), sweep.Claim, client), pacer: newPacer()}
+	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(packagename.OfTest(), sweep.Claim, client), pacer: newPacer(s.Limit)}
 	defer w.pacer.running.Wait()
 	var singles []sweep.Trial
-	for _, selector := range selectors {
-		if trial, err := sweep.Parse(selector); err == nil {
-			singles = append(singles, trial[:1])
-			w.pacer.start(func() { w.fails(trial) })
+	names := slices.DeleteFunc(slices.Clone(selectors), sweep.IsPattern)
+	t.Attr("trials", strconv.Itoa(len(names)))
+	for i, name := range names {
+		trial, _ := sweep.Parse(name)         // it was checked
+		if slices.Contains(names[:i], name) { // faultgate repeats a trial by repeating its name
+			w.pacer.start(func() { w.run(trial) })
+			continue
 		}
+		singles = append(singles, trial[:1])
+		w.pacer.start(func() { w.fails(trial) })
 	}
 	if slices.ContainsFunc(selectors, sweep.IsPattern) {
 		singles = append(singles, w.runSingles(selectors)...)
@@ -106,7 +111,9 @@ func (s Sweep[D]) checkSelector(selector string) error {
 func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 	possible := w.possible()
 	queue := make(chan sweep.Trial, len(possible))
+	over := make(chan struct{})
 	go func() {
+		defer close(over)
 		defer close(queue)
 		surveyed, total := false, 0
 		found := func(trial sweep.Trial) {
@@ -121,7 +128,7 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 			c.KnownBad, c.KnownGood = w.subject.KnownBad[sweep.Claim], w.subject.KnownGood[sweep.Claim]
 			env := testenv.New(t, c)
 			w.survey(t, env, found)
-			if t.Attr("trials", strconv.Itoa(total)); total == 0 {
+			if w.t.Attr("trials", strconv.Itoa(total)); total == 0 {
 				env.Unsupported("not reached: the client makes no request that the trials %v apply to", selectors)
 			}
 		})
@@ -131,6 +138,9 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 			}
 		}
 	}()
+	if w.Limit == 1 {
+		<-over
+	}
 	for trial := range queue {
 		singles = append(singles, trial)
 		w.pacer.start(func() { w.fails(trial) })
@@ -155,10 +165,13 @@ func (w *sweeper[D]) runSequences(singles []sweep.Trial, budget time.Duration, s
 
 // fails runs a trial unless it has been run, and reports whether it failed.
 func (w *sweeper[D]) fails(trial sweep.Trial) bool {
-	once, _ := w.failed.LoadOrStore(trial.String(), sync.OnceValue(func() bool {
-		return !w.t.Run(trial.String(), func(t *testing.T) { w.test(t, path.Join(w.name, trial.String()), w.subject, trial) })
-	}))
+	once, _ := w.failed.LoadOrStore(trial.String(), sync.OnceValue(func() bool { return !w.run(trial) }))
 	return once.(func() bool)()
+}
+
+// run reports whether a trial passed or was skipped.
+func (w *sweeper[D]) run(trial sweep.Trial) bool {
+	return w.t.Run(trial.String(), func(t *testing.T) { w.test(t, path.Join(w.name, trial.String()), w.subject, trial) })
 }
 
 func (s Sweep[D]) newCase(name, claim string, subject claims.Subject) testenv.Case {

@@ -17,6 +17,8 @@ type Sweep[D Driver] struct {
 	Requests []Request[D]
 	// Events are faults of the cluster itself. Sequences have them as faults of the request "cluster".
 	Events []Way[D]
+	// Limit is how many trials may run concurrently. Zero is as many as the machine has room for.
+	Limit int
 	// Start starts the broker of a trial, or of the fault-free run, whose trial is nil. Each call of bind
 	// returns a driver with a new topic and group, and the client for them.
 	Start func(t testing.TB, env *testenv.Env, trial sweep.Trial) (bind func() (D, Client))

@@ -1,0 +1,46 @@
+package kafkatest
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// Sweep fails each request of a client in each way that a broker can. A fault-free run finds the
+// requests. Each trial is then a subtest with a name such as "start.offset-fetch.not-coordinator.once",
+// and has all checks of the claims. A trial whose fault hit nothing has the verdict "not run".
+//
+// trials are names, or patterns with "*". None is all, and BROKERFAULT_TRIALS overrides them.
+// [Client.KnownBad] takes the same as keys. The name of the test function should end in "Sweep".
+func Sweep(t *testing.T, c Client, trials ...string) {
+	t.Helper()
+	c.sweep().Test(t, c.subject(), trials)
+}
+
+// Trial runs one trial of [Sweep] as a regression case.
+func Trial(t *testing.T, c Client, name string) {
+	t.Helper()
+	c.sweep().Trial(t, c.subject(), name)
+}
+
+func (c Client) sweep() conformance.Sweep[*driver] {
+	return conformance.Sweep[*driver]{Broker: "kafka", Requests: sweptRequests(), Events: sweptEvents, Start: c.guarded().startTrial}
+}
+
+// startTrial starts one broker, or three for a trial with an event of the cluster.
+func (c Client) startTrial(t testing.TB, env *testenv.Env, trial sweep.Trial) func() (*driver, conformance.Client) {
+	t.Helper()
+	spec, uses := testenv.KafkaSpec{}, conformance.Feature(0)
+	if slices.ContainsFunc(trial, func(s sweep.Step) bool { return s.Request == conformance.Cluster }) {
+		spec, uses = threeBrokers, conformance.LeaderMoves
+	}
+	c.form().Check(env)
+	s := &scene{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
+	return func() (*driver, conformance.Client) {
+		d := s.newDriver(uses)
+		return d, d.bind(0)
+	}
+}

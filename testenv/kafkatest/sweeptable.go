@@ -1,0 +1,136 @@
+package kafkatest
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+type (
+	request = conformance.Request[*driver]
+	way     = conformance.Way[*driver]
+)
+
+// sweptRequests limits a request to some phases where the others would repeat the same trials. Group
+// requests come first, because their trials may wait for a session timeout.
+func sweptRequests() []request {
+	const p, c = conformance.Producer, conformance.Consumer
+	return []request{
+		swept("join-group", kmsg.JoinGroup, c, sweep.Start, sweep.Rebalance),
+		swept("sync-group", kmsg.SyncGroup, c, sweep.Start, sweep.Rebalance),
+		swept("consumer-group-heartbeat", frames.ConsumerGroupHeartbeat, c, sweep.Start, sweep.Run, sweep.Rebalance, sweep.Close),
+		swept("heartbeat", kmsg.Heartbeat, c, sweep.Run, sweep.Rebalance),
+		swept("offset-fetch", kmsg.OffsetFetch, c, sweep.Start, sweep.Rebalance, sweep.Restart),
+		swept("offset-commit", kmsg.OffsetCommit, c, sweep.Run, sweep.Rebalance, sweep.Close),
+		swept("leave-group", kmsg.LeaveGroup, c, sweep.Close),
+		swept("consumer-metadata", kmsg.Metadata, c, sweep.Start, sweep.Rebalance, sweep.Reconnect),
+		swept("consumer-find-coordinator", kmsg.FindCoordinator, c, sweep.Start, sweep.Reconnect),
+		swept("consumer-api-versions", kmsg.ApiVersions, c, sweep.Start, sweep.Reconnect),
+		swept("list-offsets", kmsg.ListOffsets, c, sweep.Start, sweep.Restart),
+		swept("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, c, sweep.Restart),
+		swept("fetch", kmsg.Fetch, c, sweep.Start, sweep.Run),
+
+		swept("produce", kmsg.Produce, p, sweep.Start, sweep.Run, sweep.Transact),
+		swept("producer-metadata", kmsg.Metadata, p, sweep.Start, sweep.Reconnect),
+		swept("producer-find-coordinator", kmsg.FindCoordinator, p, sweep.Transact),
+		swept("producer-api-versions", kmsg.ApiVersions, p, sweep.Start, sweep.Reconnect),
+		swept("init-producer-id", kmsg.InitProducerID, p, sweep.Start, sweep.Transact),
+		swept("add-partitions-to-txn", kmsg.AddPartitionsToTxn, p, sweep.Transact),
+		swept("add-offsets-to-txn", kmsg.AddOffsetsToTxn, p, sweep.Transact),
+		swept("txn-offset-commit", kmsg.TxnOffsetCommit, p, sweep.Transact),
+		swept("end-txn", kmsg.EndTxn, p, sweep.Transact),
+	}
+}
+
+var onlyOnce = []sweep.Extent{sweep.Once}
+
+func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase) request {
+	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
+	q := request{
+		Name: name, Of: of, Phases: phases, Polls: key == kmsg.Fetch, Recovers: key == kmsg.Metadata,
+		Count: func(d *driver) int { return d.kafka.Requests(key.Int16()) },
+		Ways: []way{
+			{Name: "response-lost", Fault: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) }},
+			{Name: "response-truncated", Extents: onlyOnce, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) }},
+			{Name: "request-lost", Fault: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, requests)) }},
+		},
+	}
+	for _, f := range frames.Failures(key) {
+		q.Ways = append(q.Ways, errorResponse(f))
+	}
+	if key == kmsg.SyncGroup || key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
+		q.Ways = append(q.Ways, way{Name: "member-evicted", Extents: onlyOnce, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.evictBefore(requests) }})
+	}
+	return q
+}
+
+func within(e sweep.Extent, f testenv.KafkaFrames) testenv.KafkaFrames {
+	if e.Lasts() {
+		return f
+	}
+	return f.Only(1)
+}
+
+func errorResponse(f frames.Failure) way {
+	all := testenv.KafkaFrames{Key: f.Key.Int16(), Answers: f.Applied}
+	w := way{Name: strings.ToLower(strings.ReplaceAll(f.Name(), "_", "-"))}
+	if f.Applied {
+		w.Name = "applied-" + w.Name
+	}
+	if f.OfPartition() {
+		w.Extents = sweep.Extents
+	}
+	w.Fault = func(d *driver, e sweep.Extent) testenv.Fault {
+		if e.OnePartition() {
+			return d.kafka.FailPartition(within(e, all), f.Code, testenv.AnyPartition)
+		}
+		return d.kafka.Fail(within(e, all), f.Code)
+	}
+	// A fault whose turn never comes counts the requests that can get the code.
+	w.Watch = func(d *driver) func() int {
+		never, ctx := d.kafka.Fail(all.Only(math.MaxInt), f.Code), d.env.Context()
+		d.require(never.Apply(ctx))
+		return func() int {
+			missed, _ := errors.AsType[framing.Missed](never.Bites(ctx))
+			return int(missed.Matched)
+		}
+	}
+	return w
+}
+
+// evictBefore holds a request back until the coordinator has removed the group's members, as it does
+// after a session timeout. The broker itself then responds with UNKNOWN_MEMBER_ID.
+func (d *driver) evictBefore(requests testenv.KafkaFrames) testenv.Fault {
+	f := d.kafka.Hold(requests.Only(1))
+	held, evicted := f.Bites, false
+	f.Name += " until its member is evicted"
+	f.Bites = func(ctx context.Context) error {
+		err := held(ctx)
+		if err == nil && !evicted {
+			err = d.Evict(ctx)
+			evicted = err == nil
+		}
+		return err
+	}
+	return f
+}
+
+var sweptEvents = []way{{
+	Name: "leaders-move", Extents: onlyOnce,
+	Fault: func(d *driver, _ sweep.Extent) testenv.Fault {
+		partitions, _ := d.Size()
+		return d.MoveLeaders(partitions)
+	},
+}, {
+	Name: "leader-killed", Extents: []sweep.Extent{sweep.Lasting}, Exclusive: true,
+	Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Node(d.placement(0)[0]).Kill() },
+}}
