@@ -63,10 +63,7 @@ const wholeDump = "2026-01-02 03:04:05\nFull thread dump OpenJDK:\n\"main\" #1\n
 // withFake gives an Env a broker that consists of the fake.
 func withFake(e *Env, n *fakeNode) {
 	e.runtime = "process"
-	e.brokers = append(e.brokers, &Broker{
-		env: e, state: &brokerState{owners: []*Env{e}}, name: "kafka", nodes: []runtime.Node{n},
-		plan: plan{name: "kafka", version: "3.5.1", setting: "BROKERFAULT_KAFKA=3.5.1"},
-	})
+	e.brokers = append(e.brokers, fakeBroker(e, "kafka", plan{name: "kafka", version: "3.5.1", setting: "BROKERFAULT_KAFKA=3.5.1"}, n))
 }
 
 // bundled runs a scenario with BROKERFAULT_KEEP=1 and returns its bundle's directory, which

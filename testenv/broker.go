@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/dial"
@@ -16,112 +15,20 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
 
-// Broker is a running broker, or some nodes of one: each client port lies behind a link.
+// Broker selects the nodes of a running cluster that a fault applies to: all of them, or some.
+// Clients reach each node through a link, the proxy that injects network faults.
 type Broker struct {
-	env *Env
-	// state is what the parts of a broker have in common.
-	state *brokerState
-	// share identifies the properties that a later test must request for it to get this broker; a
-	// broker with an empty share is never reused.
-	share  string
-	logDir string
-	// logFrom is where the present test's part of a node's log begins.
-	logFrom map[string]int64
-	name    string
-	plan    plan
-	nodes   []runtime.Node
-	links   map[string]*link.Link // node/port
-	// testLinks are those in front of the ports for one of several tests.
-	testLinks map[string]*link.Link // node/port
-	// relays says that the runtime has a relay in front of the nodes.
-	relays bool
-	// host and number are set if other tests may use the broker at the same time.
-	host   *host
-	number int
-	ready  Probe
-	// wasReady says that it was ready once.
-	wasReady bool
-	kept     bool
-	// idleSince is when a test has left it for later ones.
-	idleSince time.Time
-}
+	*lease
 
-// plan is a broker to be started.
-type plan struct {
-	name, version string
-	// image is the one that it runs from, if the user has named one.
-	image string
-	// setting is the one, KEY=VALUE, with which a test that names no version runs this one.
-	setting string
-	nodes   []broker.Node
-	// ready makes the probe of the broker's readiness.
-	ready func(b *Broker) Probe
-	// settled, if it is not nil, makes the probe of what must hold as well before a later
-	// test is given the broker.
-	settled func(b *Broker) Probe
-	// before, if it is not nil, makes the probe of what must hold before a node
-	// is started; a nil probe is nothing. It may ask nodes that a part of the broker does
-	// not have.
-	before func(node string) Probe
-	// fits, if it is not nil, returns an error if the broker cannot run in a runtime.
-	fits func(runtime string) error
-	// with makes the plan of the same broker after a change, and verifyChange returns an error
-	// unless the change took effect, going by the broker's answers and by its logs from these
-	// offsets on.
-	with func(c Change) (plan, error)
-	// standstill, if it is not nil, returns what the broker cannot do because faults have taken too
-	// many of its nodes away, or "".
-	standstill func() string
-	// step, if it is not nil, returns the settings that a node needs beside a change of its version
-	// while the others keep theirs.
-	step         func() map[string]string
-	verifyChange func(ctx context.Context, b *Broker, c Change, logs map[string]int64) error
-	// handshakes has the handshake at each port that has one, by the port's name.
-	handshakes map[string]handshake
-	// inspect, if it is not nil, is called with the link in front of each port, by the port's name, before
-	// the link forwards anything.
-	inspect func(port string, l *link.Link)
-	// spec is what the nodes were made of. Two plans with one name, version and
-	// spec are of brokers that are alike.
-	spec any
-	// concurrent says that several tests can use the broker at the same time.
-	concurrent bool
-	// handle is what the scenario calls the broker, *Kafka for instance.
-	handle any
-}
-
-// release returns the version, and the image that has it if the user has named one.
-func (p plan) release() string { return release(p.version, p.image) }
-
-// node returns the node of a name; the zero value is of none.
-func (p plan) node(name string) broker.Node {
-	for _, n := range p.nodes {
-		if n.Name == name {
-			return n
-		}
-	}
-	return broker.Node{}
-}
-
-// launchedWith are the nodes with their launches changed.
-func launchedWith(nodes []broker.Node, change func(*broker.Launch)) []broker.Node {
-	nodes = slices.Clone(nodes)
-	for i, n := range nodes {
-		nodes[i].Launch = func(at broker.Site) broker.Launch {
-			l := n.Launch(at)
-			change(&l)
-			return l
-		}
-	}
-	return nodes
+	name  string
+	nodes []runtime.Node
+	links map[string]*link.Link // by node/port
 }
 
 // part returns the broker reduced to some of its nodes: what is done to it is done to
 // them alone. It is ready when the whole broker is.
 func (b *Broker) part(nodes ...string) *Broker {
-	some := *b
-	some.name = strings.Join(nodes, " and ")
-	some.nodes, some.links = nil, map[string]*link.Link{}
+	some := Broker{lease: b.lease, name: strings.Join(nodes, " and "), links: map[string]*link.Link{}}
 	for _, n := range b.nodes {
 		if !slices.Contains(nodes, n.Name()) {
 			continue
@@ -171,15 +78,21 @@ func (b *Broker) BytesFromClients() int64 {
 	return n
 }
 
-// running returns which of so many brokers no fault has taken down, by their IDs. They count from 1.
+// running returns the IDs, from 1 to brokers, of the brokers that are not down.
 func (b *Broker) running(brokers int, nodeName func(id int) string) []int {
-	var ids []int
-	for id := 1; id <= brokers; id++ {
-		if !b.state.isDown(nodeName(id)) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+	return broker.Running(view{b}, brokers, nodeName)
+}
+
+// view implements broker.View without adding methods to the API.
+type view struct{ b *Broker }
+
+func (v view) Address(node, port string) (string, error) { return v.b.address(node, port) }
+func (v view) Direct(node, port string) (string, error)  { return v.b.pastLink(node, port) }
+func (v view) Advertised(node, port string) string       { return v.b.advertisedAddress(node, port) }
+func (v view) Down(node string) bool                     { return v.b.state.isDown(node) }
+
+func (v view) Handshake(ctx context.Context, node, port string, shake func(net.Conn) error) error {
+	return v.b.shake(ctx, node, port, shake)
 }
 
 // handshakes makes a handshake at each port that has one, all at once, and returns

@@ -1,13 +1,20 @@
 package testenv
 
-import "fmt"
+import (
+	"fmt"
+	"path"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+)
 
 // Bypass returns the address behind one of the broker's client addresses (host:port). Network and
 // frame faults do not affect connections to it, so a reference client that uses it cannot absorb a
-// fault or satisfy its proof. The result may change when the broker restarts.
+// fault or satisfy its proof. The result may change when the broker restarts. Bypass also accepts the
+// addresses that brokers advertise on such connections.
 func (b *Broker) Bypass(address string) (string, error) {
-	for _, l := range b.links {
-		if l.Address() == address {
+	for name, l := range b.links {
+		if l.Address() == address || b.shared && b.advertised[name].Address() == address {
 			return l.Target()
 		}
 	}
@@ -22,4 +29,52 @@ func (b *Broker) ConnectionCounts() (made, open int) {
 		open += l.Open()
 	}
 	return made, open
+}
+
+// openLinks gives the lease its links: the advertised ones, or private ones if the cluster is shared.
+func (b *Broker) openLinks() error {
+	b.links = map[string]*link.Link{}
+	for name, l := range b.advertised {
+		if b.shared {
+			var err error
+			if l, err = link.Listen(name); err != nil {
+				return err
+			}
+			b.forward(l, name)
+		}
+		b.links[name] = l
+	}
+	b.inspectLinks()
+	return nil
+}
+
+func (b *Broker) inspectLinks() {
+	for name, l := range b.links {
+		b.plan.inspect(path.Base(name), l)
+	}
+}
+
+// routes maps the advertised addresses to the lease's private links. It is empty if there are none.
+func (b *Broker) routes() rewrite.Routes {
+	routes := rewrite.Routes{}
+	if b.shared {
+		for name, l := range b.whole.links {
+			routes[b.advertised[name].Address()] = l.Address()
+		}
+	}
+	return routes
+}
+
+// closeLinks ends the lease's use of its links. leftovers means that clients may still be running.
+func (b *Broker) closeLinks(leftovers bool) {
+	for _, l := range b.links {
+		switch {
+		case !b.shared:
+			l.Inspect(nil)
+		case leftovers:
+			b.park(l)
+		default:
+			_ = l.Close()
+		}
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -142,34 +141,36 @@ func (s *brokerState) exited(d *brokerExited) {
 	}
 }
 
-// setOwner assigns the broker to an Env, or to the pool if e is nil, and reports whether the
-// broker is alive. A dead broker has no owner.
-func (s *brokerState) setOwner(e *Env) bool {
+// alive reports whether no node has exited unexpectedly.
+func (s *brokerState) alive() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.owners = nil
-	if e != nil && !s.dead {
-		s.owners = []*Env{e}
-	}
 	return !s.dead
 }
 
-// join adds a test to those that use the broker, and leave removes one. They report whether the
-// broker is alive.
+// join adds a test to those that use the cluster. It reports false if the cluster is not alive.
 func (s *brokerState) join(e *Env) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !slices.Contains(s.owners, e) {
+	if !s.dead {
 		s.owners = append(s.owners, e)
 	}
 	return !s.dead
 }
 
-func (s *brokerState) leave(e *Env) bool {
+func (s *brokerState) leave(e *Env) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.owners = slices.DeleteFunc(s.owners, func(owner *Env) bool { return owner == e })
-	return !s.dead
+}
+
+// progress reports a slow step of the runtime to the tests that use the cluster.
+func (s *brokerState) progress(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, owner := range s.owners {
+		owner.say("prepare", format, args...)
+	}
 }
 
 // brokerExited is the unexpected exit of a node. It ends every wait: what follows would blame the
@@ -192,20 +193,6 @@ func (d *brokerExited) Error() string {
 }
 
 func (d *brokerExited) Unwrap() error { return d.err }
-
-// exited is called by the runtime when a node exits that nobody stopped.
-func (b *Broker) exited(node string, err error) {
-	d := &brokerExited{node: node, err: err}
-	for _, n := range b.nodes {
-		if n.Name() == node {
-			d.log = evidence.LogTail(n.LogFile(), lastLines)
-		}
-	}
-	if words := b.plan.node(node).GivesUp; words != "" {
-		d.gaveUp = strings.Contains(d.log, words)
-	}
-	b.state.exited(d)
-}
 
 // explain adds the end of each node's log to an error that has none.
 func (b *Broker) explain(err error) error {

@@ -15,10 +15,10 @@ func TestNodeThatGivesUpItsStartIsStartedAgainThreeTimes(t *testing.T) {
 		require.True(t, h.takeRestart("proxy"))
 		require.False(t, h.takeRestart("proxy"), "once for each time")
 	}
-	require.True(t, h.setOwner(nil), "it is alive so far")
+	require.True(t, h.alive(), "it is alive so far")
 	h.exited(gaveUp)
 	require.False(t, h.takeRestart("proxy"))
-	require.False(t, h.setOwner(nil), "one that is configured wrong gives up each time")
+	require.False(t, h.alive(), "one that is configured wrong gives up each time")
 }
 
 func TestWhatWasReadyDoesNotGiveUpItsStart(t *testing.T) {
@@ -27,5 +27,5 @@ func TestWhatWasReadyDoesNotGiveUpItsStart(t *testing.T) {
 	h.markReady()
 	h.exited(&brokerExited{node: "proxy", gaveUp: true})
 	require.False(t, h.takeRestart("proxy"))
-	require.False(t, h.setOwner(nil))
+	require.False(t, h.alive())
 }

@@ -1,6 +1,8 @@
 package testenv
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -14,7 +16,7 @@ import (
 func BenchmarkOneMoreCell(b *testing.B) {
 	cell := func(shares bool) started {
 		began := time.Now()
-		addressIn(b, Case{Name: "testenv/cell", Claim: "a cell", Shares: shares}, KafkaSpec{}, nil)
+		cutKafka(b, Case{Name: "testenv/cell", Claim: "a cell", Shares: shares})
 		return started{took: time.Since(began)}
 	}
 	cell(true) // this one starts what the later ones share
@@ -28,4 +30,19 @@ func BenchmarkOneMoreCell(b *testing.B) {
 	b.ReportMetric(o.Seconds(), "own-s")
 	b.ReportMetric(s.Seconds(), "shared-s")
 	b.ReportMetric(s.Seconds()/o.Seconds(), "ratio-time")
+}
+
+// cutKafka runs a test that cuts its links.
+func cutKafka(t testing.TB, c Case) {
+	t.Helper()
+	d, panicked := scenario(t, func(tb testing.TB) {
+		e := New(tb, c)
+		k := e.StartKafka(KafkaSpec{})
+		e.Inject(k.Cut()).Heal()
+		e.Recovers("a handshake succeeds", 10*time.Second, func(ctx context.Context) error {
+			return errors.Join(k.handshakes(ctx)...)
+		})
+	})
+	require.Nil(t, panicked)
+	d.requireVerdict(t, "recovered")
 }

@@ -2,14 +2,17 @@ package testenv
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -28,6 +31,7 @@ type Env struct {
 	logsLock sync.Mutex
 	logs     map[string]*Log
 
+	scheduler     *scheduler.Scheduler
 	brokers       []*Broker
 	faults        []*Injected
 	harmed        bool // a broker was, so that no other test may be given it
@@ -64,7 +68,7 @@ type Env struct {
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
 	e := &Env{
-		t: t, c: c, timeline: evidence.NewTimeline(),
+		t: t, c: c, scheduler: processScheduler, timeline: evidence.NewTimeline(),
 		logs: map[string]*Log{}, counts: map[string]int{},
 		began: time.Now(), timings: map[phase]time.Duration{},
 	}
@@ -114,6 +118,12 @@ func (e *Env) Context() context.Context { return e.ctx }
 func (e *Env) InContainers() bool {
 	rt, err := runtimeOf(e.ctx, e.settings)
 	return err == nil && rt.Name() == "container"
+}
+
+// UniqueName returns name with a suffix that no other test has, for the topics, groups and namespaces
+// of a case that shares its cluster. The suffix is a hyphen followed by lowercase letters and digits.
+func (e *Env) UniqueName(name string) string {
+	return name + "-" + strings.ToLower(rand.Text()[:8])
 }
 
 // Full reports whether the profile is the original experiment's timings.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
 
@@ -40,11 +41,7 @@ func (d *fakeDisk) Full(context.Context) error {
 func brokerOn(t *testing.T, e *Env, d *fakeDisk) *Broker {
 	t.Helper()
 	d.fakeNode = &fakeNode{log: filepath.Join(t.TempDir(), "log")}
-	b := &Broker{
-		env: e, state: &brokerState{owners: []*Env{e}}, name: "kafka", nodes: []runtime.Node{d}, ready: succeeds,
-		plan: plan{nodes: []broker.Node{{Name: "kafka-1", Data: "data"}}},
-	}
-	return b
+	return fakeBroker(e, "kafka", plan{nodes: []broker.Node{{Name: "kafka-1", Data: "data"}}}, d)
 }
 
 func TestFullDiskBitesAndHeals(t *testing.T) {
@@ -134,7 +131,7 @@ func TestDataLimitIsThatOfTheNodesThatStoreData(t *testing.T) {
 	}
 	require.Equal(t, map[string]int64{"nameserver": 0, "broker": 7, "proxy": 0}, limits)
 
-	k := &Kafka{}
+	k := &Kafka{security: &kafka.Security{}}
 	p, err = k.plan(KafkaSpec{Version: "4.4.0", Brokers: 2, DataLimit: 7})
 	require.NoError(t, err)
 	require.EqualValues(t, 7, p.nodes[1].DataLimit)

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
 func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
@@ -87,7 +89,7 @@ func TestSessionsEndOnceTheSettingAsksForIt(t *testing.T) {
 
 func TestFaultsOfSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 	with := func(mechanism string) *Kafka {
-		k := &Kafka{Broker: &Broker{name: "kafka"}}
+		k := &Kafka{Broker: &Broker{name: "kafka"}, security: &kafka.Security{}}
 		k.security.Require(false, false, mechanism)
 		return k
 	}

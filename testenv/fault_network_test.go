@@ -35,10 +35,7 @@ func echoes(conn net.Conn) error {
 // echoBroker returns a broker of an Env that consists of echoes behind links.
 func echoBroker(t *testing.T, e *Env, nodes ...string) *Broker {
 	t.Helper()
-	b := &Broker{
-		env: e, state: &brokerState{owners: []*Env{e}}, name: "the echo", links: map[string]*link.Link{},
-		plan: plan{name: "echo", version: "1", setting: "BROKERFAULT_ECHO=1", handshakes: map[string]handshake{"client": echoes}},
-	}
+	b := fakeBroker(e, "the echo", plan{name: "echo", version: "1", setting: "BROKERFAULT_ECHO=1", handshakes: map[string]handshake{"client": echoes}})
 	for _, node := range nodes {
 		address := linktest.Serve(t, linktest.Echo)
 		l, err := link.Listen(node)

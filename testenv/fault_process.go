@@ -359,7 +359,7 @@ func (b *Broker) joinedOthers(ctx context.Context) error {
 	if len(b.nodes) == len(b.plan.nodes) || b.plan.settled == nil || b.state.anyDown() {
 		return nil
 	}
-	if _, err := poll.Until(ctx, poll.Options{Budget: b.env.scaled(readyLimit)}, poll.Probe(b.plan.settled(b))); err != nil {
+	if _, err := poll.Until(ctx, poll.Options{Budget: b.env.scaled(readyLimit)}, b.plan.settled); err != nil {
 		return found("%s runs, but has not caught up with the others: %w", b.name, err)
 	}
 	return nil

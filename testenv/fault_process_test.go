@@ -62,7 +62,7 @@ func (p *process) Resume(context.Context) error {
 func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := &Broker{env: e, state: &brokerState{owners: []*Env{e}}, name: "kafka", nodes: []runtime.Node{p}, ready: succeeds}
+		b := fakeBroker(e, "kafka", plan{}, p)
 		inject := func(f Fault) *Injected {
 			f.Bites = succeeds
 			return e.Inject(f)
@@ -80,7 +80,7 @@ func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 func TestNodeIsNotPausedTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := &Broker{env: e, state: &brokerState{owners: []*Env{e}}, name: "kafka", nodes: []runtime.Node{p}, ready: succeeds}
+		b := fakeBroker(e, "kafka", plan{}, p)
 		pause := func() *Injected {
 			f := b.Pause()
 			f.Bites = succeeds
@@ -97,7 +97,7 @@ func TestNodeIsNotPausedTwice(t *testing.T) {
 func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := &Broker{env: e, state: &brokerState{owners: []*Env{e}}, name: "kafka", nodes: []runtime.Node{p}, ready: succeeds}
+		b := fakeBroker(e, "kafka", plan{}, p)
 		kill := func() *Injected {
 			f := b.Kill()
 			f.Bites = succeeds

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
@@ -51,12 +49,9 @@ type Kafka struct {
 	*Broker
 	version  string
 	brokers  int
-	guests   int // how many tests can use it at the same time
 	wire     *framing.Rules
 	protocol kafka.Protocol // of clients
-	security kafka.Security
-	// userAdded says that the brokers have stored the user for SCRAM.
-	userAdded atomic.Bool
+	security *kafka.Security
 	// refusesLogins says that a fault has removed that user.
 	refusesLogins atomic.Bool
 }
@@ -110,47 +105,15 @@ func (k *Kafka) lacksMajority() string {
 		running, k.brokers)
 }
 
-// admin is where the harness sends its own requests to a broker: the address for other brokers,
-// where nobody has to log in and which no fault of the network affects.
-func (k *Kafka) admin(id int) string {
-	port := kafka.InternalPort
-	if kafka.HasOneAddress(k.version) {
-		port = kafka.ClientPort
-	}
-	if address, err := k.address(kafka.NodeName(id), port); err == nil {
-		return address
-	}
-	return k.link(id) // the broker does not run, so its link refuses the connection
-}
+// admin returns the address for the harness's own requests to a broker.
+func (k *Kafka) admin(id int) string { return k.probes().Admin(id) }
 
 // anyAdmin is the same of a broker that is there, if one is.
 func (k *Kafka) anyAdmin() string { return k.admin(append(k.runningBrokers(), 1)[0]) }
 
-// InSync is the probe that all replicas of each partition are in sync, also those of the
-// cluster's own topics. Until then a partition may lose its last leader with one more broker.
-// For a single broker it always succeeds.
-func (k *Kafka) InSync(ctx context.Context) error {
-	known, err := kafka.Metadata(ctx, k.anyAdmin())
-	if err != nil {
-		return err
-	}
-	for _, topic := range known.Topics {
-		if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
-			return fmt.Errorf("look at %q: %w", *topic.Topic, err)
-		}
-		for _, p := range topic.Partitions {
-			// The request's first version leaves out the replicas of a broker that is away, and has
-			// this error instead.
-			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-				return fmt.Errorf("look at partition %d of %q: %w", p.Partition, *topic.Topic, err)
-			}
-			if len(p.ISR) < len(p.Replicas) {
-				return fmt.Errorf("of partition %d of %q, %v of the replicas %v are in sync", p.Partition, *topic.Topic, p.ISR, p.Replicas)
-			}
-		}
-	}
-	return nil
-}
+// InSync is the probe that every partition has a full ISR, including those of internal topics. Until
+// then, losing one more broker may leave a partition without a leader. A single broker is always in sync.
+func (k *Kafka) InSync(ctx context.Context) error { return k.probes().InSync(ctx) }
 
 // verifyChange returns an error unless the brokers run with the changed version and settings.
 func (k *Kafka) verifyChange(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {

@@ -44,11 +44,11 @@ func (k *Kafka) admitsClients(ctx context.Context) error {
 	if !k.security.Any() || k.refusesLogins.Load() {
 		return nil
 	}
-	if k.security.Scram() && !k.userAdded.Load() {
+	if k.security.Scram() && !k.security.UserAdded.Load() {
 		if err := k.askController(ctx, kerr.ResourceNotFound, k.security.AddUser); err != nil {
 			return fmt.Errorf("add the user that clients log in as: %w", err)
 		}
-		k.userAdded.Store(true)
+		k.security.UserAdded.Store(true)
 	}
 	return k.eachLogin(ctx, k.security.Login(), func(err error) error { return err })
 }

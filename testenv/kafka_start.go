@@ -6,15 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
-	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
 )
 
 // StartKafka starts a Kafka of this Env's own, or takes over the one of an earlier test
@@ -28,20 +26,15 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, brokers: spec.Brokers, wire: frames.New()}
-	if e.c.Concurrent || e.c.Shares {
-		k.guests = mostGuests
-	}
+	k := &Kafka{version: spec.Version, brokers: spec.Brokers, wire: frames.New(), security: &kafka.Security{}}
 	k.security.Require(spec.Security.TLS, spec.Security.ClientCertificate, spec.Security.SASL)
 	k.protocol = k.security.Protocol(spec.Config)
 	p, err := k.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
 	}
-	p.spec, p.handle = spec, k
-	started := e.start(p).plan.handle.(*Kafka)
-	e.awaitProducerIDs(started)
-	return started
+	e.start(p)
+	return k
 }
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
@@ -61,11 +54,9 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		return plan{}, err
 	}
 	bill.Image = kafka.Layout.In(spec.Image)
-	guests := k.guests
-	if k.security.Any() || kafka.HasOneAddress(spec.Version) || kafka.SetsListeners(spec.Config) {
-		guests = 0
-	}
-	nodes, err := limited(kafka.Nodes(bill, spec.Brokers, spec.Config, spec.BrokerConfig, &k.security, guests), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
+	// Only the harness's own plaintext listener can be rewritten.
+	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
+	nodes, err := limited(kafka.Nodes(bill, spec.Brokers, spec.Config, spec.BrokerConfig, k.security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
 		return plan{}, err
 	}
@@ -73,7 +64,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		name:       "kafka",
 		version:    spec.Version,
 		image:      spec.Image,
-		concurrent: guests > 0,
+		concurrent: !custom && !k.security.Any() && !kafka.HasOneAddress(spec.Version),
 		setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
 		nodes:      nodes,
 		fits: func(runtime string) error {
@@ -83,17 +74,18 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 			}
 			return nil
 		},
-		ready: func(b *Broker) Probe {
-			k.Broker = b
-			return k.answers
-		},
-		settled: func(*Broker) Probe { return k.settled },
+		spec:    spec,
+		secrets: k.security,
+		attach:  func(b *Broker) { k.Broker, k.security = b, b.secrets.(*kafka.Security) },
+		ready:   k.answers,
+		warm:    func(ctx context.Context) error { return k.probes().AssignsProducerIDs(ctx) },
+		settled: func(ctx context.Context) error { return k.probes().Settled(ctx) },
 		before: func(node string) Probe {
 			id, isBroker := kafka.BrokerID(node)
 			if !isBroker || !kafka.HasZooKeeper(spec.Version) {
 				return nil
 			}
-			return func(ctx context.Context) error { return k.unregistered(ctx, id) }
+			return func(ctx context.Context) error { return k.probes().Unregistered(ctx, id) }
 		},
 		with: func(c Change) (plan, error) {
 			next := spec
@@ -111,120 +103,18 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		},
 		verifyChange: k.verifyChange,
 		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.security.Protocol(spec.Config))},
-		inspect:      func(_ string, l *link.Link) { l.Inspect(k.wire.Inspect) },
+		inspect:      func(_ string, l *link.Link) { l.Inspect(rewrite.Responses(k.wire.Inspect, rewrite.Kafka(k.routes()))) },
 	}, nil
 }
 
-// settled is the probe that nothing of an earlier test's faults is to come. A broker that was paused for longer
-// than its session with the controller is taken for dead once it runs again, until it has reported; the controller
-// finds that out before it answers.
-func (k *Kafka) settled(ctx context.Context) error {
-	if k.Before(0, 11) {
-		return k.InSync(ctx)
-	}
-	there := k.runningBrokers()
-	var errs error
-	for _, id := range there { // with a ZooKeeper only the controller answers
-		err := kafka.CouldCreate(ctx, k.admin(id), k.version, kafka.Topic{Name: "brokerfault-settled", Partitions: 1, Replicas: len(there)})
-		if err == nil {
-			return k.InSync(ctx)
-		}
-		errs = errors.Join(errs, fmt.Errorf("ask kafka-%d for a place for %d replicas: %w", id, len(there), err))
-	}
-	return errs
+func (k *Kafka) probes() kafka.Probes {
+	return kafka.Probes{View: view{k.Broker}, Version: k.version, Brokers: k.brokers, Protocol: k.protocol}
 }
 
 // answers is the readiness probe.
 func (k *Kafka) answers(ctx context.Context) error {
-	// A broker of 0.8 knows no brokers, itself included, before there is a topic.
-	if err := k.coordinates(ctx); err != nil {
+	if err := k.probes().Ready(ctx); err != nil {
 		return err
-	}
-	for _, id := range k.runningBrokers() {
-		if err := k.complete(ctx, id); err != nil {
-			return fmt.Errorf("ask kafka-%d: %w", id, err)
-		}
-		if err := k.shake(ctx, kafka.NodeName(id), kafka.ClientPort, k.Broker.plan.handshakes[kafka.ClientPort]); err != nil {
-			return fmt.Errorf("connect to kafka-%d as clients do: %w", id, err)
-		}
 	}
 	return k.admitsClients(ctx)
-}
-
-// complete asks one broker for its metadata, which has to name all brokers that are there and a
-// leader of every partition that one of them could lead, and for the address that it advertises.
-func (k *Kafka) complete(ctx context.Context, id int) error {
-	known, err := kafka.Metadata(ctx, k.admin(id))
-	if err != nil {
-		return err
-	}
-	at := map[int]string{}
-	for _, b := range known.Brokers {
-		at[int(b.NodeID)] = net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
-	}
-	there := k.runningBrokers()
-	for _, other := range there {
-		if at[other] == "" {
-			return fmt.Errorf("it names the brokers %v, and not %d", at, other)
-		}
-	}
-	if err := k.advertises(ctx, id, at[id]); err != nil {
-		return err
-	}
-	for _, topic := range known.Topics {
-		for _, p := range topic.Partitions {
-			could := len(there) == k.brokers || slices.ContainsFunc(p.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
-			if p.Leader < 0 && could {
-				return fmt.Errorf("partition %d of %q has no leader", p.Partition, *topic.Topic)
-			}
-		}
-	}
-	return nil
-}
-
-// advertises returns an error unless a broker leads clients to its link. known is its address in
-// the metadata for other brokers.
-func (k *Kafka) advertises(ctx context.Context, id int, known string) error {
-	switch {
-	case kafka.HasOneAddress(k.version):
-	case k.Before(0, 11):
-		return nil // it does not return its settings
-	default:
-		set, err := kafka.DescribeConfigs(ctx, k.admin(id), k.version, id)
-		if err != nil {
-			return err
-		}
-		known = set["advertised.listeners"]
-	}
-	if !strings.Contains(known, k.link(id)) {
-		return fmt.Errorf("it leads clients to %q, and not to %s", known, k.link(id))
-	}
-	return nil
-}
-
-// coordinates finds the coordinators, which makes the internal topics.
-func (k *Kafka) coordinates(ctx context.Context) error {
-	if dist.Before(k.version, 0, 8, 2) {
-		return nil // there is nothing to ask for
-	}
-	if _, err := kafka.FindCoordinator(ctx, k.anyAdmin(), kafka.GroupCoordinator, kafka.AnyKey); err != nil {
-		return fmt.Errorf("find the coordinator of a group: %w", err)
-	}
-	if dist.Before(k.version, 0, 11) {
-		return nil
-	}
-	if _, err := kafka.FindCoordinator(ctx, k.anyAdmin(), kafka.TransactionCoordinator, kafka.AnyKey); err != nil {
-		return fmt.Errorf("find the coordinator of a transaction: %w", err)
-	}
-	return nil
-}
-
-// unregistered returns an error until ZooKeeper runs and has dropped the broker's earlier
-// registration.
-func (k *Kafka) unregistered(ctx context.Context, id int) error {
-	address, err := k.address(kafka.ZooKeeper, kafka.ZooKeeper)
-	if err != nil {
-		return err
-	}
-	return kafka.Unregistered(ctx, address, id)
 }

@@ -43,7 +43,7 @@ func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 		fault := e.Inject(k.Pause())
 		time.Sleep(4500 * time.Millisecond) // longer than the broker's session with the controller
 		fault.Heal()
-		e.Within("it can be handed on", 20*time.Second, k.Broker.plan.settled(k.Broker))
+		e.Within("it can be handed on", 20*time.Second, k.Broker.plan.settled)
 		require.NoError(t, kafka.CreateTopic(t.Context(), k.anyAdmin(), k.version, kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}))
 	}
 	e.Recovers("it answers", 20*time.Second, k.answers)
@@ -73,7 +73,7 @@ func TestOneOfTwoBrokersIsNoMajority(t *testing.T) {
 		"one of two with a ZooKeeper": {"2.4.1", 2, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := &Kafka{version: test.version, brokers: test.brokers, Broker: &Broker{state: &brokerState{}}}
+			k := &Kafka{version: test.version, brokers: test.brokers, Broker: fakeBroker(nil, "kafka", plan{})}
 			require.Empty(t, k.lacksMajority())
 			for id := 1; id <= test.down; id++ {
 				k.state.markDown(kafka.NodeName(id))

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
 )
 
 // StartPulsar starts a Pulsar of this Env's own, or takes over the one of an earlier test
@@ -27,8 +29,8 @@ func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)
 	}
 	p.version = spec.Version
-	plan.spec, plan.handle = spec, p
-	return e.start(plan).plan.handle.(*Pulsar)
+	e.start(plan)
+	return p
 }
 
 func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
@@ -52,10 +54,10 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 		image:      spec.Image,
 		setting:    "BROKERFAULT_PULSAR=" + cmp.Or(spec.Image, spec.Version),
 		nodes:      nodes,
-		ready: func(b *Broker) Probe {
-			p.Broker = b
-			return p.answers
-		},
+		spec:       spec,
+		secrets:    p.security,
+		attach:     func(b *Broker) { p.Broker, p.security = b, b.secrets.(*pulsar.Security) },
+		ready:      p.answers,
 		with: func(c Change) (plan, error) {
 			next := spec
 			next.Config = c.on(spec.Config)
@@ -65,9 +67,9 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			return p.plan(next)
 		},
 		verifyChange: p.verifyChange,
-		handshakes:   map[string]handshake{pulsar.BinaryPort: p.security.Handshake},
+		handshakes:   map[string]handshake{pulsar.BinaryPort: func(conn net.Conn) error { return p.security.Handshake(conn) }},
 		inspect: func(_ string, l *link.Link) {
-			l.Inspect(p.wire.Inspect)
+			l.Inspect(rewrite.Responses(p.wire.Inspect, rewrite.Pulsar(p.routes())))
 			l.Settles(p.security.Settled)
 		},
 	}, nil

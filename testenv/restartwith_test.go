@@ -49,7 +49,7 @@ func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, 
 // changeableBroker returns a Kafka of one node that is gone whenever it is looked for.
 func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, *changeable) {
 	t.Helper()
-	k := &Kafka{version: "3.9.2", brokers: 1}
+	k := &Kafka{version: "3.9.2", brokers: 1, security: &kafka.Security{}}
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
 	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}
@@ -186,7 +186,7 @@ func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {
 					next.nodes = append(next.nodes, other)
 					return next, err
 				}
-				b.plan.settled = func(*Broker) Probe { return others.settled }
+				b.plan.settled = others.settled
 				b.plan.step = nil
 				e.Inject(b.RestartWith(Change{Version: "4.4.0"}))
 				e.Recovers("it is there", time.Second, succeeds)

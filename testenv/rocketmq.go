@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -177,37 +176,15 @@ func (r *RocketMQ) Messages(ctx context.Context, topic string, queue int) ([]str
 	return admin.Messages(ctx, topic, queue)
 }
 
-// hasRoute returns an error unless the name server has a topic's route to all brokers that run.
 func (r *RocketMQ) hasRoute(ctx context.Context, topic string) error {
-	address, err := r.pastLink(rocketmq.NameServer, rocketmq.NamesPort)
-	if err != nil {
-		return err
-	}
-	return rocketmq.Server{Address: address, Limit: dial.Limit}.HasRoute(ctx, topic, r.runningBrokers()...)
+	return r.probes().HasRoute(ctx, topic)
 }
 
-// onBrokers makes an administrative request to each broker that runs, which has to be one at least.
 func (r *RocketMQ) onBrokers(request func(rocketmq.Server) error) error {
-	running := r.runningBrokers()
-	if len(running) == 0 {
-		return errors.New("no broker runs")
-	}
-	var errs error
-	for _, id := range running {
-		admin, err := r.admin(id)
-		if err == nil {
-			err = request(admin)
-		}
-		errs = errors.Join(errs, err)
-	}
-	return errs
+	return r.probes().OnBrokers(request)
 }
 
-// admin returns a client for the administrative requests to a broker, past the link.
-func (r *RocketMQ) admin(id int) (rocketmq.Server, error) {
-	address, err := r.pastLink(rocketmq.NodeName(id), rocketmq.RemotingPort)
-	return rocketmq.Server{Address: address, Limit: r.env.scaled(adminLimit), Login: r.users.Harness}, err
-}
+func (r *RocketMQ) admin(id int) (rocketmq.Server, error) { return r.probes().Admin(id) }
 
 // verifyChange returns an error unless the brokers run with the changed version and settings.
 func (r *RocketMQ) verifyChange(ctx context.Context, b *Broker, c Change, _ map[string]int64) error {

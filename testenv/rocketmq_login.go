@@ -106,7 +106,7 @@ func (r *RocketMQ) refuses(ctx context.Context, login rocketmq.Login) error {
 // the proxy.
 func (r *RocketMQ) asked(ctx context.Context, login rocketmq.Login) []func() error {
 	all := []func() error{func() error {
-		return rocketmq.FindRoute(ctx, r.Endpoint(), rocketmq.Destination{Topic: r.readiness(), Login: login})
+		return rocketmq.FindRoute(ctx, r.Endpoint(), rocketmq.Destination{Topic: rocketmq.Readiness, Login: login})
 	}}
 	for _, id := range r.runningBrokers() {
 		all = append(all, func() error {
@@ -115,7 +115,7 @@ func (r *RocketMQ) asked(ctx context.Context, login rocketmq.Login) []func() err
 				return err
 			}
 			admin.Login = login
-			_, err = admin.MaxOffset(ctx, r.readiness(), 0)
+			_, err = admin.MaxOffset(ctx, rocketmq.Readiness, 0)
 			return err
 		})
 	}

@@ -3,7 +3,6 @@ package testenv
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -29,12 +28,11 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start rocketmq: %v", err)
 	}
-	p.spec, p.handle = spec, r
-	b := e.start(p)
+	e.start(p)
 	if spec.Version != spec.BrokerVersion {
 		e.Note("name server and proxy are RocketMQ %s", spec.Version)
 	}
-	return b.plan.handle.(*RocketMQ)
+	return r
 }
 
 // pickRocketMQ names both versions, and the image if there is one, which has all parts in one version.
@@ -80,20 +78,11 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		image:   spec.Image,
 		setting: "BROKERFAULT_ROCKETMQ=" + cmp.Or(spec.Image, rocketmq.Setting(spec.Version, spec.BrokerVersion)),
 		nodes:   nodes,
-		ready: func(b *Broker) Probe {
-			r.Broker = b
-			r.route()
-			if b.number == 0 {
-				return r.roundTrip
-			}
-			return func(ctx context.Context) error {
-				if err := r.makeReadiness(ctx); err != nil {
-					return err
-				}
-				return r.roundTrip(ctx)
-			}
-		},
-		before: r.neededBy,
+		spec:    spec,
+		secrets: r.users,
+		attach:  func(b *Broker) { r.Broker, r.users = b, b.secrets.(rocketmq.Users) },
+		ready:   r.roundTrip,
+		before:  r.neededBy,
 		with: func(c Change) (plan, error) {
 			next := spec
 			next.Config = c.on(spec.Config)
@@ -108,7 +97,10 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		},
 		verifyChange: r.verifyChange,
 		inspect: func(port string, l *link.Link) {
-			if port == rocketmq.RemotingPort {
+			switch port {
+			case rocketmq.NamesPort:
+				r.route()
+			case rocketmq.RemotingPort:
 				l.Inspect(r.wire.Inspect)
 			}
 		},
@@ -144,54 +136,12 @@ func (r *RocketMQ) neededBy(node string) Probe {
 	if node != rocketmq.Proxy {
 		return nil
 	}
-	return func(ctx context.Context) error {
-		if route := r.hasRoute(ctx, rocketmq.ClusterName); route != nil {
-			// A broker registers itself at its start, but only at name servers that it has a connection
-			// to, which it has not got by then, and next after ten seconds.
-			return errors.Join(route, r.onBrokers(func(s rocketmq.Server) error { return s.Register(ctx) }))
-		}
-		return r.makeReadiness(ctx)
-	}
+	return r.probes().PrepareProxy
 }
 
-// readiness is the name of the topic and of the group of the readiness probe. Each of several tests on
-// the broker has its own, or one would receive the message of another.
-func (r *RocketMQ) readiness() string {
-	if r.number > 0 {
-		return fmt.Sprintf("brokerfault-ready-%d", r.number)
-	}
-	return "brokerfault-ready"
-}
-
-func (r *RocketMQ) makeReadiness(ctx context.Context) error {
-	// The proxy makes the second one at its start, and ends if that takes seconds.
-	for _, topic := range []string{r.readiness(), "DefaultHeartBeatSyncerTopic"} {
-		if err := r.CreateTopic(ctx, RocketMQTopic{Name: topic}); err != nil {
-			return err
-		}
-	}
-	return r.CreateGroup(ctx, RocketMQGroup{Name: r.readiness()})
+func (r *RocketMQ) probes() rocketmq.Probes {
+	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
 }
 
 // roundTrip is the readiness probe.
-func (r *RocketMQ) roundTrip(ctx context.Context) error {
-	nodes := []string{rocketmq.NameServer, rocketmq.Proxy}
-	for _, id := range r.runningBrokers() {
-		nodes = append(nodes, rocketmq.NodeName(id))
-	}
-	if err := errors.Join(r.part(nodes...).handshakes(ctx)...); err != nil {
-		return err
-	}
-	if err := r.hasRoute(ctx, r.readiness()); err != nil {
-		return err
-	}
-	proxy, err := r.address(rocketmq.Proxy, rocketmq.GRPCPort)
-	if err != nil {
-		return err
-	}
-	to := rocketmq.Destination{Topic: r.readiness(), Group: r.readiness(), Brokers: r.brokers, Login: r.users.Harness}
-	if err := rocketmq.RoundTrip(ctx, proxy, to); err != nil {
-		return fmt.Errorf("send and receive through the proxy: %w", err)
-	}
-	return nil
-}
+func (r *RocketMQ) roundTrip(ctx context.Context) error { return r.probes().Ready(ctx) }

@@ -31,7 +31,7 @@ func TestRocketMQVersions(t *testing.T) {
 }
 
 func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
-	r := &RocketMQ{Broker: &Broker{state: &brokerState{}}, brokers: 2, users: newUsers()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "rocketmq", plan{}), brokers: 2, users: newUsers()}
 	r.state.markDown("broker")
 	require.ErrorContains(t, r.ChangeSecret().Apply(t.Context()), "1 of 2 brokers run")
 	r.state.markDown("broker-2")

@@ -39,7 +39,7 @@ func startOldKafkaSubject(e *Env) subject {
 			requireStarts(t, s.broker, s.started, 4)
 		}},
 		{"has its broker come back without its zookeeper", func(*testing.T) {
-			e.Inject(s.broker.plan.handle.(*Kafka).Node(1).Kill()).Heal()
+			e.Inject(s.broker.part(kafka.NodeName(1)).Kill()).Heal()
 			e.Recovers("what was stored is there", 30*time.Second, s.kept)
 		}},
 	}

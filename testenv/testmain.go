@@ -1,20 +1,53 @@
 package testenv
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
+	goruntime "runtime"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
-// SetParallel says how many of the package's parallel tests run at the same time, unless go
-// test's -parallel says so. It is for a TestMain, before m.Run. Without it they are as
-// many as there are processors, of which scenarios, which mostly wait, use little.
+// processScheduler leases the clusters of this process. The supervisor stops idle ones when the process exits.
+var processScheduler = scheduler.New(schedulerLimits)
+
+// maxBrokers is the limit of SetBrokers, or zero.
+var maxBrokers int
+
+func schedulerLimits() scheduler.Limits {
+	cpus := goruntime.GOMAXPROCS(0)
+	// After a minute, an idle cluster has used as much CPU time as another start would.
+	limits := scheduler.Limits{Exclusive: 3, CPUs: cpus, IdleNodes: 3 * cpus, IdleTime: time.Minute}
+	if maxBrokers > 0 {
+		// All parallel tests have begun, so only a sequential one can still ask for an idle cluster.
+		limits.Exclusive, limits.IdleTime = maxBrokers, 5*time.Second
+	} else if f := flag.Lookup("test.parallel"); f != nil {
+		tests, _ := strconv.Atoi(f.Value.String())
+		limits.Exclusive = max(limits.Exclusive, tests)
+	}
+	return limits
+}
+
+// SetBrokers sets how many of the package's parallel tests may each have a cluster to themselves at a time.
+// It lifts the limit on all other parallel tests, such as those whose [Case] is Concurrent. Call it in
+// TestMain, before m.Run, instead of [SetParallel]. The -parallel flag of go test overrides both limits.
+func SetBrokers(tests int) {
+	const unlimited = 1000
+	maxBrokers = cmp.Or(parallel.Asked(), tests)
+	SetParallel(unlimited)
+}
+
+// SetParallel sets how many of the package's parallel tests run concurrently, unless go test has a
+// -parallel flag. Call it in TestMain, before m.Run. The default is the number of CPUs, although
+// scenarios mostly wait.
 func SetParallel(tests int) {
 	if parallel.Asked() > 0 {
 		return

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/turnstile"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 )
 
 // anyProcess is a node that consists of a process.
@@ -34,18 +35,17 @@ func startsAs(t *testing.T, e *Env, name, script string) *Broker {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	return &Broker{
-		env: e, state: &brokerState{owners: []*Env{e}}, name: name, plan: plan{version: "1.0"},
-		nodes: []runtime.Node{anyProcess{cmd: cmd}},
-	}
+	return fakeBroker(e, name, plan{version: "1.0"}, anyProcess{cmd: cmd})
 }
 
 func TestStartKeepsItsTurnWhileItNeedsTheProcessor(t *testing.T) {
+	t.Parallel()
+	const idleLimit = 3 * time.Second
 	works := fmt.Sprintf("while kill -0 %d; do :; done", os.Getpid()) // and ends with this process
 	for script, lets := range map[string]bool{"exec sleep 60": true, works: false} {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()
-			among := turnstile.Turnstile{Dir: t.TempDir(), Places: 1}
+			among := scheduler.Turnstile{Dir: t.TempDir(), Places: 1}
 			checked := false
 			d, _ := scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{Name: "testenv/turns"})
@@ -78,24 +78,23 @@ func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 	startsBrokers(t)
 	t.Setenv("BROKERFAULT_BACKEND", "process")
 	requireRuntime(t)
-	p, err := (&Kafka{version: "3.9.2", brokers: 1}).plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
+	k := &Kafka{version: "3.9.2", brokers: 1, security: &kafka.Security{}}
+	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
-	p.inspect = nil
+	p.inspect = func(string, *link.Link) {}
 	hangs, over := make(chan struct{}), make(chan struct{})
 	ended := make(chan *double, 1)
 	go func() {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{Name: "testenv/hangs"})
 			e.settings.Scale = 10 // the other one may take long to start on a busy machine
-			p.ready = func(b *Broker) Probe {
-				return func(context.Context) error {
-					if err := syscall.Kill(b.nodes[0].PID(), syscall.SIGSTOP); err != nil {
-						return err
-					}
-					close(hangs)
-					<-over
-					return Stop(errors.New("it hangs"))
+			p.ready = func(context.Context) error {
+				if err := syscall.Kill(k.nodes[0].PID(), syscall.SIGSTOP); err != nil {
+					return err
 				}
+				close(hangs)
+				<-over
+				return Stop(errors.New("it hangs"))
 			}
 			e.start(p)
 		})
@@ -113,33 +112,4 @@ func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 	hanging := <-ended
 	hanging.requireVerdict(t, "environment")
 	require.Contains(t, hanging.attrs["reason"], "it hangs")
-}
-
-func TestBrokerThatIsLeftMeanwhileIsNotStartedTwice(t *testing.T) {
-	among := turnstile.Turnstile{Dir: t.TempDir(), Places: 1}
-	end, err := among.Enter(t.Context(), "another test", nil)
-	require.NoError(t, err)
-	defer end()
-	scenario(t, func(tb testing.TB) {
-		b := &Broker{env: New(tb, Case{Name: "testenv/turns"}), state: &brokerState{}, share: "one that only this test has"}
-		other := &Broker{share: b.share}
-		time.AfterFunc(200*time.Millisecond, func() {
-			assert.True(tb, waitedFor()[b.share], "so that nobody stops it")
-			idle.Lock()
-			defer idle.Unlock()
-			idle.brokers = append(idle.brokers, other)
-		})
-		leave, left, err := b.awaitTurnOrIdle(among)
-		require.NoError(tb, err)
-		require.Same(tb, other, left)
-		require.Nil(tb, leave)
-		require.False(tb, waitedFor()[b.share])
-		require.False(tb, isIdle(b.share))
-
-		end()
-		leave, left, err = b.awaitTurnOrIdle(among)
-		require.NoError(tb, err)
-		require.Nil(tb, left)
-		leave()
-	})
 }

@@ -19,6 +19,8 @@ type Node struct {
 	// DataLimit is the size in bytes of a separate file system for Data; zero means that Data is
 	// in the same file system as everything else.
 	DataLimit int64
+	// Spare is set if the node is placed with the others, but stays down until a fault starts it.
+	Spare bool
 	// StopsLast is set if the other nodes need this one in order to stop, so that it is stopped
 	// after them.
 	StopsLast bool
@@ -36,9 +38,6 @@ type Port struct {
 	Inside int
 	// Client is set if clients use this port, so that it needs a link in front of it.
 	Client bool
-	// ForTest is set if clients of one of several tests use this port, each of which has its own. It is
-	// that test's number, from 1 on.
-	ForTest int
 	// AsAdvertised is set if a node with its own network listens on the port number of its link
 	// instead of Inside: for a broker that connects to itself at its advertised address.
 	AsAdvertised bool

@@ -25,11 +25,6 @@ const (
 	ZooKeeper = "zookeeper"
 )
 
-// TestPort returns the name of the port that clients use which belong to one of several tests on the
-// cluster. The tests count from 1. A broker leads clients to the address that it advertises for the
-// port through which they came, so each test has links of its own.
-func TestPort(test int) string { return fmt.Sprintf("%s-%d", ClientPort, test) }
-
 // NodeName returns the name of a broker's node; id counts from 1.
 func NodeName(id int) string { return fmt.Sprintf("kafka-%d", id) }
 
@@ -47,8 +42,6 @@ type cluster struct {
 	own     map[int]map[string]string // of one, by its ID
 	// security is what clients are asked for.
 	security *Security
-	// tests is how many tests can use the cluster at the same time, besides one that has it to itself.
-	tests int
 }
 
 // settings returns what is set for a broker, on top of the defaults.
@@ -65,9 +58,9 @@ func (c cluster) settings(id int) map[string]string {
 // Nodes returns the nodes of a cluster. From 3.3, where KRaft is production-ready
 // (KIP-833; 2.8 has no transactions in that mode), each broker is its own controller as
 // well; older versions have a ZooKeeper beside the brokers. config is for all brokers, and own for
-// single ones, by their IDs. tests is how many tests have a [TestPort].
-func Nodes(bill dist.Bill, brokers int, config map[string]string, own map[int]map[string]string, security *Security, tests int) []broker.Node {
-	c := cluster{bill, brokers, config, own, security, tests}
+// single ones, by their IDs.
+func Nodes(bill dist.Bill, brokers int, config map[string]string, own map[int]map[string]string, security *Security) []broker.Node {
+	c := cluster{bill, brokers, config, own, security}
 	var nodes []broker.Node
 	if c.zooKeeper() {
 		nodes = append(nodes, zooKeeper(bill))
@@ -95,9 +88,6 @@ func (c cluster) node(id int) broker.Node {
 	}
 	if !c.zooKeeper() {
 		ports = append(ports, broker.Port{Name: controllerPort, Inside: 9093})
-	}
-	for test := 1; test <= c.tests; test++ {
-		ports = append(ports, broker.Port{Name: TestPort(test), Inside: 9094 + test, ForTest: test})
 	}
 	return broker.Node{
 		Name:   NodeName(id),

@@ -11,7 +11,7 @@ import (
 func TestSettingsOfOneBrokerAreOnTopOfThoseOfAll(t *testing.T) {
 	bill, err := Jars("3.9.2")
 	require.NoError(t, err)
-	nodes := Nodes(bill, 3, map[string]string{"broker.rack": "a", "num.partitions": "7"}, map[int]map[string]string{3: {"broker.rack": "b"}}, &Security{}, 0)
+	nodes := Nodes(bill, 3, map[string]string{"broker.rack": "a", "num.partitions": "7"}, map[int]map[string]string{3: {"broker.rack": "b"}}, &Security{})
 	require.Len(t, nodes, 3)
 	for i, rack := range []string{"a", "a", "b"} {
 		file := nodes[i].Launch(broker.Site{

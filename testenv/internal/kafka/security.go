@@ -11,6 +11,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/certificates"
@@ -31,6 +32,9 @@ const User = "orders"
 // Security is what the brokers of a cluster ask of clients, and the secrets that clients need.
 // The zero value asks for nothing. Several goroutines may use it.
 type Security struct {
+	// UserAdded is set once the brokers have stored the SCRAM user.
+	UserAdded atomic.Bool
+
 	tls, clientCertificate bool
 	mechanism              string // empty if nobody has to log in
 

@@ -147,12 +147,6 @@ func (c cluster) listen(set map[string]string, at broker.Site) {
 	set["advertised.listeners"] = "CLIENT://" + link + ",INTERNAL://" + at.Peer(at.Node, InternalPort)
 	set[protocolMap] = "CLIENT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"
 	maps.Copy(set, c.security.settings(c.bill.Version, at.Home))
-	for test := 1; test <= c.tests; test++ {
-		name := fmt.Sprintf("TEST%d", test)
-		set["listeners"] += "," + name + "://" + on(TestPort(test))
-		set["advertised.listeners"] += "," + name + "://" + at.Advertised(TestPort(test))
-		set[protocolMap] += "," + name + ":PLAINTEXT"
-	}
 	set["inter.broker.listener.name"] = "INTERNAL"
 	if !c.zooKeeper() {
 		set["listeners"] += ",CONTROLLER://" + on(controllerPort)

@@ -8,14 +8,14 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/demand"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 )
 
 func TestProcessOfANodeIsSeenAndMeasured(t *testing.T) {
 	nodes, _ := place(t, newRuntime(t), 1)
 	n := nodes[0]
 	require.Zero(t, n.PID())
-	meter := demand.NewMeter()
+	meter := scheduler.NewMeter()
 	start(t, n)
 	found, err := n.engine.ContainerInspect(t.Context(), n.container, client.ContainerInspectOptions{})
 	require.NoError(t, err)

@@ -1,4 +1,4 @@
-package turnstile
+package scheduler
 
 import (
 	"context"
@@ -21,9 +21,6 @@ const (
 	prefix   = "ticket-"
 )
 
-// ticket is a file that its owner keeps locked: when a process is killed, its lock is released.
-// The names of the tickets sort in the order of arrival. The first line of a ticket names its
-// owner. The second line, written when the turn begins, is that time.
 type ticket struct {
 	name string
 	path string
@@ -31,7 +28,6 @@ type ticket struct {
 	left sync.Once
 }
 
-// draw creates a ticket with the next number.
 func (s Turnstile) draw(ctx context.Context, who string) (*ticket, error) {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return nil, err
@@ -72,7 +68,6 @@ func (s Turnstile) draw(ctx context.Context, who string) (*ticket, error) {
 	return t, nil
 }
 
-// begin records the start of the turn.
 func (t *ticket) begin() error {
 	f, err := os.OpenFile(t.path, os.O_WRONLY|os.O_APPEND, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -92,7 +87,6 @@ func (t *ticket) leave() {
 	})
 }
 
-// before returns the tickets that are held and were drawn before mine, most of them at most.
 func (s Turnstile) before(mine *ticket, most int) ([]string, error) {
 	names, err := s.names()
 	if err != nil {
@@ -114,7 +108,6 @@ func (s Turnstile) before(mine *ticket, most int) ([]string, error) {
 	return earlier, nil
 }
 
-// names returns the names of all tickets, in order.
 func (s Turnstile) names() ([]string, error) {
 	files, err := os.ReadDir(s.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -129,7 +122,6 @@ func (s Turnstile) names() ([]string, error) {
 	return names, nil
 }
 
-// held reports whether the owner of a ticket still runs and has not left.
 func (s Turnstile) held(name string) (bool, error) {
 	lock := flock.New(filepath.Join(s.Dir, name), flock.SetFlag(os.O_RDONLY))
 	defer lock.Close()
@@ -140,7 +132,6 @@ func (s Turnstile) held(name string) (bool, error) {
 	return !free && err == nil, err
 }
 
-// turn reads a ticket. It returns false if the owner has just left, or its turn has not begun.
 func (s Turnstile) turn(name string) (Turn, bool) {
 	text, err := os.ReadFile(filepath.Join(s.Dir, name))
 	if err != nil {

@@ -1,10 +1,4 @@
-// Package turnstile limits how many processes of a machine do something at the same time, and
-// admits them in the order of arrival.
-//
-// The start of a broker is limited by the processor. If many tests start brokers at the same
-// time, every start takes longer, and slows down the scenarios that run meanwhile and have time
-// limits.
-package turnstile
+package scheduler
 
 import (
 	"context"

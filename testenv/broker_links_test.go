@@ -14,6 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
+// roundTrips serializes RocketMQ's readiness probe, which has one topic.
+var roundTrips sync.Mutex
+
 // visitors start brokers for several tests at the same time. leads returns an error unless the
 // broker leads the test's clients to the test's own addresses.
 var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
@@ -23,7 +26,11 @@ var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
 	},
 	"rocketmq": func(e *Env) (*Broker, Probe) {
 		r := e.StartRocketMQ(RocketMQSpec{})
-		return r.Broker, r.roundTrip
+		return r.Broker, func(ctx context.Context) error {
+			roundTrips.Lock()
+			defer roundTrips.Unlock()
+			return r.roundTrip(ctx)
+		}
 	},
 	"kafka": func(e *Env) (*Broker, Probe) {
 		k := e.StartKafka(KafkaSpec{Brokers: 3})
@@ -47,10 +54,16 @@ var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
 func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 	startsBrokers(t)
 	requireRuntime(t)
+	t.Parallel()
 	for name, start := range visitors {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			const tests = 3
+			private := privateScheduler(t)
+			start := func(e *Env) (*Broker, Probe) {
+				e.scheduler = private
+				return start(e)
+			}
 			c := Case{Name: "testenv/concurrent", Claim: "a cut hits one test alone", Concurrent: true}
 			var all, started, cut sync.WaitGroup
 			started.Add(tests)
@@ -117,17 +130,4 @@ func TestConcurrentTestMustNotHarmTheBrokerOfOthers(t *testing.T) {
 		d.requireVerdict(t, "environment")
 		require.Contains(t, d.attrs["reason"], "the case is Concurrent", name)
 	}
-}
-
-func TestSubtestsDoNotWaitForTheirParents(t *testing.T) {
-	most := own.most
-	t.Cleanup(func() { own.most = most })
-	own.most = 1
-	d, _ := scenario(t, func(tb testing.TB) {
-		New(tb, Case{}).awaitPlace("", 1)
-		ended, _ := scenario(tb, func(tb testing.TB) { New(tb, Case{}).awaitPlace("", 1) })
-		require.Contains(t, ended.text(), "the test injected no fault", "it has not waited")
-	})
-	require.Contains(t, d.text(), "the test injected no fault")
-	require.Empty(t, own.taken)
 }

@@ -1,6 +1,4 @@
-// Package demand measures how much processor time a program needs. On a busy machine that is more
-// than it gets: a broker that starts may get a tenth of a processor, the same as one that idles.
-package demand
+package scheduler
 
 import (
 	"bytes"

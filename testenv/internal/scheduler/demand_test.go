@@ -1,4 +1,4 @@
-package demand
+package scheduler
 
 import (
 	"fmt"
@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// begin starts a shell whose child uses the processor.
 func begin(t *testing.T, work string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", "sh -c '"+work+"' & child=$!; trap 'kill $child; exit' TERM; wait")

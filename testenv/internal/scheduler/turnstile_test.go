@@ -1,4 +1,4 @@
-package turnstile
+package scheduler
 
 import (
 	"bufio"
@@ -17,8 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// envEnter turns this test binary into a process that enters the turnstile of a directory, prints
-// a line and waits until it is killed.
 const envEnter = "TURNSTILE_TEST_ENTER"
 
 func TestMain(m *testing.M) {

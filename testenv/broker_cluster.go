@@ -1,0 +1,148 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+)
+
+// cluster is a set of placed nodes. It can outlive the test that started it.
+type cluster struct {
+	state   *brokerState
+	specs   []broker.Node
+	members []runtime.Node // in the order of specs
+	// advertised are the links whose addresses the nodes advertise, by node/port.
+	advertised map[string]*link.Link
+	// secrets are those of the plan that the cluster was started from.
+	secrets any
+	logDir  string
+	// relays means that the runtime has a relay in front of the nodes.
+	relays bool
+	kept   sync.Once
+
+	parking sync.Mutex
+	parked  []*link.Link
+}
+
+func newCluster(p plan) *cluster {
+	return &cluster{state: &brokerState{}, specs: p.nodes, secrets: p.secrets, advertised: map[string]*link.Link{}}
+}
+
+// place gives the nodes their ports, links and directories, and downloads what they need.
+func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
+	session, err := supervisor.Current()
+	if err != nil {
+		return err
+	}
+	if c.logDir, err = os.MkdirTemp(session.Dir, "log-"); err != nil {
+		return fmt.Errorf("make a directory for logs: %w", err)
+	}
+	c.relays = rt.Relays()
+	for _, n := range c.specs {
+		if n.Spare {
+			c.state.markDown(n.Name)
+		}
+		for _, port := range n.Ports {
+			if !port.Client {
+				continue
+			}
+			l, err := link.Listen(n.Name + "/" + port.Name)
+			if err != nil {
+				return err
+			}
+			c.advertised[n.Name+"/"+port.Name] = l
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, placeLimit)
+	defer cancel()
+	c.members, err = rt.Place(ctx, runtime.Placement{
+		Nodes: c.specs, Advertised: c.advertisedAddress, LogDir: c.logDir, Died: c.exited, Progress: c.state.progress,
+	})
+	if err != nil {
+		return err
+	}
+	for name, l := range c.advertised {
+		c.forward(l, name)
+	}
+	return nil
+}
+
+func (c *cluster) advertisedAddress(node, port string) string {
+	return c.advertised[node+"/"+port].Address()
+}
+
+// forward connects a link to a port, node/port.
+func (c *cluster) forward(l *link.Link, to string) {
+	if c.relays {
+		l.Relayed()
+	}
+	node, port, _ := strings.Cut(to, "/")
+	i := slices.IndexFunc(c.members, func(n runtime.Node) bool { return n.Name() == node })
+	l.Forward(func() (string, error) { return c.members[i].Address(port) })
+}
+
+// park cuts a link for good, but keeps its port until the cluster stops. A client that still dials the
+// address thus cannot reach a later test's link.
+func (c *cluster) park(l *link.Link) {
+	l.Cut()
+	l.Inspect(nil)
+	c.parking.Lock()
+	defer c.parking.Unlock()
+	c.parked = append(c.parked, l)
+}
+
+// exited is called by the runtime when a node exits unexpectedly.
+func (c *cluster) exited(node string, err error) {
+	d := &brokerExited{node: node, err: err}
+	for _, n := range c.members {
+		if n.Name() == node {
+			d.log = evidence.LogTail(n.LogFile(), lastLines)
+		}
+	}
+	d.gaveUp = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
+		return n.Name == node && n.GivesUp != "" && strings.Contains(d.log, n.GivesUp)
+	})
+	c.state.exited(d)
+}
+
+// keep saves, once, what speeds up later starts. The cluster must have been ready.
+func (c *cluster) keep(ctx context.Context) (errs error) {
+	c.kept.Do(func() {
+		for i, n := range c.members {
+			if !c.specs[i].Spare {
+				errs = errors.Join(errs, n.Keep(ctx))
+			}
+		}
+	})
+	return errs
+}
+
+// close kills the nodes, the last first, and closes the links.
+func (c *cluster) close(ctx context.Context) (errs error) {
+	for _, n := range slices.Backward(c.members) {
+		errs = errors.Join(errs, n.Close(ctx))
+	}
+	for _, l := range c.advertised {
+		errs = errors.Join(errs, l.Close())
+	}
+	for _, l := range c.parked {
+		errs = errors.Join(errs, l.Close())
+	}
+	return errors.Join(errs, os.RemoveAll(c.logDir))
+}
+
+// scheduled implements scheduler.Cluster. On cluster itself, the methods would become part of Broker's API.
+type scheduled struct{ *cluster }
+
+func (s scheduled) Alive() bool                    { return s.state.alive() }
+func (s scheduled) Stop(ctx context.Context) error { return s.close(ctx) }

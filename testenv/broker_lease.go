@@ -1,0 +1,187 @@
+package testenv
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
+)
+
+// readyAnswers is how long a cluster that was ready before may take to respond.
+const readyAnswers = 10 * time.Second
+
+// lease is one test's use of a cluster.
+type lease struct {
+	*cluster
+
+	env   *Env
+	plan  plan
+	ready Probe
+	grant *scheduler.Lease
+	// shared means that other tests use the cluster concurrently, so the test has private links.
+	shared bool
+	// active means that the cluster was ready, and belongs to the scheduler.
+	active bool
+	// whole selects all nodes.
+	whole *Broker
+	// logFrom is the offset at which the test's part of each node's log begins.
+	logFrom map[string]int64
+}
+
+// start leases a ready cluster: one that other tests use or have used, or a new one.
+func (e *Env) start(p plan) {
+	e.t.Helper()
+	e.version = p.release()
+	e.attr("broker", p.name)
+	e.attr("broker_version", p.release())
+	rt, err := runtimeOf(e.ctx, e.settings)
+	if err != nil {
+		e.endUnproven(evidence.NotStarted, "%v", err)
+	}
+	among, err := starts()
+	e.requireStart(p, err)
+	e.startIn(rt, among, p)
+}
+
+func (e *Env) startIn(rt runtime.Runtime, among scheduler.Turnstile, p plan) {
+	e.t.Helper()
+	e.runtime = rt.Name()
+	e.attr("runtime", rt.Name())
+	if p.fits != nil {
+		e.requireStart(p, p.fits(rt.Name()))
+	}
+	if e.relaunch != nil {
+		p.nodes = launchedWith(p.nodes, func(l *broker.Launch) { e.relaunch(p.name, l) })
+	}
+	b := e.acquire(p)
+	for ready := false; !ready; {
+		if running, ok := b.grant.Cluster().(scheduled); ok {
+			ready = b.reuse(running.cluster)
+		} else {
+			ready = b.create(rt, among)
+		}
+	}
+	b.active = true
+	b.grant.Ready(scheduled{b.cluster})
+}
+
+// requireStart ends the test if a step of the start has failed.
+func (e *Env) requireStart(p plan, err error) {
+	e.t.Helper()
+	if err != nil {
+		e.endUnproven(evidence.NotStarted, "start %s %s: %v", p.name, p.release(), err)
+	}
+}
+
+// acquire waits for a lease. The result has no nodes yet.
+func (e *Env) acquire(p plan) *Broker {
+	e.t.Helper()
+	defer e.timePhase(queueing)()
+	r := scheduler.Request{Key: fmt.Sprintf("%s %s %s %+v", e.runtime, p.name, p.release(), p.spec), Nodes: len(p.nodes), Test: e.t.Name()}
+	switch {
+	case e.c.Concurrent && p.concurrent:
+		r.Mode = scheduler.Shared
+	case e.c.Concurrent || e.c.Shares:
+		r.Mode = scheduler.Exclusive
+	}
+	grant, err := e.scheduler.Acquire(e.ctx, r)
+	if err != nil {
+		e.endUnproven(evidence.NotStarted, "wait for a cluster: %v", err)
+	}
+	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: p.ready, grant: grant, shared: r.Mode == scheduler.Shared, active: grant.Joined()}
+	l.whole = &Broker{lease: l, name: p.name}
+	e.brokers = append(e.brokers, l.whole)
+	return l.whole
+}
+
+// attach connects the lease and the scenario's handle to the nodes of the lease's cluster.
+func (b *Broker) attach() error {
+	b.nodes, b.logFrom = b.members, map[string]int64{}
+	for _, n := range b.nodes {
+		b.logFrom[n.Name()] = size(n.LogFile())
+	}
+	b.plan.attach(b)
+	return b.openLinks()
+}
+
+// reuse attaches a running cluster, and reports whether it is usable. Joining other tests takes no request.
+func (b *Broker) reuse(c *cluster) bool {
+	e := b.env
+	e.t.Helper()
+	defer e.timePhase(starting)()
+	b.cluster = c
+	e.requireStart(b.plan, b.attach())
+	switch {
+	case b.grant.Joined():
+		if !c.state.join(e) {
+			e.endUnproven(evidence.BrokerExited, "the shared cluster of %s %s has exited", b.name, b.plan.release())
+		}
+		e.say("broker", "%s %s is shared with running tests", b.name, b.plan.release())
+	case c.state.alive() && b.healthy() && c.state.join(e):
+		e.say("broker", "%s %s is reused from an earlier test", b.name, b.plan.release())
+	default:
+		b.discard()
+		b.grant.Discard()
+		return false
+	}
+	return true
+}
+
+// healthy reports whether a cluster has recovered from an earlier test's faults.
+func (b *Broker) healthy() bool {
+	// Until it has settled, a cluster may be ready for a moment only.
+	for _, probe := range []Probe{b.plan.settled, b.ready, b.plan.warm} {
+		if probe == nil {
+			continue
+		}
+		if _, err := poll.Until(b.env.ctx, poll.Options{Budget: b.env.scaled(readyAnswers)}, probe); err != nil {
+			b.env.say("broker", "an idle cluster is unhealthy and is replaced: %v", err)
+			return false
+		}
+	}
+	return true
+}
+
+// discard stops a cluster that does not belong to the scheduler.
+func (b *Broker) discard() {
+	b.env.t.Helper()
+	b.closeLinks(false)
+	b.env.bounded("stop "+b.name, cleanupLimit, b.close)
+}
+
+// stopBrokers ends the test's leases, and stops the clusters that no later test can use.
+func (e *Env) stopBrokers() {
+	e.t.Helper()
+	for _, b := range slices.Backward(e.brokers) {
+		b.state.leave(e)
+		if !b.active {
+			b.discard()
+			b.grant.Fail(errors.New(e.result.reason))
+			continue
+		}
+		b.closeLinks(e.harmed || e.result.verdict == evidence.NotRecovered)
+		e.bounded("keep the head start of "+b.name, cleanupLimit, b.keep)
+		// Whatever happened to a Concurrent case, it happened to its own topics and links.
+		for _, c := range b.grant.Release(b.shared || e.leavesIntact()) {
+			e.bounded("stop "+b.name, cleanupLimit, c.Stop)
+		}
+	}
+}
+
+// leavesIntact reports whether a later test can use the clusters that this test had to itself.
+func (e *Env) leavesIntact() bool {
+	r := e.result
+	return !e.harmed && (r.verdict == evidence.Recovered || r.verdict == evidence.NotRun || r.atFault == evidence.Client)
+}
+
+// isWaitedFor reports whether another test waits for a multi-node cluster like one of this test's.
+// Restarting the nodes that are down is then cheaper than a new cluster.
+func (e *Env) isWaitedFor() bool {
+	return slices.ContainsFunc(e.brokers, func(b *Broker) bool { return len(b.nodes) > 1 && b.grant.Wanted() })
+}

@@ -1,0 +1,83 @@
+package testenv
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+)
+
+// plan is how to start and probe a cluster. Each lease has its own.
+type plan struct {
+	name, version string
+	// image is the one that it runs from, if the user has named one.
+	image string
+	// setting is the one, KEY=VALUE, with which a test that names no version runs this one.
+	setting string
+	nodes   []broker.Node
+	// attach binds the scenario's handle, such as *Kafka, to a cluster, before any other function below is
+	// called. The cluster may be another test's, so the handle has to adopt its secrets.
+	attach func(b *Broker)
+	// secrets are the credentials and certificates that the nodes are started with.
+	secrets any
+	// ready is the readiness probe.
+	ready Probe
+	// warm, if it is not nil, must also succeed before a test gets the cluster, but not after a fault.
+	warm Probe
+	// settled, if it is not nil, must also succeed before a later test reuses the cluster.
+	settled Probe
+	// before, if it is not nil, makes the probe of what must hold before a node
+	// is started; a nil probe is nothing. It may ask nodes that a part of the broker does
+	// not have.
+	before func(node string) Probe
+	// fits, if it is not nil, returns an error if the broker cannot run in a runtime.
+	fits func(runtime string) error
+	// with makes the plan of the same broker after a change, and verifyChange returns an error
+	// unless the change took effect, going by the broker's answers and by its logs from these
+	// offsets on.
+	with func(c Change) (plan, error)
+	// standstill, if it is not nil, returns what the broker cannot do because faults have taken too
+	// many of its nodes away, or "".
+	standstill func() string
+	// step, if it is not nil, returns the settings that a node needs beside a change of its version
+	// while the others keep theirs.
+	step         func() map[string]string
+	verifyChange func(ctx context.Context, b *Broker, c Change, logs map[string]int64) error
+	// handshakes has the handshake at each port that has one, by the port's name.
+	handshakes map[string]handshake
+	// inspect, if it is not nil, is called with the link in front of each port, by the port's name, once
+	// all links of the lease are open.
+	inspect func(port string, l *link.Link)
+	// spec is what the nodes were made of. Two plans with one name, version and
+	// spec are of brokers that are alike.
+	spec any
+	// concurrent says that several tests can use the broker at the same time.
+	concurrent bool
+}
+
+// release returns the version, and the image that has it if the user has named one.
+func (p plan) release() string { return release(p.version, p.image) }
+
+// node returns the node of a name; the zero value is of none.
+func (p plan) node(name string) broker.Node {
+	for _, n := range p.nodes {
+		if n.Name == name {
+			return n
+		}
+	}
+	return broker.Node{}
+}
+
+// launchedWith are the nodes with their launches changed.
+func launchedWith(nodes []broker.Node, change func(*broker.Launch)) []broker.Node {
+	nodes = slices.Clone(nodes)
+	for i, n := range nodes {
+		nodes[i].Launch = func(at broker.Site) broker.Launch {
+			l := n.Launch(at)
+			change(&l)
+			return l
+		}
+	}
+	return nodes
+}

@@ -1,0 +1,224 @@
+// Package scheduler decides which test uses which cluster, and when.
+//
+// Within a process, a [Scheduler] grants leases: it shares clusters, keeps idle ones for later
+// tests and limits how many run. Across processes, a [Turnstile] limits how many clusters start
+// at the same time. The package neither starts clusters nor knows what they consist of.
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Cluster is a running cluster.
+type Cluster interface {
+	// Alive reports whether no node has exited unexpectedly. It must not block.
+	Alive() bool
+	// Stop ends the cluster and removes its data.
+	Stop(ctx context.Context) error
+}
+
+// Mode is how a test uses a cluster.
+type Mode int
+
+const (
+	// Dedicated is a new cluster that no other test ever uses.
+	Dedicated Mode = iota
+	// Exclusive is a cluster that other tests may use before and afterwards.
+	Exclusive
+	// Shared is a cluster that any number of tests use concurrently.
+	Shared
+)
+
+// Request describes the cluster that a test needs.
+type Request struct {
+	// Key is equal for interchangeable clusters.
+	Key  string
+	Mode Mode
+	// Nodes is the size of the cluster.
+	Nodes int
+	// Test is the test's name. A test never waits for itself or for one of its parents.
+	Test string
+}
+
+// Limits bound the resources of a scheduler's clusters.
+type Limits struct {
+	// Exclusive is the maximum number of leases that are not Shared.
+	Exclusive int
+	// CPUs is the number of such leases from which on a test waits for a busy cluster rather than
+	// start a second one with the same key.
+	CPUs int
+	// IdleNodes is the maximum number of nodes in idle clusters.
+	IdleNodes int
+	// IdleTime is how long an idle cluster is kept while no test waits for it.
+	IdleTime time.Duration
+}
+
+// Scheduler grants leases on clusters. It is safe for concurrent use.
+type Scheduler struct {
+	limits func() Limits
+
+	mu      sync.Mutex
+	waiting []*Lease // in order of arrival
+	busy    []*slot
+	idle    []*idleCluster // oldest first
+}
+
+// slot is a cluster that is leased, or the right to start one.
+type slot struct {
+	Request // of the first lease
+
+	cluster Cluster
+	leases  int
+	// ready means that the first lease has started or verified the cluster.
+	ready bool
+	// retired means that the cluster gets no further leases.
+	retired bool
+	// interrupt is set while the first lease waits for its turn to start a cluster.
+	interrupt func()
+}
+
+// New returns a scheduler that calls limits for each decision.
+func New(limits func() Limits) *Scheduler { return &Scheduler{limits: limits} }
+
+// Acquire waits for a lease. It returns an error if ctx ends, or if the Shared cluster that the
+// request waited for did not start.
+func (s *Scheduler) Acquire(ctx context.Context, r Request) (*Lease, error) {
+	l := &Lease{scheduler: s, request: r, decided: make(chan struct{})}
+	s.update(func() { s.waiting = append(s.waiting, l) })
+	select {
+	case <-l.decided:
+	case <-ctx.Done():
+		s.update(func() {
+			if slices.Contains(s.waiting, l) {
+				s.decide(l, nil, context.Cause(ctx))
+			}
+		})
+	}
+	if l.err != nil {
+		return nil, l.err
+	}
+	return l, nil
+}
+
+// update changes the state, and then grants every lease that has become possible.
+func (s *Scheduler) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	s.dispatch()
+}
+
+func (s *Scheduler) dispatch() {
+	for _, b := range s.busy {
+		if b.interrupt != nil && b.cluster == nil {
+			if b.cluster = s.takeIdle(b.Request); b.cluster != nil {
+				b.interrupt()
+			}
+		}
+	}
+	for _, l := range slices.Clone(s.waiting) {
+		if l.request.Mode != Shared {
+			continue
+		}
+		switch b := s.shared(l.request.Key); {
+		case b == nil:
+			s.open(l)
+		case b.ready:
+			l.joined = true
+			s.decide(l, b, nil)
+		}
+	}
+	for l := s.next(); l != nil; l = s.next() {
+		s.open(l)
+	}
+}
+
+// shared returns the slot that Shared requests with this key join, or nil.
+func (s *Scheduler) shared(key string) *slot {
+	for _, b := range s.busy {
+		if b.Mode == Shared && b.Key == key && !b.retired && (!b.ready || b.cluster.Alive()) {
+			return b
+		}
+	}
+	return nil
+}
+
+// open grants a new slot, with an idle cluster if there is one.
+func (s *Scheduler) open(l *Lease) {
+	b := &slot{Request: l.request, cluster: s.takeIdle(l.request), retired: l.request.Mode == Dedicated}
+	s.busy = append(s.busy, b)
+	s.decide(l, b, nil)
+}
+
+// decide ends the wait of a lease, with a slot or an error.
+func (s *Scheduler) decide(l *Lease, b *slot, err error) {
+	s.waiting = without(s.waiting, l)
+	if l.slot, l.err = b, err; b != nil {
+		b.leases++
+	}
+	close(l.decided)
+}
+
+// cost is what granting a request costs the machine, cheapest first.
+type cost int
+
+const (
+	reuse cost = iota
+	firstStart
+	// duplicateStart could be avoided by waiting for a busy cluster.
+	duplicateStart
+)
+
+func (s *Scheduler) cost(r Request) cost {
+	switch {
+	case r.Mode == Dedicated:
+		return firstStart
+	case s.findIdle(r) != nil:
+		return reuse
+	case slices.ContainsFunc(s.busy, func(b *slot) bool { return b.Key == r.Key && !b.retired }):
+		return duplicateStart
+	}
+	return firstStart
+}
+
+// next returns the Dedicated or Exclusive lease to grant now, or nil. The cheapest comes first, then
+// the one with the most nodes, which takes longest.
+func (s *Scheduler) next() *Lease {
+	limits, running := s.limits(), 0
+	for _, b := range s.busy {
+		if b.Mode != Shared {
+			running++
+		}
+	}
+	var next *Lease
+	var least cost
+	for _, l := range s.waiting {
+		if l.request.Mode == Shared {
+			continue
+		}
+		c := s.cost(l.request)
+		if full := running >= limits.Exclusive || c == duplicateStart && running >= limits.CPUs; full && !s.nested(l.request) {
+			continue
+		}
+		if next == nil || cmp.Or(cmp.Compare(c, least), cmp.Compare(next.request.Nodes, l.request.Nodes)) < 0 {
+			next, least = l, c
+		}
+	}
+	return next
+}
+
+// nested reports whether the test or a parent holds a lease that counts towards the limits.
+func (s *Scheduler) nested(r Request) bool {
+	return slices.ContainsFunc(s.busy, func(b *slot) bool {
+		return b.Mode != Shared && strings.HasPrefix(r.Test+"/", b.Test+"/")
+	})
+}
+
+func without[T comparable](all []T, one T) []T {
+	return slices.DeleteFunc(all, func(other T) bool { return other == one })
+}

@@ -1,0 +1,73 @@
+package scheduler
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// busyCPUs is the least CPU demand of a start that makes progress. With 30 threads competing
+	// for 2 CPUs, a starting Pulsar demanded 1 to 4 and an idle Kafka 0.1.
+	busyCPUs = 0.5
+	// stallLimit is how long a start may demand less and keep its turn.
+	stallLimit = 3 * time.Second
+	// unmeasuredLimit replaces stallLimit where demand cannot be measured: on macOS, with a container
+	// engine in a virtual machine, and while a node is being set up.
+	unmeasuredLimit = 30 * time.Second
+	measureEvery    = time.Second
+)
+
+// Start is the start of a cluster, which needs a turn.
+type Start struct {
+	// Who names the start in the reports of those that wait for it.
+	Who string
+	// Demand returns how many CPUs the start has used or waited for since the previous call, and
+	// whether that measurement is complete.
+	Demand func() (cpus float64, known bool)
+	// Blocked is as for [Turnstile.Enter].
+	Blocked func(Turn)
+	// Stalled is called when the start loses its turn.
+	Stalled func()
+}
+
+// Admit is [Turnstile.Enter] for a start. The turn also ends when the start stops using the CPU, so
+// a start that hangs blocks no other.
+func (s Turnstile) Admit(ctx context.Context, start Start) (leave func(), err error) {
+	end, err := s.Enter(ctx, start.Who, start.Blocked)
+	if err != nil {
+		return nil, err
+	}
+	watching, stop := context.WithCancel(context.Background())
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer end()
+		if start.stalls(watching) {
+			start.Stalled()
+		}
+	})
+	return func() {
+		stop()
+		watcher.Wait()
+	}, nil
+}
+
+// stalls reports whether the start stalls before ctx ends.
+func (s Start) stalls(ctx context.Context) bool {
+	busyAt, measured := time.Now(), false
+	ticker := time.NewTicker(measureEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return false
+		}
+		if cpus, known := s.Demand(); cpus >= busyCPUs || known != measured {
+			busyAt, measured = time.Now(), known
+		}
+		if idle := time.Since(busyAt); idle > unmeasuredLimit || measured && idle > stallLimit {
+			return true
+		}
+	}
+}
