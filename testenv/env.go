@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -73,7 +74,7 @@ func New(t testing.TB, c Case) *Env {
 		began: time.Now(), timings: map[phase]time.Duration{},
 	}
 	e.dir, _ = os.Getwd()
-	e.ctx, e.cancel = context.WithCancelCause(context.Background())
+	e.ctx, e.cancel = context.WithCancelCause(panicking.Label(t.Name()))
 	e.attr("case", c.Name)
 	e.attr("claim", c.Claim)
 	if c.Issue != "" {
