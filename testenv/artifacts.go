@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // pieceLimit bounds the getting of one piece of evidence.
@@ -36,13 +37,18 @@ func (e *Env) gather() {
 	e.t.Helper()
 	if e.t.Failed() {
 		e.attr("replay", e.replay())
-		e.say("note", "replay: %s", e.replay())
+		if !e.failures.explained {
+			e.say("failed", "%s", e.explanation())
+		}
 		if !e.keeps() {
-			e.say("note", "the evidence is kept with: go test -artifacts (or BROKERFAULT_KEEP=1)")
+			e.say("note", "to keep the logs and the full timeline, use go test -artifacts or BROKERFAULT_KEEP=1")
 		}
 	}
 	if !artifacts() && (!e.settings.Keep || !e.t.Failed()) {
 		return
+	}
+	if _, _, isTrial := sweep.SplitCase(e.c.Name); isTrial && !e.t.Failed() && len(e.failures.all)+len(e.warnings) == 0 {
+		return // Each of hundreds of trials would copy the broker's log.
 	}
 	dir, err := e.bundleDir()
 	if err != nil {

@@ -119,13 +119,13 @@ func TestFailureLeavesABundle(t *testing.T) {
 	summary := file(t, dir, "summary.txt")
 	const replay = "BROKERFAULT_KAFKA=3.5.1 BROKERFAULT_BACKEND=process go test -run '^double$' -count=1 ./testenv"
 	for _, want := range []string{
-		"verdict   not recovered (at fault: unknown)\n", "reason    it sends: not within 200ms", "broker    kafka 3.5.1\n",
+		"verdict   stalled (at fault: unknown)\n", "reason    it sends: not within 200ms", "broker    kafka 3.5.1\n",
 		"runs on   process: the image\n", "replay    " + replay + "\n", "threads-kafka-1.txt",
 	} {
 		require.Contains(t, summary, want)
 	}
-	require.NotContains(t, summary, "Not to be had")
-	require.Contains(t, d.text(), "replay: "+replay)
+	require.NotContains(t, summary, "Missing or incomplete")
+	require.Contains(t, d.text(), "replay:      "+replay)
 	require.Contains(t, d.text(), "evidence: "+dir)
 }
 
@@ -198,8 +198,8 @@ func inOwnProcess(t *testing.T, what string, flags ...string) (string, string) {
 func TestPanicLeavesABundle(t *testing.T) {
 	printed, dir := inOwnProcess(t, "panic")
 	require.Contains(t, printed, "panic: index out of range")
-	require.Contains(t, printed, "replay: go test -run '^TestBundleScenario$' -count=1 ./testenv\n")
-	require.Contains(t, file(t, dir, "summary.txt"), "verdict   not recovered (at fault: unknown)")
+	require.Contains(t, printed, "replay:      go test -run '^TestBundleScenario$' -count=1 ./testenv\n")
+	require.Contains(t, file(t, dir, "summary.txt"), "verdict   panic (at fault: unknown)")
 	require.Contains(t, file(t, dir, "goroutines.txt"), "artifacts_test.go")
 }
 

@@ -33,5 +33,5 @@ func TestFailureThatIsListedSaysWhyAndWhatHelps(t *testing.T) {
 	require.Equal(t, bad.Evidence, d.attrs["known_bad"])
 	require.Equal(t, bad.Helps, d.attrs["helps"])
 	require.Equal(t, bad.Open, d.attrs["reported"])
-	require.Contains(t, d.text(), "what helps: restart the consumer")
+	require.Contains(t, d.text(), "workaround:  restart the consumer")
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -18,6 +19,9 @@ type NamedCheck struct {
 	once  bool // the probe is not retried
 	// advisory says that a failure is a warning.
 	advisory bool
+	// probe and began are set while the check waits for a probe to succeed.
+	probe Probe
+	began time.Time
 }
 
 var checkID = regexp.MustCompile(`^[a-z0-9-]+(/[a-z0-9-]+)?$`)

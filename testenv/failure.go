@@ -1,12 +1,9 @@
 package testenv
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -37,6 +34,8 @@ type failures struct {
 	stalled bool
 	// stopped says that the Env has ended the test and printed why.
 	stopped bool
+	// explained is set once the failure message has been printed.
+	explained bool
 }
 
 // roots returns the failures that are not consequences of others.
@@ -80,7 +79,11 @@ func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 			r.budget = budget
 		}
 		f.result = r
-		f.result.reason += e.advice(f)
+		f.Responsible, f.Hint = r.responsible, e.hint(f)
+		if f.Hint != "" {
+			f.result.reason += "; " + f.Hint
+		}
+		c.watchOvertime(&f)
 		f.Reason = f.result.reason
 		f.explainsAll = f.byTextOnly() && !keepGoing() || e.witness != nil && e.witness.closed
 		e.say("failed", "%v: %s", f.FailedCheck, claim)
@@ -117,28 +120,12 @@ func (c NamedCheck) classify(claim string, err error) []failure {
 		f := failure{component: c.component(), err: err, FailedCheck: evidence.FailedCheck{
 			Check: c.idFor(claim), Symptom: s, Claim: claim, Reason: fmt.Sprintf("%s: %v", claim, err), Follows: c.cause(s, err),
 		}}
+		c.env.describe(&f.FailedCheck, err)
 		f.entry, f.Listed = c.env.entryFor(f.FailedCheck)
 		f.Sometimes = f.entry.Sometimes
 		found = append(found, f)
 	}
 	return found
-}
-
-// advice returns the hints about the client's settings. They would mislead for a known bug.
-func (e *Env) advice(f failure) string {
-	if e.isKnownBug(f) {
-		return ""
-	}
-	text := ""
-	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
-		text = "; " + hinted.Hint
-	}
-	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
-	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && text == ""
-	if f.result.atFault == evidence.Client && !bug && e.c.Help != "" {
-		text += "; what helps: " + e.c.Help
-	}
-	return text
 }
 
 // healAfterStall heals the lasting faults, so that a stalled client can catch up for the remaining
@@ -168,27 +155,9 @@ func (e *Env) stop() {
 	e.t.Helper()
 	e.failures.stopped = true
 	if e.failures.decisive().accepted() {
-		e.t.Skip(e.failures.message())
+		e.t.Skip(e.explanation())
 	}
-	e.t.Fatal(e.failures.message())
-}
-
-// message returns the decisive failure, and a line for each of the others.
-func (fs *failures) message() string {
-	first := fs.decisive()
-	lines := []string{first.Reason}
-	switch {
-	case first.accepted():
-		lines = []string{"not recovered, as listed: " + first.Reason, describeListed(first.entry)}
-	case first.Listed:
-		lines = append(lines, "listed as "+describeListed(first.entry))
-	}
-	for _, f := range fs.all {
-		if f.FailedCheck != first.FailedCheck {
-			lines = append(lines, "also "+f.Label()+": "+f.Reason)
-		}
-	}
-	return strings.Join(lines, "\n")
+	e.t.Fatal(e.explanation())
 }
 
 // concludeFailures records the failed checks, and fails a test that continued after one that is not accepted.
@@ -200,7 +169,7 @@ func (e *Env) concludeFailures() {
 			e.failScenario(Violation, "an assertion of the test failed")
 		}
 		if e.t.Failed() || !first.accepted() {
-			e.t.Error(e.failures.message())
+			e.t.Error(e.explanation())
 		}
 	}
 	if e.result.verdict == evidence.NotRecovered {
@@ -212,11 +181,6 @@ func (e *Env) concludeFailures() {
 	checks := make([]evidence.FailedCheck, len(e.failures.all))
 	for i, f := range e.failures.all {
 		checks[i] = f.FailedCheck
-		checks[i].Claim, checks[i].Reason = evidence.OneLine(f.Claim), evidence.OneLine(f.Reason)
 	}
-	text, err := json.Marshal(checks)
-	if err != nil {
-		e.t.Errorf("record the failed checks: %v", err)
-	}
-	e.attr("failed_checks", string(text))
+	e.attrChecks("failed_checks", checks)
 }

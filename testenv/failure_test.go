@@ -175,7 +175,7 @@ func TestInvalidEntryIsRejected(t *testing.T) {
 }
 
 func TestKnownBugGetsNoAdviceAboutSettings(t *testing.T) {
-	for check, want := range map[string]string{"stored": "at fault$", "other": "; use acks=all; what helps: settings$"} {
+	for check, want := range map[string]string{"stored": "at fault; this check is known to fail with client v0.1.0:$", "other": "; use acks=all; workarounds: settings$"} {
 		d, _ := afterFault(t, Case{Help: "settings", KnownBad: []Combination{{Client: "v0.1.0", Check: check}}}, func(e *Env) {
 			e.Check("stored", func(context.Context) error { return &evidence.HintedError{Err: errTimeout, Hint: "use acks=all"} })
 		})

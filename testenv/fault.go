@@ -17,7 +17,7 @@ type Fault struct {
 	// Apply injects it.
 	Apply func(ctx context.Context) error
 	// Bites is the proof: it succeeds once the fault has taken effect. It must
-	// be able to fail; a fault without proof is refused. If it returns an error of a connection, of an
+	// be able to fail; a fault without proof is rejected. If it returns an error of a connection, of an
 	// admin call or of a context, the report says that the proof could not run; any other error means
 	// that the fault had no effect.
 	Bites Probe
@@ -25,7 +25,7 @@ type Fault struct {
 	BitesWithin time.Duration
 	// Heal undoes it; nil means that the fault needs no undoing. It is tried
 	// until it succeeds, within three and a half minutes: a broker that has just come back may
-	// refuse an administrative call at first.
+	// reject an administrative call at first.
 	Heal func(ctx context.Context) error
 
 	// harms says that a broker is no longer what its spec says, even when it is healed.
@@ -57,14 +57,14 @@ func (f Fault) Then(start func(ctx context.Context) error) Fault {
 }
 
 // Lasting returns the fault as a lasting one: other brokers make up for it, or the client has to.
-// The clock of [Env.Recovers] starts when it is injected, clients are judged while it lies on the
-// broker, and the clean-up heals it.
+// The clock of [Env.Recovers] starts when it is injected, clients are judged while it is
+// active, and the clean-up heals it.
 func (f Fault) Lasting() Fault {
 	f.lasting = f.Heal != nil
 	return f
 }
 
-// Injected is a fault that lies on a broker.
+// Injected is a fault that has been injected.
 type Injected struct {
 	env    *Env
 	fault  Fault
@@ -91,10 +91,11 @@ func (e *Env) Inject(f Fault) *Injected {
 	}
 	e.healAfterStall()
 	wait, began := evidence.Begun(f.Name, within), time.Now()
-	e.sayWait(wait, "fault", "%s: injecting", f.Name)
+	defer e.announce("the injection of a fault (" + f.Name + ")")()
+	e.trace(wait, "fault", "%s: injecting", f.Name)
 	e.markLogs()
 	i := &Injected{env: e, fault: f, healed: f.Heal == nil}
-	// It may lie half on the broker after an error, so it is healed in any case.
+	// It may be partly applied after an error, so it is healed in any case.
 	e.faults = append(e.faults, i)
 	e.harmed = e.harmed || f.harms
 	if _, err := poll.Until(e.ctx, poll.Options{Budget: within}, NoRetry(f.Apply)); err != nil {
@@ -136,6 +137,7 @@ func (i *Injected) Last(d time.Duration) {
 		e.endUnproven(evidence.BadScenario, "let %q last: negative duration %v", i.fault.Name, d)
 	}
 	e.Note("%s: lasts for %v", i.fault.Name, d)
+	defer e.announce("the end of a fault (" + i.fault.Name + ")")()
 	select {
 	case <-time.After(d):
 	case <-e.ctx.Done():
@@ -152,7 +154,8 @@ func (i *Injected) Heal() {
 		return
 	}
 	wait, began := evidence.Begun(i.fault.Name, e.scaled(healLimit)), time.Now()
-	e.sayWait(wait, "heal", "%s: healing", i.fault.Name)
+	defer e.announce("the healing of a fault (" + i.fault.Name + ")")()
+	e.trace(wait, "heal", "%s: healing", i.fault.Name)
 	if _, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal); err != nil {
 		e.endUnproven(evidence.FaultFailed, "heal %q: %v", i.fault.Name, err)
 	}

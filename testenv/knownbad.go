@@ -59,12 +59,14 @@ func (e *Env) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
 	return evidence.Combination{}, false
 }
 
-// isKnownBug reports whether a failure is listed, if only for another version of the client.
-func (e *Env) isKnownBug(f failure) bool {
-	return f.Listed || slices.ContainsFunc(e.c.KnownBad, func(c Combination) bool {
-		bad := evidence.Combination(c)
-		return bad.NamesCheck() && bad.Describes(f.FailedCheck)
-	})
+// listedElsewhere returns an entry that lists the failure, for any version.
+func (e *Env) listedElsewhere(f failure) (evidence.Combination, bool) {
+	for _, c := range e.c.KnownBad {
+		if bad := evidence.Combination(c); bad.NamesCheck() && bad.Describes(f.FailedCheck) {
+			return bad, true
+		}
+	}
+	return evidence.Combination{}, false
 }
 
 // checkHeld fails a test whose claim held although these versions were seen to fail every time.
@@ -73,7 +75,7 @@ func (e *Env) checkHeld() {
 	switch tested, inferred := e.knownBad(); {
 	case len(tested) > 0 && tested[0].Sometimes:
 		e.recordListed(tested[0])
-		e.say("listed", "the claim held in this run; %s", describeListed(tested[0]))
+		e.say("listed", "the claim held in this run, but is known to be flaky: %s", tested[0].Evidence)
 	case len(tested) > 0:
 		e.result.kind = evidence.HoldsThoughListed
 		e.result.reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): the entry or the check is wrong", tested[0].Evidence)
@@ -98,18 +100,4 @@ func (e *Env) recordListed(bad evidence.Combination) {
 	if bad.Sometimes {
 		e.attr("sometimes", cmp.Or(bad.Fails, bad.Check))
 	}
-}
-
-func describeListed(bad evidence.Combination) string {
-	text := "known-bad: " + bad.Evidence
-	if bad.Helps != "" {
-		text += "\nwhat helps: " + bad.Helps
-	}
-	if bad.Open != "" {
-		text += "\nopen: " + bad.Open
-	}
-	if bad.Sometimes {
-		text += "\nit fails in some runs only"
-	}
-	return text
 }

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type result struct {
 	reason  string
 	took    time.Duration
 	budget  time.Duration
+	// responsible names who is to blame, and how that is known.
+	responsible string
 }
 
 // decide keeps the first verdict.
@@ -52,7 +55,7 @@ func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) 
 	e.decide(result{verdict: evidence.Environment, kind: kind, reason: reason})
 	e.timeline.Add("verdict", "environment: %s", reason)
 	e.preserve()
-	e.t.Fatalf("environment: %s", reason)
+	e.t.Fatalf("%s", e.explanation())
 }
 
 // endEarly handles a scenario that cannot continue after a failed check. It ends the test with the
@@ -90,37 +93,48 @@ func (e *Env) blame(claim string, err error) result {
 	e.t.Helper()
 	reason := fmt.Sprintf("%s: %v", claim, err)
 	if errors.As(err, new(*panicking.Client)) {
-		return result{verdict: evidence.NotRecovered, atFault: evidence.Client, kind: evidence.Panicked, wait: claim, reason: reason + ": the client is at fault"}
+		return result{
+			verdict: evidence.NotRecovered, atFault: evidence.Client, kind: evidence.Panicked, wait: claim,
+			reason: reason + ": the client is at fault", responsible: "the client: the panic came from a call into it",
+		}
 	}
 	panicked := e.logStack(err)
 	if why := e.standstill(); why != "" {
 		reason += "; " + why
 	}
-	at := evidence.Unknown
+	at, why := evidence.Unknown, ""
 	switch {
 	case e.c.Client.none:
-		at = evidence.Broker
-		reason += "; no client under test takes part: the broker is at fault"
+		at, why = evidence.Broker, "no client under test takes part"
 	case e.underFault() && (e.witness == nil || !e.witness.underFault):
-		reason += "; a fault still lies on the broker, so no witness was asked"
+		why = "the fault is still active, so no witness was asked"
 	case e.witness != nil:
-		var said string
-		at, said = e.ask()
+		at, why = e.ask()
 		if kind := e.interrupted(nil); kind != "" {
 			e.endUnproven(kind, "%s: %v", claim, context.Cause(e.ctx))
 		}
-		reason += "; " + said
 	case !panicked:
-		reason += "; without a witness (env.Witness) nobody is blamed"
+		why = "without a witness (env.Witness) nobody is blamed"
+	}
+	if why != "" {
+		reason += "; " + why
+	}
+	responsible := "unknown: " + cmp.Or(why, "the probe panicked; see its stack in the log")
+	if at != evidence.Unknown {
+		reason += fmt.Sprintf(": the %s is at fault", at)
+		responsible = fmt.Sprintf("the %s: %s", at, why)
+	}
+	if at == evidence.Client {
+		responsible = "the client: on the same broker, " + why
 	}
 	counts := e.logCounts()
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		reason += fmt.Sprintf("; %s: %d", name, counts[name])
 	}
-	return result{verdict: evidence.NotRecovered, atFault: at, kind: evidence.WaitFailed, wait: claim, reason: reason}
+	return result{verdict: evidence.NotRecovered, atFault: at, kind: evidence.WaitFailed, wait: claim, reason: reason, responsible: responsible}
 }
 
-// standstill returns what a broker of the test cannot do while a fault lies on some of its nodes, or "".
+// standstill returns what a broker of the test cannot do while a fault is active on some of its nodes, or "".
 func (e *Env) standstill() string {
 	for _, b := range e.brokers {
 		if b.plan.standstill == nil {
@@ -147,7 +161,7 @@ func (e *Env) interrupted(err error) evidence.ReasonKind {
 	return ""
 }
 
-// underFault reports whether a fault lies on the broker that is to be healed before the client
+// underFault reports whether a fault is active that is to be healed before the client
 // is judged.
 func (e *Env) underFault() bool {
 	for _, f := range e.faults {
@@ -200,7 +214,10 @@ func (e *Env) report() {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		e.RecordCount(name, counts[name])
 	}
-	e.reportWarnings()
+	e.attrChecks("warnings", e.warnings)
+	if d := e.timeline.Details(); d.Series != nil || len(d.Faults) > 0 {
+		e.attrJSON("details", d)
+	}
 	e.attr("verdict", string(e.result.verdict))
 	for key, value := range map[string]string{
 		"at_fault": string(e.result.atFault), "reason_kind": string(e.result.kind), "failed_wait": e.result.wait, "reason": e.result.reason,
@@ -222,7 +239,7 @@ func (e *Env) report() {
 }
 
 func (e *Env) summary() string {
-	s := string(e.result.verdict)
+	s := e.facts().What()
 	if e.result.verdict == evidence.Recovered && e.result.budget > 0 {
 		s += fmt.Sprintf(" in %v of %v", e.result.took.Round(time.Millisecond), e.result.budget)
 	}
@@ -231,9 +248,6 @@ func (e *Env) summary() string {
 	}
 	return s
 }
-
-// attr records an attribute of the test, whole, whatever is in it and however long it is.
-func (e *Env) attr(key, value string) { evidence.Attrs(e.t.Name(), key, value, e.t.Attr) }
 
 // CountLogLines registers texts to be counted in a log of a client when the test
 // ends or fails: from the name of the count to the text.

@@ -93,7 +93,7 @@ func TestWitnessTellsWhoIsAtFault(t *testing.T) {
 			require.Equal(t, want, d.attrs["at_fault"])
 			require.Contains(t, d.attrs["reason"], errTimeout.Error())
 			require.Contains(t, d.attrs["reason"], "the "+want+" is at fault")
-			require.Equal(t, want == "client", strings.HasSuffix(d.attrs["reason"], "; what helps: https://example.com/help"))
+			require.Equal(t, want == "client", strings.HasSuffix(d.attrs["reason"], "; workarounds: https://example.com/help"))
 			require.Empty(t, d.attrs["recovery_ms"])
 			require.Equal(t, "200", d.attrs["budget_ms"])
 		})
@@ -217,7 +217,7 @@ func TestKnownBadThatCanBeUpgradedFails(t *testing.T) {
 	})
 	require.True(t, d.Failed())
 	d.requireVerdict(t, "not recovered")
-	require.Contains(t, d.text(), "listed as known-bad: 0 of 60 sends")
+	require.Contains(t, d.text(), "known bug:   0 of 60 sends")
 }
 
 func TestFailureWithoutAClientIsTheBrokers(t *testing.T) {

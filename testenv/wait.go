@@ -16,7 +16,7 @@ import (
 // probe that does not is reported as hung and abandoned.
 type Probe = func(ctx context.Context) error
 
-// Permanent wraps an error that no further probe can mend, so that a wait gives up at once.
+// Permanent wraps an error that no further probe can fix, so that the wait fails immediately.
 func Permanent(err error) error { return poll.Stop(err) }
 
 // NoRetry makes the first failure of a probe final.
@@ -51,7 +51,7 @@ func InARow(n int, probe Probe) Probe {
 }
 
 // Within waits until the probe succeeds, and fails the test if it has not
-// within the budget (scaled by BROKERFAULT_SCALE). The first probe comes at once. Before the
+// within the budget (scaled by BROKERFAULT_SCALE). The first probe runs immediately. Before the
 // first fault, where nobody is judged, it has three times the budget.
 func (e *Env) Within(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
@@ -70,14 +70,20 @@ func (c NamedCheck) Within(claim string, budget time.Duration, probe Probe) bool
 	}
 	budget = c.budget(claim, budget)
 	wait := evidence.Begun(claim, budget)
-	e.sayWait(wait, "within", "%s, budget %v%s", claim, budget, more)
+	defer e.announce(claim)()
+	e.trace(wait, "within", "%s, budget %v%s", claim, budget, more)
+	c.probe, c.began = probe, time.Now()
 	r, err := c.until(budget, probe)
 	if err != nil {
 		c.fail(claim, 0, err)
 		return false
 	}
 	e.judged = e.injected
-	e.sayWait(wait.After(r.Took), "holds", "%s: after %v (%d probes)", claim, r.Took.Round(time.Millisecond), r.Probes)
+	log := e.sayWait
+	if c.id != "" && r.Took < noticeable { // a suite has dozens of these
+		log = e.trace
+	}
+	log(wait.After(r.Took), "holds", "%s: after %v (%d probes)", claim, r.Took.Round(time.Millisecond), r.Probes)
 	return true
 }
 
@@ -94,7 +100,7 @@ func (e *Env) requireWait(claim string, within time.Duration, probe Probe) {
 	e.t.Helper()
 	e.requireProbe(claim, probe)
 	if within < 0 {
-		e.endUnproven(evidence.BadScenario, "%s: %v is less than no time: give the wait a positive duration", claim, within)
+		e.endUnproven(evidence.BadScenario, "%s: negative timeout %v", claim, within)
 	}
 }
 
@@ -113,7 +119,8 @@ func (c NamedCheck) Holds(claim string, duration time.Duration, probe Probe) boo
 	e.requireWait(claim, duration, probe)
 	e.healAfterStall()
 	wait := evidence.Begun(claim, duration)
-	e.sayWait(wait, "holding", "%s, for %v", claim, duration)
+	defer e.announce(claim)()
+	e.trace(wait, "holding", "%s, for %v", claim, duration)
 	r, err := poll.Holds(e.ctx, poll.Options{Budget: duration}, e.observed(probe))
 	if err != nil {
 		c.fail(claim, 0, err)
@@ -173,8 +180,10 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more", claim, budget, e.recoveryEvent)
 	}
 	wait := evidence.Begun(claim, budget)
-	e.sayWait(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.recoveryEvent, time.Since(e.recoveryStart).Round(time.Millisecond))
+	defer e.announce(claim)()
+	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.recoveryEvent, time.Since(e.recoveryStart).Round(time.Millisecond))
 	recovered := e.timePhase(recovering)
+	c.probe, c.began = probe, e.recoveryStart
 	r, err := c.until(left, probe)
 	recovered()
 	took := time.Since(e.recoveryStart)
@@ -196,7 +205,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	return true
 }
 
-// ToDo returns a probe that is still to be written: it fails at once and says so. The
+// ToDo returns a probe that is still to be written: it fails immediately with "to do". The
 // skeleton of a new case has one for each phase.
 func ToDo(phase string) Probe {
 	return func(context.Context) error { return Permanent(toDo(phase)) }
@@ -207,8 +216,8 @@ type toDo string
 
 func (t toDo) Error() string { return "to do: " + string(t) }
 
-// mostProbes bounds what one wait writes to the timeline.
-const mostProbes = 20
+// maxProbes bounds what one wait writes to the timeline.
+const maxProbes = 20
 
 // digits are often the only difference between the errors of two connections.
 var digits = regexp.MustCompile(`\d+`)
@@ -222,7 +231,7 @@ func (e *Env) observed(probe Probe) poll.Probe {
 		if err != nil {
 			kind = digits.ReplaceAllString(err.Error(), "#")
 		}
-		if kind == last || noted == mostProbes {
+		if kind == last || noted == maxProbes {
 			return err
 		}
 		last = kind
@@ -237,7 +246,7 @@ func (e *Env) observed(probe Probe) poll.Probe {
 }
 
 // beforeFault is how many times its budget a wait may take before the first fault: it judges
-// nobody then, and a broker that has just started answers late on a busy machine.
+// nobody then, and a broker that has just started responds slowly on a busy machine.
 const beforeFault = 3
 
 // budget is how long a wait may take. One that is listed to fail is not given more time on

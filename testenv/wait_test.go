@@ -35,7 +35,7 @@ func TestWaitOfLessThanNoTimeSaysSo(t *testing.T) {
 	} {
 		d, _ := scenario(t, func(tb testing.TB) { wait(New(tb, Case{})) })
 		d.requireVerdict(t, "environment")
-		require.Equal(t, "orders flow: -1s is less than no time: give the wait a positive duration", d.attrs["reason"], name)
+		require.Equal(t, "orders flow: negative timeout -1s", d.attrs["reason"], name)
 	}
 }
 

@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"slices"
@@ -31,23 +30,13 @@ func (c NamedCheck) warn(claim string, err error) bool {
 	}
 	e.judged = e.injected
 	for _, f := range found {
-		f.Warning, f.Claim, f.Reason = true, evidence.OneLine(f.Claim), evidence.OneLine(f.Reason)
+		f.Warning, f.Hint = true, e.hint(f)
+		text := evidence.Result{Verdict: evidence.Recovered, Checks: []evidence.FailedCheck{f.FailedCheck}}.Explain()
 		e.warnings = append(e.warnings, f.FailedCheck)
-		e.say("warning", "%v: %s", f.FailedCheck, f.Reason)
+		e.say("warning", "%v", text)
 		if !testing.Verbose() { // the log of a passing test is not shown
-			fmt.Fprintf(os.Stderr, "warning: %s: %v: %s\n", e.t.Name(), f.FailedCheck, f.Reason)
+			fmt.Fprintf(os.Stderr, "warning: %s: %v\n", e.t.Name(), text)
 		}
 	}
 	return true
-}
-
-func (e *Env) reportWarnings() {
-	if len(e.warnings) == 0 {
-		return
-	}
-	text, err := json.Marshal(e.warnings)
-	if err != nil {
-		e.t.Errorf("record the warnings: %v", err)
-	}
-	e.attr("warnings", string(text))
 }

@@ -13,7 +13,7 @@ type witness struct {
 	claim string
 	probe Probe
 	// closing says that the clients under test are closed before it is asked, and underFault
-	// that it is asked while a fault lies on the broker.
+	// that it is asked while a fault is active.
 	closing, underFault bool
 	// closed says that the clients under test were closed for it.
 	closed bool
@@ -44,7 +44,7 @@ func (e *Env) WitnessAfterClose(claim string, fresh Probe) {
 }
 
 // WitnessUnderFault is for a claim about the time of a fault, such as "sends fail within their
-// timeout": the fresh client is asked while the fault lies on the broker. If it can do what is
+// timeout": the fresh client is asked while the fault is active. If it can do what is
 // claimed, the client under test is at fault, else the broker is.
 func (e *Env) WitnessUnderFault(claim string, fresh Probe) {
 	e.t.Helper()
@@ -59,14 +59,14 @@ func (e *Env) ask() (evidence.Blame, string) {
 		e.witness.closed = true
 	}
 	wait := evidence.Begun(e.witness.claim, e.scaled(witnessBudget))
-	e.sayWait(wait, "witness", "%s?", e.witness.claim)
+	e.trace(wait, "witness", "%s?", e.witness.claim)
 	r, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(witnessBudget), Every: time.Second}, poll.Probe(e.witness.probe))
 	if e.logStack(err) || r.Hung || errors.Is(err, poll.ErrGoexit) {
 		return evidence.Unknown, fmt.Sprintf("inconclusive: the witness did not finish (%v)", err)
 	}
 	if err != nil {
-		return evidence.Broker, fmt.Sprintf("a fresh client fails too (%s: %v): the broker is at fault", e.witness.claim, err)
+		return evidence.Broker, fmt.Sprintf("a fresh client fails too (%s: %v)", e.witness.claim, err)
 	}
 	e.sayWait(wait.After(r.Took), "witness", "%s after %v", e.witness.claim, r.Took.Round(time.Millisecond))
-	return evidence.Client, e.witness.claim + ": the client is at fault"
+	return evidence.Client, e.witness.claim
 }

@@ -31,9 +31,14 @@ func (e *Error) empty() bool {
 }
 
 // Error returns how many messages there are of each kind, and the first five of them.
-func (e *Error) Error() string {
+func (e *Error) Error() string { return e.text("acknowledged but lost") }
+
+// Behind is like Error for a reader that has not reached the end, and so may still get missing messages.
+func (e *Error) Behind() string { return e.text("acknowledged but not yet consumed") }
+
+func (e *Error) text(missing string) string {
 	var kinds []string
-	kinds = describe(kinds, "acknowledged but lost", e.Lost)
+	kinds = describe(kinds, missing, e.Lost)
 	kinds = describe(kinds, "repeated", e.Repeated)
 	kinds = describe(kinds, "out of order", e.Late)
 	kinds = describe(kinds, "never sent", e.NeverSent)

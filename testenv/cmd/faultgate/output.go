@@ -165,7 +165,7 @@ func (o *output) write(c *cobra.Command, s shown) error {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	} else if len(o.onStdout()) == 0 {
-		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(s.text)); err != nil {
+		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, terminalWidth(c.OutOrStdout())))); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	}

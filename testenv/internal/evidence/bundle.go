@@ -96,7 +96,7 @@ func (b *Bundle) Summarize(head string) error {
 	}
 	text := head + "\nIn this folder:\n" + here.String()
 	if missing.Len() > 0 {
-		text += "\nNot to be had, or in part only:\n" + missing.String()
+		text += "\nMissing or incomplete:\n" + missing.String()
 	}
 	if err := os.WriteFile(filepath.Join(b.Dir, SummaryFile), []byte(text), 0o600); err != nil {
 		return fmt.Errorf("write the summary: %w", err)

@@ -33,7 +33,7 @@ func TestPieceThatCannotBeGotIsNamedAndKeepsNoneBack(t *testing.T) {
 	require.NoError(t, b.Summarize("verdict  environment\n"))
 
 	text := read(t, b.Dir, SummaryFile)
-	here, missing, found := strings.Cut(text, "Not to be had")
+	here, missing, found := strings.Cut(text, "Missing or incomplete")
 	require.True(t, found, text)
 	require.True(t, strings.HasPrefix(here, "verdict  environment\n"))
 	for _, want := range []string{"one.log", "the first", "six.log"} {

@@ -43,6 +43,16 @@ type FailedCheck struct {
 	Warning bool `json:"warning,omitempty"`
 	// Follows is the ID of an earlier failed check that explains this failure, or empty.
 	Follows string `json:"follows,omitempty"`
+
+	// These are the lines of an [Explanation]. Reports of earlier versions have only Reason.
+	Fault       string `json:"fault,omitempty"`
+	Expected    string `json:"expected,omitempty"`
+	Observed    string `json:"observed,omitempty"`
+	Responsible string `json:"responsible,omitempty"`
+	Hint        string `json:"hint,omitempty"`
+	// WatchedMS is how long a stalled wait lasted in total if it got [Overtime]. Late reports whether it then succeeded.
+	WatchedMS int64 `json:"watched_ms,omitempty"`
+	Late      bool  `json:"late,omitempty"`
 }
 
 // String returns "loss in topic/stored".
@@ -78,6 +88,10 @@ func (f FailedCheck) Label() string {
 // any failed one. It is not a BROKERFAULT_ setting, because older versions of testenv reject
 // settings that they do not know.
 const KeepGoing = "FAULTGATE_KEEP_GOING"
+
+// Overtime is the environment variable with a duration for which a stalled wait is watched after it
+// has failed, to distinguish a late recovery from none. The check fails either way.
+const Overtime = "FAULTGATE_OVERTIME"
 
 // HintedError is a probe's error with a hint about the client's settings. The hint is not part of
 // the message: testenv adds it unless the failure is a known bug.

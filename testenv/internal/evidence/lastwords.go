@@ -8,8 +8,13 @@ import (
 	"strings"
 )
 
-// complaint matches a line of a Java program's log that reports an error.
-var complaint = regexp.MustCompile(`\b(ERROR|FATAL)\b|^Caused by: |^Exception in thread |^([a-z]\w*\.)+[\w$]*(Exception|Error)\b`)
+var errorLevel = regexp.MustCompile(`\b(ERROR|FATAL)\b`)
+
+// isComplaint reports whether a line of a Java program's log reports an error. The unanchored pattern
+// is too slow to try on every line.
+func isComplaint(line string) bool {
+	return thrown.MatchString(line) || (strings.Contains(line, "ERROR") || strings.Contains(line, "FATAL")) && errorLevel.MatchString(line)
+}
 
 // LogTail returns the last lines of a file, or the error that occurred when it was read. A broker
 // that gives up logs the reason and then takes many lines to shut down. So the latest errors
@@ -32,7 +37,7 @@ func LogTail(path string, lines int) string {
 	end := max(0, len(all)-lines)
 	var words []string
 	for _, line := range slices.Backward(all[:end]) {
-		if len(words) < lines && complaint.MatchString(line) && !slices.Contains(words, line) {
+		if len(words) < lines && isComplaint(line) && !slices.Contains(words, line) {
 			words = append(words, line)
 		}
 	}

@@ -1,6 +1,11 @@
 package evidence
 
-import "time"
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"time"
+)
 
 const (
 	// firstStepMS is the resolution of a new series.
@@ -9,15 +14,33 @@ const (
 	maxSteps = 96
 )
 
-// Series counts messages over time. Element i is the count between i and i+1 steps after the start.
+// Series counts messages over time. Element i is the count between i and i+1 steps after StartMS.
 type Series struct {
-	StepMS       int64 `json:"step_ms"`
-	Acknowledged []int `json:"acknowledged"`
-	Consumed     []int `json:"consumed"`
+	StartMS      int64  `json:"start_ms"`
+	StepMS       int64  `json:"step_ms"`
+	Acknowledged Counts `json:"acknowledged"`
+	Consumed     Counts `json:"consumed"`
+}
+
+// Counts is a string in JSON, "[1,0,2]", so that an indented report does not take a line for each number.
+type Counts []int
+
+// MarshalText implements [encoding.TextMarshaler].
+func (c Counts) MarshalText() ([]byte, error) { return json.Marshal([]int(c)) }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (c *Counts) UnmarshalText(text []byte) error {
+	if bytes.Count(text, []byte(",")) >= maxSteps {
+		return fmt.Errorf("a series has more than %d steps", maxSteps)
+	}
+	return json.Unmarshal(text, (*[]int)(c))
 }
 
 func (s *Series) add(atMS int64, acknowledged, consumed int) {
-	s.StepMS = max(s.StepMS, firstStepMS)
+	if s.StepMS == 0 {
+		s.StartMS, s.StepMS = atMS, firstStepMS
+	}
+	atMS -= s.StartMS
 	for atMS/s.StepMS >= maxSteps {
 		s.StepMS, s.Acknowledged, s.Consumed = 2*s.StepMS, sumPairs(s.Acknowledged), sumPairs(s.Consumed)
 	}

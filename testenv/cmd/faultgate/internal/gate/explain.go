@@ -12,19 +12,11 @@ func (c *Comparison) Title() string {
 	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
 }
 
-// Details returns a line for each untested client, each reason, and each count of a failed check.
-func (c *Comparison) Details() []string {
+// Notes returns a line for each untested client and for the libraries under each wrapper.
+func (c *Comparison) Notes() []string {
 	var lines []string
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
-	}
-	for _, ch := range c.Changes {
-		if ch.Kind == Regressed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed() {
-			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Case, ch.Label(), ch.Reason()))
-		}
-		for _, n := range ch.Checks {
-			lines = append(lines, fmt.Sprintf("%s: %v", ch.Case, n))
-		}
 	}
 	for _, ch := range c.Changes {
 		for i, cell := range []*Cell{ch.Base, ch.Head} {
@@ -37,6 +29,11 @@ func (c *Comparison) Details() []string {
 		}
 	}
 	return lines
+}
+
+// Notable reports whether reports explain the change in full.
+func (ch Change) Notable() bool {
+	return ch.Kind == Regressed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
 }
 
 // Label returns the kind for people: it tells unchanged cases that fail from those that pass.

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"fmt"
 	"math"
 	"math/bits"
 	"strings"
@@ -95,9 +96,8 @@ func TestPassingRunsDoNotEraseLoss(t *testing.T) {
 	}
 	c := Compare("old", "new", b, h)
 	require.True(t, c.Blocks())
-	text := strings.Join(c.Details(), "\n")
-	require.Contains(t, text, "regressed: 5 records are lost")
-	require.Contains(t, text, "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
+	require.Contains(t, c.Changes[0].Reason(), "5 records are lost")
+	require.Contains(t, fmt.Sprint(c.Changes[0].Checks), "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
 }
 
 // All 1024 sequences of five runs on each side are weighted by their probability.
@@ -133,10 +133,10 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 		c, _ := settle(".", head)
 		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
 		require.Equal(t, want, c.ExitCode())
-		for _, text := range []string{strings.Join(c.Details(), "\n"), c.Closing()} {
+		for _, text := range []string{strings.Join(c.Notes(), "\n"), c.Closing()} {
 			require.Contains(t, text, "not tested: sarama v1.0.0 to v1.1.0")
 		}
-		require.Contains(t, strings.Join(c.Details(), "\n"), "too old")
+		require.Contains(t, strings.Join(c.Notes(), "\n"), "too old")
 	}
 }
 

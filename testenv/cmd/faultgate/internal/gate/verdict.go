@@ -216,7 +216,7 @@ func reasonKind(attrs map[string]string) evidence.ReasonKind {
 // logged begins a line that a test has logged; timelineLine is one of the test environment.
 var logged = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
 
-var timelineLine = regexp.MustCompile(`^\s+\S+\.go:\d+: +\d+\.\d+s  `)
+var timelineLine = regexp.MustCompile(`^\s+\S+\.go:\d+: ( *\d+\.\d+s  |.* \[check \S+\]$)`)
 
 // assertion is what of a test's output is its own words, and not the timeline.
 func assertion(output []string) string {

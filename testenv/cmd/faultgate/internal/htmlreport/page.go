@@ -176,5 +176,5 @@ func (p Page) details() []string {
 	if p.Comparison == nil {
 		return nil
 	}
-	return p.Comparison.Details()
+	return render.Notes(p.Comparison)
 }

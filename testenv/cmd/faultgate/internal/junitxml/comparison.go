@@ -9,6 +9,7 @@ import (
 	"github.com/jstemmer/go-junit-report/v2/junit"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -65,7 +66,9 @@ func change(ch gate.Change) junit.Testcase {
 		fmt.Fprintln(&details, n)
 	}
 	t.SystemOut = &junit.Output{Data: legal(details.String())}
-	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Label(), ch.Reason()), Type: string(ch.Kind), Data: legal(ch.Reason())}
+	f := render.ExplainChange(ch)
+	f.Add("output", f.Cell.Output)
+	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Label(), f.Headline), Type: string(ch.Kind), Data: legal(f.String())}
 	switch {
 	case ch.Kind == gate.Regressed:
 		t.Failure = result

@@ -118,10 +118,9 @@ func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsui
 
 func testcase(c gate.Cell) junit.Testcase {
 	t := junit.Testcase{Name: c.Case, Classname: c.Package, Time: seconds(c.ElapsedMS), SystemOut: &junit.Output{Data: legal(details(c))}}
-	result := &junit.Result{Message: render.Verdict(c), Type: string(c.Verdict), Data: legal(c.Reason)}
-	if c.Reason != "" {
-		result.Message += ": " + c.Reason
-	}
+	x := render.Explain(c)
+	x.Add("output", c.Output)
+	result := &junit.Result{Message: x.Headline, Type: string(c.Verdict), Data: legal(x.String())}
 	switch c.Outcome() {
 	case gate.Failed:
 		t.Failure = result
@@ -130,6 +129,9 @@ func testcase(c gate.Cell) junit.Testcase {
 	case gate.FailsAsListed, gate.LeftOut:
 		t.Skipped = result
 	case gate.Held:
+		if len(c.Warnings) > 0 {
+			t.SystemOut.Data += result.Data + "\n"
+		}
 	}
 	return t
 }

@@ -97,8 +97,8 @@ func TestVerdictsBecomeFailuresErrorsAndSkips(t *testing.T) {
 		require.Equal(t, i == 3 || i == 5, c.Skipped != nil, c.Name)
 	}
 	require.Equal(t, "not recovered: it sends: not within 30s", s.Cases[1].Failure.Message)
-	require.Equal(t, "it sends: not within 30s", s.Cases[1].Failure.Text)
-	require.Equal(t, "not recovered, as listed: dead", s.Cases[3].Skipped.Message)
+	require.Equal(t, "not recovered: it sends: not within 30s", s.Cases[1].Failure.Text)
+	require.Equal(t, "not recovered: dead", s.Cases[3].Skipped.Message)
 }
 
 func TestSuitesAreTellingApartVersionsAndCarryTheEvidence(t *testing.T) {

@@ -33,7 +33,7 @@ func TestPipeGetsPlainLinesAndNoneForPassingTrials(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Equal(t, `fail    1.0s p/early: not recovered
 [15s] 1 of 3 cases and 1 of 300 trials done, 1 failed
-  p/late waits for a leader
+  p/late waits for: a leader
 `, out.String())
 	})
 }

@@ -42,6 +42,11 @@ type ClaimRow struct {
 // Title is "kafka 3.9.2".
 func (g ClaimGrid) Title() string { return version(g.Broker, g.BrokerVersion) }
 
+func inGrid(c gate.Cell) bool { return c.Claimed() && !IsTrial(c.Case) }
+
+// MaxGridSize bounds the rows times the columns of grids. Larger results are only listed.
+const MaxGridSize = 500_000
+
 func subjectOf(c gate.Cell) Subject { return Subject{c.Subject, c.Client, c.Version()} }
 
 // ClaimGrids returns a grid for each version of a broker. A cell without a broker version, as of a
@@ -49,13 +54,18 @@ func subjectOf(c gate.Cell) Subject { return Subject{c.Subject, c.Client, c.Vers
 func ClaimGrids(r *gate.Report) []ClaimGrid {
 	type brokerVersion struct{ broker, version string }
 	cells, hasVersion := map[brokerVersion][]int{}, map[string]bool{}
+	claims, subjects := map[string]bool{}, map[Subject]bool{}
 	for i, c := range r.Cells {
-		if !c.Claimed() {
+		if !inGrid(c) {
 			continue
 		}
+		claims[c.ClaimID], subjects[subjectOf(c)] = true, true
 		of := brokerVersion{c.Broker, c.BrokerVersion}
 		cells[of] = append(cells[of], i)
 		hasVersion[c.Broker] = hasVersion[c.Broker] || c.BrokerVersion != ""
+	}
+	if len(cells)*len(claims)*len(subjects) > MaxGridSize {
+		return nil
 	}
 	var grids []ClaimGrid
 	for of, own := range cells {

@@ -63,7 +63,7 @@ func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
 	require.Contains(t, ReportMarkdown(r), "| bad-name | [! no verdict](#bad-name-sarama-v1620-on-kafka-392) |")
 }
 
-func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
+func TestMarkdownOfClaimsLeadsFromAFailureToItsWorkaround(t *testing.T) {
 	hangs := claimed("coordinator-hangs", "kafka-go", "v0.4.51", "3.9.2")
 	hangs.Verdict, hangs.AtFault, hangs.RecoveryMS, hangs.Result = evidence.NotRecovered, evidence.Client, nil, skipped
 	hangs.Reason, hangs.KnownBad = "it reads: not within 30s; last: <b> | @name", "asks the first address only"
@@ -91,10 +91,10 @@ func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
 		"- transactions: the client survives transactions\n",
 		"- transactions, kafka-go v0.4.51: kafka-go has no transactions\n",
 		"\n### coordinator-hangs: kafka-go v0.4.51 on kafka 3.9.2\n",
-		"- **What was seen:** it reads: not within 30s; last: &lt;b&gt; &#124; @&#8203;name\n",
-		"- **Why:** asks the first address only\n",
-		"- **What helps:** list the addresses in another order\n",
-		"- **Reported:** <https://example.com/issues/1>\n",
+		"**not recovered: it reads: not within 30s; last: &lt;b&gt; &#124; @&#8203;name**\n",
+		"- **known bug:** asks the first address only\n",
+		"- **workaround:** list the addresses in another order\n",
+		"- **open:** <https://example.com/issues/1>\n",
 	} {
 		assert.Contains(t, page, want)
 	}
@@ -102,8 +102,8 @@ func TestMarkdownOfClaimsLeadsFromAFailureToWhatHelps(t *testing.T) {
 
 	r.Cells[1].Sometimes, r.Cells[1].KnownBad = "it reads", "asks any address"
 	for _, want := range []string{
-		"| ✓ 5.3s of 30s, [not always](#coordinator-hangs-franz-go-v1223-on-kafka-392) |",
-		"\n### coordinator-hangs: franz-go v1.22.3 on kafka 3.9.2\n\n- **Why:** asks any address\n- **Fails in some runs only:** it reads\n",
+		"| ✓ 5.3s of 30s, [flaky](#coordinator-hangs-franz-go-v1223-on-kafka-392) |",
+		"\n### coordinator-hangs: franz-go v1.22.3 on kafka 3.9.2\n\n**recovered**\n\n- **known bug:** asks any address\n- **flaky:** it fails in some runs only\n",
 	} {
 		assert.Contains(t, MarkdownPage(r), want)
 	}

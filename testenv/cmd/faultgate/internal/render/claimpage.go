@@ -17,8 +17,8 @@ func MarkdownPage(r *gate.Report) string {
 	var b strings.Builder
 	if slices.ContainsFunc(r.Cells, gate.Cell.Claimed) {
 		b.WriteString("# Which clients survive what\n\n" +
-			"Each client is held to the same claims on real brokers: a fault is injected, and the client has to go on by itself.\n" +
-			"✓ has the time of the recovery and its budget. ✗ names who is at fault, and leads to what was seen, why, and what helps.\n\n")
+			"Each client is held to the same claims on real brokers: a fault is injected, and the client must recover without help.\n" +
+			"✓ shows the recovery time and its budget. ✗ shows what happened and who is responsible, and links to the details.\n\n")
 	} else {
 		b.WriteString("# Verdicts\n\n")
 	}
@@ -98,7 +98,7 @@ func flakyLink(c gate.Cell, section string) string {
 	if c.Sometimes == "" {
 		return ""
 	}
-	return fmt.Sprintf(", [not always](#%s)", anchor(section))
+	return fmt.Sprintf(", [flaky](#%s)", anchor(section))
 }
 
 // survived reports whether the claim held, also where it was listed as one that does not.
@@ -130,20 +130,10 @@ func failures(r *gate.Report, g ClaimGrid) string {
 	return b.String()
 }
 
-// account returns what was seen, why, and what helps.
+// account returns the explanation of a run.
 func account(c gate.Cell) string {
-	var b strings.Builder
-	for _, item := range []struct{ name, text string }{
-		{"What was seen", escape.Markdown(c.Reason)}, {"Why", escape.Markdown(c.KnownBad)},
-		{"Failed checks", escape.Markdown(c.CheckLabels())},
-		{"Fails in some runs only", escape.Markdown(c.Sometimes)},
-		{"What helps", escape.Markdown(c.Helps)}, {"Reported", escape.Link(c.Reported)},
-	} {
-		if item.text != "" {
-			fmt.Fprintf(&b, "- **%s:** %s\n", item.name, item.text)
-		}
-	}
-	return b.String()
+	x := Explain(c)
+	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Output)
 }
 
 // notRun lists the claims that did not run, with the reasons.

@@ -8,17 +8,19 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// ComparisonText is the comparison for a terminal.
+// ComparisonText returns a comparison for a terminal, where the end is read first.
 func ComparisonText(c *gate.Comparison) string {
 	var b strings.Builder
 	b.WriteString(line("%s", c.Title()) + "\n")
-	if len(c.Changes) > 0 {
-		b.WriteString(forTerminal(comparisonTable(c, escape.Terminal)) + "\n\n")
+	if t := comparisonTable(c, escape.Terminal); t.Length() > 0 {
+		b.WriteString(forTerminal(t) + "\n\n")
 	}
-	for _, detail := range c.Details() {
-		b.WriteString(line("%s", detail))
+	b.WriteString(failuresText(ChangeFailures(c)))
+	for _, note := range Notes(c) {
+		b.WriteString(line("%s", note))
 	}
 	b.WriteString(list("no verdict", c.Other))
 	b.WriteString(line("%s", c.Closing()))
@@ -29,10 +31,11 @@ func ComparisonText(c *gate.Comparison) string {
 func ComparisonMarkdown(c *gate.Comparison) string {
 	var b strings.Builder
 	b.WriteString("### " + escape.Markdown(c.Title()) + "\n\n")
-	if len(c.Changes) > 0 {
-		b.WriteString(comparisonTable(c, escape.Markdown).RenderMarkdown() + "\n\n")
+	b.WriteString(failuresMarkdown(ChangeFailures(c)))
+	if t := comparisonTable(c, escape.Markdown); t.Length() > 0 {
+		b.WriteString(t.RenderMarkdown() + "\n\n")
 	}
-	for _, detail := range c.Details() {
+	for _, detail := range Notes(c) {
 		b.WriteString(item("%s", detail))
 	}
 	for _, f := range c.Other {
@@ -42,10 +45,27 @@ func ComparisonMarkdown(c *gate.Comparison) string {
 	return b.String()
 }
 
+// Notes returns the lines of a comparison that are not part of a failure.
+func Notes(c *gate.Comparison) []string {
+	notes, labels := c.Notes(), map[string][]string{}
+	for _, ch := range c.Changes {
+		if name, _, is := sweep.SplitCase(ch.Case); is {
+			labels[name] = append(labels[name], string(ch.Label()))
+		} else if !ch.Notable() {
+			for _, n := range ch.Checks {
+				notes = append(notes, fmt.Sprintf("%s: %v", ch.Case, n))
+			}
+		}
+	}
+	return append(notes, trialCounts(labels)...)
+}
+
 func comparisonTable(c *gate.Comparison, shown func(string) string) table.Writer {
-	rows := make([][]string, len(c.Changes))
-	for i, ch := range c.Changes {
-		rows[i] = each(shown, string(ch.Label()), ch.Case, brokerOf(ch), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns))
+	var rows [][]string
+	for _, ch := range c.Changes {
+		if !IsTrial(ch.Case) {
+			rows = append(rows, each(shown, string(ch.Label()), ch.Case, brokerOf(ch), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns)))
+		}
 	}
 	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
 }

@@ -63,7 +63,7 @@ func TestTableShowsVersionsVerdictAndTimes(t *testing.T) {
 	b := ReportText(collect(t, "good", "bad", "broken").Report(false))
 	for _, want := range []string{
 		"recovery of budget", "pulsar-client-go v0.18.0", "pulsar 3.0.2", "2.14s of 30s", "not recovered (client)", "- of 30s",
-		"listed as known-bad: not recovered in 63 s", "undefined: undefined1", "1 recovered, 1 not recovered, 2 not run; 1 other failures",
+		"known bug:   not recovered in 63 s", "undefined: undefined1", "1 recovered, 1 not recovered, 2 not run; 1 other failures",
 	} {
 		assert.Contains(t, b, want)
 	}
@@ -77,7 +77,7 @@ func TestProgressHasALineForEachFinishedTest(t *testing.T) {
 	require.NoError(t, err)
 	_, _ = c.Write(b)
 	require.Len(t, lines, 2)
-	assert.Contains(t, lines[0], "pulsarquota/self-heal, pulsar-client-go v0.18.0, pulsar 3.0.2: not recovered (client) within 30s")
+	assert.Contains(t, lines[0], "pulsarquota/self-heal, pulsar-client-go v0.18.0, pulsar 3.0.2: not recovered (client), budget 30s")
 }
 
 func TestReportsNameFailedChecksAndTheLibraryUnderAWrapper(t *testing.T) {
@@ -94,13 +94,15 @@ func TestReportsNameFailedChecksAndTheLibraryUnderAWrapper(t *testing.T) {
 	c := gate.Compare("old", "new", r, r)
 	for _, text := range []string{printed, ReportMarkdown(r), ComparisonText(c), ComparisonMarkdown(c)} {
 		require.Contains(t, text, "sarama v1.60.0")
-		require.Contains(t, text, "loss in topic/stored")
+		require.Contains(t, text, "topic/stored")
+		require.Contains(t, text, "lost")
+		require.NotContains(t, text, "not recovered")
 	}
 }
 
 func TestWarningIsShown(t *testing.T) {
 	r := &gate.Report{Cells: []gate.Cell{{Case: "orders/one", ClaimID: "one", Subject: "bus", Verdict: evidence.Recovered,
 		Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}}}}
-	require.Contains(t, ReportText(r), "warning: stall in producer/closes: it hangs")
+	require.Contains(t, ReportText(r), "hang on close (warning)")
 	require.Contains(t, ReportMarkdown(r), "producer/closes")
 }

@@ -1,0 +1,159 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Failure is an entry in the list of failures, which all formats share.
+type Failure struct {
+	// Name is the case, with whatever distinguishes it from other entries.
+	Name string
+	evidence.Explanation
+	// Cell is the run that is explained. Change is nil outside a comparison.
+	Cell   *gate.Cell
+	Change *gate.Change
+}
+
+func resultOf(c gate.Cell) evidence.Result {
+	r := evidence.Result{
+		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay,
+		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(),
+		Known: evidence.Combination{Evidence: c.KnownBad, Helps: c.Helps, Open: c.Reported, Sometimes: c.Sometimes != ""},
+	}
+	if c.TestFailed() {
+		r.Evidence = c.Artifacts
+	}
+	return r
+}
+
+// Explain returns the explanation of a run.
+func Explain(c gate.Cell) evidence.Explanation { return resultOf(c).Explain() }
+
+// NeedsExplanation reports whether there is more to say about a run than its verdict.
+func NeedsExplanation(c gate.Cell) bool {
+	return c.Reason != "" || c.KnownBad != "" || c.TestFailed() || len(c.FailedChecks)+len(c.Warnings) > 0
+}
+
+// ExplainChange explains the failure that decides a change, and counts the failed checks of both sides.
+func ExplainChange(ch gate.Change) Failure {
+	reason := ch.Reason()
+	f := Failure{Name: ch.Case + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &gate.Cell{Case: ch.Case})}
+	if ch.Base != nil && ch.Base.Reason == reason && f.Cell.Reason != reason {
+		f.Cell = ch.Base
+	}
+	r := resultOf(*f.Cell)
+	// The gate puts its own remarks before the reason of a check.
+	remark := reason
+	for _, check := range r.Checks {
+		if before, found := strings.CutSuffix(reason, check.Reason); found {
+			r.Reason, remark = check.Reason, strings.TrimSuffix(before, ": ")
+		}
+	}
+	f.Explanation = r.Explain()
+	if _, found := r.Decisive(); !found && r.Kind != evidence.Panicked {
+		f.Headline = reason
+	} else if remark != r.Reason {
+		f.Add("note", remark)
+	}
+	for _, n := range ch.Checks {
+		f.Add("runs", n.String())
+	}
+	return f
+}
+
+// outcomes are in the order in which a reader needs them.
+var outcomes = []gate.Outcome{gate.Failed, gate.Untold, gate.FailsAsListed, gate.Held, gate.LeftOut}
+
+// Failures returns the runs that need an explanation, the worst first. Trials with one cause share an entry.
+func Failures(r *gate.Report) []Failure {
+	with, varies := map[string]string{}, map[string]bool{}
+	for _, c := range r.Cells {
+		if earlier, seen := with[c.Case]; seen && earlier != c.With {
+			varies[c.Case] = true
+		}
+		with[c.Case] = c.With
+	}
+	var all []Failure
+	for i, c := range r.Cells {
+		if !NeedsExplanation(c) || IsQuietTrial(c) {
+			continue
+		}
+		f := Failure{Name: c.Case, Explanation: Explain(c), Cell: &r.Cells[i]}
+		if varies[c.Case] {
+			f.Name += " with " + c.With
+		}
+		all = append(all, f)
+	}
+	slices.SortStableFunc(all, func(a, b Failure) int {
+		return slices.Index(outcomes, a.Cell.Outcome()) - slices.Index(outcomes, b.Cell.Outcome())
+	})
+	return groupTrials(all)
+}
+
+// ChangeFailures is [Failures] for a comparison.
+func ChangeFailures(c *gate.Comparison) []Failure {
+	var all []Failure
+	for _, ch := range c.Changes {
+		if ch.Notable() {
+			all = append(all, ExplainChange(ch))
+		}
+	}
+	return groupTrials(all)
+}
+
+func failuresText(all []Failure) string {
+	var b strings.Builder
+	for _, f := range all {
+		f.Headline = f.Name + ": " + f.Headline
+		b.WriteString(escape.Terminal(f.String()) + "\n" + indented(f.Cell.Output))
+		if len(f.Lines) > 0 {
+			b.WriteByte('\n')
+		}
+	}
+	return b.String()
+}
+
+func failuresMarkdown(all []Failure) string {
+	var b strings.Builder
+	for _, f := range all {
+		fmt.Fprintf(&b, "#### %s\n\n%s\n", escape.Markdown(f.Name+": "+f.Headline), linesMarkdown(f.Lines, f.Cell.Output))
+	}
+	return b.String()
+}
+
+func linesMarkdown(lines []evidence.Line, output string) string {
+	var b strings.Builder
+	for _, l := range lines {
+		text := escape.Link(l.Text)
+		// Escaping would put invisible characters into a command.
+		if l.Verbatim() && !strings.ContainsAny(l.Text, "`\n") {
+			text = "`" + escape.Visible(l.Text) + "`"
+		}
+		fmt.Fprintf(&b, "- **%s:** %s\n", l.Label, text)
+	}
+	if output != "" {
+		fmt.Fprintf(&b, "- **output:** %s\n", escape.Markdown(output))
+	}
+	return b.String()
+}
+
+var labelled = regexp.MustCompile(`^  ([a-z ]+): +`)
+
+// Fit wraps the labelled lines of a report to a terminal's width; 0 is no limit.
+func Fit(report string, width int) string {
+	lines := strings.Split(report, "\n")
+	for i, text := range lines {
+		if m := labelled.FindStringSubmatch(text); m != nil && len(m[0]) == evidence.TextColumn && !(evidence.Line{Label: m[1]}).Verbatim() {
+			lines[i] = Wrap(text, width, strings.Repeat(" ", evidence.TextColumn))
+		}
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,125 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// IsTrial reports whether a case name is that of a sweep's trial.
+func IsTrial(name string) bool {
+	_, _, is := sweep.SplitCase(name)
+	return is
+}
+
+// IsQuietTrial reports whether a run is a trial that reports only count: it passed or was not reached.
+func IsQuietTrial(c gate.Cell) bool {
+	return (c.Outcome() == gate.Held && len(c.Warnings) == 0 || c.Outcome() == gate.LeftOut) && IsTrial(c.Case)
+}
+
+// SweepName returns the sweep of a trial with its versions.
+func SweepName(c gate.Cell) string {
+	name, _, _ := sweep.SplitCase(c.Case)
+	for _, part := range []string{clientOf(c), version(c.Broker, c.BrokerVersion)} {
+		if part != "" {
+			name += ", " + part
+		}
+	}
+	return name
+}
+
+// groupTrials keeps the simplest trial of each cause, and names the others in its entry.
+func groupTrials(all []Failure) []Failure {
+	type scope struct {
+		sweep, with string
+		outcome     gate.Outcome
+		label       gate.Kind
+	}
+	type member struct {
+		scope
+		trial, check, symptom string
+	}
+	failed, index, dropped := map[scope][]sweep.Failure{}, map[member]int{}, map[int]bool{}
+	for i, f := range all {
+		_, trial, is := sweep.SplitCase(f.Cell.Case)
+		if !is {
+			continue
+		}
+		s := scope{sweep: SweepName(*f.Cell), with: f.Cell.With, outcome: f.Cell.Outcome()}
+		if f.Change != nil {
+			s.label = f.Change.Label()
+		}
+		check, _ := resultOf(*f.Cell).Decisive()
+		m := member{s, trial.String(), check.Check, cmp.Or(string(check.Symptom), string(f.Cell.ReasonKind))}
+		if _, repeated := index[m]; !repeated {
+			index[m] = i
+			failed[s] = append(failed[s], sweep.Failure{Trial: trial, Check: m.check, Symptom: m.symptom})
+		}
+		dropped[i] = true
+	}
+	for s, some := range failed {
+		for _, group := range sweep.Group(some) {
+			i := index[member{s, group[0].Trial.String(), group[0].Check, group[0].Symptom}]
+			dropped[i] = false
+			all[i].Add("similar", trialNames(group[1:]))
+		}
+	}
+	var kept []Failure
+	for i, f := range all {
+		if !dropped[i] {
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}
+
+func trialNames(trials []sweep.Failure) string {
+	const maxNames = 3
+	var names []string
+	for _, f := range trials[:min(len(trials), maxNames)] {
+		names = append(names, f.Trial.String())
+	}
+	text := strings.Join(names, ", ")
+	if more := len(trials) - maxNames; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// sweepCounts returns a line for each sweep of a report.
+func sweepCounts(r *gate.Report) []string {
+	words := map[string][]string{}
+	for _, c := range r.Cells {
+		if IsTrial(c.Case) {
+			c.Sometimes = "" // An entry under a pattern marks every trial that it matches.
+			words[SweepName(c)] = append(words[SweepName(c)], Verdict(c))
+		}
+	}
+	return trialCounts(words)
+}
+
+func trialCounts(words map[string][]string) []string {
+	var lines []string
+	for _, name := range slices.Sorted(maps.Keys(words)) {
+		lines = append(lines, fmt.Sprintf("trials of %s: %s", name, tally(words[name], "; ")))
+	}
+	return lines
+}
+
+// tally counts words, the most frequent first: "3 stalled, 1 lost".
+func tally(words []string, separator string) string {
+	counts := map[string]int{}
+	for _, w := range words {
+		counts[w]++
+	}
+	parts := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	for i, w := range parts {
+		parts[i] = fmt.Sprintf("%d %s", counts[w], w)
+	}
+	return strings.Join(parts, separator)
+}

@@ -1,0 +1,86 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Verdict returns what happened, who is responsible, and whether it was expected.
+func Verdict(c gate.Cell) string {
+	s := resultOf(c).What()
+	if c.AtFault != "" {
+		s += fmt.Sprintf(" (%s)", c.AtFault)
+	}
+	switch {
+	case c.Accepted():
+		s += ", as listed"
+	case c.Verdict == evidence.Recovered && c.ReasonKind == evidence.HoldsThoughListed:
+		s += ", though listed as known-bad"
+	case c.Verdict == evidence.Recovered && c.TestFailed():
+		s += ", but failed"
+	case c.Verdict == evidence.Recovered && c.Sometimes != "":
+		s += " in this run"
+	}
+	if len(c.Warnings) > 0 {
+		s += ", with warnings"
+	}
+	return s
+}
+
+// MissedBudget reports whether a run failed for lack of time. The budget is irrelevant to other failures.
+func MissedBudget(c gate.Cell) bool {
+	f, found := resultOf(c).Decisive()
+	return c.BudgetMS != nil && c.Verdict == evidence.NotRecovered && (!found || f.Symptom == evidence.Stall)
+}
+
+func recovery(c gate.Cell) string {
+	took, budget := "-", "-"
+	if c.RecoveryMS != nil {
+		took = milliseconds(*c.RecoveryMS)
+	}
+	if c.BudgetMS != nil && (c.RecoveryMS != nil || MissedBudget(c)) {
+		budget = milliseconds(*c.BudgetMS)
+	}
+	if took == "-" && budget == "-" {
+		return ""
+	}
+	return took + " of " + budget
+}
+
+func clientOf(c gate.Cell) string { return version(c.ClientName(), c.Version()) }
+
+func version(name, version string) string { return strings.TrimSpace(name + " " + version) }
+
+// ProgressLine is one line: the result, the time, and what it was: a case with its versions and
+// verdict, or a test.
+func ProgressLine(p gate.Progress) string {
+	if p.WaitsFor != "" {
+		return strings.TrimSuffix(line("%s waits for: %s", cmp.Or(p.Case, p.Package+" "+p.Test), p.WaitsFor), "\n")
+	}
+	s := fmt.Sprintf("%-4s %6.1fs ", p.Result, p.Elapsed)
+	switch {
+	case p.Cell != nil:
+		s += p.Cell.Case
+		for _, with := range []string{version(p.Cell.ClientName(), p.Cell.ClientVersion), cmp.Or(p.Cell.BuiltOn, p.BuiltOn), version(p.Cell.Broker, p.Cell.BrokerVersion)} {
+			if with != "" {
+				s += ", " + with
+			}
+		}
+		s += ": " + Verdict(*p.Cell)
+		switch {
+		case p.Cell.RecoveryMS != nil:
+			s += " in " + recovery(*p.Cell)
+		case MissedBudget(*p.Cell):
+			s += ", budget " + milliseconds(*p.Cell.BudgetMS)
+		}
+	case p.Test != "":
+		s += p.Package + " " + p.Test
+	default:
+		s += p.Package + " does not build"
+	}
+	return strings.TrimSuffix(line("%s", s), "\n")
+}

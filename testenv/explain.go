@@ -1,0 +1,82 @@
+package testenv
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
+)
+
+// explanation returns the failure message of the test.
+func (e *Env) explanation() string {
+	r := e.facts()
+	r.Fault, r.Replay = e.timeline.Details().FaultNames(), e.replay()
+	e.failures.explained = true
+	return r.Explain().String()
+}
+
+func (e *Env) facts() evidence.Result {
+	r := evidence.Result{Verdict: e.result.verdict, Kind: e.result.kind, AtFault: e.result.atFault, Reason: e.result.reason}
+	for _, f := range e.failures.all {
+		r.Checks = append(r.Checks, f.FailedCheck)
+	}
+	if len(r.Checks) > 0 && r.Verdict == evidence.NotRecovered {
+		r.Known = e.failures.decisive().entry
+	}
+	return r
+}
+
+// describe fills in the fault, the expectation and the observation of a failed wait.
+func (e *Env) describe(f *evidence.FailedCheck, err error) {
+	f.Fault = e.timeline.Details().FaultNames()
+	if slices.ContainsFunc(e.faults, func(i *Injected) bool { return !i.healed }) {
+		f.Fault += " (still active)"
+	}
+	f.Expected, f.Observed = f.Claim, err.Error()
+	switch wait := err.(type) { //nolint:errorlint // A wrapped error is that of a wait inside the probe.
+	case *poll.NotWithin:
+		f.Expected, f.Observed = fmt.Sprintf("%s, within %v", f.Claim, wait.Budget.Round(time.Millisecond)), fmt.Sprint(wait.Last)
+	case *poll.NotHeld:
+		f.Expected = fmt.Sprintf("%s, for %v", f.Claim, wait.Budget)
+		f.Observed = fmt.Sprintf("%v (after %v)", wait.Last, wait.Took.Round(time.Millisecond))
+	case *poll.Ended:
+		f.Observed = wait.Why.Error()
+	}
+	if records := new(ledger.Error); errors.As(err, &records) && f.Symptom == Stall {
+		f.Observed = strings.Replace(f.Observed, records.Error(), records.Behind(), 1)
+	}
+	if why := e.standstill(); why != "" {
+		f.Observed += "; " + why
+	}
+}
+
+// hint returns what to try next. Advice on settings would mislead for a known bug.
+func (e *Env) hint(f failure) string {
+	if f.Listed {
+		return ""
+	}
+	if bad, found := e.listedElsewhere(f); found {
+		return fmt.Sprintf("this check is known to fail with %v: %s", bad, bad.Evidence)
+	}
+	var hints []string
+	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
+		hints = append(hints, hinted.Hint)
+	}
+	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
+	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && len(hints) == 0
+	switch {
+	case f.result.atFault == evidence.Broker:
+		hints = append(hints, "read the broker's log, which -artifacts keeps")
+	case f.result.atFault != evidence.Client || e.c.Help == "":
+	case bug:
+		hints = append(hints, "faultgate audit lists the known bugs of the client library")
+	default:
+		hints = append(hints, "workarounds: "+e.c.Help)
+	}
+	return strings.Join(hints, "; ")
+}

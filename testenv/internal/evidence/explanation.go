@@ -1,0 +1,176 @@
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Explanation describes a failure to a reader: what happened, then labelled lines. go test and all
+// reports show the same one.
+type Explanation struct {
+	Headline string
+	Lines    []Line
+}
+
+// Line is a labelled line of an [Explanation].
+type Line struct{ Label, Text string }
+
+// Verbatim reports whether the text is a command or path, which must not be wrapped.
+func (l Line) Verbatim() bool { return l.Label == "replay" || l.Label == "evidence" }
+
+// TextColumn is where the text of a line begins.
+const TextColumn = len("  responsible: ")
+
+// Add appends a line, unless the text is empty.
+func (x *Explanation) Add(label, text string) {
+	if text != "" {
+		x.Lines = append(x.Lines, Line{label, text})
+	}
+}
+
+// String indents every line but the first, so that no quoted text can pass for a headline.
+func (x Explanation) String() string {
+	lines := []string{x.Headline}
+	for _, l := range x.Lines {
+		lines = append(lines, fmt.Sprintf("  %-*s %s", TextColumn-3, l.Label+":", l.Text))
+	}
+	for i, line := range lines {
+		lines[i] = strings.ReplaceAll(strings.TrimRight(line, "\n"), "\n", "\n"+strings.Repeat(" ", TextColumn))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Result has the facts of a run that an explanation is made of.
+type Result struct {
+	Verdict Verdict
+	Kind    ReasonKind
+	AtFault Blame
+	Reason  string
+	// Checks are the failed checks and the warnings. The one with Reason is explained in full.
+	Checks []FailedCheck
+	// Fault is for a failure outside any check.
+	Fault string
+	// Known is the KnownBad entry that lists the failure, or zero.
+	Known            Combination
+	Replay, Evidence string
+}
+
+// Decisive returns the check that the result's reason is about.
+func (r Result) Decisive() (FailedCheck, bool) {
+	var found FailedCheck
+	for _, f := range r.Checks {
+		if f.Reason == r.Reason && (found.Check == "" || found.Listed && !f.Listed) {
+			found = f
+		}
+	}
+	if found.Check == "" && r.Reason == "" && len(r.Checks) > 0 {
+		found = r.Checks[0]
+	}
+	return found, found.Check != "" && (r.Verdict == NotRecovered || r.Verdict == Recovered)
+}
+
+// What returns the verdict, or in place of "not recovered" what happened: "stalled, lost".
+func (r Result) What() string {
+	if r.Verdict != NotRecovered {
+		return string(r.Verdict)
+	}
+	var words []string
+	first, _ := r.Decisive()
+	for _, f := range append([]FailedCheck{first}, r.Checks...) {
+		if f.Check != "" && f.Follows == "" && !f.Warning && !slices.Contains(words, f.What()) {
+			words = append(words, f.What())
+		}
+	}
+	return cmp.Or(strings.Join(words, ", "), map[ReasonKind]string{Panicked: "panic", Asserted: "assertion failed"}[r.Kind], string(r.Verdict))
+}
+
+// Explain returns the explanation of a result that failed, has warnings or has no verdict.
+func (r Result) Explain() Explanation {
+	var x Explanation
+	first, found := r.Decisive()
+	if found {
+		x = first.explain(r.AtFault)
+	} else {
+		x.Headline = strings.TrimSuffix(r.What()+": "+r.Reason, ": ")
+		x.Add("fault", r.Fault)
+		x.Add("responsible", string(r.AtFault))
+		if r.Verdict == Environment {
+			x.Add("responsible", environmentCauses[r.Kind].responsible)
+			x.Add("hint", environmentCauses[r.Kind].hint)
+		}
+	}
+	if !found || first.Listed {
+		r.addKnown(&x)
+	}
+	var consequences []string
+	seen := map[string]bool{first.String(): found}
+	for _, f := range r.Checks {
+		switch {
+		case seen[f.String()]:
+		case f.Follows != "" && f.Check != ScenarioCheck:
+			consequences = append(consequences, f.Check)
+		default:
+			x.Add("also", fmt.Sprintf("%s: %s [check %s]", f.qualified(), cmp.Or(f.Observed, f.Reason), f.Check))
+		}
+		seen[f.String()] = true
+	}
+	if len(consequences) > 0 {
+		x.Add("also", "failed as a consequence: "+strings.Join(consequences, ", "))
+	}
+	x.Add("replay", r.Replay)
+	x.Add("evidence", r.Evidence)
+	return x
+}
+
+func (f FailedCheck) qualified() string {
+	switch {
+	case f.Warning:
+		return f.What() + " (warning)"
+	case f.Listed:
+		return f.What() + " (known)"
+	}
+	return f.What()
+}
+
+func (f FailedCheck) explain(atFault Blame) Explanation {
+	x := Explanation{Headline: fmt.Sprintf("%s: %s [check %s]", f.qualified(), f.headline().meaning, f.Check)}
+	x.Add("fault", f.Fault)
+	x.Add("expected", cmp.Or(f.Expected, f.Claim))
+	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))
+	switch watched := (time.Duration(f.WatchedMS) * time.Millisecond).Round(time.Second); {
+	case f.Late:
+		x.Add("later", fmt.Sprintf("recovered within %v", watched))
+	case watched > 0:
+		x.Add("later", fmt.Sprintf("still stalled after %v", watched))
+	}
+	x.Add("responsible", cmp.Or(f.Responsible, string(atFault)))
+	x.Add("hint", f.Hint)
+	return x
+}
+
+func (r Result) addKnown(x *Explanation) {
+	x.Add("known bug", r.Known.Evidence)
+	if r.Known.Sometimes {
+		x.Add("flaky", "it fails in some runs only")
+	}
+	x.Add("workaround", r.Known.Helps)
+	x.Add("open", r.Known.Open)
+	if r.Known.Evidence != "" && r.Known.Open == "" && r.Known.Helps == "" && r.AtFault == Client {
+		x.Add("fix", "change the client's version; faultgate audit recommends one")
+	}
+}
+
+var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
+	BadScenario:  {"the test's code", ""},
+	BadSettings:  {"the test's configuration", ""},
+	NotStarted:   {"the test environment: the broker did not start", "run faultgate doctor"},
+	FaultFailed:  {"the test or its environment: the fault could not be injected or healed", ""},
+	ProofFailed:  {"the test or its environment: the fault could not be verified", ""},
+	BeforeFault:  {"unknown: it failed on a healthy broker", "check the client's configuration; on a slow machine set BROKERFAULT_SCALE=2"},
+	BrokerExited: {"the test environment: the broker exited unexpectedly", "run faultgate doctor"},
+	DiskFull:     {"the test environment: a disk is full", ""},
+	OutOfTime:    {"the time limit of go test", "raise -timeout"},
+}

@@ -1,0 +1,43 @@
+package evidence
+
+import "path"
+
+// headline names a kind of failure. An empty symptom or pattern of check IDs matches all.
+type headline struct {
+	symptom               Symptom
+	checks, word, meaning string
+}
+
+// The first match counts.
+var headlines = []headline{
+	{Panic, "", "panic", "the code under test panicked"},
+	{"", "*/no-early-commit", "early commit", "messages were committed before they were handled"},
+	{Loss, "consumer/*", "lost", "the consumer skipped messages"},
+	{Loss, "", "lost", "acknowledged messages are missing"},
+	{Duplicates, "", "duplicated", "messages arrived more often than the client promises"},
+	{Order, "", "out of order", "messages were reordered"},
+	{Phantom, "", "phantom", "messages arrived that were aborted or never sent"},
+	{"", "retries/*", "retry storm", "the client retries without backing off"},
+	{"", "*/released", "leak", "the closed client did not release its resources"},
+	{Stall, "*/closes", "hang on close", "closing the client did not return"},
+	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
+	{Stall, "producer/*", "stalled", "the producer stopped making progress"},
+	{Stall, "consumer/*", "stalled", "the consumer stopped making progress"},
+	{Stall, "", "stalled", "the expected state was not reached in time"},
+	{Violation, "", "check failed", "an unexpected error or result"},
+}
+
+func (f FailedCheck) headline() headline {
+	if f.Late {
+		return headline{word: "late", meaning: "it recovered, but after the time limit"}
+	}
+	for _, h := range headlines {
+		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {
+			return h
+		}
+	}
+	return headline{word: string(NotRecovered), meaning: "a check failed"}
+}
+
+// What returns what happened in a few words, such as "lost" or "hang on close".
+func (f FailedCheck) What() string { return f.headline().word }
