@@ -12,7 +12,9 @@ import (
 )
 
 // largest is the maximum size of a file in bytes.
-const largest = 256 << 20
+const largest = 128 << 20
+
+var errTooLarge = fmt.Errorf("it has more than %d MB, which is the limit", largest>>20)
 
 // ErrEmpty is the error of a file with nothing but blanks.
 var ErrEmpty = errors.New("it is empty")
@@ -35,13 +37,15 @@ func Read(path string) (File, error) {
 		return File{}, err
 	} else if info.IsDir() {
 		return File{}, errors.New("it is a directory: name the files in it")
+	} else if info.Size() > largest {
+		return File{}, errTooLarge
 	}
 	raw, err := io.ReadAll(io.LimitReader(f, largest+1))
 	if err != nil {
 		return File{}, err
 	}
 	if len(raw) > largest {
-		return File{}, fmt.Errorf("it has more than %d MB", largest>>20)
+		return File{}, errTooLarge
 	}
 	text, err := decoded(raw)
 	if err != nil {

@@ -34,8 +34,9 @@ func (r run) String() string {
 // given twice, or shards of different plans.
 func Merge(files []string) (*Report, error) {
 	var all []source
+	var q quota
 	for _, file := range files {
-		some, err := readFile(file)
+		some, err := readFile(file, &q)
 		if err != nil {
 			return nil, err
 		}

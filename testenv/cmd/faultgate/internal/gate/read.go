@@ -18,8 +18,9 @@ import (
 // directory. Artifacts that are not where they were, but below the file's directory,
 // as after a download, are found there.
 func Read(path string) (*Report, error) {
+	var q quota
 	if !isDir(path) {
-		some, err := readFile(path)
+		some, err := readFile(path, &q)
 		if err != nil {
 			return nil, err
 		}
@@ -36,7 +37,7 @@ func Read(path string) (*Report, error) {
 		case d.IsDir() && d.Name() == "_artifacts":
 			return filepath.SkipDir
 		case d.Type().IsRegular() && filepath.Ext(file) == ".json":
-			some, err := readFile(file)
+			some, err := readFile(file, &q)
 			if errors.Is(err, errNoReport) { // other programs' JSON may lie there as well
 				return nil
 			}
@@ -58,11 +59,14 @@ func Read(path string) (*Report, error) {
 var errNoReport = errors.New("give what faultgate run -json has printed")
 
 // readFile reads the reports of a file: several, where their output was appended to it.
-func readFile(path string) ([]source, error) {
+func readFile(path string, q *quota) ([]source, error) {
 	f, err := document.Read(path)
 	var missing *fs.PathError
 	if errors.As(err, &missing) {
 		return nil, fmt.Errorf("read a report: %w", err)
+	}
+	if err := q.take(f); err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	var reports []source
 	switch {

@@ -4,7 +4,9 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
@@ -19,8 +21,10 @@ type artifacts struct {
 	// Dir is where they were kept; empty if they were not.
 	Dir string
 	// Gone says that the directory is not there any more.
-	Gone  bool
-	Files []file
+	Gone bool
+	// Omitted is set if the page had no room for them.
+	Omitted bool
+	Files   []file
 }
 
 type file struct {
@@ -40,6 +44,34 @@ func (a artifacts) Logs() []file {
 		}
 	}
 	return logs
+}
+
+// evidenceBudget bounds the bytes of charts, timelines and logs in a page.
+const evidenceBudget = 96 << 20
+
+// addEvidence reads the artifacts of the cells, the worst first, until the budget is spent.
+func addEvidence(cells []*cell, pageDir string, budget int) {
+	const markup = 400 // of a phase or a link, roughly
+	for _, c := range slices.SortedStableFunc(slices.Values(cells), func(a, b *cell) int { return a.rank - b.rank }) {
+		dir := c.Cell.Artifacts
+		if budget <= 0 {
+			c.Artifacts = artifacts{Dir: dir, Omitted: true}
+			continue
+		}
+		lines := 12
+		if c.TestFailed() {
+			lines = 40
+		}
+		c.Artifacts, c.Chart = look(dir, pageDir, lines), chartOf(plotted{Cell: &c.Cell})
+		c.Timeline, c.TimelineText = readTimeline(dir)
+		budget -= len(c.TimelineText) + 10*markup*len(c.Chart)
+		if c.Timeline != nil {
+			budget -= markup * len(c.Timeline.Phases)
+		}
+		for _, f := range c.Artifacts.Files {
+			budget -= markup + len(f.Excerpt)
+		}
+	}
 }
 
 func look(dir, from string, lines int) artifacts {
@@ -82,11 +114,14 @@ func link(from, path string) string {
 
 // shown is a log's text without a terminal's colors and the rest of its longest lines.
 func shown(log string) string {
+	if strings.Contains(log, "\x1b") {
+		log = text.StripEscape(log)
+	}
 	var b strings.Builder
-	for line := range strings.Lines(strings.ToValidUTF8(text.StripEscape(log), "\ufffd")) {
+	for line := range strings.Lines(strings.ToValidUTF8(log, "\ufffd")) {
 		line = strings.TrimRight(line, "\r\n")
-		if r := []rune(line); len(r) > longestLine {
-			line = string(r[:longestLine]) + " …"
+		if utf8.RuneCountInString(line) > longestLine {
+			line = string([]rune(line)[:longestLine]) + " …"
 		}
 		b.WriteString(line + "\n")
 	}

@@ -26,6 +26,7 @@ func TestPageInABrowser(t *testing.T) {
 	browser := start(t)
 	for claim, test := range map[string]func(*testing.T, *tab){
 		"it makes no request but for itself":                       onlyItself,
+		"it opens with the reason of a failure":                    failureFirst,
 		"it fits a phone":                                          fitsAPhone,
 		"it is dark where that is preferred, and readable in both": darkAndReadable,
 		"it is worked with the keyboard":                           workedWithTheKeyboard,
@@ -127,6 +128,11 @@ func onlyItself(t *testing.T, b *tab) {
 	defer b.mu.Unlock()
 	require.Equal(t, []string{b.address}, b.requests)
 	require.False(t, in[bool](t, b, `document.querySelector('script, img') !== null`))
+}
+
+func failureFirst(t *testing.T, b *tab) {
+	t.Helper()
+	require.Less(t, in[float64](t, b, `document.querySelector('.card.bad .lines').getBoundingClientRect().top`, chromedp.EmulateViewport(1280, 720)), 400.0)
 }
 
 func fitsAPhone(t *testing.T, b *tab) {

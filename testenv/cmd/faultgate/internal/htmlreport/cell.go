@@ -29,10 +29,12 @@ type Mood struct {
 	Mark, Word string
 }
 
-var moods = []struct {
+type outcomeMood struct {
 	outcome gate.Outcome
 	Mood
-}{
+}
+
+var moods = []outcomeMood{
 	{gate.Failed, Mood{bad, "✗", "failed"}},
 	{gate.Untold, Mood{untold, "!", "environment"}},
 	{gate.FailsAsListed, Mood{listed, "≈", "fails as listed"}},
@@ -43,9 +45,12 @@ var moods = []struct {
 // cell is a gate's cell with what its artifacts show.
 type cell struct {
 	gate.Cell
-	ID   string
-	Mood Mood
-	rank int
+	// ID is empty for a trial that is only in the matrix.
+	ID          string
+	Explanation *evidence.Explanation
+	Chart       []panel
+	Mood        Mood
+	rank        int
 	// Versions are the client and the broker, in words.
 	Versions  string
 	Recovery  *meter
@@ -54,7 +59,7 @@ type cell struct {
 	Counts    []count
 	Artifacts artifacts
 	Timeline  *timeline
-	// TimelineText is what there is of it where it cannot be drawn.
+	// TimelineText has all its entries, or why it cannot be read.
 	TimelineText string
 }
 
@@ -83,40 +88,43 @@ type meter struct {
 	Mood  mood
 }
 
-func cellOf(c gate.Cell, number int, dir string) *cell {
-	v := &cell{Cell: c, ID: fmt.Sprintf("cell-%d", number)}
-	v.rank = slices.IndexFunc(moods, func(m struct {
-		outcome gate.Outcome
-		Mood
-	}) bool {
-		return m.outcome == c.Outcome()
-	})
-	v.Mood = moods[v.rank].Mood
-	client := strings.TrimSpace(c.ClientName() + " " + c.Version())
-	if broker := strings.TrimSpace(c.Broker + " " + c.BrokerVersion); broker == "" {
-		v.Versions = client
-	} else {
-		v.Versions = strings.TrimPrefix(client+" on "+broker, " on ")
+func rankOf(c gate.Cell) int {
+	return slices.IndexFunc(moods, func(m outcomeMood) bool { return m.outcome == c.Outcome() })
+}
+
+func versionsOf(c gate.Cell) string {
+	client, broker := strings.TrimSpace(c.ClientName()+" "+c.Version()), strings.TrimSpace(c.Broker+" "+c.BrokerVersion)
+	if client == "" || broker == "" {
+		return client + broker
 	}
-	v.Recovery = meterOf(c)
+	return client + " on " + broker
+}
+
+func cellOf(c gate.Cell, number int) *cell {
+	v := &cell{Cell: c, rank: rankOf(c), Versions: versionsOf(c), Recovery: meterOf(c), Times: partsOf(render.SpentBy(c))}
+	v.Mood = moods[v.rank].Mood
+	if !render.IsQuietTrial(c) {
+		v.ID = fmt.Sprintf("cell-%d", number)
+	}
+	if render.NeedsExplanation(c) {
+		v.Explanation = new(render.Explain(c))
+	}
 	if c.ElapsedMS > 0 {
 		v.Elapsed = duration(c.ElapsedMS)
 	}
-	v.Times = partsOf(render.SpentBy(c))
 	for _, name := range slices.Sorted(maps.Keys(c.Evidence)) {
 		v.Counts = append(v.Counts, count{strings.ReplaceAll(name, "_", " "), c.Evidence[name]})
 	}
-	lines := 12
-	if v.Open() {
-		lines = 40
-	}
-	v.Artifacts = look(c.Artifacts, dir, lines)
-	v.Timeline, v.TimelineText = readTimeline(c.Artifacts)
 	return v
 }
 
-// Open reports whether the cell is shown unfolded: something is to be seen there.
-func (c *cell) Open() bool { return c.Mood.Class == bad || c.Mood.Class == untold }
+// RecoveryTime returns "1.87 s of 30 s", or "".
+func (c *cell) RecoveryTime() string {
+	if c.RecoveryMS == nil || c.BudgetMS == nil {
+		return ""
+	}
+	return duration(*c.RecoveryMS) + " of " + duration(*c.BudgetMS)
+}
 
 // claim is what the case says of itself at the timeline's beginning.
 func (c *cell) claim() string {
@@ -143,7 +151,7 @@ func meterOf(c gate.Cell) *meter {
 			Text:  fmt.Sprintf("recovered in %s of %s, %.0f%% of the budget", duration(*c.RecoveryMS), duration(budget), share),
 			Width: percent(min(share, 100)), Mood: good,
 		}
-	case c.Verdict == evidence.NotRecovered:
+	case render.MissedBudget(c):
 		return &meter{Text: "not recovered within " + duration(budget), Width: "100%", Mood: bad}
 	}
 	return nil
@@ -169,41 +177,6 @@ func duration(ms int64) string {
 		words += fmt.Sprintf(space+"%d"+space+"s", s/time.Second)
 	}
 	return words
-}
-
-// RecoveryTime is "1.87 s of 30 s", or empty.
-func (c *cell) RecoveryTime() string {
-	switch {
-	case c.RecoveryMS != nil && c.BudgetMS != nil:
-		return duration(*c.RecoveryMS) + " of " + duration(*c.BudgetMS)
-	case c.BudgetMS != nil && c.Verdict == evidence.NotRecovered:
-		return "not within " + duration(*c.BudgetMS)
-	}
-	return ""
-}
-
-// Took is the time of a recovery, or empty.
-func (c *cell) Took() string {
-	if c.RecoveryMS == nil {
-		return ""
-	}
-	return duration(*c.RecoveryMS)
-}
-
-// Budget is how long the recovery may have taken, or empty.
-func (c *cell) Budget() string {
-	if c.BudgetMS == nil {
-		return ""
-	}
-	return "the budget is " + duration(*c.BudgetMS)
-}
-
-// ReportedAt is the address of an open defect's report, or empty where words stand in its place.
-func (c *cell) ReportedAt() string {
-	if strings.HasPrefix(c.Reported, "https://") {
-		return c.Reported
-	}
-	return ""
 }
 
 // Words returns the verdict as the tables show it.

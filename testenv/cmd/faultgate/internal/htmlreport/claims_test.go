@@ -1,7 +1,6 @@
 package htmlreport
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -30,24 +29,23 @@ func claimed() *gate.Report {
 func TestPageShowsWhichClientsSurviveWhat(t *testing.T) {
 	text, elements := rendered(t, Page{Report: claimed()})
 	for _, want := range []string{
-		"claim franz-go github.com/twmb/franz-go v1.22.3 our-bus " + hostile + " github.com/IBM/sarama v1.62.0",
-		"leader-killed it sends on " + hostile + " ✓ recovered 2.14 s ✗ not recovered (client)",
-		"What helps: more retries " + hostile, "Reported: https://example.com/1",
+		"franz-go v1.22.3 our-bus " + hostile + " (sarama v1.62.0)",
+		"leader-killed it sends on " + hostile + " ✓ recovered 2.14 s of 30 s ≈ not recovered (client)",
+		"workaround: more retries " + hostile, "open: https://example.com/1",
 	} {
 		assert.Contains(t, text, want)
 	}
-	var titles []string
+	tables := 0
+	var links []string
 	for _, n := range elements {
 		assert.NotContains(t, []string{"script", "img"}, n.Data)
-		if title := attribute(n, "title"); title != "" {
-			titles = append(titles, strings.ReplaceAll(title, "\u00a0", " "))
-			assert.True(t, strings.HasPrefix(attribute(n, "href"), "#cell-"), "a verdict leads to what was seen")
+		links = append(links, attribute(n, "href"))
+		if n.Data == "table" {
+			tables++
 		}
 	}
-	require.Equal(t, []string{"the budget is 30 s", "the budget is 30 s"}, titles)
-
-	text, _ = rendered(t, Page{Report: fixture(t)})
-	require.NotContains(t, text, "Which clients survive what", "there is no grid without such cases")
+	require.Equal(t, 1, tables)
+	require.Subset(t, links, []string{"#cell-1", "#cell-2", "https://example.com/1"})
 }
 
 func TestAddressOfAReportIsALinkOnlyIfItIsOne(t *testing.T) {

@@ -41,7 +41,7 @@ func failing() []evidence.Entry {
 }
 
 // keep makes a directory of artifacts.
-func keep(t *testing.T, files map[string]string) string {
+func keep(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -50,8 +50,8 @@ func keep(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-// fixture is a report with every outcome, of which one is folded and one is not.
-func fixture(t *testing.T) *gate.Report {
+// fixture is a report with every outcome.
+func fixture(t testing.TB) *gate.Report {
 	t.Helper()
 	record, err := json.Marshal(evidence.Record{Started: time.Now(), Entries: failing()})
 	require.NoError(t, err)
@@ -64,6 +64,10 @@ func fixture(t *testing.T) *gate.Report {
 		Client: "github.com/apache/pulsar-client-go", ClientVersion: "v0.21.0", Broker: "pulsar", BrokerVersion: "3.0.2", Runtime: "process",
 		Verdict: evidence.Recovered, Result: "pass", RecoveryMS: new(int64(2140)), BudgetMS: new(int64(30_000)), ElapsedMS: 17_600,
 		Evidence: map[string]int64{"will_retry": 3}, SpentMS: map[string]int64{"start": 5200, "recovery": 2140, "cleanup": 800}, Artifacts: dir,
+		Details: evidence.Details{
+			Series: &evidence.Series{StartMS: 9000, StepMS: 1000, Acknowledged: []int{10, 0, 10}, Consumed: []int{10, 0, 0}},
+			Faults: []evidence.Span{{Name: hostile, FromMS: 10_000, ToMS: 11_000}}, EndMS: 13_000,
+		},
 	}
 	failed, asListed, broken, left := base, base, base, base
 	failed.ClientVersion, failed.Verdict, failed.AtFault, failed.Result = "v0.9.0", evidence.NotRecovered, evidence.Client, "fail"

@@ -1,16 +1,19 @@
 package htmlreport
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
-// grid is the cases about one client and one broker, by their versions.
+// grid has the cases of one broker as rows, and its clients and versions as columns.
 type grid struct {
 	Title string
-	// Clients are the head's upper row, Columns its lower one.
+	// Clients are the upper row of the header, Columns the lower one.
 	Clients []head
 	Columns []column
 	Rows    []row
@@ -21,89 +24,95 @@ type head struct {
 	Span int
 }
 
-type column struct{ Client, Broker, Runtime string }
+type column struct {
+	Client          render.Subject
+	Broker, Runtime string
+}
 
-// Text is the broker's version, and the runtime where there are several.
+// Text returns the broker's version, and the runtime if there are several.
 func (c column) Text() string { return strings.TrimSpace(c.Broker + " " + c.Runtime) }
 
 type row struct {
-	Case  string
-	Cells [][]*cell
+	Name, Claim string
+	Cells       [][]*cell
 }
 
+// grids returns a grid for each broker, as far as they fit [render.MaxGridSize].
 func grids(cells []*cell) []grid {
-	type about struct{ client, broker string }
-	at := map[about][]*cell{}
-	var order []about
+	byBroker := map[string][]*cell{}
 	for _, c := range cells {
-		a := about{c.ClientName(), c.Broker}
-		if at[a] == nil {
-			order = append(order, a)
+		if !render.IsTrial(c.Case) {
+			byBroker[c.Broker] = append(byBroker[c.Broker], c)
 		}
-		at[a] = append(at[a], c)
 	}
 	var all []grid
-	for _, a := range order {
-		title := strings.TrimPrefix(a.client+" on "+a.broker, " on ")
-		g := gridOf(at[a])
-		g.Title = strings.TrimSuffix(title, " on ")
-		all = append(all, g)
+	room := render.MaxGridSize
+	for _, broker := range slices.Sorted(maps.Keys(byBroker)) {
+		own := byBroker[broker]
+		columns, columnOf := columnsOf(own)
+		if size := len(columns) * len(own); size <= room {
+			room -= size
+			all = append(all, gridOf(broker, own, columns, columnOf))
+		}
 	}
 	return all
 }
 
-func gridOf(cells []*cell) grid {
+// covered returns the column and its less specific forms. A case that started no broker, or never
+// ran, is shown in its client's columns.
+func (c column) covered() []column {
+	return []column{c, {Client: c.Client}, {Client: render.Subject{Name: c.Client.Name, Module: c.Client.Module}}}
+}
+
+func columnsOf(cells []*cell) (columns []column, columnOf func(*cell) column) {
 	started := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool { return c.BrokerVersion == "" })
 	severalRuntimes := slices.ContainsFunc(started, func(c *cell) bool { return c.Runtime != started[0].Runtime })
-	columnOf := func(c *cell) column {
-		col := column{or(c.Version(), "any client"), or(c.BrokerVersion, "no broker"), ""}
+	columnOf = func(c *cell) column {
+		col := column{Client: render.Subject{Name: cmp.Or(c.Subject, c.ClientName()), Module: c.Client, Version: c.Version()}, Broker: c.BrokerVersion}
 		if severalRuntimes && c.BrokerVersion != "" {
-			col.Runtime = or(c.Runtime, "no runtime")
+			col.Runtime = c.Runtime
 		}
 		return col
 	}
-	// A case that started no broker is shown in its client's columns.
-	belongs := func(c *cell, col column) bool {
-		return col == columnOf(c) || c.BrokerVersion == "" && (c.Version() == "" || c.Version() == col.Client)
-	}
-	var g grid
+	seen := map[column]bool{}
 	for _, c := range slices.Concat(started, cells) {
-		if !slices.ContainsFunc(g.Columns, func(col column) bool { return belongs(c, col) }) {
-			g.Columns = append(g.Columns, columnOf(c))
-		}
-	}
-	slices.SortFunc(g.Columns, func(a, b column) int {
-		for _, pair := range [][2]string{{a.Client, b.Client}, {a.Broker, b.Broker}, {a.Runtime, b.Runtime}} {
-			if n := gate.ByVersion(pair[0], pair[1]); n != 0 {
-				return n
+		if col := columnOf(c); !seen[col] {
+			columns = append(columns, col)
+			for _, form := range col.covered() {
+				seen[form] = true
 			}
 		}
-		return 0
+	}
+	slices.SortStableFunc(columns, func(a, b column) int {
+		return cmp.Or(cmp.Compare(a.Client.Name, b.Client.Name), gate.ByVersion(a.Client.Version, b.Client.Version),
+			gate.ByVersion(a.Broker, b.Broker), cmp.Compare(a.Runtime, b.Runtime))
 	})
-	for _, col := range g.Columns {
-		if n := len(g.Clients); n > 0 && g.Clients[n-1].Text == col.Client {
-			g.Clients[n-1].Span++
-		} else {
-			g.Clients = append(g.Clients, head{col.Client, 1})
-		}
-	}
-	for _, s := range sections(cells) {
-		r := row{Case: s.Name, Cells: make([][]*cell, len(g.Columns))}
-		for _, c := range s.Cells {
-			for i, col := range g.Columns {
-				if belongs(c, col) {
-					r.Cells[i] = append(r.Cells[i], c)
-				}
-			}
-		}
-		g.Rows = append(g.Rows, r)
-	}
-	return g
+	return columns, columnOf
 }
 
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
+func gridOf(title string, cells []*cell, columns []column, columnOf func(*cell) column) grid {
+	g := grid{Title: title, Columns: columns}
+	for i, col := range columns {
+		if i > 0 && columns[i-1].Client == col.Client {
+			g.Clients[len(g.Clients)-1].Span++
+		} else {
+			g.Clients = append(g.Clients, head{cmp.Or(col.Client.String(), "no client"), 1})
+		}
 	}
-	return s
+	rows := map[string]row{}
+	for _, c := range cells {
+		name, own := cmp.Or(c.ClaimID, c.Case), columnOf(c)
+		if rows[name].Cells == nil {
+			rows[name] = row{name, c.Claim, make([][]*cell, len(columns))}
+		}
+		for i, col := range columns {
+			if slices.Contains(col.covered(), own) {
+				rows[name].Cells[i] = append(rows[name].Cells[i], c)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(rows)) {
+		g.Rows = append(g.Rows, rows[name])
+	}
+	return g
 }

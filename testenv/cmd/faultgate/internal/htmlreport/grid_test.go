@@ -7,22 +7,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 func TestGridHasAColumnForEachPairOfVersionsInTheirOrder(t *testing.T) {
 	var cells []*cell
 	for i, v := range [][2]string{{"v0.21.0", "3.10.0"}, {"v0.9.0", "3.9.2"}, {"v0.21.0", "0.8.2.1"}, {"v0.21.0", "3.9.2"}, {"v0.21.0", "3.9.2"}} {
-		cells = append(cells, cellOf(gate.Cell{Case: "a/b", Client: "x/client", Broker: "kafka", ClientVersion: v[0], BrokerVersion: v[1]}, i, "."))
+		cells = append(cells, cellOf(gate.Cell{Case: "a/b", Client: "x/client", Broker: "kafka", ClientVersion: v[0], BrokerVersion: v[1]}, i))
 	}
 	all := grids(cells)
 	require.Len(t, all, 1)
-	require.Equal(t, "client on kafka", all[0].Title)
-	require.Equal(t, []head{{"v0.9.0", 1}, {"v0.21.0", 3}}, all[0].Clients)
-	require.Equal(t, []column{{"v0.9.0", "3.9.2", ""}, {"v0.21.0", "0.8.2.1", ""}, {"v0.21.0", "3.9.2", ""}, {"v0.21.0", "3.10.0", ""}}, all[0].Columns)
+	require.Equal(t, "kafka", all[0].Title)
+	require.Equal(t, []head{{"client v0.9.0", 1}, {"client v0.21.0", 3}}, all[0].Clients)
+	for i, want := range []string{"3.9.2", "0.8.2.1", "3.9.2", "3.10.0"} {
+		require.Equal(t, want, all[0].Columns[i].Broker)
+	}
 	require.Len(t, all[0].Rows, 1)
 	require.Len(t, all[0].Rows[0].Cells[2], 2, "none is lost")
 	cells[0].Runtime = "container"
-	require.Equal(t, "3.9.2 no runtime", grids(cells)[0].Columns[0].Text(), "several runtimes are told apart")
+	require.Equal(t, "3.10.0 container", grids(cells)[0].Columns[3].Text(), "several runtimes are told apart")
 }
 
 func TestDurationsAreInTheUnitThatFits(t *testing.T) {
@@ -37,7 +40,7 @@ func TestSkippedClaimOfAWrapperIsInTheColumnOfItsLibrary(t *testing.T) {
 	skipped := gate.Cell{Case: "a/skipped", Broker: "kafka", ClientVersion: "unversioned", BuiltOn: "sarama v1.60.0"}
 	ran := skipped
 	ran.Case, ran.BrokerVersion, ran.Runtime = "a/ran", "3.9.2", "process"
-	g := gridOf([]*cell{cellOf(skipped, 1, "."), cellOf(ran, 2, ".")})
-	require.Equal(t, []column{{"with sarama v1.60.0", "3.9.2", ""}}, g.Columns)
+	g := grids([]*cell{cellOf(skipped, 1), cellOf(ran, 2)})[0]
+	require.Equal(t, []column{{render.Subject{Version: "with sarama v1.60.0"}, "3.9.2", ""}}, g.Columns)
 	require.Len(t, g.Rows[1].Cells[0], 1)
 }

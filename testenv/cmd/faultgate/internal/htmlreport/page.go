@@ -40,7 +40,7 @@ var (
 	//go:embed page.css
 	style string
 
-	layout = template.Must(template.New("page").Parse(source))
+	layout = template.Must(template.New("page").Funcs(template.FuncMap{"fragments": fragments}).Parse(source))
 )
 
 // Write writes the page.
@@ -64,16 +64,16 @@ func Write(w io.Writer, p Page) error {
 type view struct {
 	Style       template.CSS
 	Title, Lead string
-	Details     []string
-	Size        string
+	Notes       []string
 	Times       []part
 	Made        time.Time
 	Mood        mood
 	Interrupted bool
 	Origins     []gate.Origin
 	Tiles       []tile
-	Attention   []*cell
-	Claims      []claimGrid
+	Cards       []failure
+	MoreCards   int
+	Sweeps      []matrix
 	Grids       []grid
 	Cases       []section
 	Failures    []gate.Failure
@@ -88,8 +88,10 @@ type tile struct {
 
 // section is a case with its cells.
 type section struct {
-	Name, Issue, Claim string
-	Cells              []*cell
+	ID, Name, Issue, Claim string
+	// Chart has base and head in a comparison.
+	Chart []panel
+	Cells []*cell
 }
 
 // conclusions are what the exit code of the run says.
@@ -97,9 +99,9 @@ var conclusions = map[int]struct {
 	text string
 	mood mood
 }{
-	gate.ExitOK:          {"All is as it should be", good},
-	gate.ExitFailed:      {"A test beside the cases failed", bad},
-	gate.ExitEnvironment: {"The environment kept a verdict from being reached", untold},
+	gate.ExitOK:          {"No unexpected failures", good},
+	gate.ExitFailed:      {"A test that is not a case failed", bad},
+	gate.ExitEnvironment: {"No verdict: the test environment failed", untold},
 	gate.ExitNothingRan:  {"No case ran", none},
 }
 
@@ -110,35 +112,42 @@ func viewOf(p Page, dir string) view {
 	}
 	end := conclusions[p.Code]
 	v := view{
-		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Details: p.details(), Made: p.Made, Times: partsOf(render.TotalSpent(r)),
+		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Made: p.Made, Times: partsOf(render.TotalSpent(r)),
 		Interrupted: r.Interrupted, Origins: r.Origins, Failures: r.Failures, Environment: r.Environment,
 	}
 	counts := map[gate.Outcome]int{}
 	var cells []*cell
 	for i, c := range r.Cells {
 		counts[c.Outcome()]++
-		cells = append(cells, cellOf(c, i+1, dir))
+		cells = append(cells, cellOf(c, i+1))
 	}
 	for _, m := range moods {
 		if n := counts[m.outcome]; n > 0 {
 			v.Tiles = append(v.Tiles, tile{m.Mood, n})
 		}
 	}
-	for _, c := range cells {
-		if c.Mood.Class == bad || c.Mood.Class == untold {
-			v.Attention = append(v.Attention, c)
-		}
+	v.Grids, v.Sweeps = grids(cells), matrices(cells)
+	detailed := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool { return c.ID == "" })
+	addEvidence(detailed, dir, evidenceBudget)
+	v.Cases = sections(detailed)
+	v.Cards, v.MoreCards = failuresOf(p, v.Cases)
+	if p.Comparison != nil {
+		v.addComparison(p.Comparison)
 	}
-	slices.SortStableFunc(v.Attention, func(a, b *cell) int { return cmp.Compare(a.rank, b.rank) })
-	v.Claims = claimGrids(r, cells)
-	v.Grids = grids(cells)
-	v.Cases = sections(cells)
-	v.Size = size(len(cells), "result") + " of " + size(len(v.Cases), "case") + "."
 	if n := counts[gate.Failed]; v.Title == "" && n > 0 {
 		v.Title = fmt.Sprintf("%d of %s failed", n, size(len(cells), "result"))
 	}
 	v.Title = cmp.Or(v.Title, end.text)
 	return v
+}
+
+func (v *view) addComparison(c *gate.Comparison) {
+	v.Notes, v.Tiles = render.Notes(c), nil // The tiles would mix the runs of both sides.
+	for _, ch := range c.Changes {
+		if i, found := slices.BinarySearchFunc(v.Cases, ch.Case, func(s section, name string) int { return cmp.Compare(s.Name, name) }); found {
+			v.Cases[i].Chart = chartOfChange(&ch)
+		}
+	}
 }
 
 func size(n int, of string) string {
@@ -154,7 +163,7 @@ func sections(cells []*cell) []section {
 	for _, c := range cells {
 		s := byName[c.Case]
 		if s == nil {
-			s = &section{Name: c.Case}
+			s = &section{ID: "case-of-" + c.ID, Name: c.Case}
 			byName[c.Case] = s
 			order = append(order, c.Case)
 		}
@@ -170,11 +179,4 @@ func sections(cells []*cell) []section {
 		all = append(all, *byName[name])
 	}
 	return all
-}
-
-func (p Page) details() []string {
-	if p.Comparison == nil {
-		return nil
-	}
-	return render.Notes(p.Comparison)
 }

@@ -1,9 +1,11 @@
 package htmlreport
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -37,9 +39,9 @@ func TestPageTellsVerdictsTimelineEvidenceAndLogs(t *testing.T) {
 		"2 January 2026, 03:04 UTC", "1 of 10 results failed", "✗ 1 failed", "≈ 1 fails as listed", "! 1 environment", "✓ 6 recovered",
 		"not recovered (client)", "recovered in 2.14 s of 30 s, 7% of the budget", "not recovered within 30 s",
 		"the same producer sends again", // the claim
-		"observation sends fail took 5.00 s of 5.00 s", "did not come true within 30 s", "witness a fresh producer sends took 300 ms of 15 s",
-		"A fault lay on the broker from 10 s to 15.1 s", "will retry 3", "The end of client.log reconnecting", "12:00 ERROR red",
-		"cannot be read from here", "None were kept", "undefined: x", "took in all: 17.6 s",
+		"observation sends fail took 5.00 s of 5.00 s", "onerror=alert(2)> failed", "witness a fresh producer sends took 300 ms of 15 s",
+		"A fault was active from 10 s to 15.1 s", "will retry 3", "The end of client.log reconnecting", "12:00 ERROR red",
+		"cannot be read from here", "None were kept", "undefined: x", "duration: 17.6 s",
 		// Of a cell, and summed over nine of ten.
 		"start: 5.20 s fault and observation: 0 ms recovery: 2.14 s clean-up: 800 ms",
 		"several run at a time. build: 61.5 s download, images and class archives: 0 ms waiting for other starts: 0 ms start: 46.8 s fault and observation: 0 ms recovery: 19.3 s clean-up: 7.20 s",
@@ -121,8 +123,8 @@ func TestArtifactsThatCannotBeReadAreToldAndDoNotStopThePage(t *testing.T) {
 		"text alone":     {map[string]string{"timeline.txt": "started <b>\n"}, "started <b>"},
 		"nothing":        {nil, "Artifacts"},
 		"an empty log":   {map[string]string{"client.log": ""}, "client.log"},
-		"no waits in it": {map[string]string{"timeline.json": `{"entries":[{"at_ms":0,"kind":"note","text":"one"}]}`}, "0 ms note one"},
-		"odd times":      {map[string]string{"timeline.json": `{"entries":[{"at_ms":-5,"kind":"holds","text":"one","wait":{"name":"x","took_ms":9}},{"at_ms":0,"kind":"within","text":"two","wait":{"name":"x"}}]}`}, "healthy x did not come true"},
+		"no waits in it": {map[string]string{"timeline.json": `{"entries":[{"at_ms":0,"kind":"note","text":"one"}]}`}, "0.000s note one"},
+		"odd times":      {map[string]string{"timeline.json": `{"entries":[{"at_ms":-5,"kind":"holds","text":"one","wait":{"name":"x","took_ms":9}},{"at_ms":0,"kind":"within","text":"two","wait":{"name":"x"}}]}`}, "healthy x failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := gate.NewReport()
@@ -142,5 +144,30 @@ func TestAFolderInPlaceOfALogIsLeftOut(t *testing.T) {
 	r.Cells = []gate.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: dir}}
 	text, _ := rendered(t, Page{Report: r})
 	require.NotContains(t, text, "client.log")
-	require.Contains(t, text, "it is no file")
+	require.Contains(t, text, "not a regular file")
+}
+
+func TestFailuresGetTheRoomForEvidenceFirst(t *testing.T) {
+	r := fixture(t)
+	passed, failed := cellOf(r.Cells[0], 1), cellOf(r.Cells[1], 2)
+	addEvidence([]*cell{passed, failed}, ".", 1)
+	require.True(t, passed.Artifacts.Omitted)
+	require.NotEmpty(t, failed.Artifacts.Logs())
+}
+
+// BenchmarkReport writes a page of 2,000 results, each with a chart, a timeline and three logs of 300 KB.
+func BenchmarkReport(b *testing.B) {
+	seed, r := fixture(b).Cells, gate.NewReport()
+	log := strings.Repeat("2026-01-02 03:04:05,678 INFO [ReplicaFetcher replicaId=1, leaderId=2] Truncating partition orders-0 to offset 1234 (kafka.server.ReplicaFetcherThread)\n", 2000)
+	for _, name := range []string{"1.log", "2.log", "3.log"} {
+		require.NoError(b, os.WriteFile(filepath.Join(seed[0].Artifacts, name), []byte(log), 0o600))
+	}
+	for i := range 2000 {
+		c := seed[i%2]
+		c.Case += strconv.Itoa(i / 2)
+		r.Cells = append(r.Cells, c)
+	}
+	for b.Loop() {
+		require.NoError(b, Write(io.Discard, Page{Report: r}))
+	}
 }

@@ -3,6 +3,7 @@ package htmlreport
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,7 +14,7 @@ import (
 
 // timeline is what a test's waits were, drawn to one scale.
 type timeline struct {
-	Entries []entry
+	Entries []evidence.Entry
 	Phases  []phase
 	Faults  []span
 	Ticks   []tick
@@ -21,8 +22,6 @@ type timeline struct {
 	Length string
 	end    int64
 }
-
-type entry struct{ At, Kind, Text string }
 
 // phase is a wait: what it is in a scenario's life, and when it was.
 type phase struct {
@@ -83,8 +82,14 @@ func readTimeline(dir string) (*timeline, string) {
 	if len(was.Entries) == 0 {
 		return nil, "timeline.json has no entries"
 	}
-	return draw(was.Entries), ""
+	lines := make([]string, len(was.Entries))
+	for i, e := range was.Entries {
+		lines[i] = e.String()
+	}
+	return draw(was.Entries), strings.Join(lines, "\n")
 }
+
+const maxTimeline = 4 << 20
 
 func readRegular(path string) ([]byte, error) {
 	info, err := os.Stat(path)
@@ -92,22 +97,24 @@ func readRegular(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errors.New("it is no file")
+		return nil, errors.New("not a regular file")
+	}
+	if info.Size() > maxTimeline {
+		return nil, fmt.Errorf("larger than %d MB", maxTimeline>>20)
 	}
 	return os.ReadFile(path)
 }
 
 func draw(entries []evidence.Entry) *timeline {
-	t := &timeline{}
+	t := &timeline{Entries: entries}
 	for _, e := range entries {
-		t.Entries = append(t.Entries, entry{duration(e.AtMS), e.Kind, e.Text})
 		t.end = max(t.end, e.AtMS, 1)
 	}
-	lasting := lie(entries)
+	lasting := activeSpans(entries)
 	injected := false
 	for _, e := range entries {
 		ends := e.Wait != nil && e.Wait.TookMS != nil
-		if e.Kind == "verdict" || e.Kind == "failed" || e.Kind == "witness" && !ends {
+		if e.Kind == "verdict" || e.Kind == "failed" || e.Kind == "warning" || e.Kind == "witness" && !ends {
 			t.cut(e.AtMS)
 		}
 		switch {
@@ -164,17 +171,16 @@ func (t *timeline) cut(at int64) {
 	}
 }
 
-// lie are the stretches in which a fault lay on the broker. One that is never healed
+// activeSpans returns the times in which a fault was active. One that is never healed
 // was over by itself.
-func lie(entries []evidence.Entry) [][2]int64 {
+func activeSpans(entries []evidence.Entry) [][2]int64 {
 	var all [][2]int64
 	for i, e := range entries {
 		if e.Kind != "fault" || e.Wait == nil || e.Wait.TookMS == nil {
 			continue
 		}
 		for _, later := range entries[i:] {
-			if later.Kind == "heal" && later.Wait != nil && later.Wait.TookMS != nil && later.Wait.Name == e.Wait.Name ||
-				later.Kind == "cleanup" && strings.HasPrefix(later.Text, "heal "+e.Wait.Name+":") {
+			if later.Heals(e.Wait.Name) {
 				all = append(all, [2]int64{e.AtMS, later.AtMS})
 				break
 			}
@@ -219,7 +225,7 @@ func ticks(end int64) []tick {
 	}
 	step = max(step, end/8)
 	var all []tick
-	for at := int64(0); at <= end; at += step {
+	for at := int64(0); at >= 0 && at <= end; at += step {
 		t := tick{percent(100 * float64(at) / float64(end)), "middle", strings.Replace(duration(at), ".00", "", 1)}
 		switch {
 		case at == 0:

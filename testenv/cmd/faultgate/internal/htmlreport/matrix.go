@@ -1,0 +1,117 @@
+package htmlreport
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// matrix has the trials of one sweep by fault and request. A sequence counts under its last step.
+type matrix struct {
+	Title    string
+	Requests []string
+	Rows     []matrixRow
+	// NotReached are the trials that did not run, with the reasons.
+	NotReached []string
+}
+
+type matrixRow struct {
+	Fault   string
+	Squares []*square
+}
+
+// square has the trials of one request and fault, in all phases and extents.
+type square struct {
+	// Worst stands for the square. A trial that was not reached does so only if none was.
+	Worst  *cell
+	trials []*cell
+}
+
+func (s *square) add(c *cell) {
+	s.trials = append(s.trials, c)
+	if s.Worst == nil || s.Worst.Outcome() == gate.LeftOut || c.Outcome() != gate.LeftOut && c.rank < s.Worst.rank {
+		s.Worst = c
+	}
+}
+
+// Count returns how many trials share the outcome of the worst: "6", or "2/6".
+func (s *square) Count() string {
+	n := 0
+	for _, c := range s.trials {
+		if c.rank == s.Worst.rank {
+			n++
+		}
+	}
+	if n == len(s.trials) {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%d/%d", n, len(s.trials))
+}
+
+// Trials returns a line for each trial.
+func (s *square) Trials() string {
+	lines := make([]string, len(s.trials))
+	for i, c := range s.trials {
+		lines[i] = path.Base(c.Case) + ": " + c.Words()
+	}
+	return strings.Join(lines, "\n")
+}
+
+func matrices(cells []*cell) []matrix {
+	sweeps := map[string][]*cell{}
+	for _, c := range cells {
+		if render.IsTrial(c.Case) {
+			name := render.SweepName(c.Cell)
+			// Base and head may differ only in a wrapper's code or in a dependency.
+			if c.With != "" && c.With != c.Client+" "+c.ClientVersion {
+				name += " (" + c.With + ")"
+			}
+			sweeps[name] = append(sweeps[name], c)
+		}
+	}
+	var all []matrix
+	room := render.MaxGridSize
+	for _, name := range slices.Sorted(maps.Keys(sweeps)) {
+		m := matrixOf(name, sweeps[name], room)
+		room -= len(m.Rows) * len(m.Requests)
+		all = append(all, m)
+	}
+	return all
+}
+
+func matrixOf(title string, trials []*cell, room int) matrix {
+	m := matrix{Title: title}
+	squares, faults, requests := map[[2]string]*square{}, map[string]bool{}, map[string]bool{}
+	for _, c := range trials {
+		_, trial, _ := sweep.SplitCase(c.Case)
+		last := trial[len(trial)-1]
+		at := [2]string{last.Fault, last.Request}
+		faults[last.Fault], requests[last.Request] = true, true
+		squares[at] = cmp.Or(squares[at], &square{})
+		squares[at].add(c)
+		if c.Outcome() == gate.LeftOut {
+			m.NotReached = append(m.NotReached, trial.String()+": "+c.Reason)
+		}
+	}
+	if len(faults)*len(requests) > room {
+		m.Title += ": too large to show"
+		return m
+	}
+	m.Requests = slices.Sorted(maps.Keys(requests))
+	for _, fault := range slices.Sorted(maps.Keys(faults)) {
+		r := matrixRow{Fault: fault}
+		for _, request := range m.Requests {
+			r.Squares = append(r.Squares, squares[[2]string{fault, request}])
+		}
+		m.Rows = append(m.Rows, r)
+	}
+	return m
+}
