@@ -54,6 +54,9 @@ type plan struct {
 	spec any
 	// concurrent says that several tests can use the broker at the same time.
 	concurrent bool
+	// secured means that clients use TLS or authentication. A Concurrent case may change the secrets, so it
+	// has such a cluster to itself, unless hooks.ShareSecured was called for it.
+	secured bool
 }
 
 // release returns the version, and the image that has it if the user has named one.

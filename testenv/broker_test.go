@@ -94,7 +94,7 @@ func (n *echoNode) Address(string) (string, error) {
 // privateScheduler returns a scheduler whose clusters last until the test ends.
 func privateScheduler(t *testing.T) *scheduler.Scheduler {
 	s := scheduler.New(func() scheduler.Limits {
-		return scheduler.Limits{Exclusive: 3, CPUs: 2, IdleNodes: 9, IdleTime: time.Hour}
+		return scheduler.Limits{Exclusive: 3, Dedicated: 3, CPUs: 2, IdleNodes: 9, IdleTime: time.Hour}
 	})
 	t.Cleanup(func() {
 		for _, c := range s.Drain() {

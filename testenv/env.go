@@ -33,6 +33,7 @@ type Env struct {
 	logs     map[string]*Log
 
 	scheduler     *scheduler.Scheduler
+	sharesSecured bool
 	brokers       []*Broker
 	faults        []*Injected
 	harmed        bool // a broker was, so that no other test may be given it

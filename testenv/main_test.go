@@ -17,3 +17,15 @@ func startsBrokers(t *testing.T) {
 		t.Skip("it starts brokers")
 	}
 }
+
+// isFull reports whether the profile is the nightly one.
+func isFull() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
+
+// fullProfile skips a test that repeats, with a further version or variant, what others cover.
+func fullProfile(t *testing.T) {
+	t.Helper()
+	startsBrokers(t)
+	if !isFull() {
+		t.Skip("it needs BROKERFAULT_PROFILE=full")
+	}
+}

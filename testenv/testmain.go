@@ -22,13 +22,19 @@ var processScheduler = scheduler.New(schedulerLimits)
 // maxBrokers is the limit of SetBrokers, or zero.
 var maxBrokers int
 
+// unlimited is more than the number of tests in a package.
+const unlimited = 1000
+
 func schedulerLimits() scheduler.Limits {
 	cpus := goruntime.GOMAXPROCS(0)
-	// After a minute, an idle cluster has used as much CPU time as another start would.
-	limits := scheduler.Limits{Exclusive: 3, CPUs: cpus, IdleNodes: 3 * cpus, IdleTime: time.Minute}
+	limits := scheduler.Limits{
+		Exclusive: 3, Dedicated: unlimited, CPUs: cpus, Patience: 20 * time.Second / time.Duration(cpus),
+		// After a minute, an idle cluster has used as much CPU time as another start would.
+		IdleNodes: 3 * cpus, IdleTime: time.Minute,
+	}
 	if maxBrokers > 0 {
 		// All parallel tests have begun, so only a sequential one can still ask for an idle cluster.
-		limits.Exclusive, limits.IdleTime = maxBrokers, 5*time.Second
+		limits.Exclusive, limits.Dedicated, limits.IdleTime = maxBrokers, maxBrokers, 5*time.Second
 	} else if f := flag.Lookup("test.parallel"); f != nil {
 		tests, _ := strconv.Atoi(f.Value.String())
 		limits.Exclusive = max(limits.Exclusive, tests)
@@ -40,7 +46,6 @@ func schedulerLimits() scheduler.Limits {
 // It lifts the limit on all other parallel tests, such as those whose [Case] is Concurrent. Call it in
 // TestMain, before m.Run, instead of [SetParallel]. The -parallel flag of go test overrides both limits.
 func SetBrokers(tests int) {
-	const unlimited = 1000
 	maxBrokers = cmp.Or(parallel.Asked(), tests)
 	SetParallel(unlimited)
 }

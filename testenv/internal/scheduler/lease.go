@@ -11,6 +11,8 @@ import (
 type Lease struct {
 	scheduler *Scheduler
 	request   Request
+	// patient means that Limits.Patience has not expired.
+	patient bool
 	// decided is closed once the fields below are set.
 	decided chan struct{}
 	slot    *slot

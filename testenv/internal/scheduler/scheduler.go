@@ -47,11 +47,14 @@ type Request struct {
 
 // Limits bound the resources of a scheduler's clusters.
 type Limits struct {
-	// Exclusive is the maximum number of leases that are not Shared.
-	Exclusive int
-	// CPUs is the number of such leases from which on a test waits for a busy cluster rather than
+	// Exclusive and Dedicated are the numbers of unshared leases at which a request of that mode waits.
+	Exclusive, Dedicated int
+	// CPUs is the number of such leases at which a test waits for a busy cluster rather than
 	// start a second one with the same key.
 	CPUs int
+	// Patience is how long, per node, a test waits for a busy cluster even below that number. It does not
+	// apply while more tests wait than the cluster has nodes.
+	Patience time.Duration
 	// IdleNodes is the maximum number of nodes in idle clusters.
 	IdleNodes int
 	// IdleTime is how long an idle cluster is kept while no test waits for it.
@@ -89,6 +92,10 @@ func New(limits func() Limits) *Scheduler { return &Scheduler{limits: limits} }
 // request waited for did not start.
 func (s *Scheduler) Acquire(ctx context.Context, r Request) (*Lease, error) {
 	l := &Lease{scheduler: s, request: r, decided: make(chan struct{})}
+	if patience := s.limits().Patience * time.Duration(r.Nodes); r.Mode == Exclusive && patience > 0 {
+		l.patient = true
+		defer time.AfterFunc(patience, func() { s.update(func() { l.patient = false }) }).Stop()
+	}
 	s.update(func() { s.waiting = append(s.waiting, l) })
 	select {
 	case <-l.decided:
@@ -202,7 +209,16 @@ func (s *Scheduler) next() *Lease {
 			continue
 		}
 		c := s.cost(l.request)
-		if full := running >= limits.Exclusive || c == duplicateStart && running >= limits.CPUs; full && !s.nested(l.request) {
+		limit := limits.Exclusive
+		switch {
+		case l.request.Mode == Dedicated:
+			limit = limits.Dedicated
+		case c == duplicateStart && l.patient && s.backlog(l.request.Key) <= l.request.Nodes:
+			limit = 0
+		case c == duplicateStart:
+			limit = min(limit, limits.CPUs)
+		}
+		if running >= limit && !s.nested(l.request) {
 			continue
 		}
 		if next == nil || cmp.Or(cmp.Compare(c, least), cmp.Compare(next.request.Nodes, l.request.Nodes)) < 0 {
@@ -210,6 +226,17 @@ func (s *Scheduler) next() *Lease {
 		}
 	}
 	return next
+}
+
+// backlog returns the number of Exclusive requests that wait for a cluster with this key.
+func (s *Scheduler) backlog(key string) int {
+	n := 0
+	for _, l := range s.waiting {
+		if l.request.Mode == Exclusive && l.request.Key == key {
+			n++
+		}
+	}
+	return n
 }
 
 // nested reports whether the test or a parent holds a lease that counts towards the limits.

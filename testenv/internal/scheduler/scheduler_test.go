@@ -31,7 +31,9 @@ type fixture struct {
 
 func inBubble(t *testing.T, test func(t *testing.T, f fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		test(t, fixture{New(func() Limits { return Limits{Exclusive: 3, CPUs: 2, IdleNodes: 4, IdleTime: time.Minute} }), t})
+		test(t, fixture{New(func() Limits {
+			return Limits{Exclusive: 3, Dedicated: 3, CPUs: 2, Patience: 10 * time.Second, IdleNodes: 4, IdleTime: time.Minute}
+		}), t})
 	})
 }
 
@@ -159,6 +161,20 @@ func TestClusterThatIsReleasedMeanwhileIsNotStartedTwice(t *testing.T) {
 		second.Discard()
 		require.Nil(t, second.Cluster())
 	})
+}
+
+func TestSecondClusterStartsOnlyAfterALongWaitOrForALongQueue(t *testing.T) {
+	for waiting, want := range map[int]time.Duration{1: 30 * time.Second, 4: 0} {
+		inBubble(t, func(t *testing.T, f fixture) {
+			f.hold(exclusive("A", "kafka", 3))
+			began, second := time.Now(), f.ask(exclusive("B", "kafka", 3))
+			for i := range waiting - 1 {
+				f.ask(exclusive(fmt.Sprint(i), "kafka", 3))
+			}
+			require.Nil(t, (<-second).Cluster())
+			require.Equal(t, want, time.Since(began))
+		})
+	}
 }
 
 func TestIdleClusterStopsOnceNoTestWaitsForIt(t *testing.T) {

@@ -1,0 +1,7 @@
+// Package hooks gives the conformance suites access to parts of package testenv that are not public.
+// Package testenv sets the variables when it is initialized.
+package hooks
+
+// ShareSecured declares that the case of a *testenv.Env changes no credentials or certificates. If
+// the case is Concurrent, it then shares even a cluster with TLS or authentication.
+var ShareSecured func(env any)
