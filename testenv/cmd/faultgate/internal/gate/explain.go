@@ -12,8 +12,8 @@ func (c *Comparison) Title() string {
 	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
 }
 
-// Notes returns a line for each untested client and for the libraries under each wrapper.
-func (c *Comparison) Notes() []string {
+// Remarks returns a line for each untested client and for the libraries under each wrapper.
+func (c *Comparison) Remarks() []string {
 	var lines []string
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))

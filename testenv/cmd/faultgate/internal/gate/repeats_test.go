@@ -133,10 +133,10 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 		c, _ := settle(".", head)
 		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
 		require.Equal(t, want, c.ExitCode())
-		for _, text := range []string{strings.Join(c.Notes(), "\n"), c.Closing()} {
+		for _, text := range []string{strings.Join(c.Remarks(), "\n"), c.Closing()} {
 			require.Contains(t, text, "not tested: sarama v1.0.0 to v1.1.0")
 		}
-		require.Contains(t, strings.Join(c.Notes(), "\n"), "too old")
+		require.Contains(t, strings.Join(c.Remarks(), "\n"), "too old")
 	}
 }
 

@@ -47,7 +47,7 @@ func ComparisonMarkdown(c *gate.Comparison) string {
 
 // Notes returns the lines of a comparison that are not part of a failure.
 func Notes(c *gate.Comparison) []string {
-	notes, labels := c.Notes(), map[string][]string{}
+	notes, labels := c.Remarks(), map[string][]string{}
 	for _, ch := range c.Changes {
 		if name, _, is := sweep.SplitCase(ch.Case); is {
 			labels[name] = append(labels[name], string(ch.Label()))
