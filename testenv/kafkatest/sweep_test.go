@@ -1,0 +1,80 @@
+package kafkatest_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/kafkatest"
+)
+
+// handlesErrors returns a producer whose library does not retry. handle decides what an error means.
+func handlesErrors(handle func(err error, resend func() error) error) func(kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+		c, err := kgo.NewClient(options(at, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))...)
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(ctx context.Context, topic string, values ...string) error {
+			send := func() error { return sendWith(c)(ctx, topic, values...) }
+			return handle(send(), send)
+		}, c.Close, nil
+	}
+}
+
+// The loss shows that the broker has not applied a rejected request, and the duplicates that it has
+// applied one whose response was replaced. A trial fails if its listed failure does not occur.
+func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
+	startsBrokers(t)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("faulty clients are not cases")
+	}
+	t.Parallel()
+	produce := handlesErrors(func(err error, resend func() error) error {
+		switch {
+		case errors.Is(err, kerr.NotEnoughReplicas):
+			return nil
+		case errors.Is(err, kerr.RequestTimedOut):
+			return resend()
+		}
+		return err
+	})
+	var running sync.WaitGroup
+	defer running.Wait()
+	for trial, check := range map[string]string{
+		"run.produce.not-enough-replicas.once-one-partition":                                   "topic/no-loss",
+		"run.produce.applied-request-timed-out.once":                                           "topic/no-duplicates",
+		"run.produce.kafka-storage-error.once_recovery.produce.applied-request-timed-out.once": "topic/no-duplicates",
+	} {
+		running.Go(func() {
+			reported := &verdictOf{}
+			t.Run(trial, func(t *testing.T) {
+				reported.TB = t
+				kafkatest.Trial(reported, kafkatest.Client{
+					Client: franzGo, Name: "faulty", Produce: produce,
+					KnownBad: map[string][]testenv.Combination{trial: {{Check: check, Open: "on purpose"}}},
+				}, trial)
+			})
+			if reported.TB != nil && reported.atFault != "client" {
+				t.Errorf("%s: at fault is %q, not the client", trial, reported.atFault)
+			}
+		})
+	}
+}
+
+type verdictOf struct {
+	testing.TB
+	atFault string
+}
+
+func (v *verdictOf) Attr(key, value string) {
+	if key == "at_fault" {
+		v.atFault = value
+	}
+}
