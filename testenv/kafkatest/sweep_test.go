@@ -6,6 +6,7 @@ import (
 	"os"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,7 +24,12 @@ func handlesErrors(handle func(err error, resend func() error) error) func(kafka
 		}
 		return func(ctx context.Context, topic string, values ...string) error {
 			send := func() error { return sendWith(c)(ctx, topic, values...) }
-			return handle(send(), send)
+			return handle(send(), func() error {
+				for send() != nil && ctx.Err() == nil {
+					<-time.After(100 * time.Millisecond)
+				}
+				return ctx.Err()
+			})
 		}, c.Close, nil
 	}
 }
@@ -40,10 +46,10 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 		switch {
 		case errors.Is(err, kerr.NotEnoughReplicas):
 			return nil
-		case errors.Is(err, kerr.RequestTimedOut):
+		case err != nil:
 			return resend()
 		}
-		return err
+		return nil
 	})
 	var running sync.WaitGroup
 	defer running.Wait()
