@@ -2,8 +2,6 @@ package kafkatest_test
 
 import (
 	"context"
-	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,74 +14,66 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// control is a mistake that wrappers are known for, and the claim that finds it.
-type control struct {
-	mistake string
-	client  kafkatest.Client // with the functions that are wrong
-	claim   string
-	fails   string // the wait
-}
-
-// controls has one for each claim. The first three are always run, the others in the profile
-// "full".
-var controls = []control{
-	{"asks the leader alone", kafkatest.Client{Produce: produceToLeader}, "followers-hang", "no record is acknowledged"},
-	{"ends at the first error", kafkatest.Client{Consume: consumeUntilError}, "coordinator-paused", "the same member reads on"},
-	{"commits first", kafkatest.Client{Consume: consumeCommitted}, "handler-hangs", "neither this record nor a later one is committed"},
-
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "leader-killed", "records are acknowledged at the next leader"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "all-brokers-down", "the same producer sends again"},
-	{"ignores errors", kafkatest.Client{Produce: produceWithoutErrors}, "all-brokers-down", "no record is acknowledged while all brokers are down"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "connections-closed", "the same producer sends on"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "connections-reset", "the same producer sends on"},
-	{"panics", kafkatest.Client{Produce: produceOrPanic}, "connections-reset", "the same producer sends on"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "bad-name", "records to orders are acknowledged"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "rolling-restart", "records are acknowledged"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "rolling-upgrade", "records are acknowledged"},
-	{"connects for each call", kafkatest.Client{Produce: produceAlone}, "bootstrap-cut", "records are acknowledged without that broker"},
-	{"waits for ever", kafkatest.Client{Produce: producePatiently}, "connections-silent", "the same producer sends on"},
-	{"asks the leader alone", kafkatest.Client{Produce: produceToLeader}, "callers-give-up", "no record is acknowledged"},
-	{"gives up", kafkatest.Client{Produce: produceUntilError}, "callers-give-up", "records are acknowledged when the follower goes on"},
-	{"waits for 150 ms", kafkatest.Client{Produce: produceImpatiently}, "slow-network", "records are acknowledged"},
-	{"sends again", kafkatest.Client{Produce: produceRepeatedly}, "responses-lost", "what was acknowledged of orders is stored once and in order"},
-	{"begins at the start", kafkatest.Client{Consume: consumeFromStart}, "member-killed", "no record was read again that was committed"},
-	{"ignores errors", kafkatest.Client{Consume: consumeWithoutErrors}, "topic-recreated", "the same member reads the new topic"},
-	{"has no transactions", kafkatest.Client{Transact: pretendToTransact}, "transactions-killed", "each transaction is visible as a whole or not at all"},
-}
-
+// Each client has a mistake that wrappers are known for. Its failure is listed only by the released text
+// of a wait, so this also tests the aliases.
 func TestWrongClientsAreFound(t *testing.T) {
 	startsBrokers(t)
-	run := controls[:3]
-	if os.Getenv("BROKERFAULT_PROFILE") == "full" {
-		run = controls
-	}
-	for _, wrong := range run {
-		t.Run(wrong.mistake+", "+wrong.claim, func(t *testing.T) {
-			c := wrong.client
-			c.Client, c.Name = franzGo, strings.ReplaceAll(wrong.mistake, " ", "-")
-			if c.Produce == nil {
-				c.Produce = produce
-			}
-			if c.Consume == nil {
-				c.Consume = consume
-			}
-			says := ""
-			if wrong.mistake == "sends again" {
-				says = "set Client.Repeats"
-			}
-			kafkatest.CheckControl(t, c, claimstest.Control{Claim: wrong.claim, Fails: wrong.fails, Says: says})
-		})
-	}
+	type client = kafkatest.Client
+	const isStored = "what was acknowledged of orders is stored once and in order"
+	givesUp, acksEarly := client{Produce: produceUntilError, Repeats: true}, client{Produce: produceToLeader, Repeats: true}
+	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
+		{Claim: "followers-hang", Name: "acks-early", Client: acksEarly, Waits: waits("no record is acknowledged")},
+		{Claim: "handler-hangs", Name: "commits-first", Client: client{Consume: consumeCommitted}, Waits: waits("neither this record nor a later one is committed")},
+		{Claim: "responses-lost", Name: "not-idempotent", Client: client{Produce: produceRepeatedly}, Waits: waits(isStored)},
+		{Claim: "member-killed", Name: "from-start", Client: client{Consume: consumeFromStart}, Waits: waits("no record was read again that was committed")},
+		{Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections}, Waits: waits("no record has failed"), Warns: []string{"producer/stops-failing"}},
+
+		{Full: true, Claim: "leader-killed", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged at the next leader")},
+		{Full: true, Claim: "all-brokers-down", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends again")},
+		{Full: true, Claim: "all-brokers-down", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Waits: waits("no record is acknowledged while all brokers are down", isStored)},
+		{Full: true, Claim: "connections-closed", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends on")},
+		{Full: true, Claim: "connections-reset", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends on")},
+		{Full: true, Claim: "bad-name", Name: "gives-up", Client: givesUp, Waits: waits("records to orders are acknowledged")},
+		{Full: true, Claim: "rolling-restart", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged")},
+		{Full: true, Claim: "rolling-upgrade", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged")},
+		{Full: true, Claim: "bootstrap-cut", Name: "connects-for-each-call", Client: client{Produce: produceAlone}, Waits: waits("records are acknowledged without that broker")},
+		{Full: true, Claim: "connections-silent", Name: "waits-forever", Client: client{Produce: producePatiently}, Waits: waits("the same producer sends on")},
+		{Full: true, Claim: "callers-give-up", Name: "acks-early", Client: acksEarly, Waits: waits("no record is acknowledged")},
+		{Full: true, Claim: "callers-give-up", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged when the follower goes on")},
+		{Full: true, Claim: "slow-network", Name: "impatient", Client: client{Produce: produceImpatiently}, Waits: waits("records are acknowledged")},
+		{Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors}, Waits: waits("the same member reads the new topic")},
+		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Waits: waits("its group commits through the broker that takes over")},
+		{Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact}, Waits: waits("each transaction is visible as a whole or not at all")},
+	})
 }
+
+func waits(texts ...string) []string { return texts }
 
 func TestKnownStallOfTheConsumerDoesNotHideLoss(t *testing.T) {
 	startsBrokers(t)
 	c := kafkatest.Client{Client: franzGo, Name: "stalls-and-drops", Produce: produceWithGap, Consume: consumeUntilError}
 	kafkatest.CheckControl(t, c, claimstest.Control{
-		Claim: "coordinator-paused",
-		Known: []testenv.Combination{{Fails: "the same member reads on", Open: "on purpose"}},
-		Fails: "what was acknowledged of orders is stored once and in order", Says: "acknowledged but lost",
+		Claim: "coordinator-paused", Known: []testenv.Combination{{Fails: "the same member reads on", Open: "on purpose"}},
+		Fails: "every acknowledged record is stored",
 	})
+}
+
+func TestPanicOfSendBlamesTheClient(t *testing.T) {
+	startsBrokers(t)
+	c := kafkatest.Client{Client: franzGo, Name: "panics", Produce: produceOrPanic}
+	kafkatest.CheckControl(t, c, claimstest.Control{Claim: "connections-reset", Fails: "every caller's records are acknowledged", Says: "panic"})
+}
+
+func consumePatiently(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.RequestTimeoutOverhead(10*time.Minute))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		handleAll(c.PollFetches(ctx).Records(), handle)
+	}
+	return ctx.Err()
 }
 
 // produceWithGap acknowledges its tenth call without sending it.

@@ -5,23 +5,35 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-// driver is the reference client of the shared claims.
+// driver is the reference client for one topic and one group.
 type driver struct {
 	*scene
 	topic, group string
-	reference    *kgo.Client
-	transactor   *kgo.Client // made on first use
-	moves        int
+	reference    *reference.Client
+	// pinned has the replicas of every partition. Nil spreads the leaders, shifted by moves.
+	pinned []int
+	moves  int
+	// consumerSeed is the broker whose address the consumer gets first. With oneSeed, the producer gets only that of broker 1.
+	consumerSeed int
+	oneSeed      bool
+	// assignor is the latest one that the group was seen to use.
+	assignor string
+	// send is that of the client's latest producer.
+	send atomic.Pointer[Send]
+	// requested lists the topics that the client has asked for. It is nil unless the client is slow to start.
+	requested    func() []string
+	watchedSince time.Time
 }
 
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
@@ -32,7 +44,12 @@ func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.to
 func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
 
 // placement returns the replicas of a partition, its leader first.
-func (d *driver) placement(partition int) []int { return d.replicas(d.next(partition + d.moves)) }
+func (d *driver) placement(partition int) []int {
+	if d.pinned != nil {
+		return d.pinned
+	}
+	return d.replicas(d.next(partition + d.moves))
+}
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	all := make([][]int, partitions)
@@ -42,59 +59,45 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	return d.kafka.CreateTopicOn(ctx, d.topic, all...)
 }
 
-func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	return d.reference.ProduceSync(ctx, d.records(d.topic, partition, values)...).FirstErr()
-}
-
-func (d *driver) Read(ctx context.Context, partition int, last string) (records []conformance.Record, err error) {
-	c, err := d.other(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{d.topic: {int32(partition): kgo.NewOffset().AtStart()}}), kgo.FetchMaxWait(100*time.Millisecond))
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	for !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
-		fetches := c.PollFetches(ctx)
-		if err := errors.Join(fetches.Err(), ctx.Err()); err != nil {
-			return nil, err
+// records returns values as the client under test would store them.
+func (d *driver) records(values []string) []reference.Record {
+	records := make([]reference.Record, len(values))
+	for i, v := range values {
+		if records[i].Value = d.client.form().Stored(v); d.client.Key != nil {
+			records[i].Key = []byte(d.client.Key(v))
 		}
-		fetches.EachRecord(func(r *kgo.Record) {
-			records = append(records, conformance.Record{Offset: r.Offset, Value: d.client.form().Value(r.Value)})
-		})
 	}
-	return records, nil
+	return records
 }
 
-func upTo(n int) []int32 {
-	all := make([]int32, n)
-	for i := range all {
-		all[i] = int32(i)
-	}
-	return all
-}
-
-func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	return committedOffsets(ctx, d.reference, d.group, d.topic, partitions)
-}
-
-func (d *driver) Members(ctx context.Context) (int, error) {
-	ids, err := memberIDs(ctx, d.reference, d.group)
-	return len(ids), err
-}
-
-func (d *driver) Evict(ctx context.Context) error {
-	ids, err := memberIDs(ctx, d.reference, d.group)
-	for _, id := range ids {
-		request := kmsg.NewPtrLeaveGroupRequest()
-		request.Group, request.MemberID, request.Members = d.group, id, []kmsg.LeaveGroupRequestMember{{MemberID: id}}
-		// If the coordinator rejects it, the member has left already or will time out.
-		if _, err := request.RequestWith(ctx, d.reference); err != nil {
+func (d *driver) Append(ctx context.Context, partition int, values []string) error {
+	// A batch must stay below the broker's size limit, however the client encodes values.
+	for batch := range slices.Chunk(d.records(values), 500) {
+		if _, err := d.reference.Append(ctx, d.topic, partition, batch); err != nil {
 			return err
 		}
 	}
-	if errors.Is(err, kerr.GroupIDNotFound) { // a group of KIP-848
-		return nil
+	return nil
+}
+
+func (d *driver) Read(ctx context.Context, partition int, last string) (records []conformance.Record, err error) {
+	markerWait := 15 * time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		markerWait = min(markerWait, time.Until(deadline)/4)
 	}
-	return err
+	all, err := d.reference.Read(ctx, d.topic, partition, markerWait)
+	for _, r := range all {
+		records = append(records, conformance.Record{Offset: r.Offset, Value: d.client.form().Value(r.Value)})
+	}
+	// The high watermark of a new leader may lag.
+	if err == nil && !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
+		err = fmt.Errorf("record %s is not readable", last)
+	}
+	return records, err
+}
+
+func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	return d.reference.Committed(ctx, d.group, d.topic, partitions)
 }
 
 func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
@@ -128,17 +131,13 @@ func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 	return testenv.Fault{
 		Name: "every partition gets another leader",
 		Apply: func(ctx context.Context) error {
-			response, err := reorder.RequestWith(ctx, d.reference)
-			if err != nil {
-				return err
-			}
-			return kerr.ErrorForCode(response.ErrorCode)
+			return reference.Admin(ctx, d.reference, reorder, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
 		},
 		// An election has no effect until the reassignment is complete, so it is repeated.
 		Bites: func(ctx context.Context) error {
 			elect := kmsg.NewPtrElectLeadersRequest()
-			elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: d.topic, Partitions: upTo(partitions)}}
-			if _, err := elect.RequestWith(ctx, d.reference); err != nil {
+			elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: d.topic, Partitions: reference.UpTo(partitions)}}
+			if err := reference.Admin(ctx, d.reference, elect, func(kmsg.Response) error { return nil }); err != nil {
 				return err
 			}
 			for p := range partitions {
@@ -156,32 +155,20 @@ func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 func (d *driver) Grow(ctx context.Context, partitions int) error {
 	request := kmsg.NewPtrCreatePartitionsRequest()
 	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: d.topic, Count: int32(partitions)}}
-	response, err := request.RequestWith(ctx, d.reference)
-	if err != nil {
+	return reference.Admin(ctx, d.reference, request, func(r *kmsg.CreatePartitionsResponse) (err error) {
+		for _, t := range r.Topics {
+			if t.ErrorCode != kerr.InvalidPartitions.Code { // an earlier attempt has succeeded
+				err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
+			}
+		}
 		return err
-	}
-	for _, t := range response.Topics {
-		err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
-	}
-	return err
+	})
 }
 
-func (d *driver) Transact(ctx context.Context, byPartition [][]string, commit bool) (err error) {
-	if d.transactor == nil {
-		if d.transactor, err = d.other(kgo.TransactionalID(d.topic)); err != nil {
-			return err
-		}
-		d.env.CloseAtEnd("the transactional reference client", d.transactor.Close)
-	}
-	if err := d.transactor.BeginTransaction(); err != nil {
-		return err
-	}
-	var records []*kgo.Record
+func (d *driver) Transact(ctx context.Context, byPartition [][]string, commit bool) error {
+	records := make([][]reference.Record, len(byPartition))
 	for p, values := range byPartition {
-		records = append(records, d.records(d.topic, p, values)...)
+		records[p] = d.records(values)
 	}
-	if err := d.transactor.ProduceSync(ctx, records...).FirstErr(); err != nil {
-		return err
-	}
-	return d.transactor.EndTransaction(ctx, kgo.TransactionEndTry(commit))
+	return d.reference.Transact(ctx, d.topic, records, commit)
 }

@@ -51,6 +51,9 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "close-during-outage", Name: "waits-for-broker", Client: client{Consume: consumeThenPing}, Warns: ids("consumer/closes")},
 		{Claim: "members-change", Name: "idle-second", Client: client{Consume: consumeExceptSecond()}, Warns: ids("consumer/shares")},
 
+		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
+		{Full: true, Claim: "endless-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "quota-exceeded", Name: "gives-up", Client: client{Produce: produceUntilThrottled}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "long-outage", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "repeated-outages", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "partitions-move", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
@@ -100,6 +103,28 @@ func produceWithRejections(at kafkatest.Cluster) (kafkatest.Send, func(), error)
 	return func(ctx context.Context, topic string, values ...string) error {
 		if calls.Add(1)%3 == 0 {
 			return errors.New("rejected")
+		}
+		return send(ctx, topic, values...)
+	}, stop, err
+}
+
+// produceWithPileUp starts a goroutine for each lost connection. They end when the producer is closed.
+func produceWithPileUp(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	closed := make(chan struct{})
+	send, stop, err := produceWith(at, kgo.WithHooks(onDisconnect(func() { go func() { <-closed }() })))
+	return send, func() { stop(); close(closed) }, err
+}
+
+type throttled struct{ atomic.Bool }
+
+func (t *throttled) OnBrokerThrottle(kgo.BrokerMetadata, time.Duration, bool) { t.Store(true) }
+
+func produceUntilThrottled(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var was throttled
+	send, stop, err := produceWith(at, kgo.WithHooks(&was))
+	return func(ctx context.Context, topic string, values ...string) error {
+		if was.Load() {
+			return errors.New("throttled")
 		}
 		return send(ctx, topic, values...)
 	}, stop, err

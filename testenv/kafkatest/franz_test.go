@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
@@ -32,19 +33,28 @@ func startsBrokers(t *testing.T) {
 
 func TestFranzGo(t *testing.T) {
 	startsBrokers(t)
-	kafkatest.Test(t, kafkatest.Client{
+	kafkatest.Test(t, adapter())
+}
+
+func TestFranzGoSweep(t *testing.T) {
+	startsBrokers(t)
+	kafkatest.Sweep(t, adapter(), "start.offset-fetch.not-coordinator.once", "run.produce.applied-request-timed-out.once")
+}
+
+func adapter() kafkatest.Client {
+	return kafkatest.Client{
 		Client: franzGo, Produce: produce, Consume: consume, TryConsume: tryConsume, Transact: transact,
 		Strict: true, ReadCommitted: true,
 		KnownBad: map[string][]testenv.Combination{
 			"callers-give-up": {{
-				Client: "v1.20.6", Check: "topic/stored", Symptom: testenv.Loss,
+				Client: "v1.20.6", Check: "topic/no-loss", Symptom: testenv.Loss,
 				Fails:    "what was acknowledged of orders is stored once and in order",
 				Evidence: "5 records were acknowledged and are not stored: they have the sequence numbers of records that callers had given up, so the broker drops them as repeated",
 			}},
 			"coordinator-hangs": {waitsForCoordinator("v1.22.3"), waitsForCoordinator("v1.22.4")},
 		},
 		KnownGood: map[string][]testenv.Combination{"callers-give-up": {{Client: "v1.20.7"}}},
-	})
+	}
 }
 
 // waitsForCoordinator describes an open bug as seen with a version.
@@ -67,6 +77,12 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 		all = append(all, kgo.MaxVersions(kversion.V0_8_2()))
 	case at.Before(0, 10):
 		all = append(all, kgo.MaxVersions(kversion.V0_9_0()))
+	}
+	if at.TLS != nil {
+		all = append(all, kgo.DialTLSConfig(at.TLS))
+	}
+	if at.SASL == "SCRAM-SHA-512" {
+		all = append(all, kgo.SASL(scram.Auth{User: at.User, Pass: at.Password}.AsSha512Mechanism()))
 	}
 	return append(all, more...)
 }
@@ -109,6 +125,11 @@ func transact(at kafkatest.Cluster, id string) (kafkatest.Transactions, error) {
 }
 
 func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	return tryConsume(ctx, at, group, topic, func(value string) error { handle(value); return nil })
+}
+
+// tryConsume retries a record until it is handled. The client commits a batch only after the next poll.
+func tryConsume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
 	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)
 	if err != nil {
@@ -117,19 +138,19 @@ func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, han
 	defer c.Close()
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
-		fetches.EachRecord(func(r *kgo.Record) { handle(string(r.Value)) })
+		for _, r := range fetches.Records() {
+			for handle(string(r.Value)) != nil {
+				if <-time.After(100 * time.Millisecond); ctx.Err() != nil {
+					return ctx.Err()
+				}
+			}
+		}
 		findNewTopic(c, fetches, topic)
 	}
-	return ctx.Err()
-}
-
-// tryConsume retries a record until it is handled. The client commits a batch only after the next poll.
-func tryConsume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
-	return consume(ctx, at, group, topic, func(value string) {
-		for ctx.Err() == nil && handle(value) != nil {
-			<-time.After(100 * time.Millisecond)
-		}
-	})
+	// The last batch is handled, and no poll follows it.
+	final, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	return errors.Join(ctx.Err(), c.CommitUncommittedOffsets(final))
 }
 
 // findNewTopic resumes consuming a topic that was deleted and recreated. The client only reports an error.

@@ -34,6 +34,3 @@ func (c Client) guarded() Client {
 
 // form is how the client stores values.
 func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
-
-// reorders reports whether the consumer may change the order within a partition.
-func (c Client) reorders() bool { return c.AnyOrder || c.Key != nil }

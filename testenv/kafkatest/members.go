@@ -1,194 +1,91 @@
 package kafkatest
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"strconv"
-	"strings"
-	"sync"
+	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
-	"github.com/brokerfault/brokerfault/testenv/ledger"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-var memberKilled = claim{
-	Claim: claims.Claim{
-		Name:       "member-killed",
-		Concurrent: true,
-		Text:       "when another member of the group is killed, the same member takes over its partition within 45 s; it reads each record, and none again that was committed",
-	},
-	needs: consumer,
-	spec:  threeBrokers,
-	test: func(s *scene) {
-		coordinator := s.coordinatorOfGroups()
-		if s.kafka.Before(2, 3) {
-			s.env.Unsupported("Kafka %s has no static members, which end without leaving the group", s.kafka.Version())
-		}
-		g := s.group(s.next(coordinator))
-		s.consumes(s.at("consumer", 1), g.name, g.topic, g.handle, g.ended, g.reads)
-		other, err := s.other(kgo.ConsumerGroup(g.name), kgo.ConsumeTopics(g.topic), kgo.DisableAutoCommit(),
-			kgo.InstanceID("other"), kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(500*time.Millisecond),
-			// What the client under test may ask for.
-			kgo.Balancers(kgo.CooperativeStickyBalancer(), kgo.StickyBalancer(), kgo.RangeBalancer(), kgo.RoundRobinBalancer()))
-		s.require(err)
-		ctx, kill := context.WithCancel(s.env.Context())
-		defer kill()
-		killed := make(chan struct{})
-		s.env.Go(func(context.Context) {
-			defer close(killed)
-			g.consume(ctx, other)
-			other.Close() // a static member does not leave its group
-		})
-		s.env.Within("another member joins, reads and commits", 30*time.Second, g.isShared)
-		s.env.Witness("a member of a fresh group reads both partitions", s.freshReadsBoth(g))
-		s.env.Inject(testenv.Fault{
-			Name:  "the other member is killed",
-			Apply: func(context.Context) error { kill(); <-killed; g.killed(); return nil },
-			Bites: s.withOther(func(ctx context.Context, c *kgo.Client) error { return hasMembers(ctx, c, g.name, 2) }),
-		})
-		for _, p := range g.partitions {
-			s.env.Named("consumer/resumes", "producer").Recovers("the same member reads "+p.sent.Name(), p.received.Budget(s.env, 45*time.Second), p.received.GoesOn())
-		}
-		for _, p := range g.partitions {
-			s.env.Named("producer/returns").Check("the last call for "+p.sent.Name()+" returns", p.sent.Stop)
-			s.env.Named("consumer/complete").Within("each record of "+p.sent.Name()+" was read", p.received.Budget(s.env, 30*time.Second), p.received.HasAll(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: s.client.reorders()}))
-		}
-		s.env.Named("consumer/no-replay").Check("no record was read again that was committed", g.repeatsNothing)
-	},
+func (d *driver) Members(ctx context.Context) (int, error) {
+	g, err := d.reference.Describe(ctx, d.group)
+	return len(g.Members), err
 }
 
-// group is a consumer group of two members, with a partition for each.
-type group struct {
-	name, topic string
-	form        traffic.Form
-	partitions  []*partition
-
-	lock     sync.Mutex
-	isKilled bool  // the other member
-	repeated error // a record that was read again although it was committed
-}
-
-type partition struct {
-	sent      *traffic.Stream
-	received  *traffic.Receiver // of both members
-	committed int               // the highest number that the other member has committed
-}
-
-// group makes a topic of two partitions, which the harness sends to, and names a group.
-func (s *scene) group(leader int) *group {
-	s.t.Helper()
-	g := &group{name: s.env.UniqueName("group"), topic: s.env.UniqueName("orders"), form: s.client.form()}
-	s.require(s.kafka.CreateTopicOn(s.env.Context(), g.topic, s.replicas(leader), s.replicas(leader)))
-	c, err := s.other()
-	s.require(err)
-	s.env.CloseAtEnd("the producer", c.Close)
-	for i := range int32(2) {
-		sent := traffic.Start(s.env, fmt.Sprintf("partition %d", i), func(ctx context.Context, values ...string) error {
-			records := make([]*kgo.Record, len(values))
-			for n, v := range values {
-				records[n] = &kgo.Record{Topic: g.topic, Partition: i, Value: s.client.form().Stored(fmt.Sprintf("%d/%s", i, v))}
-			}
-			return c.ProduceSync(ctx, records...).FirstErr()
-		})
-		p := &partition{sent: sent, received: sent.Receiver()}
-		sent.WaitFor(p.received)
-		g.partitions = append(g.partitions, p)
+func (d *driver) Evict(ctx context.Context) error {
+	g, err := d.reference.Describe(ctx, d.group)
+	for _, id := range g.Members {
+		err = errors.Join(err, d.reference.Remove(ctx, d.group, id))
 	}
-	return g
+	return err
 }
 
-// freshReadsBoth is the probe "a member of a fresh group reads both partitions".
-func (s *scene) freshReadsBoth(g *group) testenv.Probe {
-	return func(ctx context.Context) error {
-		came := map[*partition]bool{}
-		return s.freshConsumes(g.topic, func(value string) {
-			p, _ := g.of(value)
-			came[p] = true
-		}, func(context.Context) error {
-			if len(came) < len(g.partitions) {
-				return fmt.Errorf("records of %d partitions have come", len(came))
+// newMember returns a reference member with the assignor of the client's group.
+func (d *driver) newMember() *reference.Member {
+	g, err := d.reference.Describe(d.env.Context(), d.group)
+	d.require(err)
+	d.assignor = cmp.Or(g.Assignor, d.assignor, "range")
+	return &reference.Member{Client: d.reference, Group: d.group, Topic: d.topic, Assignor: d.assignor}
+}
+
+// killMember has a reference member take a partition, commit it, and end without leaving the group.
+func (d *driver) killMember(r *conformance.Run) {
+	m := d.newMember()
+	var assigned []int32
+	r.Within("consumer/shares", "another member joins, reads and commits", 90*time.Second, func(ctx context.Context) (err error) {
+		if m.ID == "" || m.Heartbeat(ctx) != nil {
+			if assigned, err = nil, m.Join(ctx); err == nil {
+				assigned, err = m.Sync(ctx)
 			}
+		}
+		if len(assigned) == 0 { // a cooperative assignor needs a second rebalance
+			return cmp.Or(err, errors.New("it has no partition"))
+		}
+		// A late commit of the previous owner would overwrite that of the member.
+		<-time.After(1500 * time.Millisecond)
+		return r.HandleElsewhere(ctx, int(assigned[0]), func(offset int64) error { return m.Commit(ctx, assigned[0], offset) })
+	})
+	r.Inject(testenv.Fault{Name: "the other member is killed", Apply: func(context.Context) error { return nil }, Bites: func(ctx context.Context) error {
+		g, err := d.reference.Describe(ctx, d.group)
+		if err == nil && !slices.Contains(g.Members, m.ID) {
+			err = errors.New("it is not in the group")
+		}
+		return err
+	}})
+}
+
+// Churn has a reference member start the next rebalance as soon as all have joined, as members that
+// keep restarting do.
+func (d *driver) Churn() testenv.Fault {
+	m, done := d.newMember(), make(chan struct{})
+	churning, stop := context.WithCancel(d.env.Context())
+	return testenv.Fault{
+		Name: "the group keeps rebalancing",
+		Apply: func(context.Context) error {
+			go func() {
+				defer close(done)
+				for ; churning.Err() == nil; <-time.After(50 * time.Millisecond) {
+					_ = m.Join(churning) // the proof fails if it never joins
+				}
+			}()
 			return nil
-		})(ctx)
+		},
+		Bites: func(ctx context.Context) error {
+			n, err := d.Members(ctx)
+			if err == nil && n < 2 {
+				err = errors.New("the group has no second member")
+			}
+			return err
+		},
+		Heal: func(ctx context.Context) error {
+			stop()
+			<-done
+			return d.reference.Remove(ctx, d.group, m.ID)
+		},
 	}
-}
-
-// handle is what the client under test calls.
-func (g *group) handle(value string) {
-	p, number := g.of(value)
-	p.received.Handle(strconv.Itoa(number))
-	g.lock.Lock()
-	defer g.lock.Unlock()
-	if g.isKilled && number <= p.committed && g.repeated == nil {
-		g.repeated = fmt.Errorf("record %d of %s was read again, and up to %d were committed", number, p.sent.Name(), p.committed)
-	}
-}
-
-// ended notes that the client under test has returned.
-func (g *group) ended(err error) {
-	for _, p := range g.partitions {
-		p.received.Ended("Consume", err)
-	}
-}
-
-// reads is the probe "records of both partitions have come".
-func (g *group) reads(ctx context.Context) error {
-	return errors.Join(g.partitions[0].received.Reads()(ctx), g.partitions[1].received.Reads()(ctx))
-}
-
-func (g *group) of(value string) (*partition, int) {
-	i, number, _ := strings.Cut(value, "/")
-	n, _ := strconv.Atoi(number)
-	if i == "1" {
-		return g.partitions[1], n
-	}
-	return g.partitions[0], n
-}
-
-// consume is the other member.
-func (g *group) consume(ctx context.Context, c *kgo.Client) {
-	for ctx.Err() == nil {
-		records := c.PollFetches(ctx).Records()
-		for _, r := range records {
-			p, number := g.of(g.form.Value(r.Value))
-			p.received.Handle(strconv.Itoa(number))
-		}
-		if len(records) == 0 || c.CommitRecords(ctx, records...) != nil {
-			continue
-		}
-		g.lock.Lock()
-		for _, r := range records {
-			p, number := g.of(g.form.Value(r.Value))
-			p.committed = max(p.committed, number)
-		}
-		g.lock.Unlock()
-	}
-}
-
-// isShared is the probe "the other member has committed".
-func (g *group) isShared(context.Context) error {
-	g.lock.Lock()
-	defer g.lock.Unlock()
-	if g.partitions[0].committed+g.partitions[1].committed == 0 {
-		return errors.New("it has committed nothing")
-	}
-	return nil
-}
-
-func (g *group) killed() {
-	g.lock.Lock()
-	defer g.lock.Unlock()
-	g.isKilled = true
-}
-
-func (g *group) repeatsNothing(context.Context) error {
-	g.lock.Lock()
-	defer g.lock.Unlock()
-	return testenv.WithSymptom(testenv.Duplicates, g.repeated)
 }

@@ -29,10 +29,3 @@ func TestClaimNeedsThePartThatItIsAbout(t *testing.T) {
 		require.Equal(t, test.want, test.client.lacks(test.needed))
 	}
 }
-
-func TestTransactionIsVisibleAsAWhole(t *testing.T) {
-	p := &transactor{batches: [][]string{{"1", "2"}, {"3", "4"}, {"5", "6"}}}
-	require.NoError(t, p.atomic([]string{"1", "2", "end", "5", "6"}))
-	require.ErrorContains(t, p.atomic([]string{"1", "2", "4"}), "of the transaction with 3, 4, 3 are not visible")
-	require.ErrorContains(t, p.atomic([]string{"1", abortedValue, "2"}), "aborted transaction")
-}

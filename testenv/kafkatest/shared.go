@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
 // sharedClaims returns the claims of the conformance engine.
@@ -22,17 +22,14 @@ func sharedClaims() (shared []claim) {
 		case conformance.ReadCommitted:
 			needs = readCommitted
 		}
-		shared = append(shared, claim{Claim: c.Listed(), needs: needs, spec: threeBrokers, test: func(s *scene) {
-			d := s.newDriver(c.Uses)
-			c.Test(s.t, s.env, d, d.bind(c.Uses))
-		}})
+		shared = append(shared, claim{Claim: c.Listed(), needs: needs, uses: c.Uses, spec: threeBrokers, steps: append(steps{since(1, 0)}, c.Steps...)})
 	}
 	return shared
 }
 
 // Withstand runs the workload and all checks of the shared claims around a fault of your own, in a case
 // of your own. fault gets the name of the topic, which has three partitions. The fault is healed when it
-// has lasted for the duration. The broker must not require TLS or authentication. Of the client, only
+// has lasted for the duration. Client.Security must be that of the broker. Of the client, only
 // the functions and promises are used: the [testenv.Case] has the name and the known failures.
 func Withstand(t testing.TB, env *testenv.Env, k *testenv.Kafka, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
 	t.Helper()
@@ -43,21 +40,29 @@ func Withstand(t testing.TB, env *testenv.Env, k *testenv.Kafka, c Client, lasts
 
 func (s *scene) newDriver(uses conformance.Feature) *driver {
 	s.t.Helper()
-	if s.kafka.Before(1, 0) || uses == conformance.LeaderMoves && s.kafka.Before(2, 4) {
-		s.env.Unsupported("Kafka %s lacks requests that the reference client needs", s.kafka.Version())
+	if uses == conformance.LeaderMoves {
+		s.requireVersion(2, 4)
 	}
-	s.bypass = true
-	reference, err := s.other(kgo.MetadataMaxAge(2 * time.Second))
-	s.require(err)
-	s.env.CloseAtEnd("the reference client", reference.Close)
-	return &driver{scene: s, topic: s.env.UniqueName("orders"), group: s.env.UniqueName("group"), reference: reference}
+	d := &driver{scene: s, consumerSeed: 1, reference: &reference.Client{Brokers: s.kafka.AdminAddresses, Legacy: s.kafka.Before(0, 10)}}
+	s.env.CloseAtEnd("the reference client", d.reference.Close)
+	d.takeNames()
+	return d
+}
+
+func to(send Send, topic string) conformance.Send {
+	return func(ctx context.Context, values ...string) error { return send(ctx, topic, values...) }
+}
+
+// sendTo has the client's producer send one record to another topic.
+func (d *driver) sendTo(ctx context.Context, topic string) error {
+	return traffic.Call("Send", func() error { return (*d.send.Load())(ctx, topic, "1") })
 }
 
 // bind returns the client under test for the driver's topic and group.
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, refreshes := d.client, new(atomic.Bool)
 	bound := conformance.Client{Refreshes: refreshes.Load, Promises: conformance.Promises{
-		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats, AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
+		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11), AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
 	}}
 	if c.Transact != nil {
 		bound.Transact = func() (conformance.Transactions, error) {
@@ -67,13 +72,18 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	}
 	if c.Produce != nil {
 		bound.Produce = func() (conformance.Send, func(), error) {
-			send, stop, err := c.Produce(d.at("producer", 1))
+			at := d.at("producer", 1)
+			if d.oneSeed {
+				at.Addresses = at.Addresses[:1]
+			}
+			send, stop, err := c.Produce(at)
+			d.send.Store(&send)
 			return to(send, d.topic), stop, err
 		}
 	}
-	if c.Consume != nil || uses == conformance.HandlerErrors {
+	if c.Consume != nil && !d.kafka.Before(0, 9) || uses == conformance.HandlerErrors {
 		bound.Consume = func(ctx context.Context, handle func(string) error) error {
-			at := d.at("consumer", 1)
+			at := d.at("consumer", d.consumerSeed)
 			switch uses {
 			case conformance.HandlerErrors:
 				return c.TryConsume(ctx, at, d.group, d.topic, handle)

@@ -52,7 +52,7 @@ func TestKafkaGoReadme(t *testing.T) {
 				Helps:    "Writer.RequiredAcks: kafka.RequireAll",
 			}},
 			"handler-hangs": {{
-				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/withholds-commit", Symptom: testenv.Violation,
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss,
 				Fails: "neither this record nor a later one is committed", Open: "so by design",
 				Evidence: "ReadMessage commits a record before the service has handled it",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",

@@ -50,6 +50,8 @@ type Claim struct {
 	// Heavy says that a Concurrent claim loads its broker. It starts after the other Concurrent claims,
 	// whose budgets do not allow for that.
 	Heavy bool
+	// KnownBad has the subject's entries for the claim. It is set for [Suite.Run].
+	KnownBad []testenv.Combination
 }
 
 // Suite is all claims about clients of a kind of broker. T is what a claim's test is given
@@ -162,6 +164,7 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})
+	c.KnownBad = subject.KnownBad[c.Name]
 	s.Run(t, env, c, with)
 }
 

@@ -25,6 +25,8 @@ type trap struct {
 	// Otherwise every delivery of the record blocks until release is closed.
 	fails   bool
 	release chan struct{}
+	// all blocks the later records too.
+	all bool
 }
 
 var errHandler = errors.New("injected handler failure")
@@ -36,7 +38,7 @@ func (r *run) join() {
 	}
 	ctx, cancel := context.WithCancel(r.env.Context())
 	r.joined++
-	m, label := &member{id: r.joined, cancel: cancel, done: make(chan struct{})}, r.owner.newInstance()
+	m, label := &member{id: r.joined, cancel: cancel, done: make(chan struct{})}, r.owner.newInstance(r.env.Context())
 	r.members = append(r.members, m)
 	r.env.Go(func(context.Context) {
 		defer close(m.done)
@@ -63,12 +65,14 @@ func (r *run) join() {
 
 func (r *run) handle(m *member, value string) error {
 	first := r.history.deliver(m.id, value)
-	m.delivered.Add(1)
+	if m.delivered.Add(1); first {
+		r.env.CountConsumed(1)
+	}
 	if t := r.trap.Load(); t != nil {
 		if first && t.victim.CompareAndSwap(nil, &value) && t.fails {
 			return errHandler
 		}
-		if victim := t.victim.Load(); victim != nil && *victim == value && !t.fails {
+		if victim := t.victim.Load(); victim != nil && (*victim == value || t.all) && !t.fails {
 			<-t.release
 		}
 	}

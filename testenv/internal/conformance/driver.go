@@ -5,6 +5,7 @@ package conformance
 
 import (
 	"context"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -38,6 +39,7 @@ type (
 	// Committer has groups with a committed position.
 	Committer interface {
 		// Committed returns, for each partition, the offset below which all records are committed.
+		// It returns nil if commits cannot be observed, which skips their checks.
 		Committed(ctx context.Context, partitions int) ([]int64, error)
 	}
 	// Coordinator has groups whose members divide the partitions.
@@ -46,6 +48,17 @@ type (
 		Members(ctx context.Context) (int, error)
 		// Evict removes all members, which saves waiting for their session timeout.
 		Evict(ctx context.Context) error
+	}
+	// Churner has groups that another member can keep from finishing a rebalance.
+	Churner interface {
+		Churn() testenv.Fault
+	}
+	// Namer finds out whether the client ignores the names that it is given. Its errors have both names.
+	Namer interface {
+		// WrongTopic is called repeatedly while the client fails to start.
+		WrongTopic() error
+		// WrongGroup is called when the consumer has started.
+		WrongGroup(ctx context.Context) error
 	}
 	// Interceptor sees the client's frames.
 	Interceptor interface {
@@ -95,6 +108,12 @@ type Client struct {
 	Release func()
 	// Refreshes reports whether the client has adopted the claim's short metadata refresh interval.
 	Refreshes func() bool
+	// Patience raises the time limits of checks, by ID, for a library with fixed timers.
+	Patience map[string]time.Duration
+	// LeaksOnlyOnRestarts confines the goroutine check to the claim "repeated-restarts".
+	LeaksOnlyOnRestarts bool
+	// LossHint names the setting with which a producer acknowledges too early. It may be empty.
+	LossHint string
 	// KnownBad has the client's entries for this claim.
 	KnownBad []testenv.Combination
 	Promises
@@ -112,6 +131,8 @@ type Promises struct {
 	Repeats bool
 	// ReadCommitted says that the consumer skips aborted records.
 	ReadCommitted bool
+	// Replays allows a restarted consumer to get committed records.
+	Replays bool
 	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.
 	AnyOrder bool
 	Key      func(value string) string

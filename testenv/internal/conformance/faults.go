@@ -43,6 +43,7 @@ func (r *run) heal() {
 	r.faults, r.healable = nil, false
 	r.rushing.Store(false)
 	r.impatient.Store(false)
+	r.callLimit.Store(0)
 	// An exponential back-off may last as long again as the fault.
 	r.setHealthy(time.Now().Add(time.Since(r.faultsSince)))
 }
@@ -108,6 +109,16 @@ func lose(kind Frames) step {
 		r.inject(f.Then(func(context.Context) error { r.burst(); return nil }))
 		r.faults[len(r.faults)-1].Last(time.Second)
 	}
+}
+
+// churn keeps the group rebalancing. The handler finishes a record meanwhile, so the client has something to commit.
+func (r *run) churn() {
+	r.hangHandler()
+	// The latency lets the next rebalance begin before the client has finished the previous one.
+	r.inject(r.driver.Links().Latency(5 * latency))
+	r.inject(r.driver.(Churner).Churn())
+	last(4 * time.Second)(r) // until the next heartbeat
+	r.releaseHandler()
 }
 
 func (r *run) moveLeaders() { r.inject(r.driver.(Mover).MoveLeaders(int(r.partitions.Load()))) }

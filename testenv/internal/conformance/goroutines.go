@@ -21,22 +21,24 @@ var labels atomic.Int64
 func newOwner() owner { return owner(fmt.Sprint("brokerfault-", labels.Add(1))) }
 
 // newInstance returns a function that assigns the calling goroutine to a new producer or consumer.
-func (o owner) newInstance() func() {
-	ctx := pprof.WithLabels(context.Background(), pprof.Labels(string(o), fmt.Sprint(labels.Add(1))))
+func (o owner) newInstance(ctx context.Context) func() {
+	ctx = pprof.WithLabels(ctx, pprof.Labels(string(o), fmt.Sprint(labels.Add(1))))
 	return func() { pprof.SetGoroutineLabels(ctx) }
 }
 
-// leaked describes the owner's running goroutines.
-func (o owner) leaked() []string {
+func goroutineProfile() string {
 	var profile bytes.Buffer
 	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Buffer returns no error
-	return o.leakedIn(profile.String())
+	return profile.String()
 }
 
-// leakedIn reads a goroutine profile in text form. It reports only functions that several instances
-// left running: a library may start goroutines for the whole process on first use.
-func (o owner) leakedIn(profile string) []string {
-	counts, instances := map[string]int{}, map[string]map[string]bool{}
+// leaked describes the owner's running goroutines.
+func (o owner) leaked() []string { return o.leakedIn(goroutineProfile()) }
+
+// census reads a goroutine profile in text form. For each entry function it returns the number of the
+// owner's goroutines, and the instances that they belong to.
+func (o owner) census(profile string) (counts map[string]int, instances map[string]map[string]bool) {
+	counts, instances = map[string]int{}, map[string]map[string]bool{}
 	_, profile, _ = strings.Cut(profile, "\n")
 	for stack := range strings.SplitSeq(strings.TrimSpace(profile), "\n\n") {
 		_, label, owned := strings.Cut(stack, strconv.Quote(string(o))+`:"`)
@@ -54,7 +56,13 @@ func (o owner) leakedIn(profile string) []string {
 		counts[function] += n
 		instances[function][instance] = true
 	}
-	var found []string
+	return counts, instances
+}
+
+// leakedIn reports only functions that several instances left running: a library may start goroutines
+// for the whole process on first use.
+func (o owner) leakedIn(profile string) (found []string) {
+	counts, instances := o.census(profile)
 	for _, function := range slices.Sorted(maps.Keys(counts)) {
 		if len(instances[function]) > 1 {
 			found = append(found, fmt.Sprintf("%d in %s", counts[function], function))

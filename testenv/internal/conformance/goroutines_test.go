@@ -14,7 +14,7 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 		leaky, singleton, end := newOwner(), newOwner(), make(chan struct{})
 		for _, o := range []owner{leaky, leaky, singleton} {
 			go func() {
-				o.newInstance()()
+				o.newInstance(t.Context())()
 				go linger(end)
 				go linger(end)
 			}()

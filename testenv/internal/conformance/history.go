@@ -25,6 +25,8 @@ type entry struct {
 	outcome      outcome
 	deliveries   []delivery
 	handled      int // when a handler first returned nil
+	// elsewhere says that a reference member has committed it, and no other could have fetched it before.
+	elsewhere bool
 }
 
 type delivery struct{ at, member int }

@@ -3,6 +3,8 @@ package conformance
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -36,6 +38,51 @@ func (r *run) fewerConnections(limit int) goal {
 	}
 }
 
+// pileUpRounds is more rounds than a client needs to open what it opens on demand.
+const pileUpRounds = 8
+
+// resources counts the client's goroutines by entry function, and its connections.
+func (r *run) resources() map[string]int {
+	counts, _ := r.owner.census(goroutineProfile())
+	_, counts["connections"] = r.driver.Links().ConnectionCounts()
+	return counts
+}
+
+// withoutPileUp repeats steps n times, and more often while a resource has grown by one a round. It finds
+// the leaks that Close would clean up. It counts rounds, not time, so load does not change its verdict.
+func withoutPileUp(n int, steps ...step) step {
+	return func(r *run) {
+		r.Do(steps...)
+		base, rounds := r.resources(), 0
+		grown := func(ctx context.Context) (int, error) {
+			var found []string
+			now, total := r.resources(), 0
+			for _, name := range slices.Sorted(maps.Keys(now)) {
+				if now[name] >= base[name]+rounds {
+					found, total = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name])), total+now[name]
+				}
+			}
+			if total > 0 {
+				sleep(ctx, 500*time.Millisecond) // a profile stops the world
+			}
+			return total, testenv.WithSymptom(testenv.Violation, offence(fmt.Sprintf("grown over %d outages", rounds), found))
+		}
+		// A pool that grew once stops growing, so the second half starts from a new base.
+		for half := range 2 {
+			if half > 0 {
+				base, rounds = r.resources(), 0
+			}
+			for rounds < pileUpRounds/2 {
+				r.Do(steps...)
+				if rounds++; rounds >= n-1 && r.allow(2*time.Second, grown) {
+					return
+				}
+			}
+		}
+		r.await(r.expect("resources/bounded", "producer", "consumer"), "no connections or goroutines pile up", lingerLimit, grown)
+	}
+}
+
 // release closes what outlives producers and consumers.
 func (r *run) release() {
 	if r.client.Release == nil || r.unclosed {
@@ -50,7 +97,7 @@ func (r *run) release() {
 }
 
 func (r *run) verifyReleased() {
-	if r.release(); r.unclosed {
+	if r.release(); r.unclosed || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
 		return
 	}
 	limit := lingerLimit

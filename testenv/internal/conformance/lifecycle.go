@@ -25,22 +25,6 @@ func (r *run) startProducer() { r.producer = r.newProducer(r.runCallers) }
 // It then sizes the bursts.
 func start(members int) step { return repeat(1, StartLight(members), (*run).calibrate) }
 
-// StartLight is [Start] for a claim without bursts, which saves the traffic that sizes them.
-func StartLight(members int) Step {
-	return func(r *run) {
-		r.createTopic()
-		r.startProducer()
-		for range members {
-			r.join()
-		}
-		r.await(r.require("producer/starts"), "every caller's records are acknowledged before the fault", producerPatience, r.producer.acknowledges(1))
-		if len(r.members) > 0 {
-			r.await(r.require("consumer/starts"), "every partition is consumed before the fault", consumerPatience, r.consumes())
-			r.allow(patience, r.shares())
-		}
-	}
-}
-
 // calibrate sizes the bursts to the client: it sends growing ones until one is slow.
 func (r *run) calibrate() {
 	const growth, quick = 4, 4 * time.Second
@@ -246,11 +230,12 @@ func (r *run) setTrap(name string, t *trap) {
 			}
 			return nil
 		},
-		Heal: func(context.Context) error {
-			if r.trap.CompareAndSwap(t, nil) {
-				close(t.release)
-			}
-			return nil
-		},
+		Heal: func(context.Context) error { r.releaseHandler(); return nil },
 	})
+}
+
+func (r *run) releaseHandler() {
+	if t := r.trap.Swap(nil); t != nil {
+		close(t.release)
+	}
 }

@@ -46,7 +46,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	calls, cancel := context.WithCancel(r.env.Context())
 	running, drain := context.WithCancel(calls)
 	p := &producer{drain: drain, cancel: cancel, created: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{})}
-	produce, label, n := r.client.Produce, r.owner.newInstance(), r.callers
+	produce, label, n := r.client.Produce, r.owner.newInstance(r.env.Context()), r.callers
 	if produce == nil {
 		produce, label, n = r.referenceProducer, func() {}, int(r.partitions.Load())
 	} else if r.client.OneCaller {
@@ -149,6 +149,13 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 		ctx, cancel = context.WithTimeout(ctx, rand.N(4*latency))
 		defer cancel()
 	}
+	if limit := r.callLimit.Load(); limit > 0 {
+		// The call is cancelled, since some clients treat a deadline as a timeout setting.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		defer time.AfterFunc(time.Duration(limit), cancel).Stop()
+	}
 	err := r.call(ctx, c.id, int(size), send)
 	if err == nil && owed > 0 {
 		c.owed.Add(-1)
@@ -170,6 +177,7 @@ func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 	}
 	if err == nil {
 		r.history.resolve(values, acknowledged)
+		r.env.CountAcknowledged(size)
 	} else if hung := min(time.Since(began), r.healthyFor()); hung > r.limit("producer/no-timeouts", hungFor) && ctx.Err() == nil && caller != reference {
 		r.keep(&r.timedOut, fmt.Errorf("a call hung for %v after the fault had ended, then failed: %w", hung.Round(time.Second), err))
 	}

@@ -49,6 +49,12 @@ func (p *pulse) record(began time.Time, err error) {
 	}
 }
 
+func (p *pulse) usualCall() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.usual
+}
+
 // probe returns a probe that reads the pulse.
 func (p *pulse) probe(read func() error) testenv.Probe {
 	return func(context.Context) error {
@@ -73,7 +79,7 @@ func NoAcks(d time.Duration) Step {
 		})
 		since := time.Now()
 		r.producer.acknowledges(1)
-		r.require("producer/withholds-ack").Holds("no record is acknowledged while the broker cannot store it safely", d, r.pulse.probe(func() error {
+		r.withheldAcks = r.require("producer/withholds-ack").Holds("no record is acknowledged while the broker cannot store it safely", max(d, min(2*r.pulse.usualCall(), 10*time.Second)), r.pulse.probe(func() error {
 			if r.pulse.latestCall.After(since) {
 				return errors.New("a call that began during the fault was acknowledged")
 			}

@@ -64,8 +64,12 @@ func (r *run) committed(ctx context.Context) ([]int64, error) {
 	return c.Committed(ctx, int(r.partitions.Load()))
 }
 
+// watchCommits polls often only while a commit would decide a check.
 func (r *run) watchCommits(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep(ctx, 400*time.Millisecond) {
+	for tick := 1; ctx.Err() == nil; tick++ {
+		if sleep(ctx, 300*time.Millisecond); tick%7 != 0 && r.trap.Load() == nil && !r.awaitsCommits.Load() {
+			continue
+		}
 		if offsets, err := r.committed(ctx); err == nil && offsets != nil {
 			r.history.observe(offsets)
 		}

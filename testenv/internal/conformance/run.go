@@ -49,8 +49,12 @@ type run struct {
 	rushing, impatient atomic.Bool
 	// idling stops the callers, except for the calls that a check waits for.
 	idling atomic.Bool
-	calls  atomic.Int64
-	trap   atomic.Pointer[trap]
+	// callLimit is the duration after which callers give up, or zero.
+	callLimit atomic.Int64
+	// awaitsCommits says that a check waits for the committed offsets.
+	awaitsCommits atomic.Bool
+	calls         atomic.Int64
+	trap          atomic.Pointer[trap]
 
 	producer    *producer
 	members     []*member // the oldest first
@@ -61,6 +65,8 @@ type run struct {
 	recovered []string
 	// healable says that an active fault needs healing.
 	healable bool
+	// withheldAcks says that the producer was seen to wait for the broker.
+	withheldAcks bool
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
 	// leakingAt is how many connections prove a leak at the end. Zero is unknown.
@@ -109,6 +115,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client) *run {
 
 // limit scales the time limit of a check. The test of a deliberately faulty client may shorten it.
 func (r *run) limit(id string, d time.Duration) time.Duration {
+	d = max(d, r.client.Patience[id])
 	if t, ok := r.t.(interface{ Shortens(check string) bool }); ok && t.Shortens(id) {
 		return d / 8
 	}

@@ -58,6 +58,17 @@ func Inject[D Driver](fault func(D) testenv.Fault) Step {
 // Idle stops the callers, except for the calls that checks wait for.
 func Idle(r *Run) { r.idling.Store(true) }
 
+// HangAllHandlers is the fault that every call of the handler blocks.
+func HangAllHandlers(r *Run) { r.setTrap("the handler hangs", &trap{all: true}) }
+
+// CancelDuringOutage checks with a new producer that Send and stop return while no broker can be reached.
+func CancelDuringOutage(r *Run) { r.Do((*run).cancelDuringOutage, Heal, ReplaceProducer) }
+
+// GiveUpAfter returns the step that cancels each call after this time, until [Heal].
+func GiveUpAfter(d time.Duration) Step {
+	return func(r *Run) { r.callLimit.Store(int64(d)) }
+}
+
 // ProducerResumes returns the step that waits for new acknowledgements of every caller
 // ("producer/resumes"). It fails after this long without progress.
 func ProducerResumes(patience time.Duration) Step {
@@ -152,6 +163,32 @@ func goalOf(probe testenv.Probe) goal {
 func (r *run) Append(ctx context.Context, n int) error {
 	_, err := r.appendToAll(ctx, n)
 	return err
+}
+
+// HandleElsewhere plays a second consumer that has just been assigned a partition. It appends records,
+// handles the whole partition and calls commit. The client must never get the new records.
+func (r *run) HandleElsewhere(ctx context.Context, partition int, commit func(offset int64) error) error {
+	values := r.history.issue(reference, 3)
+	if err := r.driver.Append(ctx, partition, values); err != nil {
+		return err
+	}
+	records, err := r.driver.Read(ctx, partition, values[len(values)-1])
+	if err != nil {
+		return err
+	}
+	for _, record := range records {
+		r.history.finish(record.Value)
+	}
+	if err := commit(records[len(records)-1].Offset + 1); err != nil {
+		return err
+	}
+	r.history.mu.Lock()
+	defer r.history.mu.Unlock()
+	for _, value := range values {
+		e := r.history.find(value)
+		e.elsewhere = len(e.deliveries) == 0
+	}
+	return nil
 }
 
 // ResetWitness registers the engine's witness, after a step that had its own.

@@ -21,6 +21,8 @@ type Claim struct {
 	Aliases Aliases
 
 	on func(Driver) bool // nil is every driver
+	// waits says that the claim is long and mostly idle, so it starts first.
+	waits bool
 }
 
 type step = Step
@@ -46,6 +48,7 @@ const (
 	ReadCommitted
 	MetadataRefresh
 	LeaderMoves
+	FrameFaults
 )
 
 // RefreshInterval is the metadata refresh interval for claims that use [MetadataRefresh].
@@ -54,6 +57,7 @@ const RefreshInterval = 5 * time.Second
 var table = []Claim{{
 	Name:  "long-outage",
 	Text:  "clients resume after an outage of 35 s, which outlasts the usual timeouts and retries",
+	waits: true,
 	Steps: []step{start(1), (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
 }, {
 	Name:  "outage-under-load",
@@ -61,17 +65,17 @@ var table = []Claim{{
 	Steps: []step{start(2), (*run).rush, (*run).cut, (*run).burst, (*run).backlog, last(3 * time.Second), (*run).heal, (*run).resume, (*run).burst},
 }, {
 	Name:  "repeated-outages",
-	Text:  "clients resume after each of three short outages that hit requests in flight",
-	Steps: []step{start(1), repeat(3, (*run).rush, (*run).backlog, (*run).cut, last(300*time.Millisecond), (*run).heal, (*run).resume)},
+	Text:  "clients resume after each of three short outages that hit requests in flight, and no connections or goroutines pile up",
+	Steps: []step{start(1), withoutPileUp(3, (*run).rush, (*run).backlog, (*run).cut, last(300*time.Millisecond), (*run).heal, (*run).resume)},
 }, {
 	Name:  "acks-lost-under-load",
 	Text:  "when acknowledgements are lost during a burst, the records of concurrent callers are stored as promised",
-	Needs: Producer, on: is[Interceptor],
+	Needs: Producer, Uses: FrameFaults, on: is[Interceptor],
 	Steps: []step{start(0), (*run).rush, lose(Acks)},
 }, {
 	Name:  "deliveries-lost-under-load",
 	Text:  "when deliveries and then commits are lost during a burst, the consumer skips nothing and commits everything",
-	Needs: Consumer, on: is[Interceptor],
+	Needs: Consumer, Uses: FrameFaults, on: is[Interceptor],
 	Steps: []step{start(1), lose(Deliveries), (*run).heal, (*run).resume, lose(Commits)},
 }, {
 	Name: "partitions-move",
@@ -108,7 +112,7 @@ var table = []Claim{{
 }, {
 	Name:  "repeated-restarts",
 	Text:  "clients that are closed and created again four times after an outage leave no connections or goroutines behind",
-	Steps: []step{start(1), (*run).cut, (*run).heal, (*run).resume, (*run).restartRepeatedly},
+	Steps: []step{StartLight(1), (*run).cut, (*run).heal, (*run).resume, (*run).restartRepeatedly},
 }, {
 	Name:  "one-record-hangs",
 	Text:  "while the handler hangs on one record and accepts all others, nothing is committed past that record",
@@ -119,7 +123,7 @@ var table = []Claim{{
 	Name:  "handler-fails",
 	Text:  "a record whose handler fails is not committed, and is delivered again",
 	Needs: Consumer, Uses: HandlerErrors,
-	Steps: []step{start(1), (*run).failHandler, last(2 * time.Second)},
+	Steps: []step{StartLight(1), (*run).failHandler, last(2 * time.Second)},
 }, {
 	Name:  "members-change",
 	Text:  "a group skips nothing when a member joins while a handler is busy, and when another leaves during a rebalance",
@@ -129,10 +133,18 @@ var table = []Claim{{
 		(*run).burst, (*run).rebalance, (*run).leave, (*run).share,
 	},
 }, {
+	Name:  "endless-rebalance",
+	Text:  "a consumer with uncommitted records resumes after a rebalance of 10 s, and closes while its group keeps rebalancing",
+	Needs: Consumer, on: is[Churner], waits: true,
+	Steps: []step{
+		StartLight(1), (*run).churn, last(6 * time.Second), (*run).heal, (*run).resume,
+		(*run).churn, last(time.Second), (*run).leaveAll, (*run).heal, (*run).rejoin,
+	},
+}, {
 	Name:  "partitions-added",
 	Text:  "a running consumer reads partitions that are added to its topic, from their first record",
 	Needs: Consumer, Uses: MetadataRefresh, on: is[Grower],
-	Steps: []step{start(1), (*run).requireRefresh, (*run).addPartitions, (*run).discover},
+	Steps: []step{StartLight(1), (*run).requireRefresh, (*run).addPartitions, (*run).discover},
 }, {
 	Name:  "topic-created-late",
 	Text:  "a consumer that starts before its topic exists either returns an error or reads the topic once it is created",
@@ -143,7 +155,7 @@ var table = []Claim{{
 	Text:  "a read-committed consumer gets every committed record, and neither aborted records nor transaction markers",
 	Needs: Consumer, Uses: ReadCommitted, on: is[Transactor],
 	// After the outage, one response has several transactions.
-	Steps: []step{start(1), (*run).abortTransactions, (*run).resume, (*run).cut, (*run).abortTransactions},
+	Steps: []step{StartLight(1), (*run).abortTransactions, (*run).resume, (*run).cut, (*run).abortTransactions},
 }}
 
 // Around returns a claim that injects a user's fault into the workload, and heals it after a time.
@@ -162,7 +174,7 @@ func For(d Driver) []Claim {
 
 // Listed returns the claim as a suite lists it. No fault hits other tests on the same broker.
 func (c Claim) Listed() claims.Claim {
-	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true, Heavy: true}
+	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true, Heavy: !c.waits}
 }
 
 func is[T any](d Driver) bool {

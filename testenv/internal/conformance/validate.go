@@ -205,7 +205,7 @@ func (v *validator) phantoms() (found []string) {
 
 func (v *validator) replayed() []string {
 	return v.where(func(p placed) bool {
-		return v.copies[p.Value] == 1 && slices.ContainsFunc(p.deliveries, func(d delivery) bool { return p.below(v.resumed[d.member]) })
+		return !v.Replays && v.copies[p.Value] == 1 && slices.ContainsFunc(p.deliveries, func(d delivery) bool { return p.elsewhere || p.below(v.resumed[d.member]) })
 	})
 }
 

@@ -16,17 +16,26 @@ var hints = map[string]string{
 	"consumer/no-phantoms": "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 }
 
+// hinted adds to the error of a rule the setting that may explain it.
+func (r *run) hinted(id string, err error) error {
+	hint := hints[id]
+	if id == "topic/no-loss" && !r.withheldAcks {
+		hint = r.client.LossHint
+	}
+	if err == nil || hint == "" {
+		return err
+	}
+	return &evidence.HintedError{Err: err, Hint: hint}
+}
+
 // verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
 func (r *run) verify() {
 	r.heal()
 	r.resume()
 	r.await(r.expect("producer/stops-failing"), "no call fails any more", producerPatience, r.producer.stopsFailing())
 	r.stopProducer()
-	var v *validator
-	if !r.prepare("the reference client reads the topic", func(ctx context.Context) (err error) {
-		v, err = r.readBack(ctx)
-		return err
-	}) {
+	v := r.readTopic()
+	if v == nil {
 		return
 	}
 	r.env.RecordCount("acknowledged", len(v.due))
@@ -43,19 +52,30 @@ func (r *run) verify() {
 	r.verifyReleased()
 }
 
+// readTopic returns nil if the reference client fails.
+func (r *run) readTopic() (v *validator) {
+	if !r.prepare("the reference client reads the topic", func(ctx context.Context) (err error) {
+		v, err = r.readBack(ctx)
+		return err
+	}) {
+		return nil
+	}
+	return v
+}
+
 func (r *run) apply(v *validator, rules []rule) {
 	for _, rule := range rules {
 		r.require(rule.id).Check(rule.claim, func(context.Context) error {
 			err := offence("violated by records", v.list(rule.offenders))
-			if hint := hints[rule.id]; err != nil && hint != "" {
-				err = &evidence.HintedError{Err: err, Hint: hint}
-			}
-			return testenv.WithSymptom(rule.symptom, err)
+			return testenv.WithSymptom(rule.symptom, r.hinted(rule.id, err))
 		})
 	}
 }
 
-func (r *run) verifyConsumer(v *validator) {
+// awaitConsumer waits until the stored records are handled and committed, and reports whether they are.
+func (r *run) awaitConsumer(v *validator) bool {
+	r.awaitsCommits.Store(true)
+	defer r.awaitsCommits.Store(false)
 	none := func(what string, records func(*validator) []string) goal {
 		return func(context.Context) (int, error) {
 			left := v.list(records)
@@ -63,9 +83,14 @@ func (r *run) verifyConsumer(v *validator) {
 		}
 	}
 	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, none("not handled", (*validator).outstanding))
-	if _, ok := r.driver.(Committer); ok && settled {
+	if offsets, err := r.committed(r.env.Context()); (offsets != nil || err != nil) && settled {
 		settled = r.await(r.require("consumer/commits-all"), "every handled record is committed", consumerPatience, r.withTrickle(none("not committed", (*validator).uncommitted)))
 	}
+	return settled
+}
+
+func (r *run) verifyConsumer(v *validator) {
+	settled := r.awaitConsumer(v)
 	r.apply(v, consumerRules)
 	if settled {
 		r.await(r.expect("consumer/delivers-once"), "a settled group gets each record once", patience, r.deliversOnce())

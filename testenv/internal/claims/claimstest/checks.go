@@ -20,6 +20,10 @@ type Expectation[T any] struct {
 	Name, Claim  string
 	Client       T
 	Fails, Warns []string
+	// Waits are like Fails, but name the checks by their released texts.
+	Waits []string
+	// Rejected are parts of the reason with which the claim must end before any fault.
+	Rejected []string
 	// Full leaves it to the profile "full".
 	Full bool
 }
@@ -44,6 +48,9 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 		for _, id := range e.Fails { // a claim continues after listed failures
 			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Check: id, Open: "on purpose"})
 		}
+		for _, text := range e.Waits {
+			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Fails: text, Open: "on purpose"})
+		}
 		running.Go(func() {
 			t.Run(e.Claim+","+e.Name, func(t *testing.T) {
 				reported := map[string]string{}
@@ -62,13 +69,18 @@ func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 		var checks []evidence.FailedCheck
 		require.NoError(t, json.Unmarshal([]byte(cmp.Or(reported[attribute], "[]")), &checks))
 		for _, c := range checks {
-			ids = append(ids, c.Check)
+			ids = append(ids, c.Check, c.Claim)
 		}
 		return ids
 	}
-	require.Subset(t, ids("failed_checks"), e.Fails, reported["reason"])
+	require.Subset(t, ids("failed_checks"), slices.Concat(e.Fails, e.Waits), reported["reason"])
 	require.Subset(t, ids("warnings"), e.Warns, reported["reason"])
-	if len(e.Fails) == 0 {
+	for _, part := range e.Rejected {
+		require.Contains(t, reported["reason"], part)
+	}
+	if len(e.Rejected) > 0 {
+		require.Equal(t, "environment", reported["verdict"])
+	} else if len(e.Fails)+len(e.Waits) == 0 {
 		require.Equal(t, "recovered", reported["verdict"], reported["reason"])
 	} else {
 		require.Equal(t, "client", reported["at_fault"], reported["reason"])

@@ -22,10 +22,10 @@ type location struct {
 
 // locations has each adapter, by the name of its library.
 var locations = map[string]location{
-	"franz-go":           {"kafkatest", "TestFranzGo", "franzGo"},
-	"sarama":             {"clients/kafkaclients", "TestSarama", "sarama"},
-	"kafka-go":           {"clients/kafkaclients", "TestKafkaGo", "kafkaGo"},
-	"confluent-kafka-go": {"clients/kafkaclients", "TestConfluentKafkaGo", "confluent"},
+	"franz-go":           {"kafkatest", "adapter", "franzGo"},
+	"sarama":             {"clients/kafkaclients", "saramaAdapter", "sarama"},
+	"kafka-go":           {"clients/kafkaclients", "kafkaGoAdapter", "kafkaGo"},
+	"confluent-kafka-go": {"clients/kafkaclients", "confluentAdapter", "confluent"},
 	"pulsar-client-go":   {"pulsartest", "clientGo", ""},
 	"rocketmq-clients":   {"rocketmqtest", "official", ""},
 	"rocketmq-client-go": {"clients/rocketmqclients", "TestRocketMQClientGo", ""},

@@ -1,0 +1,160 @@
+// Package reference is the Kafka client that verdicts rest on. It is synchronous and uses only the
+// message types of kmsg, so a bug in the client under test cannot affect it.
+package reference
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// ID is the default client ID.
+	ID = "brokerfault"
+	// retryLimit allows for an election on a busy machine.
+	retryLimit = 45 * time.Second
+)
+
+// Client is safe for concurrent use. Most of its methods retry any error for 45 s.
+type Client struct {
+	// Brokers returns the plaintext addresses of the running brokers, by ID.
+	Brokers func() map[int]string
+	// Legacy says that the brokers are older than 0.10, and lack ApiVersions.
+	Legacy bool
+	// ID is the client ID. Empty is [ID].
+	ID string
+
+	mu     sync.Mutex
+	idle   map[string][]*conn
+	closed bool
+	routes sync.Map // from target to broker ID
+}
+
+// target is what a request is routed by. The zero value is any broker.
+type target struct {
+	role      role
+	name      string
+	partition int
+}
+
+type role int
+
+const (
+	anyBroker role = iota
+	controller
+	leader
+	groupCoordinator
+	transactionCoordinator
+)
+
+// Close closes the idle connections, and the others when their requests end.
+func (c *Client) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, conns := range c.idle {
+		for _, conn := range conns {
+			conn.Close()
+		}
+	}
+	c.idle, c.closed = nil, true
+}
+
+// once sends a request and checks its response. After an error, the target is looked up again.
+func once[R kmsg.Response](ctx context.Context, c *Client, to target, request kmsg.Request, check func(R) error) error {
+	id, err := c.route(ctx, to)
+	if err != nil {
+		return err
+	}
+	response, err := c.send(ctx, id, request)
+	if err == nil {
+		err = check(response.(R))
+	}
+	if err != nil {
+		c.routes.Delete(to)
+		return fmt.Errorf("%s at broker %d: %w", kmsg.NameForKey(request.Key()), id, err)
+	}
+	return nil
+}
+
+// retry repeats a request until its response passes the check.
+func retry[R kmsg.Response](ctx context.Context, c *Client, to target, request kmsg.Request, check func(R) error) error {
+	ctx, cancel := context.WithTimeout(ctx, retryLimit)
+	defer cancel()
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 400*time.Millisecond) {
+		err := once(ctx, c, to, request, check)
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (c *Client) route(ctx context.Context, to target) (int, error) {
+	if id, ok := c.routes.Load(to); ok {
+		return id.(int), nil
+	}
+	id, err := c.lookUp(ctx, to)
+	if err == nil && to.role != anyBroker {
+		c.routes.Store(to, id)
+	}
+	return id, err
+}
+
+func (c *Client) lookUp(ctx context.Context, to target) (id int, err error) {
+	switch to.role {
+	case anyBroker:
+		ids := slices.Collect(maps.Keys(c.Brokers()))
+		if len(ids) == 0 {
+			return 0, errors.New("no broker is running")
+		}
+		return ids[rand.N(len(ids))], nil
+	case controller:
+		err = once(ctx, c, target{}, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}, func(r *kmsg.MetadataResponse) error {
+			id = int(r.ControllerID)
+			return nil
+		})
+	case leader:
+		err = once(ctx, c, target{}, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &to.name}}}, func(r *kmsg.MetadataResponse) error {
+			for _, t := range r.Topics {
+				for _, p := range t.Partitions {
+					if id = int(p.Leader); int(p.Partition) == to.partition && id >= 0 {
+						return nil
+					}
+				}
+			}
+			return fmt.Errorf("partition %d of %q has no leader", to.partition, to.name)
+		})
+	default:
+		request := &kmsg.FindCoordinatorRequest{CoordinatorKey: to.name, CoordinatorType: int8(to.role - groupCoordinator)}
+		err = once(ctx, c, target{}, request, func(r *kmsg.FindCoordinatorResponse) error {
+			id = int(r.NodeID)
+			return kerr.ErrorForCode(r.ErrorCode)
+		})
+	}
+	return id, err
+}
+
+// Admin repeats a request to the controller until its response passes the check.
+func Admin[R kmsg.Response](ctx context.Context, c *Client, request kmsg.Request, check func(R) error) error {
+	return retry(ctx, c, target{role: controller}, request, check)
+}
+
+// first returns the only result of a request for one topic or partition, or the zero value.
+func first[T any](results []T) (result T) {
+	if len(results) > 0 {
+		return results[0]
+	}
+	return result
+}

@@ -1,0 +1,131 @@
+package reference
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	requestLimit = 10 * time.Second
+	// joinLimit is above the usual rebalance timeout, for which the coordinator may hold a response.
+	joinLimit = 90 * time.Second
+	maxBytes  = 64 << 20
+)
+
+// preferred has the request versions that the client uses if the broker has them. The default is 0.
+var preferred = map[kmsg.Key]int16{
+	kmsg.Produce: 7, kmsg.Fetch: 10, kmsg.Metadata: 4, kmsg.FindCoordinator: 1, kmsg.OffsetFetch: 3, kmsg.OffsetCommit: 3, kmsg.JoinGroup: 4,
+}
+
+type conn struct {
+	net.Conn
+	clientID string
+	versions map[int16]int16
+	// negotiated says that versions has all requests that the broker knows.
+	negotiated bool
+}
+
+func (c *Client) send(ctx context.Context, id int, request kmsg.Request) (kmsg.Response, error) {
+	address, running := c.Brokers()[id]
+	if !running {
+		return nil, errors.New("the broker is not running")
+	}
+	limit := requestLimit
+	if key := kmsg.Key(request.Key()); key == kmsg.JoinGroup || key == kmsg.SyncGroup {
+		limit = joinLimit
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn, err := c.acquire(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	response, err := conn.exchange(ctx, request)
+	c.release(address, conn, err == nil)
+	return response, err
+}
+
+func (c *Client) acquire(ctx context.Context, address string) (*conn, error) {
+	c.mu.Lock()
+	if idle := c.idle[address]; len(idle) > 0 {
+		defer c.mu.Unlock()
+		c.idle[address] = idle[1:]
+		return idle[0], nil
+	}
+	c.mu.Unlock()
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	// Version 0 of these two requests uses ZooKeeper.
+	made := &conn{raw, cmp.Or(c.ID, ID), map[int16]int16{kmsg.OffsetFetch.Int16(): 1, kmsg.OffsetCommit.Int16(): 1}, false}
+	if c.Legacy {
+		return made, nil
+	}
+	response, err := made.exchange(ctx, new(kmsg.ApiVersionsRequest))
+	if err != nil {
+		made.Close()
+		return nil, err
+	}
+	made.negotiated = true
+	for _, k := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
+		made.versions[k.ApiKey] = max(k.MinVersion, min(k.MaxVersion, preferred[kmsg.Key(k.ApiKey)]))
+	}
+	return made, nil
+}
+
+func (c *Client) release(address string, used *conn, works bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !works || c.closed {
+		used.Close()
+		return
+	}
+	if c.idle == nil {
+		c.idle = map[string][]*conn{}
+	}
+	c.idle[address] = append(c.idle[address], used)
+}
+
+func (c *conn) exchange(ctx context.Context, request kmsg.Request) (_ kmsg.Response, err error) {
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	defer func() {
+		if !stop() {
+			err = ctx.Err()
+		}
+	}()
+	version, known := c.versions[request.Key()]
+	if !known && c.negotiated {
+		return nil, kerr.UnsupportedVersion
+	}
+	request.SetVersion(version)
+	if _, err := c.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.clientID)).AppendRequest(nil, request, 0)); err != nil {
+		return nil, err
+	}
+	var size uint32
+	if err := binary.Read(c, binary.BigEndian, &size); err != nil {
+		return nil, err
+	}
+	header := uint32(4) // the correlation ID
+	if request.IsFlexible() {
+		header++ // no tagged fields
+	}
+	if size < header || size > maxBytes {
+		return nil, fmt.Errorf("invalid response size %d", size)
+	}
+	frame := make([]byte, size)
+	if _, err := io.ReadFull(c, frame); err != nil {
+		return nil, err
+	}
+	response := request.ResponseKind()
+	return response, response.ReadFrom(frame[header:])
+}

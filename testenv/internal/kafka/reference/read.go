@@ -1,0 +1,86 @@
+package reference
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// commitMarker is the key of the control record that commits a transaction.
+var commitMarker = []byte{0, 0, 0, 1}
+
+// log is a partition as far as it has been read.
+type log struct {
+	next      int64
+	committed []Record
+	open      map[int64][]Record // by producer ID
+}
+
+func (l *log) add(b batch) {
+	switch {
+	case b.next <= l.next:
+		return
+	case b.attributes&control != 0:
+		if bytes.HasPrefix(first(b.records).Key, commitMarker) {
+			l.committed = append(l.committed, l.open[b.producer]...)
+		}
+		delete(l.open, b.producer)
+	case b.attributes&transactional != 0:
+		l.open[b.producer] = append(l.open[b.producer], b.records...)
+	default:
+		l.committed = append(l.committed, b.records...)
+	}
+	l.next = b.next
+}
+
+// Read returns the committed records of a partition up to its high watermark. It waits up to markerWait
+// for open transactions to end, since markers are written after a commit returns. Unlike a read-committed
+// fetch, it reads past a transaction that the client under test has left open.
+func (c *Client) Read(ctx context.Context, topic string, partition int, markerWait time.Duration) ([]Record, error) {
+	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
+	isOpen := func() bool {
+		for _, records := range l.open {
+			if first(records).Offset < end {
+				return time.Since(began) < markerWait
+			}
+		}
+		return false
+	}
+	for end < 0 || l.next < end || isOpen() {
+		watermark, err := c.fetch(ctx, topic, partition, &l)
+		if err != nil {
+			return nil, err
+		}
+		if end < 0 || watermark < end {
+			end = watermark
+		}
+	}
+	slices.SortFunc(l.committed, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
+	return l.committed, nil
+}
+
+func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log) (watermark int64, err error) {
+	from := kmsg.NewFetchRequestTopicPartition()
+	from.Partition, from.FetchOffset, from.PartitionMaxBytes = int32(partition), l.next, 4<<20
+	request := kmsg.NewPtrFetchRequest()
+	request.ReplicaID, request.SessionEpoch, request.MinBytes, request.MaxWaitMillis = -1, -1, 1, 100
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{from}}}
+	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.FetchResponse) error {
+		results := first(r.Topics).Partitions
+		if len(results) == 0 {
+			return errNoPartition
+		}
+		watermark = results[0].HighWatermark
+		batches, err := decode(results[0].RecordBatches, false)
+		for _, b := range batches {
+			l.add(b)
+		}
+		return cmp.Or(kerr.ErrorForCode(results[0].ErrorCode), err)
+	})
+	return watermark, err
+}

@@ -1,0 +1,43 @@
+package testenv
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+)
+
+// AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS
+// nor authentication, and no network fault affects them. They may change when a broker restarts.
+func (k *Kafka) AdminAddresses() map[int]string {
+	all := map[int]string{}
+	for _, id := range k.runningBrokers() {
+		all[id] = k.admin(id)
+	}
+	return all
+}
+
+// WatchTopics returns a function that lists the topics whose metadata clients request from now until
+// the test ends. It sees nothing under TLS.
+func (k *Kafka) WatchTopics() func() []string {
+	var seen sync.Map
+	if match, err := KafkaRequests(kmsg.Metadata.Int16()).match(k.protocol.TLS()); err == nil {
+		rule := k.wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+			for _, topic := range frames.RequestedTopics(frame) {
+				seen.Store(topic, true)
+			}
+			return nil
+		}))
+		k.env.t.Cleanup(rule.Remove)
+	}
+	return func() (topics []string) {
+		for topic := range seen.Range {
+			topics = append(topics, topic.(string))
+		}
+		slices.Sort(topics)
+		return topics
+	}
+}

@@ -1,0 +1,62 @@
+package kafkatest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// fixedNames admits one test at a time of the clients that have a fixed topic or group.
+var fixedNames sync.Mutex
+
+// watchFor is longer than the usual pause between two requests for a missing topic.
+const watchFor = 7 * time.Second
+
+func (c Client) hasFixedNames() bool { return c.Topic != "" || c.Group != "" }
+
+// takeNames names the topic and the group, and removes what an earlier test left under fixed names.
+func (d *driver) takeNames() {
+	d.topic, d.group = cmp.Or(d.client.Topic, d.env.UniqueName("orders")), cmp.Or(d.client.Group, d.env.UniqueName("group"))
+	if !d.client.hasFixedNames() {
+		return
+	}
+	d.requireVersion(1, 0)
+	fixedNames.Lock()
+	d.env.CloseAtEnd("the fixed names", fixedNames.Unlock)
+	d.require(d.Evict(d.env.Context()))
+	// This also deletes the committed offsets.
+	if err := d.kafka.DeleteTopic(d.env.Context(), d.topic); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+		d.require(err)
+	}
+}
+
+func (d *driver) WrongTopic() error {
+	if d.requested == nil {
+		d.requested, d.watchedSince = d.kafka.WatchTopics(), time.Now()
+	}
+	topics := d.requested()
+	if len(topics) == 0 || slices.Contains(topics, d.topic) || time.Since(d.watchedSince) < watchFor {
+		return nil
+	}
+	return fmt.Errorf("the client was given the topic %q, but uses %q: if its topic is fixed, set Client.Topic", d.topic, topics[0])
+}
+
+func (d *driver) WrongGroup(ctx context.Context) error {
+	own, err := d.reference.Describe(ctx, d.group)
+	if d.assignor = own.Assignor; err != nil || len(own.Members) > 0 {
+		return err
+	}
+	names, err := d.reference.Groups(ctx)
+	for _, name := range names {
+		if g, _ := d.reference.Describe(ctx, name); name != d.group && slices.Contains(g.Topics, d.topic) {
+			return fmt.Errorf("the client was given the group %q, but uses %q: if its group is fixed, set Client.Group", d.group, name)
+		}
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+package kafkatest
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+)
+
+const upgradeTo = "4.4.0"
+
+// arrange returns a step that comes before the topic is created.
+func arrange(do func(*driver)) engine.Step {
+	return engine.With(func(d *driver, _ *engine.Run) { do(d) })
+}
+
+var (
+	// oneLeader gives all partitions the same leader, which is not the group coordinator. A fault of
+	// that broker then hits the producer whatever its partitioner does.
+	oneLeader = arrange(func(d *driver) { d.pinned = d.replicas(d.next(d.coordinator())) })
+	// coordinatorFirst exposes a consumer that only ever asks its first bootstrap address.
+	coordinatorFirst = arrange(func(d *driver) { d.consumerSeed = d.coordinator() })
+
+	leadAtTransactionCoordinator = arrange(func(d *driver) {
+		id, err := d.kafka.TransactionCoordinator(d.env.Context(), d.topic)
+		d.require(err)
+		d.pinned = d.replicas(id)
+	})
+	upgradable = arrange(func(d *driver) {
+		if d.kafka.Before(3, 9) || !d.kafka.Before(4, 4) {
+			d.env.Unsupported("the upgrade is one from 3.9 or newer to %s, and the brokers have %s", upgradeTo, d.kafka.Version())
+		}
+	})
+	pauseCoordinator = engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Node(d.coordinator()).Pause().Lasting() })
+)
+
+// replicas places all partitions on these brokers, the leader first.
+func replicas(ids ...int) engine.Step { return arrange(func(d *driver) { d.pinned = ids }) }
+
+func since(release ...int) engine.Step {
+	return arrange(func(d *driver) { d.requireVersion(release...) })
+}
+
+func pause(id int) engine.Step {
+	return engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Node(id).Pause() })
+}
+
+func onLeader(fault func(*testenv.Broker) testenv.Fault) engine.Step {
+	return engine.Inject(func(d *driver) testenv.Fault { return fault(d.kafka.Node(d.pinned[0])).Lasting() })
+}
+
+func onAll(fault func(*testenv.Kafka) testenv.Fault) engine.Step {
+	return engine.Inject(func(d *driver) testenv.Fault { return fault(d.kafka) })
+}
+
+// disconnect ends all connections with requests in flight.
+func disconnect(fault func(*testenv.Kafka) testenv.Fault) steps {
+	const limit = 15 * time.Second
+	return steps{start, engine.Rush, onAll(fault), engine.Heal, engine.ProducerResumes(limit), engine.ConsumerResumes(limit), engine.Uninterrupted(limit)}
+}
+
+// keepUp checks that the clients work while a fault is active.
+func keepUp(fault func(*testenv.Kafka) testenv.Fault) engine.Step {
+	lasting := func(k *testenv.Kafka) testenv.Fault { return fault(k).Lasting() }
+	return engine.Repeat(1, onAll(lasting), producerResumes, consumerResumes, engine.Uninterrupted(15*time.Second), engine.Heal)
+}
+
+// roll restarts one broker after another. Like an operator, it waits until each has rejoined the ISR.
+func roll(restart func(*testenv.Broker) testenv.Fault) engine.Step {
+	return engine.With(func(d *driver, r *engine.Run) {
+		for i := range d.kafka.Addresses() {
+			fault := restart(d.kafka.Node(i + 1))
+			isBack := fault.Bites
+			fault.Bites = func(ctx context.Context) error {
+				if err := isBack(ctx); err != nil {
+					return err
+				}
+				return d.kafka.InSync(ctx)
+			}
+			r.Inject(fault)
+			r.Do(producerResumes)
+		}
+		r.Do(consumerResumes, engine.NoPause(30*time.Second))
+	})
+}
+
+func (d *driver) cutBootstrap(r *engine.Run) {
+	invoices := d.env.UniqueName("invoices")
+	d.require(d.kafka.CreateTopicOn(d.env.Context(), invoices, d.pinned))
+	d.oneSeed = true
+	r.Do(start)
+	r.Inject(d.kafka.Node(1).Cut().Lasting())
+	if r.Do(producerResumes); d.client.Topic == "" {
+		d.env.Named("producer/new-topic").Within("the first record to another topic is acknowledged", 30*time.Second, func(ctx context.Context) error {
+			return d.sendTo(ctx, invoices)
+		})
+	}
+}
+
+// recreate holds fetch responses meanwhile. A consumer that saw the new topic nearly empty would find its
+// offset out of range, and restart at the beginning by luck.
+func recreate(ctx context.Context, d *driver, fill testenv.Probe) error {
+	unseen := d.kafka.Hold(testenv.KafkaResponses(kmsg.Fetch.Int16()))
+	if err := unseen.Apply(ctx); err != nil {
+		return err
+	}
+	partitions, _ := d.Size()
+	err := d.kafka.DeleteTopic(ctx, d.topic)
+	if err == nil {
+		err = d.CreateTopic(ctx, partitions)
+	}
+	if err == nil {
+		err = fill(ctx)
+	}
+	return errors.Join(err, unseen.Heal(ctx))
+}
