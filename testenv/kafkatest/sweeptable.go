@@ -68,7 +68,12 @@ func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase
 		q.Ways = append(q.Ways, errorResponse(f))
 	}
 	if key == kmsg.SyncGroup || key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
-		q.Ways = append(q.Ways, way{Name: "member-evicted", Extents: onlyOnce, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.evictBefore(requests) }})
+		q.Ways = append(q.Ways, way{
+			Name: "member-evicted", Extents: onlyOnce,
+			// A session does not expire while its member waits for a SyncGroup response, which would never come.
+			Except: []sweep.Phase{sweep.Rebalance},
+			Fault:  func(d *driver, _ sweep.Extent) testenv.Fault { return d.evictBefore(requests) },
+		})
 	}
 	return q
 }

@@ -39,7 +39,7 @@ var phases = map[sweep.Phase]phase{
 	sweep.Run:       {begin: []step{(*run).burst}, periodic: true},
 	sweep.Rebalance: {begin: []step{(*run).burst, (*run).join}, over: (*run).shares, finish: []step{(*run).share}},
 	sweep.Restart:   {prepare: []step{(*run).awaitCommit, (*run).leaveAll, (*run).backlog}, begin: []step{(*run).rejoin}},
-	sweep.Reconnect: {prepare: []step{(*run).cut}, begin: []step{(*run).burst, (*run).heal}, periodic: true},
+	sweep.Reconnect: {prepare: []step{(*run).cut}, begin: []step{(*run).burst, (*run).noticeCut, (*run).heal}, periodic: true},
 	sweep.Close:     {begin: []step{(*run).beginClose}, over: (*run).hasClosed, finish: []step{(*run).reopen}},
 }
 
@@ -52,6 +52,9 @@ func (p phase) goal(r *run) goal {
 	}
 	return r.producer.acknowledges(2)
 }
+
+// noticeCut lets the client's first attempt to reconnect fail, which makes it look the brokers up again.
+func (r *run) noticeCut() { sleep(r.env.Context(), time.Second) }
 
 func (r *run) beginClose() {
 	if r.cancelMembers(); r.client.Consume == nil {
@@ -99,10 +102,11 @@ func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part,
 			StartLight(1)(r)
 		}
 		r.Do(in.prepare...)
-		missed = slices.IndexFunc(points, func(p point[D]) bool { return !p.hit(r, d, in) })
+		missed = slices.IndexFunc(points, func(p point[D]) bool { return slices.Contains(p.way.Except, first) || !p.hit(r, d, in) })
 		if missed == 0 && r.load(&r.fatal) == nil {
 			env.Unsupported(notReached, points[0].Step)
 		}
+		r.Do(Idle) // a trial that waits for a timeout must not use the CPU
 		r.Do(in.finish...)
 	}).Test(t, env, d, client)
 	if missed >= 0 {

@@ -52,6 +52,8 @@ type Way[D Driver] struct {
 	// Watch, if it is not nil, is called when the fault-free run begins. Its result counts the requests
 	// that can have this fault, in place of Request.Count.
 	Watch func(D) (count func() int)
+	// Except has the phases in which the fault would not be realistic.
+	Except []sweep.Phase
 	// Exclusive says that an event hits every test on the broker.
 	Exclusive bool
 }
@@ -74,7 +76,7 @@ func (w Way[D]) extents() []sweep.Extent {
 
 // trials returns the single-fault trials of one way in one phase.
 func (q Request[D]) trials(phase sweep.Phase, w Way[D]) (trials []sweep.Trial) {
-	if q.Phases != nil && !slices.Contains(q.Phases, phase) {
+	if q.Phases != nil && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) {
 		return nil
 	}
 	for _, extent := range w.extents() {
