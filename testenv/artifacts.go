@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"regexp"
 	goruntime "runtime"
@@ -47,7 +48,7 @@ func (e *Env) gather() {
 	if !artifacts() && (!e.settings.Keep || !e.t.Failed()) {
 		return
 	}
-	if _, _, isTrial := sweep.SplitCase(e.c.Name); isTrial && !e.t.Failed() && len(e.failures.all)+len(e.warnings) == 0 {
+	if e.isTrial() && !e.t.Failed() && len(e.failures.all)+len(e.warnings) == 0 {
 		return // Each of hundreds of trials would copy the broker's log.
 	}
 	dir, err := e.bundleDir()
@@ -68,6 +69,22 @@ func (e *Env) gather() {
 		e.t.Logf("keep the evidence: %v", err)
 	}
 	e.say("note", "evidence: %s", dir)
+}
+
+func (e *Env) isTrial() bool {
+	_, _, is := sweep.SplitCase(e.c.Name)
+	return is
+}
+
+// maxTrialLog is how much a trial reads of a broker's log, to which all other trials add as well.
+const maxTrialLog = 256 << 10
+
+// logStart returns where the test's part of a log begins, given the offset at which it got the broker.
+func (e *Env) logStart(log string, from int64) int64 {
+	if e.isTrial() {
+		return max(from, size(log)-maxTrialLog)
+	}
+	return from
 }
 
 func (e *Env) bundleDir() (string, error) {
@@ -114,16 +131,17 @@ func (e *Env) addClientLogs(b *evidence.Bundle) {
 // the node's configuration.
 func (e *Env) addNode(b *evidence.Bundle, n runtime.Node, from int64) {
 	log, name := n.LogFile(), n.Name()
+	from = e.logStart(log, from)
 	at, hurt := e.logsAtFault[log]
 	at = max(at, from)
-	b.Add("broker-"+name+".log", "the log of "+name+", whole", copies(log, from))
+	b.Add("broker-"+name+".log", "the log of "+name+" during the test; for a trial, its end", copies(log, from))
 	since := "since the start, for no fault was injected"
 	if hurt {
 		since = "since the first fault"
 		b.Add("broker-"+name+"-since-fault.log", "the same, "+since, copies(log, at))
 	}
 	b.Add("broker-"+name+"-errors.txt", "the errors of "+name+" "+since+", each kind once with its number",
-		func(_ context.Context, w io.Writer) error { return writeComplaints(w, log, at) })
+		func(_ context.Context, w io.Writer) error { return writeComplaints(w, log, from, at) })
 	b.Add("config-"+name+".txt", "how "+name+" is started: JVM, flags, rendered files",
 		func(_ context.Context, w io.Writer) error { return writeLaunch(w, n) })
 }
@@ -139,13 +157,13 @@ func copies(path string, from int64) func(context.Context, io.Writer) error {
 	return func(_ context.Context, w io.Writer) error { return copyFrom(w, path, from) }
 }
 
-func writeComplaints(w io.Writer, log string, faultAt int64) error {
+func writeComplaints(w io.Writer, log string, from, faultAt int64) error {
 	f, err := os.Open(log)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	all, err := evidence.ErrorSummary(f, faultAt)
+	all, err := evidence.ErrorSummary(io.NewSectionReader(f, from, math.MaxInt64-from), faultAt-from)
 	if err != nil {
 		return err
 	}

@@ -214,3 +214,18 @@ func TestTestIsGivenUpBeforeItsTimeoutAndLeavesABundle(t *testing.T) {
 	require.Contains(t, summary, "last: message send timeout")
 	require.Contains(t, file(t, dir, "timeline.txt"), "heal the quota is exceeded: done")
 }
+
+func TestFailedTrialLeavesASmallBundle(t *testing.T) {
+	n := &fakeNode{log: filepath.Join(t.TempDir(), "kafka-1.log")}
+	_, dir := bundled(t, func(tb testing.TB) {
+		e := New(tb, Case{Name: "p/sweep/bus/run.fetch.request-lost.once", Concurrent: true})
+		withFake(e, n)
+		e.Inject(harmless).Heal()
+		require.NoError(tb, n.say(strings.Repeat("INFO\n", maxTrialLog)))
+		e.Check("it sends", times)
+	})
+	require.Len(t, file(t, dir, "broker-kafka-1.log"), maxTrialLog)
+	require.NoFileExists(t, filepath.Join(dir, "threads-kafka-1.txt"))
+	require.Contains(t, file(t, dir, "goroutines.txt"), t.Name())
+	require.NotContains(t, file(t, dir, "goroutines.txt"), "testing.(*M).Run")
+}

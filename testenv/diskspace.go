@@ -1,10 +1,10 @@
 package testenv
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
@@ -13,7 +13,7 @@ import (
 
 // outOfSpace is what the brokers' logs have of a write that the system refused for want of
 // room (ENOSPC, EDQUOT).
-var outOfSpace = regexp.MustCompile(`No space left on device|Disk quota exceeded`)
+var outOfSpace = []string{"No space left on device", "Disk quota exceeded"}
 
 // fullDisk returns the error of a disk that is full and should not be: that of this machine's
 // temporary files, where brokers write their logs and, as processes, their data, or the one
@@ -28,7 +28,7 @@ func (e *Env) fullDisk() error {
 			continue
 		}
 		for _, n := range b.nodes {
-			if line := findIn(n.LogFile(), b.logFrom[n.Name()], outOfSpace); line != "" {
+			if line := findIn(n.LogFile(), e.logStart(n.LogFile(), b.logFrom[n.Name()]), outOfSpace); line != "" {
 				return fmt.Errorf("the disk that %s writes to was full, as its log says (%s): make room there", n.Name(), line)
 			}
 		}
@@ -44,8 +44,8 @@ func toldFull(args []any) bool {
 	})
 }
 
-// findIn returns the first match in a file from an offset on, or nothing.
-func findIn(path string, from int64, what *regexp.Regexp) string {
+// findIn returns one of the texts that a file contains after an offset, or "".
+func findIn(path string, from int64, texts []string) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -55,5 +55,10 @@ func findIn(path string, from int64, what *regexp.Regexp) string {
 	if err != nil {
 		return ""
 	}
-	return string(what.Find(text))
+	for _, want := range texts {
+		if bytes.Contains(text, []byte(want)) {
+			return want
+		}
+	}
+	return ""
 }

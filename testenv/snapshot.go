@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
@@ -38,13 +40,15 @@ const dumpEnd = "JNI global ref"
 // preserve takes the snapshot, once, if there will be a bundle for it.
 func (e *Env) preserve() {
 	e.t.Helper()
-	if e.snapshot != nil || !e.keeps() {
+	if !e.keeps() {
 		return
 	}
-	e.snapshot = &snapshot{}
-	var goroutines bytes.Buffer
-	if err := pprof.Lookup("goroutine").WriteTo(&goroutines, 2); err == nil {
-		e.snapshot.goroutines = goroutines.Bytes()
+	if e.snapshot == nil {
+		e.snapshot = &snapshot{goroutines: e.dumpGoroutines()}
+	}
+	// A dump pauses the JVM for all tests that share it, so it waits until the broker is blamed.
+	if e.snapshot.threads != nil || e.c.Concurrent && e.result.atFault != evidence.Broker {
+		return
 	}
 	var nodes []runtime.Node
 	for _, b := range e.brokers {
@@ -61,6 +65,24 @@ func (e *Env) preserve() {
 		})
 	}
 	dumps.Wait()
+}
+
+// dumpGoroutines returns all stacks. For one of many trials it returns only those with the trial's label.
+func (e *Env) dumpGoroutines() []byte {
+	var dump bytes.Buffer
+	if !e.isTrial() {
+		_ = pprof.Lookup("goroutine").WriteTo(&dump, 2) // A buffer never fails.
+		return dump.Bytes()
+	}
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 1)
+	var own []byte
+	label := fmt.Appendf(nil, "%q:%q", panicking.TestLabel, e.t.Name())
+	for stack := range bytes.SplitAfterSeq(dump.Bytes(), []byte("\n\n")) {
+		if bytes.Contains(stack, label) {
+			own = append(own, stack...)
+		}
+	}
+	return own
 }
 
 // dumpThreads makes a JVM write its threads to its log, and returns them.

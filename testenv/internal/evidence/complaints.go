@@ -77,8 +77,14 @@ type complaints struct {
 
 func (c *complaints) line(line string) {
 	switch {
+	case strings.HasPrefix(line, "\tat "):
 	case recordStart.MatchString(line):
-		c.begin(levelWord.FindString(line[:min(len(line), lineLimit)]), line)
+		level, head := "", line[:min(len(line), lineLimit)]
+		// The pattern is too slow for every line.
+		if strings.Contains(head, "WARN") || strings.Contains(head, "ERROR") || strings.Contains(head, "FATAL") {
+			level = levelWord.FindString(head)
+		}
+		c.begin(level, line)
 	case deadly.MatchString(line):
 		c.begin("FATAL", line)
 	case thrown.MatchString(line):
