@@ -131,6 +131,7 @@ func TestVersionThatDoesNotExistComesWithMavensWords(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it asks Maven's repository")
 	}
+	t.Parallel()
 	for _, tool := range []string{"java", "mvn"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(err)
@@ -144,6 +145,7 @@ func TestVersionThatDoesNotExistComesWithMavensWords(t *testing.T) {
 
 func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()
@@ -154,10 +156,12 @@ func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {
 		"port in use in a process": {"process", port, "Address already in use"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Setenv("BROKERFAULT_BACKEND", test.place)
-			requireRuntime(t)
+			if test.place != places(t)[0] || test.port == port {
+				fullProfile(t)
+			}
+			requirePlace(t, test.place)
 			// That the end was noticed, and not the limit of the readiness, the message says.
-			out := badInput(t, 5*time.Minute, map[string]string{"brokerServicePort": test.port})
+			out := badInput(t, 5*time.Minute, map[string]string{"brokerServicePort": test.port}, "BROKERFAULT_BACKEND="+test.place)
 			require.Contains(t, out, "pulsar exited unexpectedly (exit status 1); its last lines:")
 			require.Contains(t, out, test.want)
 		})

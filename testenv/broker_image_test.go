@@ -74,6 +74,7 @@ func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 	if places(t)[0] != "container" {
 		t.Skip("brokers run as processes here")
 	}
+	t.Parallel()
 	for broker, of := range map[string]struct {
 		versions []string
 		run      func(t *testing.T, e *Env, images []string)
@@ -88,6 +89,9 @@ func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 		}},
 	} {
 		t.Run(broker, func(t *testing.T) {
+			if broker != "kafka" {
+				fullProfile(t)
+			}
 			t.Parallel()
 			// Before New, so that they are removed after the containers.
 			images := make([]string, len(of.versions))

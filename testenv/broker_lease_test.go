@@ -97,6 +97,7 @@ func TestIdleBrokerThatDiedIsNotLent(t *testing.T) {
 
 // What is not closed would talk to the broker beside a later test.
 func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
+	t.Parallel()
 	for name, leave := range map[string]func(e *Env, until <-chan struct{}){
 		"nothing":     func(*Env, <-chan struct{}) {},
 		"a client":    func(e *Env, until <-chan struct{}) { e.CloseAtEnd("the client", func() { <-until }) },

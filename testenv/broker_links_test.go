@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
@@ -32,6 +35,20 @@ var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
 			return r.roundTrip(ctx)
 		}
 	},
+	"kafka with TLS": func(e *Env) (*Broker, Probe) {
+		const mechanism = "SCRAM-SHA-256"
+		k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{ClientCertificate: true, SASL: mechanism}})
+		client, err := kgo.NewClient(append(logsIn(k, mechanism), kgo.SeedBrokers(k.Addresses()...))...)
+		require.NoError(e.t, err)
+		e.CloseAtEnd("the client", client.Close)
+		return k.Broker, func(ctx context.Context) error {
+			known, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
+			if err != nil {
+				return err
+			}
+			return leadsToOwnLinks(k, known)
+		}
+	},
 	"kafka": func(e *Env) (*Broker, Probe) {
 		k := e.StartKafka(KafkaSpec{Brokers: 3})
 		return k.Broker, func(ctx context.Context) error {
@@ -40,15 +57,22 @@ var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
 				if err != nil {
 					return err
 				}
-				for _, b := range known.Brokers {
-					if at := net.JoinHostPort(b.Host, fmt.Sprint(b.Port)); at != k.Addresses()[b.NodeID-1] {
-						return Permanent(fmt.Errorf("%s leads to %s", address, at))
-					}
+				if err := leadsToOwnLinks(k, known); err != nil {
+					return err
 				}
 			}
 			return nil
 		}
 	},
+}
+
+func leadsToOwnLinks(k *Kafka, known *kmsg.MetadataResponse) error {
+	for _, b := range known.Brokers {
+		if at := net.JoinHostPort(b.Host, fmt.Sprint(b.Port)); at != k.Addresses()[b.NodeID-1] {
+			return Permanent(fmt.Errorf("broker %d is advertised at %s, not at one of %v", b.NodeID, at, k.Addresses()))
+		}
+	}
+	return nil
 }
 
 func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
@@ -57,11 +81,14 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 	t.Parallel()
 	for name, start := range visitors {
 		t.Run(name, func(t *testing.T) {
+			if !strings.HasPrefix(name, "kafka") {
+				fullProfile(t) // the Concurrent scenarios cover it
+			}
 			t.Parallel()
 			const tests = 3
 			private := privateScheduler(t)
 			start := func(e *Env) (*Broker, Probe) {
-				e.scheduler = private
+				e.scheduler, e.sharesSecured = private, true
 				return start(e)
 			}
 			c := Case{Name: "testenv/concurrent", Claim: "a cut hits one test alone", Concurrent: true}

@@ -78,10 +78,8 @@ func TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched(t *testing.T) {
 	startsBrokers(t)
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
-	// The session of this process stays where later tests find it.
-	_, err = supervisor.Current()
-	require.NoError(t, err)
-	t.Setenv("TMPDIR", t.TempDir())
+	t.Parallel()
+	tmp := t.TempDir()
 	all := places(t)
 	rounds := len(endings)
 	if s.Profile == "full" {
@@ -89,14 +87,13 @@ func TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched(t *testing.T) {
 	}
 	for _, place := range all {
 		t.Run("in a "+place, func(t *testing.T) {
-			t.Setenv("BROKERFAULT_BACKEND", place)
-			requireRuntime(t)
-			bystander := startSuite(t, exec.Command(os.Args[0], chaosFlags...), "bystander")
+			requirePlace(t, place)
+			bystander := startSuite(t, exec.Command(os.Args[0], chaosFlags...), "bystander", place, tmp)
 			bystander.await(t, "ready")
 			require.GreaterOrEqual(t, len(leftOf(t, bystander, place)), 3, "what is there is not found")
 			for i := range rounds {
 				ending, after := endings[i%len(endings)], rand.N(longestLife)
-				victim := startVictim(t, ending, after)
+				victim := startVictim(t, ending, after, place, tmp)
 				require.Error(t, victim.ends(t))
 				requireGone(t, victim, place, fmt.Sprintf("%s after %v", ending, after))
 			}
@@ -112,6 +109,7 @@ func TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched(t *testing.T) {
 type suite struct {
 	cmd     *exec.Cmd
 	role    string
+	tmp     string // its TMPDIR
 	input   io.Closer
 	lines   chan string
 	printed strings.Builder
@@ -123,7 +121,7 @@ var signals = map[string]os.Signal{"kill": syscall.SIGKILL, "interrupt": syscall
 var chaosFlags = []string{"-test.run", "^TestChaosSuite$", "-test.v"}
 
 // startVictim starts a suite that is ended after a while.
-func startVictim(t *testing.T, ending string, after time.Duration) *suite {
+func startVictim(t *testing.T, ending string, after time.Duration, place, tmp string) *suite {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], chaosFlags...)
 	switch ending {
@@ -132,21 +130,21 @@ func startVictim(t *testing.T, ending string, after time.Duration) *suite {
 	case "timeout":
 		cmd.Args = append(cmd.Args, "-test.timeout="+after.String())
 	}
-	s := startSuite(t, cmd, "victim")
+	s := startSuite(t, cmd, "victim", place, tmp)
 	if by := signals[ending]; by != nil {
 		time.AfterFunc(after, func() { _ = cmd.Process.Signal(by) })
 	}
 	return s
 }
 
-func startSuite(t *testing.T, cmd *exec.Cmd, role string) *suite {
+func startSuite(t *testing.T, cmd *exec.Cmd, role, place, tmp string) *suite {
 	t.Helper()
-	cmd.Env = append(append(os.Environ(), chaosSuite+"="+role), cmd.Env...)
+	cmd.Env = append(append(os.Environ(), chaosSuite+"="+role, "BROKERFAULT_BACKEND="+place, "TMPDIR="+tmp), cmd.Env...)
 	input, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
-	s := &suite{cmd: cmd, role: role, input: input, lines: make(chan string)}
+	s := &suite{cmd: cmd, role: role, tmp: tmp, input: input, lines: make(chan string)}
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Process.Kill() })
 	go func() {
@@ -212,7 +210,7 @@ func leftOf(t *testing.T, s *suite, place string) []string {
 	require.NoError(t, err)
 	for _, environ := range all {
 		text, err := os.ReadFile(environ)
-		if err == nil && bytes.Contains(text, []byte("\x00"+chaosSuite+"="+s.role+"\x00")) && bytes.Contains(text, []byte(os.Getenv("TMPDIR"))) {
+		if err == nil && bytes.Contains(text, []byte("\x00"+chaosSuite+"="+s.role+"\x00")) && bytes.Contains(text, []byte(s.tmp)) {
 			left = append(left, "process "+filepath.Base(filepath.Dir(environ)))
 		}
 	}

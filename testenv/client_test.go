@@ -86,6 +86,7 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it builds a tests module")
 	}
+	t.Parallel()
 	checkout, err := filepath.Abs("..")
 	require.NoError(t, err)
 	root := t.TempDir()

@@ -56,6 +56,7 @@ func TestFullDiskIsNobodysFault(t *testing.T) {
 // such name in the locale C.
 func TestBrokerRunsInADirectoryOfAnyName(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), `é日 a,"%c${x}[]*:;#'\`)
 	require.NoError(t, os.Mkdir(dir, 0o700))
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestScenarioInDirectory$", "-test.v")

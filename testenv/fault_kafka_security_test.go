@@ -53,7 +53,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 }
 
 func TestOldBrokersRestartForNewSecrets(t *testing.T) {
-	startsBrokers(t)
+	fullProfile(t)
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/old-secrets", Claim: "brokers that read secrets at their start take new ones"})
 	k := e.StartKafka(KafkaSpec{Version: "2.6.3", Security: KafkaSecurity{ClientCertificate: true, SASL: "PLAIN"}})
@@ -65,7 +65,7 @@ func TestOldBrokersRestartForNewSecrets(t *testing.T) {
 }
 
 func TestSessionsEndOnceTheSettingAsksForIt(t *testing.T) {
-	startsBrokers(t)
+	fullProfile(t)
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/sessions", Claim: "a client logs in again on an open connection"})
 	k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{SASL: "PLAIN"}})

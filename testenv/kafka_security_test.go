@@ -88,6 +88,7 @@ func logsIn(k *Kafka, mechanism string) []kgo.Opt {
 
 func TestBrokersAdmitOnlyClientsThatHaveTheSecrets(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	for name, security := range map[string]KafkaSecurity{
 		"TLS":           {TLS: true},
 		"mutual TLS":    {ClientCertificate: true},
@@ -97,6 +98,10 @@ func TestBrokersAdmitOnlyClientsThatHaveTheSecrets(t *testing.T) {
 		"OAUTHBEARER":   {TLS: true, SASL: "OAUTHBEARER"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if security.SASL != "OAUTHBEARER" && !security.ClientCertificate {
+				fullProfile(t)
+			}
+			t.Parallel()
 			e := New(t, Case{Name: "testenv/security", Claim: "a client needs the secrets that it is given"})
 			k := e.StartKafka(KafkaSpec{Security: security})
 			require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))

@@ -14,7 +14,7 @@ import (
 func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/one-by-one", Claim: "a broker is ready while another one is still down"})
+	e := New(t, Case{Name: "testenv/one-by-one", Claim: "a broker is ready while another one is still down", Shares: true})
 	k := e.StartKafka(KafkaSpec{Brokers: 3})
 	// Else it is the new topics' replicas that are missing.
 	e.Within("all three are in sync at first", 30*time.Second, k.InSync)
@@ -37,9 +37,13 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/paused-on", Claim: "a broker that was paused is ready for the next test"})
+	e := New(t, Case{Name: "testenv/paused-on", Claim: "a broker that was paused is ready for the next test", Shares: true})
 	k := e.StartKafka(KafkaSpec{})
-	for range 5 {
+	rounds := 2
+	if e.Full() {
+		rounds = 5
+	}
+	for range rounds {
 		fault := e.Inject(k.Pause())
 		time.Sleep(4500 * time.Millisecond) // longer than the broker's session with the controller
 		fault.Heal()
@@ -50,7 +54,7 @@ func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 }
 
 func TestBrokerWithAZooKeeperIsUpgradedBesideOlderOnes(t *testing.T) {
-	startsBrokers(t)
+	fullProfile(t)
 	t.Parallel()
 	requireRuntime(t)
 	e := New(t, Case{Name: "testenv/older-upgrade", Claim: "a broker that is upgraded alone catches up with the older ones"})

@@ -47,7 +47,7 @@ func TestTopicTakesRecordsAsSoonAsItIsMade(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{Name: "testenv/topic", Claim: "a topic takes records as soon as it is made"})
+	e := New(t, Case{Name: "testenv/topic", Claim: "a topic takes records as soon as it is made", Shares: true})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2"})
 	takeRecords := func(ctx context.Context) error {
 		c, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),

@@ -6,7 +6,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	SetParallel(4)
+	SetParallel(6)
 	os.Exit(m.Run())
 }
 

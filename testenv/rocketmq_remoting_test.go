@@ -16,6 +16,9 @@ import (
 // TestRemotingClientsStayOnTheLinks asks the name server as a client of the remoting protocol does.
 func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 	inEveryRuntime(t, map[string]int{"one broker": 1, "two brokers": 2}, func(t *testing.T, _ string, brokers int) {
+		if brokers == 1 {
+			fullProfile(t)
+		}
 		e := New(t, Case{Name: "testenv/remoting", Claim: "a route leads to the links of the brokers that run"})
 		r := e.StartRocketMQ(RocketMQSpec{Brokers: brokers, Config: map[string]string{"timerFlushIntervalMs": "600000"}})
 		require.NoError(t, r.CreateTopic(e.Context(), RocketMQTopic{Name: "orders", Queues: 2}))

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -59,12 +60,37 @@ var kinds = map[string]func(e *Env) subject{
 // TestEveryRuntimeRunsEveryBrokerAlike is the promise that a verdict does not
 // depend on where the broker ran.
 func TestEveryRuntimeRunsEveryBrokerAlike(t *testing.T) {
-	inEveryRuntime(t, kinds, conforms)
+	wanted := maps.Clone(kinds)
+	if !isFull() {
+		delete(wanted, "kafka with zookeeper")
+	}
+	aloneInEveryRuntime(t, wanted, conforms)
 }
 
-// inEveryRuntime runs a test of each kind in each runtime, those of one side by side: they
-// wait most of the time. The end of each is its clean-up, which is looked at afterwards.
+// inEveryRuntime runs a test of each kind beside other tests. In the full profile, it is aloneInEveryRuntime.
 func inEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *testing.T, place string, kind K)) {
+	t.Helper()
+	if isFull() {
+		aloneInEveryRuntime(t, kinds, run)
+		return
+	}
+	startsBrokers(t)
+	requireRuntime(t)
+	t.Parallel()
+	eachKind(t, places(t)[0], kinds, run)
+}
+
+func eachKind[K any](t *testing.T, place string, kinds map[string]K, run func(t *testing.T, place string, kind K)) {
+	for name, kind := range kinds {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(t, place, kind)
+		})
+	}
+}
+
+// aloneInEveryRuntime runs a test of each kind in each runtime, and then checks that nothing is left.
+func aloneInEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *testing.T, place string, kind K)) {
 	t.Helper()
 	startsBrokers(t)
 	stopIdleBrokers(t)
@@ -72,14 +98,7 @@ func inEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *testing
 		t.Run("in a "+place, func(t *testing.T) {
 			t.Setenv("BROKERFAULT_BACKEND", place)
 			requireRuntime(t)
-			t.Run("runs", func(t *testing.T) {
-				for name, kind := range kinds {
-					t.Run(name, func(t *testing.T) {
-						t.Parallel()
-						run(t, place, kind)
-					})
-				}
-			})
+			t.Run("runs", func(t *testing.T) { eachKind(t, place, kinds, run) })
 			requireNothingLeft(t, place)
 		})
 	}
@@ -88,8 +107,15 @@ func inEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *testing
 // requireRuntime skips where the runtime is not there, unless everything has to run.
 func requireRuntime(t *testing.T) {
 	t.Helper()
+	requirePlace(t, "")
+}
+
+// requirePlace is requireRuntime for a named runtime; empty is the configured one.
+func requirePlace(t *testing.T, place string) {
+	t.Helper()
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
+	s.Runtime = cmp.Or(place, s.Runtime)
 	if _, err := runtimeOf(t.Context(), s); err != nil {
 		if s.Require {
 			t.Fatalf("BROKERFAULT_REQUIRE=1, but: %v", err)

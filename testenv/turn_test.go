@@ -75,7 +75,7 @@ func TestStartKeepsItsTurnWhileItNeedsTheProcessor(t *testing.T) {
 
 // A Kafka that is stopped in the middle of its start has the turn until it is seen to hang.
 func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
-	startsBrokers(t)
+	fullProfile(t)
 	t.Setenv("BROKERFAULT_BACKEND", "process")
 	requireRuntime(t)
 	k := &Kafka{version: "3.9.2", brokers: 1, security: &kafka.Security{}}
