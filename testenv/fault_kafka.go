@@ -95,7 +95,7 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 		case k.Before(0, 10):
 			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
 		}
-		return KafkaRequests(f.Key).Only(f.Nth).match(k.protocol.TLS()) // the editor follows a request to its response
+		return KafkaRequests(f.Key).Only(f.Nth).match(k.opaque()) // the editor follows a request to its response
 	}
 	return frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: framing.Edit(failure.Editor(partition))}.fault()
 }
@@ -113,7 +113,7 @@ func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Faul
 	return frameFault{
 		name:   frameName(f, f.Nth, become),
 		rules:  k.wire,
-		match:  func() (framing.Match, error) { return f.match(k.protocol.TLS()) },
+		match:  func() (framing.Match, error) { return f.match(k.opaque()) },
 		become: become,
 		action: action,
 	}.fault()

@@ -52,6 +52,8 @@ type Kafka struct {
 	wire     *framing.Rules
 	protocol kafka.Protocol // of clients
 	security *kafka.Security
+	// terminatesTLS means that the links decrypt what they forward.
+	terminatesTLS bool
 	// refusesLogins says that a fault has removed that user.
 	refusesLogins atomic.Bool
 }

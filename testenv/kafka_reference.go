@@ -24,7 +24,7 @@ func (k *Kafka) AdminAddresses() map[int]string {
 // the test ends. It sees nothing under TLS.
 func (k *Kafka) WatchTopics() func() []string {
 	var seen sync.Map
-	if match, err := KafkaRequests(kmsg.Metadata.Int16()).match(k.protocol.TLS()); err == nil {
+	if match, err := KafkaRequests(kmsg.Metadata.Int16()).match(k.opaque()); err == nil {
 		rule := k.wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
 			for _, topic := range frames.RequestedTopics(frame) {
 				seen.Store(topic, true)

@@ -11,8 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
 )
 
 // StartKafka starts a Kafka of this Env's own, or takes over the one of an earlier test
@@ -64,7 +62,8 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		name:       "kafka",
 		version:    spec.Version,
 		image:      spec.Image,
-		concurrent: !custom && !k.security.Any() && !kafka.HasOneAddress(spec.Version),
+		secured:    k.security.Any(),
+		concurrent: !custom && !kafka.HasOneAddress(spec.Version),
 		setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
 		nodes:      nodes,
 		fits: func(runtime string) error {
@@ -103,7 +102,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		},
 		verifyChange: k.verifyChange,
 		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.security.Protocol(spec.Config))},
-		inspect:      func(_ string, l *link.Link) { l.Inspect(rewrite.Responses(k.wire.Inspect, rewrite.Kafka(k.routes()))) },
+		inspect:      k.inspect,
 	}, nil
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -165,6 +166,7 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		KnownGood:  subject.KnownGood[c.Name],
 	})
 	c.KnownBad = subject.KnownBad[c.Name]
+	hooks.ShareSecured(env)
 	s.Run(t, env, c, with)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -127,6 +128,7 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 			c := w.newCase(w.name, "the client recovers from each fault of each request that it makes", w.subject)
 			c.KnownBad, c.KnownGood = w.subject.KnownBad[sweep.Claim], w.subject.KnownGood[sweep.Claim]
 			env := testenv.New(t, c)
+			hooks.ShareSecured(env)
 			w.survey(t, env, found)
 			if w.t.Attr("trials", strconv.Itoa(total)); total == 0 {
 				env.Unsupported("not reached: the client makes no request that the trials %v apply to", selectors)
@@ -188,6 +190,7 @@ func (s Sweep[D]) test(t testing.TB, name string, subject claims.Subject, trial 
 	c.KnownBad, c.KnownGood = knownBadOf(trial, subject.KnownBad), subject.KnownGood[trial.String()]
 	c.Concurrent = !slices.ContainsFunc(points, func(p point[D]) bool { return p.way.Exclusive })
 	env := testenv.New(t, c)
+	hooks.ShareSecured(env)
 	d, client := s.Start(t, env, trial)()
 	try(t, env, points, part, d, client)
 }

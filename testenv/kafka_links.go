@@ -1,0 +1,20 @@
+package testenv
+
+import (
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+)
+
+// inspect installs the layers of a link. From the client to the broker, they are frame faults and the
+// rewriting of addresses. Only private links terminate TLS, because they have to rewrite.
+func (k *Kafka) inspect(_ string, l *link.Link) {
+	layers := rewrite.Responses(k.wire.Inspect, rewrite.Kafka(k.routes()))
+	if k.terminatesTLS = k.shared && k.protocol.TLS(); k.terminatesTLS {
+		asBroker, asClient := k.security.LinkTLS()
+		layers = rewrite.TLS(layers, asBroker, asClient)
+	}
+	l.Inspect(layers)
+}
+
+// opaque reports whether the links see only encrypted bytes.
+func (k *Kafka) opaque() bool { return k.protocol.TLS() && !k.terminatesTLS }
