@@ -88,6 +88,7 @@ func file(t *testing.T, dir, name string) string {
 }
 
 func TestFailureLeavesABundle(t *testing.T) {
+	t.Setenv("BROKERFAULT_PROFILE", "") // it would appear in the replay command
 	n := &fakeNode{log: filepath.Join(t.TempDir(), "kafka-1.log"), dumped: wholeDump}
 	d, dir := bundled(t, func(tb testing.TB) {
 		e := New(tb, Case{Name: "testenv/double", Claim: "it sends"})
@@ -196,6 +197,7 @@ func inOwnProcess(t *testing.T, what string, flags ...string) (string, string) {
 }
 
 func TestPanicLeavesABundle(t *testing.T) {
+	t.Setenv("BROKERFAULT_PROFILE", "") // it would appear in the replay command
 	printed, dir := inOwnProcess(t, "panic")
 	require.Contains(t, printed, "panic: index out of range")
 	require.Contains(t, printed, "replay:      go test -run '^TestBundleScenario$' -count=1 ./testenv\n")

@@ -39,7 +39,7 @@ func badInput(t *testing.T, limit time.Duration, config map[string]string, env .
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run", "^TestBadInput$", "-test.v")
+	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run", "^TestBadInput$", "-test.v=test2json")
 	cmd.Env = append(append(os.Environ(), badInputConfig+"="+string(given), "TMPDIR="+t.TempDir()), env...)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, ctx.Err(), "it did not end within %v: %s", limit, out)

@@ -33,6 +33,7 @@ func TestVersionBelongsToModuleWhateverSymbolIs(t *testing.T) {
 }
 
 func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
+	t.Setenv("BROKERFAULT_PROFILE", "") // it would appear in the replay command
 	version := franzClient.Version()
 	t.Setenv(evidence.ClientsSetting, "github.com/segmentio/kafka-go=v0.4.38 "+franzModule+"="+version+" "+franzModule+"/pkg/kmsg=/my%20kmsg")
 	for name, wrapper := range map[string]Client{
