@@ -82,6 +82,48 @@ jobs:
           name: evidence-${{ matrix.runtime }}
           path: ${{ runner.temp }}/evidence
 
+  # Each broker with the process and network faults. GitHub's macOS runners have no container engine.
+  platforms:
+    name: platforms (${{ matrix.os }}, ${{ matrix.runtime }})
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {os: macos-latest, runtime: process}
+          - {os: ubuntu-24.04-arm, runtime: process}
+          - {os: ubuntu-24.04-arm, runtime: container}
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+          cache: maven
+          cache-dependency-path: testenv/internal/*/jars.go
+      - run: go test -short ./testenv/internal/link ./testenv/internal/runtime/process
+      - run: go test -count=1 -timeout 30m -run TestEveryRuntimeRunsEveryBrokerAlike ./testenv
+        env:
+          BROKERFAULT_BACKEND: ${{ matrix.runtime }}
+          BROKERFAULT_REQUIRE: "1"
+
+  # Importers compile, and their cases skip.
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - run: go build ./testenv/kafkatest ./testenv/pulsartest ./testenv/rocketmqtest
+      - run: go test -v ./docs/kafkaorders | grep WSL
+        shell: bash
+
   # The check of each incident is seen red on what it was written for; nightly.yml
   # does so for all that is listed.
   controls:

@@ -3,7 +3,6 @@ package directory
 import (
 	"fmt"
 	"math"
-	"syscall"
 )
 
 const mega = 1 << 20
@@ -50,17 +49,4 @@ func Size[N int64 | uint64](n N) string {
 		return fmt.Sprintf("%d MB", n/mega)
 	}
 	return fmt.Sprintf("%.1f GB", float64(n)/(1024*mega))
-}
-
-// Room returns the free space of the directory's file system.
-func (d Directory) Room() (Room, error) {
-	var s syscall.Statfs_t
-	if err := syscall.Statfs(d.existing(), &s); err != nil {
-		return Room{}, fmt.Errorf("get the free space of %s: %w", d.Path, err)
-	}
-	room := Room{Bytes: s.Bavail * uint64(s.Bsize), Files: s.Ffree}
-	if s.Files == 0 {
-		room.Files = math.MaxUint64
-	}
-	return room, nil
 }

@@ -13,6 +13,8 @@ type Layout struct {
 	Official string
 	// Libs is the directory of the jars. A '*' stands for any part of a name.
 	Libs string
+	// VendorLibs are the directories that vendors use, separated by spaces. They are tried if Libs does not exist.
+	VendorLibs string
 	// Jar is an example of the jar that is named after the broker's version, for messages.
 	Jar string
 	// Version finds the version in the name of that jar, in its first group.
@@ -51,8 +53,13 @@ func (l Layout) VersionAmong(jars []string) (string, error) {
 }
 
 // Covers reports whether the version that a user asks for is that of a build: "3.9.2" covers
-// "3.9.2" and the vendor's builds "3.9.2-acme1" and "3.9.2.acme-00007". An empty one covers all.
+// "3.9.2" and the vendor's builds "3.9.2-acme1" and "3.9.2.acme-00007". An empty one covers all. "3.9"
+// also covers Confluent's "7.9.0-ccs".
 func Covers(asked, build string) bool {
+	return beginsWith(build, asked) || beginsWith(Upstream(build), asked)
+}
+
+func beginsWith(build, asked string) bool {
 	rest, is := strings.CutPrefix(build, asked)
 	return is && (asked == "" || rest == "" || strings.ContainsAny(rest[:1], ".-+"))
 }

@@ -51,10 +51,26 @@ func parseRelease(version string) ([]int, error) {
 	return r, nil
 }
 
+// Upstream returns the Apache Kafka release that a Confluent Platform build is based on: "3.9" for
+// "7.9.0-ccs". Their patch numbers are unrelated. Any other version is returned unchanged.
+func Upstream(version string) string {
+	r, _ := parseRelease(version)
+	if len(r) < 2 || r[0] < 5 || !strings.HasSuffix(version, "-ccs") && !strings.HasSuffix(version, "-ce") {
+		return version
+	}
+	switch r[0] {
+	case 5:
+		return fmt.Sprintf("2.%d", r[1])
+	case 6:
+		return fmt.Sprintf("2.%d", r[1]+6)
+	}
+	return fmt.Sprintf("%d.%d", r[0]-4, r[1])
+}
+
 // Before reports whether a version is older than the given release. Missing parts count as zero.
 // It returns false for a version that CheckVersion rejects.
 func Before(version string, release ...int) bool {
-	r, err := parseRelease(version)
+	r, err := parseRelease(Upstream(version))
 	n := max(len(r), len(release))
 	return err == nil && slices.Compare(pad(r, n), pad(release, n)) < 0
 }

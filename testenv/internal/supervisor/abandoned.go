@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
@@ -45,7 +44,7 @@ func newDir(root string) (string, *os.File, error) {
 	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", nil, fmt.Errorf("make the directory of sessions: %w", err)
 	}
-	gate, err := lockFileAt(filepath.Join(root, gateFile), syscall.LOCK_EX)
+	gate, err := lockFileAt(filepath.Join(root, gateFile), lockExclusive)
 	if err != nil {
 		return "", nil, err
 	}
@@ -55,7 +54,7 @@ func newDir(root string) (string, *os.File, error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("make a session directory: %w", err)
 	}
-	lock, err := lockFileAt(filepath.Join(dir, lockFile), syscall.LOCK_EX|syscall.LOCK_NB)
+	lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)
 	if err != nil {
 		return "", nil, err
 	}
@@ -78,7 +77,7 @@ func removeAbandoned(root string) {
 	dirs, _ := sessionDirs(root)
 	unreachable := map[string]bool{} // by engine, so that each of them is tried once
 	for _, dir := range dirs {
-		lock, err := lockFileAt(filepath.Join(dir, lockFile), syscall.LOCK_EX|syscall.LOCK_NB)
+		lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)
 		if err != nil {
 			continue
 		}
@@ -125,7 +124,7 @@ func lockFileAt(path string, how int) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open lock %q: %w", path, err)
 	}
-	if err := syscall.Flock(int(f.Fd()), how); err != nil {
+	if err := lockOpenFile(f, how); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("lock %q: %w", path, err)
 	}

@@ -107,7 +107,7 @@ func (c *child) start(r request) {
 		awaitEnd(cmd.Process.Pid)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		_ = signalGroup(cmd.Process.Pid, syscall.SIGKILL)
 		err := cmd.Wait()
 		delete(c.running, r.ID)
 		a := answer{ID: r.ID, Op: opExited}
@@ -124,7 +124,7 @@ func (c *child) signal(id int, s syscall.Signal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if pid, ok := c.running[id]; ok {
-		_ = syscall.Kill(-pid, s)
+		_ = signalGroup(pid, s)
 	}
 }
 
@@ -141,7 +141,7 @@ func (c *child) end(dir string) {
 	c.mu.Lock()
 	c.ending = true
 	for _, pid := range c.running {
-		_ = syscall.Kill(-pid, syscall.SIGKILL)
+		_ = signalGroup(pid, syscall.SIGKILL)
 	}
 	engine := c.engine
 	c.mu.Unlock()

@@ -54,7 +54,7 @@ func isHeld(lock string) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
-	err = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	err = lockOpenFile(f, lockShared|lockNoWait)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return true, nil
 	}

@@ -1,12 +1,14 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,12 +47,11 @@ type Options struct {
 
 // Runtime runs nodes as containers.
 type Runtime struct {
-	cache    *dist.Cache
-	base     string
-	maven    string
-	session  *supervisor.Session
-	provider *testcontainers.DockerProvider
-	engine   client.APIClient
+	cache   *dist.Cache
+	base    string
+	maven   string
+	session *supervisor.Session
+	engine  client.APIClient
 	// looked has a *given for each image that was looked into, by its ID.
 	looked *sync.Map
 }
@@ -59,13 +60,13 @@ type Runtime struct {
 func New(ctx context.Context, o Options) (*Runtime, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectLimit)
 	defer cancel()
-	provider, err := connect(ctx)
+	engine, err := connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r := &Runtime{
 		cache: o.Cache, base: o.Base, maven: o.Maven,
-		provider: provider, engine: provider.Client(), looked: &sync.Map{},
+		engine: engine, looked: &sync.Map{},
 	}
 	if r.base == "" {
 		r.base = defaultBase
@@ -73,7 +74,7 @@ func New(ctx context.Context, o Options) (*Runtime, error) {
 	if r.maven == "" {
 		r.maven = dist.DefaultMavenImage
 	}
-	prefix := provider.Config().Config.HubImageNamePrefix
+	prefix := testcontainers.ReadConfig().Config.HubImageNamePrefix
 	r.base, r.maven = mirrored(prefix, r.base), mirrored(prefix, r.maven)
 	if r.session, err = supervisor.Current(); err != nil {
 		return nil, err
@@ -88,11 +89,11 @@ func New(ctx context.Context, o Options) (*Runtime, error) {
 func Answers(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	provider, err := connect(ctx)
+	engine, err := connect(ctx)
 	if err != nil {
 		return err
 	}
-	return provider.Close()
+	return engine.Close()
 }
 
 // Name is "container".
@@ -102,9 +103,41 @@ func (*Runtime) Name() string { return "container" }
 // listens in the container.
 func (*Runtime) Relays() bool { return true }
 
-// connect finds the engine. testcontainers-go takes no context for that, so another goroutine
-// waits for an engine that hangs, and connect returns when ctx ends.
-func connect(ctx context.Context) (*testcontainers.DockerProvider, error) {
+// connect returns an engine whose published ports this process can reach.
+func connect(ctx context.Context) (client.APIClient, error) {
+	var err error
+	engine := contextEngine(ctx)
+	if engine == nil {
+		engine, err = discover(ctx)
+	}
+	if err == nil && inContainer() {
+		err = sharesLoopback(ctx, engine)
+	}
+	return engine, err
+}
+
+// contextEngine returns the engine of the current Docker context, which testcontainers-go does not
+// read. It returns nil if a setting names an engine, or unless the engine is local and responds.
+func contextEngine(ctx context.Context) client.APIClient {
+	_, host := currentContext()
+	config := testcontainers.ReadConfig().Config
+	if host == "" || cmp.Or(os.Getenv("DOCKER_HOST"), config.TestcontainersHost, config.Host) != "" || onThisMachine(host) != nil {
+		return nil
+	}
+	engine, err := client.New(client.WithHost(host))
+	if err != nil {
+		return nil
+	}
+	if _, err := engine.Ping(ctx, client.PingOptions{}); err != nil {
+		_ = engine.Close()
+		return nil
+	}
+	return engine
+}
+
+// discover finds the engine as testcontainers-go does. That takes no context, so another goroutine
+// waits for an engine that hangs.
+func discover(ctx context.Context) (client.APIClient, error) {
 	type found struct {
 		provider *testcontainers.DockerProvider
 		err      error
@@ -137,12 +170,7 @@ func connect(ctx context.Context) (*testcontainers.DockerProvider, error) {
 		if err := onThisMachine(host); err != nil {
 			return nil, err
 		}
-		if inContainer() {
-			if err := sharesLoopback(ctx, f.provider.Client()); err != nil {
-				return nil, err
-			}
-		}
-		return f.provider, nil
+		return f.provider.Client(), nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: not at once: %w: %s", ErrNoEngine, context.Cause(ctx), remedy)
 	}
@@ -181,6 +209,8 @@ func inContainer() bool {
 // ports that the engine publishes on its loopback cannot be reached.
 func sharesLoopback(ctx context.Context, engine client.APIClient) error {
 	name, err := os.Hostname() // Docker's default for a container is its ID
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	name = cmp.Or(containerID(string(mounts)), name)
 	var own client.ContainerInspectResult
 	if err == nil {
 		own, err = engine.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
@@ -191,6 +221,16 @@ func sharesLoopback(ctx context.Context, engine client.APIClient) error {
 	}
 	return fmt.Errorf("%w whose ports can be reached: this process runs in container %q of the engine, which publishes ports on its own loopback: "+
 		"run that container with --network host, or brokers as processes (BROKERFAULT_BACKEND=process)", ErrNoEngine, name)
+}
+
+var hostnameMount = regexp.MustCompile(`containers/([0-9a-f]{64})/(?:userdata/)?hostname /etc/hostname `)
+
+// containerID returns the ID of the Docker or podman container that has these mounts, or "".
+func containerID(mountinfo string) string {
+	if m := hostnameMount.FindStringSubmatch(mountinfo); m != nil {
+		return m[1]
+	}
+	return ""
 }
 
 func silent(o *testcontainers.DockerProviderOptions) { o.Logger = log.NewNoopLogger() }

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,6 +129,8 @@ func TestMissingImagesAreNamedWithTheirSetting(t *testing.T) {
 func TestEngineOfTheContainerThatThisRunsInIsRefused(t *testing.T) {
 	name, err := os.Hostname()
 	require.NoError(t, err)
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	name = cmp.Or(containerID(string(mounts)), name)
 	for network, refused := range map[string]bool{"bridge": true, "host": false, "": false} {
 		engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if network == "" || !strings.HasSuffix(r.URL.Path, "/containers/"+name+"/json") {

@@ -101,7 +101,7 @@ func (r *Runtime) look(ctx context.Context, i dist.Image) (looked, error) {
 	if _, err := r.engine.ContainerStart(ctx, name, client.ContainerStartOptions{}); err != nil {
 		return looked{}, fmt.Errorf("start its /bin/sh, which the start of a broker needs: %w", err)
 	}
-	output, status, err := r.exec(ctx, name, fmt.Sprintf(lookScript, dist.FindJava, i.Libs))
+	output, status, err := r.exec(ctx, name, fmt.Sprintf(lookScript, dist.FindJava, i.Libs, i.VendorLibs))
 	if err == nil && status != 0 {
 		err = fmt.Errorf("list its jars: exit status %d: %s", status, tail(output, 3))
 	}
@@ -114,7 +114,9 @@ if command -v java >/dev/null; then
 	echo "java $(java -version 2>&1)"
 	echo
 fi
-for libs in %s; do
+set -- %s
+[ -d "$1" ] || set -- %s
+for libs in "$@"; do
 	[ -d "$libs" ] || continue
 	echo "libs $libs"
 	for jar in "$libs"/*.jar; do

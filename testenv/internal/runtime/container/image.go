@@ -14,9 +14,8 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/gofrs/flock"
-	"github.com/moby/moby/api/pkg/authconfig"
 	"github.com/moby/moby/client"
-	"github.com/testcontainers/testcontainers-go"
+	"github.com/moby/moby/client/pkg/jsonmessage"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
@@ -127,18 +126,14 @@ func (r *Runtime) buildContext(ctx context.Context, bill dist.Bill, report progr
 
 func (r *Runtime) build(ctx context.Context, repo, tag string, archive *dist.Archive) error {
 	var output bytes.Buffer
-	_, err := r.provider.BuildImage(ctx, &testcontainers.ContainerRequest{
-		FromDockerfile: testcontainers.FromDockerfile{
-			ContextArchive: archive,
-			Repo:           repo,
-			Tag:            tag,
-			KeepImage:      true,
-			BuildLogWriter: &output,
-			BuildOptionsModifier: func(o *client.ImageBuildOptions) {
-				o.Labels = map[string]string{imageLabel: "image"}
-			},
-		},
+	// The base images are local by now, so the build needs no credentials.
+	building, err := r.engine.ImageBuild(ctx, archive, client.ImageBuildOptions{
+		Tags: []string{repo + ":" + tag}, Labels: map[string]string{imageLabel: "image"}, Remove: true, ForceRemove: true,
 	})
+	if err == nil {
+		defer building.Body.Close()
+		err = jsonmessage.DisplayStream(building.Body, &output)
+	}
 	if err != nil {
 		return fmt.Errorf("build the image %s:%s: %w; the build's last lines:\n%s", repo, tag, err, tail(output.String(), 20))
 	}
@@ -158,20 +153,18 @@ func (r *Runtime) pull(ctx context.Context, ref string, report progress) (string
 	return info.ID, err
 }
 
-// download pulls an image with the user's login of the engine's command line (~/.docker/config.json and
-// its credential helpers).
+// download pulls an image with the user's credentials for its registry. If they cannot be read, it
+// tries without, since the image may be public.
 func (r *Runtime) download(ctx context.Context, ref string) error {
-	var login string
-	if _, user, err := testcontainers.DockerImageAuth(ctx, ref); err == nil {
-		if login, err = authconfig.Encode(user); err != nil {
-			return fmt.Errorf("use the login of its registry: %w", err)
-		}
+	auth, authErr := registryAuth(ref)
+	pulling, err := r.engine.ImagePull(ctx, ref, client.ImagePullOptions{RegistryAuth: auth})
+	if err == nil {
+		err = pulling.Wait(ctx)
 	}
-	pulling, err := r.engine.ImagePull(ctx, ref, client.ImagePullOptions{RegistryAuth: login})
-	if err != nil {
-		return err
+	if err != nil && authErr != nil {
+		return fmt.Errorf("%w (pulled without credentials: %w)", err, authErr)
 	}
-	return pulling.Wait(ctx) // which has the errors that come after the start
+	return err
 }
 
 func (r *Runtime) has(ctx context.Context, ref string) (bool, error) {

@@ -16,6 +16,9 @@ import (
 )
 
 func TestCommandKeepsEveryWordAsItIs(t *testing.T) {
+	if _, err := os.Stat("/proc/self/environ"); err != nil {
+		t.Skip("it needs /proc")
+	}
 	bin := t.TempDir()
 	fake := "#!/bin/sh\nfor a in \"$@\"; do printf '<%s>\\n' \"$a\"; done\ntr '\\0' '\\n' </proc/$$/environ | grep '^ODD'\n"
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "java"), []byte(fake), 0o755))

@@ -20,6 +20,8 @@ type Survey struct {
 	Host, FoundBy string
 	// Version is the engine's, Root the directory of its images and containers on its machine.
 	Version, Root string
+	// Memory is the total of the engine's machine in bytes, or zero if unknown.
+	Memory uint64
 	// Base and Maven report whether the engine has the images with Java and with Maven.
 	Base, Maven bool
 	// Images has the names of the broker images. ImageBytes is their total size; layers that they
@@ -36,13 +38,12 @@ type Survey struct {
 func Look(ctx context.Context, base string) (Survey, error) {
 	answered, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	provider, err := connect(answered)
+	engine, err := connect(answered)
 	if err != nil {
 		return Survey{}, err
 	}
-	defer provider.Close()
-	engine := provider.Client()
-	s := Survey{Host: engine.DaemonHost(), FoundBy: foundBy(engine.DaemonHost(), provider)}
+	defer engine.Close()
+	s := Survey{Host: engine.DaemonHost(), FoundBy: foundBy(engine.DaemonHost())}
 	if err := s.ask(ctx, engine, base); err != nil {
 		return Survey{}, fmt.Errorf("%w: the engine at %s does not list its images and containers: %w", ErrNoEngine, s.Host, err)
 	}
@@ -56,7 +57,7 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 	}
 	s.Version = version.Version
 	if info, err := engine.Info(ctx, client.InfoOptions{}); err == nil { // the survey works without it
-		s.Root = info.Info.DockerRootDir
+		s.Root, s.Memory = info.Info.DockerRootDir, uint64(info.Info.MemTotal)
 	}
 	r := Runtime{engine: engine}
 	if s.Base, err = r.has(ctx, base); err != nil {
@@ -80,17 +81,34 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 	return err
 }
 
-// foundBy checks the sources in the order in which testcontainers-go does.
-func foundBy(host string, provider *testcontainers.DockerProvider) string {
+// foundBy checks the sources in the order in which connect does.
+func foundBy(host string) string {
+	config := testcontainers.ReadConfig().Config
+	name, contextHost := currentContext()
 	switch {
-	case provider.Config().Config.TestcontainersHost == host:
+	case config.TestcontainersHost == host:
 		return "tc.host in ~/.testcontainers.properties"
 	case os.Getenv("DOCKER_HOST") == host:
 		return "DOCKER_HOST"
+	case contextHost == host:
+		return fmt.Sprintf("the Docker context %q", name)
 	case strings.HasSuffix(host, "/var/run/docker.sock"):
 		return "the default socket"
-	case provider.Config().Config.Host == host:
+	case config.Host == host:
 		return "docker.host in ~/.testcontainers.properties"
 	}
 	return "a rootless socket"
+}
+
+// Capacity returns the CPUs and the bytes of memory of the engine's machine, which may be a VM.
+func Capacity(ctx context.Context) (cpus int, memory uint64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	engine, err := connect(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer engine.Close()
+	info, err := engine.Info(ctx, client.InfoOptions{})
+	return info.Info.NCPU, uint64(info.Info.MemTotal), err
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"time"
 )
@@ -15,11 +17,11 @@ const freezeLimit = 5 * time.Second
 
 // awaitFrozen waits until every thread of a process is stopped. The signal goes through the
 // supervisor, which may be slow on a busy machine, and the process would still answer a request
-// that arrives before the signal. Without /proc it returns at once.
+// that arrives before the signal.
 func awaitFrozen(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, freezeLimit)
 	defer cancel()
-	for !frozen(pid) {
+	for !frozen(pid) || runtime.GOOS != "linux" && !stopped(ctx, pid) {
 		select {
 		case <-time.After(time.Millisecond):
 		case <-ctx.Done():
@@ -43,4 +45,10 @@ func frozen(pid int) bool {
 		}
 	}
 	return true
+}
+
+// stopped asks ps, for systems without /proc. A process that has exited counts as stopped.
+func stopped(ctx context.Context, pid int) bool {
+	state, err := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
+	return err != nil || bytes.ContainsAny(state, "TZ")
 }

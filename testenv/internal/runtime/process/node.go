@@ -166,7 +166,7 @@ func (n *node) Stop(ctx context.Context) error {
 	}
 	n.process.asked.Store(true)
 	// A paused process handles TERM only after CONT.
-	if err := errors.Join(n.process.Signal(syscall.SIGTERM), n.process.Signal(syscall.SIGCONT)); err != nil {
+	if err := errors.Join(n.process.Signal(syscall.SIGTERM), n.process.Signal(supervisor.Resume)); err != nil {
 		return fmt.Errorf("stop %s: %w", n.Name(), err)
 	}
 	select {
@@ -200,7 +200,7 @@ func (n *node) signal(verb string, s syscall.Signal) error {
 }
 
 func (n *node) Pause(ctx context.Context) error {
-	if err := n.signal("pause", syscall.SIGSTOP); err != nil {
+	if err := n.signal("pause", supervisor.Freeze); err != nil {
 		return err
 	}
 	if err := awaitFrozen(ctx, n.process.PID); err != nil {
@@ -209,7 +209,7 @@ func (n *node) Pause(ctx context.Context) error {
 	return nil
 }
 
-func (n *node) Resume(context.Context) error { return n.signal("resume", syscall.SIGCONT) }
+func (n *node) Resume(context.Context) error { return n.signal("resume", supervisor.Resume) }
 func (n *node) DumpThreads(context.Context) error {
 	return n.signal("dump the threads of", syscall.SIGQUIT)
 }

@@ -30,7 +30,7 @@ func Examine(ctx context.Context) *Report {
 	m.judgeEngineDisk(r)
 	m.judgeTemp(ctx, r)
 	m.judgeBuild(ctx, r)
-	judgeMemory(r)
+	judgeMemory(r, m.engine.Memory)
 	judgePorts(ctx, r)
 	m.judgeSessions(ctx, r)
 	r.Fit = !slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Status == Missing })

@@ -15,13 +15,22 @@ import (
 // RocketMQ, need.
 const enoughMemory = 2 << 30
 
-func judgeMemory(r *Report) {
+// enoughForComparison is the memory in bytes that both sides of a comparison need together.
+const enoughForComparison = 4 << 30
+
+// judgeMemory checks this machine, and the engine's VM if that has less. engine is zero without one.
+func judgeMemory(r *Report, engine uint64) {
 	v, err := mem.VirtualMemory()
 	if err != nil {
 		r.add("memory", Warn, fmt.Sprintf("cannot read the free memory: %v", err), "")
 		return
 	}
 	finding := fmt.Sprintf("%s of %s available", directory.Size(v.Available), directory.Size(v.Total))
+	if engine > 0 && engine < min(v.Available, enoughForComparison) {
+		r.add("memory", Warn, finding+", but the container engine has only "+directory.Size(engine),
+			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+" (colima start --memory 6, or Resources in Docker Desktop)")
+		return
+	}
 	if v.Available < enoughMemory {
 		r.add("memory", Warn, finding+"; a test of three brokers takes up to "+directory.Size(int64(enoughMemory)), "end other programs, or run one package at a time (go test -p 1)")
 		return

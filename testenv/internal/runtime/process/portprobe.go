@@ -1,0 +1,61 @@
+package process
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync"
+)
+
+// Probed ports lie below the ephemeral range, so neither a link nor an outgoing connection takes
+// the port of a stopped node.
+const (
+	firstProbed, lastProbed = 10000, 32000
+	probeTries              = 100
+)
+
+// probed has the ports that this process has assigned to nodes.
+var probed sync.Map
+
+// probedPort is a port that was free when it was chosen. Another program may take it before the
+// node starts; the node then exits with "address already in use".
+type probedPort struct {
+	Number  int
+	claimed []int
+}
+
+// probePort finds a free port whose neighbors at the given distances are free too.
+func probePort(also ...int) (*probedPort, error) {
+	var err error
+	for range probeTries {
+		p := &probedPort{Number: firstProbed + rand.IntN(lastProbed-firstProbed)}
+		if err = p.claim(append([]int{0}, also...)); err == nil {
+			return p, nil
+		}
+		p.Close()
+	}
+	return nil, fmt.Errorf("find a free port: %w", err)
+}
+
+func (p *probedPort) claim(distances []int) error {
+	for _, distance := range distances {
+		number := p.Number + distance
+		if _, taken := probed.LoadOrStore(number, true); taken {
+			return fmt.Errorf("port %d belongs to another node", number)
+		}
+		p.claimed = append(p.claimed, number)
+		l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.ParseIP(loopback), Port: number})
+		if err != nil {
+			return err
+		}
+		_ = l.Close()
+	}
+	return nil
+}
+
+func (p *probedPort) Close() {
+	for _, number := range p.claimed {
+		probed.Delete(number)
+	}
+	p.claimed = nil
+}

@@ -1,0 +1,23 @@
+//go:build unix
+
+package supervisor
+
+import (
+	"os"
+	"syscall"
+)
+
+// The signals that freeze and resume a process.
+const (
+	Freeze = syscall.SIGSTOP
+	Resume = syscall.SIGCONT
+)
+
+const lockExclusive, lockShared, lockNoWait = syscall.LOCK_EX, syscall.LOCK_SH, syscall.LOCK_NB
+
+// Supported returns an error if brokers cannot run on this operating system.
+func Supported() error { return nil }
+
+func lockOpenFile(f *os.File, how int) error { return syscall.Flock(int(f.Fd()), how) }
+
+func signalGroup(leader int, s syscall.Signal) error { return syscall.Kill(-leader, s) }
