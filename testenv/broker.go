@@ -3,7 +3,9 @@ package testenv
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -44,6 +46,15 @@ func (b *Broker) part(nodes ...string) *Broker {
 		b.env.t.Helper()
 		b.env.endUnproven(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, strings.Join(nodeNames(b.plan), ", "))
 	}
+	return &some
+}
+
+// present returns the selection without spares and removed nodes, which faults leave alone.
+func (b *Broker) present() *Broker {
+	some := *b
+	some.nodes = slices.DeleteFunc(slices.Clone(b.nodes), func(n runtime.Node) bool { return b.state.isAbsent(n.Name()) })
+	some.links = maps.Clone(b.links)
+	maps.DeleteFunc(some.links, func(name string, _ *link.Link) bool { return b.state.isAbsent(path.Dir(name)) })
 	return &some
 }
 

@@ -21,6 +21,8 @@ type brokerState struct {
 	full, mayExit map[string]bool
 	// down are the nodes that a fault has stopped or frozen, and that no heal has brought back.
 	down map[string]bool
+	// absent are those of them that are not members of the cluster: spares, and removed nodes.
+	absent map[string]bool
 	// paused are those of them that a fault has frozen.
 	paused map[string]bool
 	// starting are the nodes whose latest start has not led to a ready broker yet.
@@ -77,7 +79,24 @@ func (s *brokerState) pause(node string) bool {
 func (s *brokerState) anyDown() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.down) > 0
+	return len(s.down) > len(s.absent)
+}
+
+func (s *brokerState) setAbsent(node string, absent bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.absent == nil {
+		s.absent = map[string]bool{}
+	}
+	if delete(s.absent, node); absent {
+		s.absent[node] = true
+	}
+}
+
+func (s *brokerState) isAbsent(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.absent[node]
 }
 
 func (s *brokerState) isDown(node string) bool {

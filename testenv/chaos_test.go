@@ -75,6 +75,9 @@ func TestChaosSuite(t *testing.T) {
 // their lives, in every way, while another one goes on beside them. Each way once
 // by default, fifty suites in all with BROKERFAULT_PROFILE=full.
 func TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched(t *testing.T) {
+	if _, err := os.Stat("/proc/self/environ"); err != nil {
+		t.Skip("it needs /proc to find leftover processes")
+	}
 	startsBrokers(t)
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)

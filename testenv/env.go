@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // Env owns everything that a scenario starts. When the test ends, also after a
@@ -98,6 +99,9 @@ func New(t testing.TB, c Case) *Env {
 	if s.List {
 		e.list()
 		e.NotRun("BROKERFAULT_LIST=1 only lists")
+	}
+	if err := supervisor.Supported(); err != nil {
+		e.NotRun("%v", err)
 	}
 	if c.Name == "" {
 		e.Note("the case has no Name: faultgate neither lists nor runs it by name")

@@ -77,7 +77,7 @@ type dataDisk struct {
 // disks are those of the broker's nodes that store data.
 func (b *Broker) disks() ([]dataDisk, error) {
 	var all []dataDisk
-	for _, n := range b.nodes {
+	for _, n := range b.present().nodes {
 		if !slices.ContainsFunc(b.plan.nodes, func(p broker.Node) bool { return p.Name == n.Name() && p.Data != "" }) {
 			continue
 		}

@@ -43,7 +43,7 @@ func (k *Kafka) installCertificates(ctx context.Context, renew func()) error {
 	if !kafka.ReadsPEM(k.version) {
 		return k.restartAll(ctx)
 	}
-	for id := 1; id <= k.brokers; id++ {
+	for _, id := range k.IDs() {
 		if err := kafka.AlterConfigs(ctx, k.admin(id), id, k.security.KeyStore()); err != nil {
 			return fmt.Errorf("give kafka-%d a certificate: %w", id, err)
 		}
@@ -53,10 +53,10 @@ func (k *Kafka) installCertificates(ctx context.Context, renew func()) error {
 
 // restartAll is for secrets that brokers read only when they start.
 func (k *Kafka) restartAll(ctx context.Context) error {
-	if err := k.stop(ctx); err != nil {
+	if err := k.shutDown(ctx); err != nil {
 		return err
 	}
-	return k.start(ctx)
+	return k.startUp(ctx)
 }
 
 // networkThreads is more than a broker has for clients. Each of them takes over a new certificate by

@@ -56,7 +56,7 @@ func TestOldBrokersRestartForNewSecrets(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/old-secrets", Claim: "brokers that read secrets at their start take new ones"})
-	k := e.StartKafka(KafkaSpec{Version: "2.6.3", Security: KafkaSecurity{ClientCertificate: true, SASL: "PLAIN"}})
+	k := e.StartKafka(KafkaSpec{Version: "2.6.3", Security: KafkaSecurity{TLS: true, SASL: "PLAIN"}})
 	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
 	e.Inject(k.RenewCertificates())
 	e.Recovers("a client sends that trusts the authority", 10*time.Second, sendsTo(k, logsIn(k, "PLAIN")...))

@@ -474,16 +474,17 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 // linkPorts returns the broker's links in a fixed order. It is an error if there is none, or if
 // one cannot be connected to: then nothing could be proven there.
 func (b *Broker) linkPorts() ([]linkPort, error) {
-	if len(b.links) == 0 {
+	links := b.present().links
+	if len(links) == 0 {
 		return nil, fmt.Errorf("%s has no port that clients use, so no link that could be hurt", b.name)
 	}
 	var all []linkPort
-	for _, name := range slices.Sorted(maps.Keys(b.links)) {
+	for _, name := range slices.Sorted(maps.Keys(links)) {
 		shake := b.plan.handshakes[path.Base(name)]
 		if shake == nil {
 			return nil, fmt.Errorf("%s has no port at which the fault could be proven: %s has no handshake", b.name, name)
 		}
-		all = append(all, linkPort{name, b.links[name], shake})
+		all = append(all, linkPort{name, links[name], shake})
 	}
 	return all, nil
 }

@@ -29,7 +29,7 @@ func (b *Broker) Kill() Fault {
 		Apply: func(ctx context.Context) error {
 			// The ports close first, because clients redial as soon as their connections end.
 			errs := b.setLinksDown(true)
-			for _, n := range slices.Backward(b.nodes) {
+			for _, n := range slices.Backward(b.present().nodes) {
 				b.state.markDown(n.Name())
 				errs = errors.Join(errs, n.Kill(ctx))
 				b.env.timeline.Add("broker", "%s is killed", n.Name())
@@ -83,12 +83,12 @@ func (b *Broker) Stop() Fault {
 
 // shutDown stops the nodes. Each link refuses connections once its node does.
 func (b *Broker) shutDown(ctx context.Context) error {
-	return errors.Join(b.eachNodeLink((*link.Link).Follow), b.stop(ctx), b.setLinksDown(true))
+	return errors.Join(b.eachNodeLink((*link.Link).Follow), b.present().stop(ctx), b.setLinksDown(true))
 }
 
 // startUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
 func (b *Broker) startUp(ctx context.Context) error {
-	if err := errors.Join(b.eachNodeLink((*link.Link).Follow), b.start(ctx)); err != nil {
+	if err := errors.Join(b.eachNodeLink((*link.Link).Follow), b.present().start(ctx)); err != nil {
 		return err
 	}
 	return b.setLinksDown(false)
@@ -101,7 +101,7 @@ func (b *Broker) setLinksDown(down bool) error {
 // eachNodeLink applies a function to the links of the selected nodes.
 func (b *Broker) eachNodeLink(apply func(*link.Link) error) error {
 	var errs error
-	for name, l := range b.links {
+	for name, l := range b.present().links {
 		if slices.ContainsFunc(b.nodes, func(n runtime.Node) bool { return n.Name() == path.Dir(name) }) {
 			errs = errors.Join(errs, apply(l))
 		}
@@ -157,7 +157,7 @@ func (b *Broker) Pause() Fault {
 		Name:     b.name + " is paused",
 		Apply: func(ctx context.Context) error {
 			var errs error
-			for _, n := range b.nodes {
+			for _, n := range b.present().nodes {
 				if !b.state.pause(n.Name()) { // the first to heal would end both
 					return fmt.Errorf("%s is paused already: heal that fault first", n.Name())
 				}
@@ -169,7 +169,7 @@ func (b *Broker) Pause() Fault {
 		Bites: b.unresponsive,
 		Heal: func(ctx context.Context) error {
 			var errs error
-			for _, n := range b.nodes {
+			for _, n := range b.present().nodes {
 				err := n.Resume(ctx)
 				if errors.Is(err, runtime.ErrNotRunning) {
 					continue // a later fault has ended it, whose healing starts it again
@@ -188,7 +188,7 @@ func (b *Broker) refusesConnections(ctx context.Context) error {
 		return err
 	}
 	return b.eachNodeLink(func(l *link.Link) error {
-		if l.Unreachable() {
+		if l.Unreachable() || l.Redirected() {
 			return nil
 		}
 		return dialIsRefused(ctx, l.Address())
@@ -204,7 +204,7 @@ func (b *Broker) unresponsive(ctx context.Context) error {
 func (b *Broker) checkHandshakes(ctx context.Context, symptom func(name string, came error) error) error {
 	ctx, cancel := context.WithTimeout(ctx, b.env.scaled(silentFor))
 	defer cancel()
-	all := b.handshakes(ctx)
+	all := b.present().handshakes(ctx)
 	if len(all) == 0 {
 		return fmt.Errorf("%s has no port at which the fault could be proven", b.name)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
@@ -20,13 +21,18 @@ type KafkaSpec struct {
 	// Image is an image of yours that the brokers run from, laid out as apache/kafka: see docs/images.md.
 	// Version may then be empty. It needs containers; in processes the start is refused.
 	Image string
-	// Brokers is how many there are; zero is one. With three, topics have three
-	// replicas and two of them have to be in sync for a write.
+	// Brokers is the number of brokers; zero is one. With three, topics have three replicas and
+	// min.insync.replicas is 2.
 	//
-	// From 3.3 on every broker is a controller too, and more than half of them have to run. Two
-	// brokers have none to spare: if one is killed, no partition gets another leader until it is
-	// back, which is no client's fault. Take three for faults that others are to make up for.
+	// From 3.3 on every broker is also a controller, unless DedicatedController is set. Two brokers
+	// then lose their quorum if one fails, so use three for a failover.
 	Brokers int
+	// Spares is the number of further brokers that [Kafka.AddBroker] and [Kafka.RotateBrokers] can
+	// start. Their IDs follow those of Brokers. They need Kafka 2.4, and imply DedicatedController.
+	Spares int
+	// DedicatedController runs one KRaft controller as a separate node, so that any broker can fail or
+	// be removed. It has no effect before 3.3.
+	DedicatedController bool
 	// Config are settings of server.properties, on top of the test's own; a
 	// setting with an empty value is left out. Topics are not created by
 	// themselves unless auto.create.topics.enable says so. Kafka does not refuse a name that it does
@@ -48,7 +54,8 @@ type KafkaSpec struct {
 type Kafka struct {
 	*Broker
 	version  string
-	brokers  int
+	topology kafka.Topology
+	other    otherAddresses
 	wire     *framing.Rules
 	protocol kafka.Protocol // of clients
 	security *kafka.Security
@@ -65,12 +72,11 @@ func (k *Kafka) Version() string { return k.version }
 // 0.10.2.2. Missing parts count as zero.
 func (k *Kafka) Before(release ...int) bool { return dist.Before(k.version, release...) }
 
-// Addresses returns where clients connect: the link in front of each broker, in the
-// order of their IDs. They stay the same over restarts.
-func (k *Kafka) Addresses() []string {
-	all := make([]string, k.brokers)
-	for i := range all {
-		all[i] = k.link(i + 1)
+// Addresses returns the client address of each broker, in the order of [Kafka.IDs]. Restarts do not
+// change them.
+func (k *Kafka) Addresses() (all []string) {
+	for _, id := range k.IDs() {
+		all = append(all, k.link(id))
 	}
 	return all
 }
@@ -86,7 +92,13 @@ func (k *Kafka) Connections() int {
 }
 
 // Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1.
-func (k *Kafka) Node(id int) *Broker { return k.part(kafka.NodeName(id)) }
+func (k *Kafka) Node(id int) *Broker {
+	k.env.t.Helper()
+	if k.state.isAbsent(kafka.NodeName(id)) {
+		k.env.endUnproven(evidence.BadScenario, "broker %d is a spare: inject AddBroker first", id)
+	}
+	return k.nodesOf(id)
+}
 
 func (k *Kafka) link(id int) string {
 	return k.Broker.links[kafka.NodeName(id)+"/"+kafka.ClientPort].Address()
@@ -94,17 +106,17 @@ func (k *Kafka) link(id int) string {
 
 // runningBrokers returns the IDs of the brokers that no fault has taken down: these are queried,
 // and have to know each other, when one of several comes back.
-func (k *Kafka) runningBrokers() []int { return k.running(k.brokers, kafka.NodeName) }
+func (k *Kafka) runningBrokers() []int { return k.running(k.topology.Size(), kafka.NodeName) }
 
 // lacksMajority returns what the cluster cannot do because half of its controllers or more are down,
 // or "". From 3.3 on each broker is one.
 func (k *Kafka) lacksMajority() string {
 	running := len(k.runningBrokers())
-	if kafka.HasZooKeeper(k.version) || running == 0 || 2*running > k.brokers {
+	if !k.topology.Combined(k.version) || running == 0 || 2*running > k.topology.Brokers {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d brokers run, which is no majority of controllers: until another one is back, the cluster elects no leaders and creates no topics",
-		running, k.brokers)
+		running, k.topology.Brokers)
 }
 
 // admin returns the address for the harness's own requests to a broker.
@@ -119,7 +131,7 @@ func (k *Kafka) InSync(ctx context.Context) error { return k.probes().InSync(ctx
 
 // verifyChange returns an error unless the brokers run with the changed version and settings.
 func (k *Kafka) verifyChange(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {
-	for _, n := range b.nodes {
+	for _, n := range b.present().nodes {
 		id, isBroker := kafka.BrokerID(n.Name())
 		if !isBroker {
 			continue

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -13,18 +12,21 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 )
 
-// StartKafka starts a Kafka of this Env's own, or takes over the one of an earlier test
-// (Case.Shares), and returns once every broker names all brokers, answers at the address that it
-// advertises to clients, and the internal topics of groups and transactions have leaders. If it
-// does not start, the test ends with the verdict environment and the brokers' last
-// log lines.
+// StartKafka starts a Kafka cluster, or reuses one (Case.Shares). It returns once every broker lists all
+// brokers and responds at its advertised address, and the internal topics have leaders. If the cluster
+// does not start, the test ends with the verdict environment and the brokers' last log lines. The
+// clusters of one test have different cluster IDs.
 func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.t.Helper()
 	spec.Version, spec.Image = e.pick("kafka", spec.Version, spec.Image, e.settings.Kafka)
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, brokers: spec.Brokers, wire: frames.New(), security: &kafka.Security{}}
+	k := &Kafka{version: spec.Version, wire: frames.New(), security: &kafka.Security{}}
+	k.topology = kafka.Topology{
+		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || spec.Spares > 0,
+		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
+	}
 	k.security.Require(spec.Security.TLS, spec.Security.ClientCertificate, spec.Security.SASL)
 	k.protocol = k.security.Protocol(spec.Config)
 	p, err := k.plan(spec)
@@ -37,13 +39,10 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill, err := kafka.Jars(spec.Version)
-	if err == nil && (spec.Brokers < 0 || spec.Brokers > 9) {
-		err = fmt.Errorf("%d brokers: there can be 1 to 9", spec.Brokers)
-	}
-	for id := range spec.BrokerConfig {
-		if err == nil && (id < 1 || id > spec.Brokers) {
-			err = fmt.Errorf("BrokerConfig has settings for broker %d: there are 1 to %d", id, spec.Brokers)
-		}
+	topology := k.topology
+	topology.Config = spec.Config
+	if err == nil {
+		err = topology.Check(spec.Version)
 	}
 	if err == nil {
 		err = k.security.Check(spec.Version, spec.Config)
@@ -54,7 +53,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill.Image = kafka.Layout.In(spec.Image)
 	// Only the harness's own plaintext listener can be rewritten.
 	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
-	nodes, err := limited(kafka.Nodes(bill, spec.Brokers, spec.Config, spec.BrokerConfig, k.security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
+	nodes, err := limited(kafka.Nodes(bill, topology, k.security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
 		return plan{}, err
 	}
@@ -73,9 +72,14 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 			}
 			return nil
 		},
-		spec:    spec,
+		spec:    []any{spec, topology.Ordinal},
 		secrets: k.security,
-		attach:  func(b *Broker) { k.Broker, k.security = b, b.secrets.(*kafka.Security) },
+		attach: func(b *Broker) {
+			k.Broker, k.security = b, b.secrets.(*kafka.Security)
+			for id := spec.Brokers + 1; id <= topology.Size(); id++ {
+				b.state.setAbsent(kafka.NodeName(id), true)
+			}
+		},
 		ready:   k.answers,
 		warm:    func(ctx context.Context) error { return k.probes().AssignsProducerIDs(ctx) },
 		settled: func(ctx context.Context) error { return k.probes().Settled(ctx) },
@@ -107,7 +111,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 }
 
 func (k *Kafka) probes() kafka.Probes {
-	return kafka.Probes{View: view{k.Broker}, Version: k.version, Brokers: k.brokers, Protocol: k.protocol}
+	return kafka.Probes{View: view{k.Broker}, Version: k.version, Brokers: k.IDs(), Protocol: k.protocol}
 }
 
 // answers is the readiness probe.

@@ -19,7 +19,7 @@ const topicLimit = 30 * time.Second
 // have, and returns once every broker names a leader of each partition and the leaders
 // take requests for them.
 func (k *Kafka) CreateTopic(ctx context.Context, topic string, partitions int) error {
-	return k.createTopicAndWait(ctx, kafka.Topic{Name: topic, Partitions: partitions, Replicas: min(3, k.brokers)}, partitions)
+	return k.createTopicAndWait(ctx, kafka.Topic{Name: topic, Partitions: partitions, Replicas: min(3, len(k.IDs()))}, partitions)
 }
 
 // CreateTopicOn is [Kafka.CreateTopic] with a placement: for each partition the IDs of the
@@ -47,7 +47,7 @@ func (k *Kafka) Leader(ctx context.Context, topic string, partition int) (int, e
 func (k *Kafka) Leaderless(topic string, partition int) Probe {
 	return func(ctx context.Context) error {
 		for _, id := range k.runningBrokers() {
-			known, err := kafka.Metadata(ctx, k.link(id))
+			known, err := kafka.Metadata(ctx, k.admin(id))
 			if err != nil {
 				return err
 			}
@@ -128,12 +128,12 @@ func (k *Kafka) createTopic(ctx context.Context, t kafka.Topic) error {
 	if err != nil {
 		return err
 	}
-	return kafka.RegisterTopic(ctx, address, t, k.brokers)
+	return kafka.RegisterTopic(ctx, address, t, k.topology.Brokers)
 }
 
 // askController asks the brokers in turn, for without KRaft only the controller answers.
 func (k *Kafka) askController(ctx context.Context, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
-	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(topicLimit)}, doneByOneOf(k.brokers, done, func(ctx context.Context, id int) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(topicLimit)}, doneByOneOf(k.IDs(), done, func(ctx context.Context, id int) error {
 		return ask(ctx, k.admin(id))
 	}))
 	return err
@@ -142,12 +142,12 @@ func (k *Kafka) askController(ctx context.Context, done *kerr.Error, ask func(ct
 // doneByOneOf returns the probe "one of the brokers has done it". It ends the wait at the
 // first error that a retry does not change. While the controller changes, an attempt may
 // succeed whose response never comes: done is the error that a later attempt returns then.
-func doneByOneOf(brokers int, done *kerr.Error, ask func(ctx context.Context, id int) error) poll.Probe {
+func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, id int) error) poll.Probe {
 	unanswered := false
 	return func(ctx context.Context) error {
 		var errs error
 		final := false
-		for id := 1; id <= brokers; id++ {
+		for _, id := range brokers {
 			err := ask(ctx, id)
 			if err == nil || unanswered && errors.Is(err, done) {
 				return nil
@@ -169,7 +169,7 @@ func doneByOneOf(brokers int, done *kerr.Error, ask func(ctx context.Context, id
 // awaitTopic waits until each broker's number of partitions with a leader is as wanted.
 func (k *Kafka) awaitTopic(ctx context.Context, topic string, wanted func(partitions int) error) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(topicLimit)}, func(ctx context.Context) error {
-		for id := 1; id <= k.brokers; id++ {
+		for _, id := range k.IDs() {
 			known, err := kafka.Metadata(ctx, k.admin(id))
 			if err != nil {
 				return err
@@ -209,7 +209,7 @@ func (k *Kafka) awaitLeaders(ctx context.Context, topic string) error {
 				continue
 			}
 			for _, p := range t.Partitions {
-				if p.Leader < 1 || int(p.Leader) > k.brokers {
+				if p.Leader < 1 || int(p.Leader) > k.topology.Size() {
 					return fmt.Errorf("partition %d: %w", p.Partition, kerr.LeaderNotAvailable)
 				}
 				if err := kafka.Leads(ctx, k.admin(int(p.Leader)), k.version, topic, p.Partition); err != nil {

@@ -30,7 +30,7 @@ func TestTopicIsMadeWhileTheControllerChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := 0
-			probe := doneByOneOf(2, kerr.TopicAlreadyExists, func(context.Context, int) error {
+			probe := doneByOneOf([]int{1, 2}, kerr.TopicAlreadyExists, func(context.Context, int) error {
 				asked++
 				return test.answers[min(asked, len(test.answers))-1]
 			})

@@ -66,6 +66,9 @@ func SetParallel(tests int) {
 // for what a client keeps once for all tests, such as a log file. It may be called in a
 // TestMain.
 func ProcessDir() (string, error) {
+	if supervisor.Supported() != nil {
+		return os.MkdirTemp("", "brokerfault-") // TestMain has to reach the cases, which skip
+	}
 	session, err := supervisor.Current()
 	if err != nil {
 		return "", err

@@ -15,20 +15,39 @@ import (
 
 // AlterConfigs changes settings of a running broker (KIP-226).
 func AlterConfigs(ctx context.Context, address string, id int, config map[string]string) error {
+	return alterConfigs(ctx, address, kmsg.ConfigResourceTypeBroker, strconv.Itoa(id), config)
+}
+
+// AlterTopic changes settings of a topic.
+func AlterTopic(ctx context.Context, address, topic string, config map[string]string) error {
+	return alterConfigs(ctx, address, kmsg.ConfigResourceTypeTopic, topic, config)
+}
+
+func alterConfigs(ctx context.Context, address string, kind kmsg.ConfigResourceType, name string, config map[string]string) error {
 	r := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	broker := kmsg.NewIncrementalAlterConfigsRequestResource()
-	broker.ResourceType, broker.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(id)
+	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kind, name
 	for key, value := range config {
 		one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 		one.Name, one.Value = key, &value
-		broker.Configs = append(broker.Configs, one)
+		resource.Configs = append(resource.Configs, one)
 	}
-	r.Resources = append(r.Resources, broker)
+	r.Resources = append(r.Resources, resource)
 	response, err := RoundTrip(ctx, address, r)
 	if err != nil {
 		return err
 	}
 	result := response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
+	return explained(result.ErrorCode, result.ErrorMessage)
+}
+
+// Unregister removes a stopped broker from a KRaft cluster.
+func Unregister(ctx context.Context, address string, id int) error {
+	response, err := RoundTrip(ctx, address, &kmsg.UnregisterBrokerRequest{BrokerID: int32(id)})
+	if err != nil {
+		return err
+	}
+	result := response.(*kmsg.UnregisterBrokerResponse)
 	return explained(result.ErrorCode, result.ErrorMessage)
 }
 

@@ -3,6 +3,7 @@ package kafka
 import (
 	"fmt"
 	"regexp"
+	"runtime"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 )
@@ -19,9 +20,14 @@ var xmlBinding = dist.Coordinate{Group: "javax.xml.bind", Artifact: "jaxb-api", 
 // to 2.3 depend on, does not find its server on Java 14 and newer (ZOOKEEPER-3779).
 var olderZooKeeper = dist.Coordinate{Group: "org.apache.zookeeper", Artifact: "zookeeper", Version: "3.4.10"}
 
+// armSnappy has native libraries for arm64 on Linux and macOS, which that of older releases lacks.
+var armSnappy = dist.Coordinate{Group: "org.xerial.snappy", Artifact: "snappy-java", Version: "1.1.10.5"}
+
 // Jars returns the distribution of a version, with ZooKeeper for the versions that need it. The
 // oldest version is 0.8.2: brokers before it cannot be asked whether they are ready.
-func Jars(version string) (dist.Bill, error) {
+func Jars(version string) (dist.Bill, error) { return jarsFor(version, runtime.GOARCH) }
+
+func jarsFor(version, arch string) (dist.Bill, error) {
 	if err := dist.CheckVersion("kafka", version); err != nil {
 		return dist.Bill{}, err
 	}
@@ -40,6 +46,9 @@ func Jars(version string) (dist.Bill, error) {
 	if !before(2, 0) && before(2, 4) {
 		bill.Pins = append(bill.Pins, olderZooKeeper)
 	}
+	if arch == "arm64" && before(3, 1) {
+		bill.Pins = append(bill.Pins, armSnappy)
+	}
 	// Up to 1.0 Kafka depends on slf4j-log4j12, and two bindings would conflict.
 	if !before(1, 1) {
 		bill.Artifacts = append(bill.Artifacts, simpleLogger)
@@ -52,8 +61,10 @@ func Jars(version string) (dist.Bill, error) {
 var Layout = dist.Layout{
 	Official: "apache/kafka",
 	Libs:     "/opt/kafka/libs",
-	Jar:      "kafka_2.13-3.9.2.jar",
-	Version:  regexp.MustCompile(`^kafka_[0-9.]+-([0-9].*?)(?:-(?:sources|javadoc|scaladoc|test|test-sources))?\.jar$`),
+	// Bitnami and Confluent
+	VendorLibs: "/opt/bitnami/kafka/libs /usr/share/java/kafka",
+	Jar:        "kafka_2.13-3.9.2.jar",
+	Version:    regexp.MustCompile(`^kafka_[0-9.]+-([0-9].*?)(?:-(?:sources|javadoc|scaladoc|test|test-sources))?\.jar$`),
 }
 
 // scalaOf returns the newest Scala that a Kafka release was published for. It is the same for all

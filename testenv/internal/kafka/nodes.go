@@ -5,7 +5,6 @@ package kafka
 
 import (
 	"fmt"
-	"maps"
 	"strconv"
 	"strings"
 
@@ -25,10 +24,16 @@ const (
 	ZooKeeper = "zookeeper"
 )
 
+// The dedicated controller.
+const (
+	controllerNode = "controller"
+	controllerID   = 100
+)
+
 // NodeName returns the name of a broker's node; id counts from 1.
 func NodeName(id int) string { return fmt.Sprintf("kafka-%d", id) }
 
-// BrokerID returns the ID of the broker that a node runs, and false for the ZooKeeper.
+// BrokerID returns the ID of the broker that a node runs, and false for any other node.
 func BrokerID(node string) (id int, ok bool) {
 	id, err := strconv.Atoi(strings.TrimPrefix(node, "kafka-"))
 	return id, err == nil
@@ -36,36 +41,27 @@ func BrokerID(node string) (id int, ok bool) {
 
 // cluster has the parameters of a cluster's nodes.
 type cluster struct {
-	bill    dist.Bill
-	brokers int
-	config  map[string]string         // of all brokers
-	own     map[int]map[string]string // of one, by its ID
-	// security is what clients are asked for.
+	Topology
+
+	bill     dist.Bill
 	security *Security
 }
 
-// settings returns what is set for a broker, on top of the defaults.
-func (c cluster) settings(id int) map[string]string {
-	if c.own[id] == nil {
-		return c.config
-	}
-	all := map[string]string{}
-	maps.Copy(all, c.config)
-	maps.Copy(all, c.own[id])
-	return all
-}
-
-// Nodes returns the nodes of a cluster. From 3.3, where KRaft is production-ready
-// (KIP-833; 2.8 has no transactions in that mode), each broker is its own controller as
-// well; older versions have a ZooKeeper beside the brokers. config is for all brokers, and own for
-// single ones, by their IDs.
-func Nodes(bill dist.Bill, brokers int, config map[string]string, own map[int]map[string]string, security *Security) []broker.Node {
-	c := cluster{bill, brokers, config, own, security}
+// Nodes returns the nodes of a cluster. Versions before 3.3, where KRaft became production-ready
+// (KIP-833), have a ZooKeeper.
+func Nodes(bill dist.Bill, t Topology, security *Security) []broker.Node {
+	c := cluster{t, bill, security}
 	var nodes []broker.Node
 	if c.zooKeeper() {
 		nodes = append(nodes, zooKeeper(bill))
+	} else if t.DedicatedController {
+		nodes = append(nodes, broker.Node{
+			Name: controllerNode, Bill: bill, StopsLast: true,
+			Ports:  []broker.Port{{Name: controllerPort, Inside: 9093}},
+			Launch: func(at broker.Site) broker.Launch { return c.launch(at, controllerID) },
+		})
 	}
-	for id := 1; id <= brokers; id++ {
+	for id := 1; id <= t.Size(); id++ {
 		nodes = append(nodes, c.node(id))
 	}
 	return nodes
@@ -86,7 +82,7 @@ func (c cluster) node(id int) broker.Node {
 	if !c.oneAddress() {
 		ports = append(ports, broker.Port{Name: InternalPort, Inside: 9094})
 	}
-	if !c.zooKeeper() {
+	if c.Combined(c.bill.Version) {
 		ports = append(ports, broker.Port{Name: controllerPort, Inside: 9093})
 	}
 	return broker.Node{
@@ -95,5 +91,6 @@ func (c cluster) node(id int) broker.Node {
 		Ports:  ports,
 		Launch: func(at broker.Site) broker.Launch { return c.launch(at, id) },
 		Data:   dataDir,
+		Spare:  id > c.Brokers,
 	}
 }

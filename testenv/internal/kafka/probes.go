@@ -20,12 +20,15 @@ type Probes struct {
 	broker.View
 
 	Version string
-	Brokers int
+	// Brokers are the IDs of the members, whether they run or not.
+	Brokers []int
 	// Protocol is that of the client listener.
 	Protocol Protocol
 }
 
-func (p Probes) running() []int { return broker.Running(p.View, p.Brokers, NodeName) }
+func (p Probes) running() []int {
+	return slices.DeleteFunc(slices.Clone(p.Brokers), func(id int) bool { return p.Down(NodeName(id)) })
+}
 
 // Admin returns the address for the harness's own requests to a broker: the inter-broker listener,
 // which needs no authentication and which network faults do not affect.
@@ -100,9 +103,25 @@ func (p Probes) complete(ctx context.Context, id int) error {
 	}
 	for _, topic := range known.Topics {
 		for _, partition := range topic.Partitions {
-			could := len(there) == p.Brokers || slices.ContainsFunc(partition.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
+			could := len(there) == len(p.Brokers) || slices.ContainsFunc(partition.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
 			if partition.Leader < 0 && could {
 				return fmt.Errorf("partition %d of %q has no leader", partition.Partition, *topic.Topic)
+			}
+		}
+	}
+	return nil
+}
+
+// Omits returns an error while a running broker lists one of these brokers.
+func (p Probes) Omits(ctx context.Context, gone []int) error {
+	for _, id := range p.running() {
+		known, err := Metadata(ctx, p.Admin(id))
+		if err != nil {
+			return err
+		}
+		for _, b := range known.Brokers {
+			if slices.Contains(gone, int(b.NodeID)) {
+				return fmt.Errorf("broker %d still lists broker %d", id, b.NodeID)
 			}
 		}
 	}

@@ -13,10 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 )
 
-// clusterID is the ID that all brokers of a cluster are formatted with: 16
-// bytes in base64.
-const clusterID = "YnJva2VyZmF1bHQtdGVzdA"
-
 // dataDir is the directory of the logs, below the node's own.
 const dataDir = "data"
 
@@ -26,7 +22,7 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 		Main: broker.Program{Class: "kafka.Kafka", Args: []string{file}},
 		JVM:  append([]string{"-Xms64m", "-Xmx320m", c.log4j2()}, jvmFlags...),
 		Files: map[string]string{
-			"server.properties": broker.Properties(c.defaults(at, id), c.settings(id)),
+			"server.properties": broker.Properties(c.defaults(at, id), c.Settings(id)),
 			"log4j.properties":  log4j1,
 		},
 	}
@@ -35,9 +31,12 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 	}
 	maps.Copy(l.Files, c.security.files(c.bill.Version))
 	if !c.zooKeeper() {
-		l.Setup = []broker.Program{{Class: "kafka.tools.StorageTool", Args: []string{"format", "-t", clusterID, "-c", file}}}
-		// The formatted directory depends on neither ports nor voters.
-		l.Makes, l.MadeFrom = dataDir, fmt.Sprintf("%s %s %q", clusterID, NodeName(id), broker.Properties(c.settings(id), nil))
+		l.Setup = []broker.Program{{Class: "kafka.tools.StorageTool", Args: []string{"format", "-t", c.clusterID(), "-c", file}}}
+		// The formatted directory depends on the roles, but on neither ports nor voters.
+		l.Makes, l.MadeFrom = dataDir, fmt.Sprintf("%s %s %q", c.clusterID(), NodeName(id), broker.Properties(c.Settings(id), nil))
+		if c.DedicatedController {
+			l.MadeFrom += " dedicated"
+		}
 	}
 	return l
 }
@@ -46,8 +45,8 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 // rebalances, short transaction timeouts.
 func (c cluster) defaults(at broker.Site, id int) map[string]string {
 	data := path.Join(at.Home, dataDir)
-	replicas := strconv.Itoa(min(3, c.brokers))
-	inSync := strconv.Itoa(min(2, c.brokers))
+	replicas := strconv.Itoa(min(3, c.Brokers))
+	inSync := strconv.Itoa(min(2, c.Brokers))
 	set := map[string]string{
 		"broker.id":                                strconv.Itoa(id),
 		"log.dirs":                                 data,
@@ -76,7 +75,11 @@ func (c cluster) defaults(at broker.Site, id int) map[string]string {
 		// This is the default from 1.0 on.
 		"delete.topic.enable": "true",
 	}
-	c.listen(set, at)
+	if id == controllerID {
+		set["listeners"], set[protocolMap] = controllerListener(at), "CONTROLLER:PLAINTEXT"
+	} else {
+		c.listen(set, at)
+	}
 	if c.zooKeeper() {
 		set["zookeeper.connect"] = at.Peer(ZooKeeper, ZooKeeper)
 		set["zookeeper.connection.timeout.ms"] = "30000"
@@ -96,8 +99,16 @@ func (c cluster) defaults(at broker.Site, id int) map[string]string {
 	// By default an idle controller writes a record every half second, and all brokers fetch and apply
 	// it. That is a third of the processor time of an idle broker.
 	set["metadata.max.idle.interval.ms"] = "5000"
+	if c.DedicatedController {
+		set["controller.quorum.voters"] = fmt.Sprintf("%d@%s", controllerID, at.Peer(controllerNode, controllerPort))
+		set["process.roles"] = "broker"
+		if id == controllerID {
+			set["process.roles"] = "controller"
+		}
+		return set
+	}
 	var voters []string
-	for n := 1; n <= c.brokers; n++ {
+	for n := 1; n <= c.Brokers; n++ {
 		voters = append(voters, fmt.Sprintf("%d@%s", n, at.Peer(NodeName(n), controllerPort)))
 	}
 	set["controller.quorum.voters"] = strings.Join(voters, ",")
@@ -125,7 +136,7 @@ func ProtocolOf(version string) map[string]string {
 	if dist.Before(version, 1, 0) {
 		parts = 3
 	}
-	release := strings.Join(strings.SplitN(version, ".", parts+1)[:parts], ".")
+	release := strings.Join(strings.SplitN(dist.Upstream(version), ".", parts+1)[:parts], ".")
 	return map[string]string{"inter.broker.protocol.version": release, "log.message.format.version": release}
 }
 
@@ -148,9 +159,14 @@ func (c cluster) listen(set map[string]string, at broker.Site) {
 	set[protocolMap] = "CLIENT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"
 	maps.Copy(set, c.security.settings(c.bill.Version, at.Home))
 	set["inter.broker.listener.name"] = "INTERNAL"
-	if !c.zooKeeper() {
-		set["listeners"] += ",CONTROLLER://" + on(controllerPort)
+	if c.Combined(c.bill.Version) {
+		set["listeners"] += "," + controllerListener(at)
 	}
+}
+
+// controllerListener writes all interfaces as an empty host, because Kafka 3.9.0 rejects 0.0.0.0 there.
+func controllerListener(at broker.Site) string {
+	return fmt.Sprintf("CONTROLLER://%s:%d", strings.TrimPrefix(at.Bind, "0.0.0.0"), at.Port(controllerPort))
 }
 
 // SetsListeners reports whether these settings of a user's have listeners of their own.
@@ -189,6 +205,13 @@ func (c cluster) log4j2() string {
 
 // LoggedVersion finds the version that a broker logs when it starts, in its first group.
 var LoggedVersion = regexp.MustCompile(`Kafka version ?: (\S+)`)
+
+// StartedEmpty reports whether a broker's log shows a start without partitions.
+func StartedEmpty(log string) bool {
+	loading, _, old := strings.Cut(log, "Logs loading complete") // before 2.6
+	_, loading, _ = strings.Cut(loading, "Loading logs")
+	return strings.Contains(log, "Loaded 0 logs") || old && !strings.Contains(loading, "Completed load of log")
+}
 
 // log4j1 writes to standard output, which the runtime keeps.
 const log4j1 = `log4j.rootLogger=INFO, out

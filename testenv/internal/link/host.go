@@ -24,6 +24,7 @@ type host struct {
 	mu                sync.Mutex
 	port              atomic.Pointer[port]
 	down, unreachable atomic.Bool
+	redirect          atomic.Pointer[Link]
 	unfollow          context.CancelFunc
 }
 
@@ -70,7 +71,7 @@ func (l *Link) changeHost(change func(*host)) error {
 	state := accepting
 	if h.unreachable.Load() {
 		state = dropping
-	} else if h.down.Load() {
+	} else if h.down.Load() && !l.Redirected() {
 		state = refusing
 	}
 	return h.port.Load().set(state)

@@ -12,6 +12,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,7 +80,7 @@ func Listen(name string) (*Link, error) {
 	return l, nil
 }
 
-// Address returns the link's host:port. It never changes.
+// Address returns the link's host:port. Only Move changes it.
 func (l *Link) Address() string { return l.host.port.Load().address.String() }
 
 // Forward sets the target of new connections. The function is called for each connection, since a
@@ -133,11 +134,11 @@ func (l *Link) Restore() {
 	l.cut = false
 }
 
-// Blocked reports whether a new connection fails or gets no response.
+// Blocked reports whether a new connection gets no response from the target.
 func (l *Link) Blocked() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.swallowing[Up].Load() || l.swallowing[Down].Load()
+	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() || l.swallowing[Up].Load() || l.swallowing[Down].Load()
 }
 
 // Close resets all connections, closes the address and waits for the link's
@@ -164,12 +165,13 @@ func (l *Link) Close() error {
 
 func (l *Link) accept(client *net.TCPConn) {
 	l.counts.accepted.Add(1)
-	l.mu.Lock()
-	target, inspect := l.target, l.inspect
-	if l.settled != nil {
-		target = l.settling(target, l.settled)
+	to := cmp.Or(l.host.redirect.Load(), l)
+	to.mu.Lock()
+	target, inspect := to.target, to.inspect
+	if to.settled != nil {
+		target = to.settling(target, to.settled)
 	}
-	l.mu.Unlock()
+	to.mu.Unlock()
 	l.admit(client, target, inspect)
 }
 

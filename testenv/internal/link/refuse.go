@@ -17,13 +17,4 @@ func (l *Link) Admit() {
 
 // Carries reports whether the connection from this client address is open through the link and
 // has reached the target.
-func (l *Link) Carries(client string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for s := range l.sessions {
-		if s.client.RemoteAddr().String() == client {
-			return s.connected()
-		}
-	}
-	return false
-}
+func (l *Link) Carries(client string) bool { return l.Upstream(client) != "" }

@@ -87,6 +87,8 @@ type Node interface {
 	// Become changes the version or the configuration that a stopped node has from its next start
 	// on. Its data, its name and its ports stay.
 	Become(ctx context.Context, next broker.Node, progress func(format string, args ...any)) error
+	// Wipe deletes the data of a stopped node. Its next start is like its first.
+	Wipe(ctx context.Context) error
 	// Disk returns the file system that holds nothing but the node's data (DataLimit), or an
 	// error that says why there is none.
 	Disk() (Disk, error)

@@ -2,6 +2,7 @@ package container
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -43,6 +44,18 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	next.Ports = n.node.Ports // with their numbers
 	n.image, n.node = image, next
 	n.heads = headstart.New(n.cache.Dir, image.key, nil)
+	return nil
+}
+
+// Wipe implements runtime.Node. The next start creates a new container.
+func (n *node) Wipe(ctx context.Context) error {
+	if n.running() {
+		return fmt.Errorf("wipe %s: it is running", n.Name())
+	}
+	if err := errors.Join(n.remove(ctx), n.removeDisk(ctx)); err != nil {
+		return fmt.Errorf("wipe %s: %w", n.Name(), err)
+	}
+	n.disk, n.begun, n.copied = nil, false, false
 	return nil
 }
 

@@ -3,6 +3,8 @@ package process
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
@@ -31,4 +33,13 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	n.start = n.runtime.store(jars.Key, progress)
 	n.findArchive(ctx)
 	return nil
+}
+
+// Wipe implements runtime.Node.
+func (n *node) Wipe(context.Context) error {
+	if n.runs() {
+		return fmt.Errorf("wipe %s: it is running", n.Name())
+	}
+	n.setUp, n.process = false, nil
+	return os.RemoveAll(filepath.Join(n.home, n.node.Data))
 }

@@ -1,0 +1,140 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+)
+
+// Partition is a broker's view of a partition. The requests about it need Kafka 2.4.
+type Partition struct {
+	Topic         string
+	Index, Epoch  int32
+	Leader        int // negative if there is none
+	Replicas, ISR []int
+}
+
+func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
+
+// Partitions returns the partitions of a topic in order, or those of all topics if it is empty.
+func Partitions(ctx context.Context, address, topic string) ([]Partition, error) {
+	response, err := RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 7})
+	if err != nil {
+		return nil, err
+	}
+	var all []Partition
+	for _, t := range response.(*kmsg.MetadataResponse).Topics {
+		for _, p := range t.Partitions {
+			if topic == "" || topic == *t.Topic {
+				all = append(all, Partition{*t.Topic, p.Partition, p.LeaderEpoch, int(p.Leader), convert[int](p.Replicas), convert[int](p.ISR)})
+			}
+		}
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("topic %q does not exist", topic)
+	}
+	slices.SortFunc(all, func(a, b Partition) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
+	return all, nil
+}
+
+func convert[To, From int | int32](ids []From) []To {
+	converted := make([]To, len(ids))
+	for i, id := range ids {
+		converted[i] = To(id)
+	}
+	return converted
+}
+
+// Reassign starts to move a partition to its Replicas (KIP-455).
+func (p Partition) Reassign(ctx context.Context, controller string) error {
+	response, err := RoundTrip(ctx, controller, &kmsg.AlterPartitionAssignmentsRequest{
+		TimeoutMillis: int32(dial.Limit.Milliseconds()),
+		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
+			Topic: p.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.Index, Replicas: convert[int32](p.Replicas)}},
+		}},
+	})
+	if err != nil {
+		return err
+	}
+	r := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	err = explained(r.ErrorCode, r.ErrorMessage)
+	for _, t := range r.Topics {
+		for _, result := range t.Partitions {
+			err = cmp.Or(err, explained(result.ErrorCode, result.ErrorMessage))
+		}
+	}
+	return err
+}
+
+// Election is a type of leader election (KIP-460).
+type Election int8
+
+// The types of elections.
+const (
+	Preferred Election = iota
+	Unclean
+)
+
+// Elect requests an election. It is no error if none is needed.
+func (p Partition) Elect(ctx context.Context, controller string, election Election) error {
+	response, err := RoundTrip(ctx, controller, &kmsg.ElectLeadersRequest{
+		Version: 1, ElectionType: int8(election), TimeoutMillis: int32(dial.Limit.Milliseconds()),
+		Topics: []kmsg.ElectLeadersRequestTopic{{Topic: p.Topic, Partitions: []int32{p.Index}}},
+	})
+	if err != nil {
+		return err
+	}
+	r := response.(*kmsg.ElectLeadersResponse)
+	err = kerr.ErrorForCode(r.ErrorCode)
+	for _, t := range r.Topics {
+		for _, result := range t.Partitions {
+			err = cmp.Or(err, explained(result.ErrorCode, result.ErrorMessage))
+		}
+	}
+	if errors.Is(err, kerr.ElectionNotNeeded) {
+		return nil
+	}
+	return err
+}
+
+// EpochEnd returns the offset at which the partition's Epoch ends in the log of its current leader
+// (KIP-101). For the current epoch, that is the end of the log.
+func (p Partition) EpochEnd(ctx context.Context, leader string) (int64, error) {
+	response, err := RoundTrip(ctx, leader, &kmsg.OffsetForLeaderEpochRequest{Version: 2, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{
+		Topic: p.Topic, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: p.Index, CurrentLeaderEpoch: -1, LeaderEpoch: p.Epoch}},
+	}}})
+	if err != nil {
+		return 0, err
+	}
+	result := response.(*kmsg.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
+	return result.EndOffset, kerr.ErrorForCode(result.ErrorCode)
+}
+
+// Evacuate returns the partitions that have replicas on other brokers than those that stay, with
+// these replicas spread over the latter. A replica is dropped if no broker is left for it.
+func Evacuate(all []Partition, stay []int) (moved []Partition) {
+	for _, p := range all {
+		turn := len(moved) % len(stay)
+		free := slices.DeleteFunc(slices.Concat(stay[turn:], stay[:turn]), func(id int) bool { return slices.Contains(p.Replicas, id) })
+		var replicas []int
+		for _, id := range p.Replicas {
+			if slices.Contains(stay, id) {
+				replicas = append(replicas, id)
+			} else if len(free) > 0 {
+				replicas, free = append(replicas, free[0]), free[1:]
+			}
+		}
+		if !slices.Equal(replicas, p.Replicas) {
+			p.Replicas = replicas
+			moved = append(moved, p)
+		}
+	}
+	return moved
+}

@@ -1,0 +1,99 @@
+package kafka
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+)
+
+const maxBrokers = 9
+
+// Topology describes the nodes of a cluster.
+type Topology struct {
+	// Brokers start with the cluster. Spares have the following IDs, and start on demand.
+	Brokers, Spares int
+	// DedicatedController runs one KRaft controller as a separate node.
+	DedicatedController bool
+	// Ordinal distinguishes the clusters of one test, which need different cluster IDs.
+	Ordinal int
+	// Config is for all nodes, and BrokerConfig for single brokers, by ID.
+	Config       map[string]string
+	BrokerConfig map[int]map[string]string
+}
+
+// Size returns the highest broker ID.
+func (t Topology) Size() int { return t.Brokers + t.Spares }
+
+// Combined reports whether every broker is also a controller.
+func (t Topology) Combined(version string) bool {
+	return !HasZooKeeper(version) && !t.DedicatedController
+}
+
+// clusterID returns 16 bytes in base64.
+func (t Topology) clusterID() string {
+	id := "brokerfault-test"
+	if t.Ordinal > 0 {
+		id = fmt.Sprintf("brokerfault-%04d", t.Ordinal)
+	}
+	return base64.RawURLEncoding.EncodeToString([]byte(id))
+}
+
+// Settings returns the user's settings for a node.
+func (t Topology) Settings(id int) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, t.Config)
+	maps.Copy(all, t.BrokerConfig[id])
+	return all
+}
+
+// Check returns an error if the cluster could never become ready.
+func (t Topology) Check(version string) error {
+	switch {
+	case t.Brokers < 1 || t.Brokers > maxBrokers:
+		return fmt.Errorf("%d brokers: there can be 1 to %d", t.Brokers, maxBrokers)
+	case t.Spares < 0 || t.Spares > maxBrokers:
+		return fmt.Errorf("%d spares: there can be 0 to %d", t.Spares, maxBrokers)
+	case t.Spares > 0 && dist.Before(version, 2, 4):
+		return errors.New("spares need Kafka 2.4, the first with a request that reassigns partitions (KIP-455)")
+	}
+	for id := range t.BrokerConfig {
+		if id < 1 || id > t.Size() {
+			return fmt.Errorf("BrokerConfig has settings for broker %d: there are 1 to %d", id, t.Size())
+		}
+	}
+	for id := 1; id <= t.Size(); id++ {
+		if err := t.checkSettings(version, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t Topology) checkSettings(version string, id int) error {
+	set := t.Settings(id)
+	for _, key := range []string{"offsets.topic.replication.factor", "transaction.state.log.replication.factor"} {
+		value, isSet := set[key]
+		// An empty value restores Kafka's default. Brokers enforce the factor from 0.11 on (KIP-115).
+		if n, _ := strconv.Atoi(cmp.Or(value, "3")); isSet && n > t.Brokers && !dist.Before(version, 0, 11) {
+			return fmt.Errorf("%s=%d needs %d brokers, but Brokers is %d", key, n, n, t.Brokers)
+		}
+	}
+	for _, key := range []string{"broker.id", "node.id"} {
+		if value := set[key]; value != "" && value != strconv.Itoa(id) {
+			return fmt.Errorf("%s=%s conflicts with the ID of broker %d: remove the setting", key, value, id)
+		}
+	}
+	if _, isSet := set["advertised.listeners"]; isSet {
+		return errors.New("advertised.listeners would lead clients past the proxy that injects faults: remove the setting")
+	}
+	if roles := set["process.roles"]; roles != "" && !HasZooKeeper(version) && (t.DedicatedController || !strings.Contains(roles, ",")) {
+		return fmt.Errorf("process.roles=%s conflicts with the controller quorum: remove the setting, and use DedicatedController or Spares", roles)
+	}
+	return nil
+}

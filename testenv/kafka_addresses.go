@@ -1,0 +1,154 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+)
+
+// otherAddresses are the addresses of a cluster that no broker advertises.
+type otherAddresses struct {
+	mu        sync.Mutex
+	bootstrap *link.Link
+	former    []*link.Link
+}
+
+// Bootstrap returns an address that stays valid when brokers move or are rotated, like a Kubernetes
+// service. It forwards each connection to the next running broker, whose network faults apply.
+func (k *Kafka) Bootstrap() string {
+	k.env.t.Helper()
+	k.other.mu.Lock()
+	defer k.other.mu.Unlock()
+	if k.other.bootstrap == nil {
+		l, err := link.Listen("bootstrap")
+		if err != nil {
+			k.env.endUnproven(evidence.NotStarted, "open a bootstrap address: %v", err)
+		}
+		k.env.CloseAtEnd("the bootstrap address", func() { _ = l.Close() })
+		var turn atomic.Int64
+		l.Forward(func() (string, error) {
+			running := k.runningBrokers()
+			if len(running) == 0 {
+				return "", errors.New("no broker is running")
+			}
+			return k.link(running[int(turn.Add(1)-1)%len(running)]), nil
+		})
+		k.other.bootstrap = l
+	}
+	return k.other.bootstrap.Address()
+}
+
+// MoveBrokers returns a one-shot fault: the brokers restart together at new addresses, with their IDs
+// and data, like rescheduled pods. No ID means all brokers; then only [Kafka.Bootstrap] leads clients
+// back. It takes effect once they advertise the new addresses and the old ones refuse connections.
+// It needs Kafka 0.11.
+func (k *Kafka) MoveBrokers(ids ...int) Fault {
+	var old []string
+	return Fault{
+		Name: "new addresses for " + brokerNames(ids), ofBroker: true, BitesWithin: changeLimit,
+		Apply: func(ctx context.Context) error {
+			moving := ids
+			if len(ids) == 0 {
+				moving = k.IDs()
+			}
+			if k.Before(0, 11) {
+				return errors.New("brokers before 0.11 do not report the address that they advertise")
+			}
+			if err := k.checkRunning(moving...); err != nil {
+				return err
+			}
+			b := k.nodesOf(moving...)
+			if err := b.shutDown(ctx); err != nil {
+				return err
+			}
+			old = nil
+			for _, l := range b.links {
+				former, err := l.Move()
+				if err != nil {
+					return err
+				}
+				k.env.CloseAtEnd("a former address", func() { _ = former.Close() })
+				k.other.mu.Lock()
+				k.other.former = append(k.other.former, former)
+				k.other.mu.Unlock()
+				old = append(old, former.Address())
+			}
+			return b.startUp(ctx)
+		},
+		Bites: func(ctx context.Context) error {
+			if len(old) == 0 {
+				return errors.New("no broker has moved")
+			}
+			for _, address := range old {
+				if err := dialIsRefused(ctx, address); err != nil {
+					return err
+				}
+			}
+			return k.answers(ctx)
+		},
+	}
+}
+
+// Redirect returns the fault of a reused IP address or a wrong DNS record: the connections to an
+// address are reset, and new ones reach the broker to, which is a [Kafka.Node] of this or another
+// cluster. The address is [Kafka.Bootstrap], or a current or former address of a broker. Healing
+// resets the connections again.
+func (k *Kafka) Redirect(address string, to *Broker) Fault {
+	k.env.t.Helper()
+	from := k.linkAtAddress(address)
+	if from == nil {
+		k.env.endUnproven(evidence.BadScenario, "redirect %q: it is neither the bootstrap address nor a current or former address of a broker", address)
+	}
+	var targets []linkPort
+	if to != nil {
+		targets, _ = to.linkPorts() // the error means that there is none
+	}
+	if len(targets) != 1 || targets[0].link == from {
+		k.env.endUnproven(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
+	}
+	target := targets[0]
+	return Fault{
+		Name: address + " leads to " + to.name + " at " + target.link.Address(),
+		Apply: func(context.Context) error {
+			if from.Redirected() {
+				return fmt.Errorf("%s is already redirected: heal that fault first", address)
+			}
+			return from.Redirect(target.link)
+		},
+		Bites: func(ctx context.Context) error {
+			want, err := target.link.Target()
+			if err != nil {
+				return err
+			}
+			conn, err := linkPort{name: address, link: from}.connect(ctx)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			if got := from.Upstream(conn.LocalAddr().String()); got != want {
+				return fmt.Errorf("%s leads to %q, not to %s", address, got, want)
+			}
+			return target.shake(conn)
+		},
+		Heal: func(context.Context) error { return from.Redirect(nil) },
+	}
+}
+
+// linkAtAddress returns nil for an address that does not belong to the cluster.
+func (k *Kafka) linkAtAddress(address string) *link.Link {
+	k.other.mu.Lock()
+	defer k.other.mu.Unlock()
+	for _, l := range slices.Concat(slices.Collect(maps.Values(k.links)), k.other.former, []*link.Link{k.other.bootstrap}) {
+		if l != nil && l.Address() == address {
+			return l
+		}
+	}
+	return nil
+}

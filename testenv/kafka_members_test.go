@@ -1,0 +1,142 @@
+package testenv
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+)
+
+func TestImpossibleKafkaTopologyIsRejectedBeforeAnyStart(t *testing.T) {
+	type config = map[string]string
+	for want, spec := range map[string]KafkaSpec{
+		"needs 3 brokers, but Brokers is 1":    {Config: config{"offsets.topic.replication.factor": "3"}},
+		"needs 3 brokers, but Brokers is 2":    {Brokers: 2, Spares: 1, Config: config{"transaction.state.log.replication.factor": ""}},
+		"conflicts with the ID of broker 2":    {Brokers: 2, Config: config{"node.id": "1"}},
+		"conflicts with the controller quorum": {Brokers: 2, BrokerConfig: map[int]config{2: {"process.roles": "broker"}}},
+		"past the proxy":                       {Config: config{"advertised.listeners": "CLIENT://127.0.0.1:1"}},
+		"-1 spares":                            {Spares: -1},
+		"spares need Kafka 2.4":                {Version: "1.0.0", Spares: 1},
+		"ignore client certificates":           {Version: "2.7.2", Security: KafkaSecurity{ClientCertificate: true, SASL: "PLAIN"}},
+	} {
+		if spec.Version == "" {
+			spec.Version = "3.9.2"
+		}
+		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{}).StartKafka(spec) })
+		d.requireVerdict(t, "environment")
+		require.Contains(t, d.attrs["reason"], want)
+		require.Empty(t, d.attrs["runtime"])
+	}
+}
+
+// injectProven requires that a fault's proof fails before the fault is applied.
+func injectProven(t *testing.T, e *Env, f Fault) *Injected {
+	t.Helper()
+	require.Error(t, f.Bites(t.Context()), f.Name)
+	return e.Inject(f)
+}
+
+// appendOrder appends a record to "orders" through the bootstrap address, and returns its offset.
+func appendOrder(ctx context.Context, k *Kafka) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	client, err := kgo.NewClient(kgo.SeedBrokers(k.Bootstrap()))
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	record := &kgo.Record{Topic: "orders"}
+	err = client.ProduceSync(ctx, record).FirstErr()
+	return record.Offset, err
+}
+
+func requireNextOffset(t *testing.T, k *Kafka, want int64) {
+	t.Helper()
+	offset, err := appendOrder(t.Context(), k)
+	require.NoError(t, err)
+	require.Equal(t, want, offset)
+}
+
+func requireRejected(t *testing.T, faults map[string]Fault) {
+	t.Helper()
+	for want, f := range faults {
+		require.ErrorContains(t, f.Apply(t.Context()), want)
+	}
+}
+
+func TestKafkaKeepsItsDataWhileBrokersComeAndGo(t *testing.T) {
+	startsBrokers(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient})
+	k := e.StartKafka(KafkaSpec{Spares: 1})
+	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
+	requireNextOffset(t, k, 0)
+	requireRejected(t, map[string]Fault{
+		"not among the spares [2]":          k.AddBroker(1),
+		"add one first":                     k.RemoveBroker(1),
+		"has the only replica":              k.ReplaceBroker(1),
+		"listed twice":                      k.MoveBrokers(1, 1),
+		"not among the running brokers [1]": k.Reassign("orders", []int{2}),
+		"no replica would change":           k.Reassign("orders", []int{1}),
+		"has no partition 1":                k.Reassign("orders", []int{1}, []int{1}),
+		"does not exist":                    k.ElectPreferred("invoices"),
+		"it needs three":                    k.ElectUnclean("orders", 0, nil),
+	})
+	e.Inject(k.Latency(time.Millisecond)).Heal() // the proof must leave out the spare
+
+	old := k.Addresses()[0]
+	injectProven(t, e, k.AddBroker(2))
+	injectProven(t, e, k.Reassign("orders", []int{2, 1}))
+	injectProven(t, e, k.ElectPreferred("orders"))
+	injectProven(t, e, k.Redirect(old, k.Node(2))).Heal()
+	injectProven(t, e, k.RemoveBroker(1))
+	require.Equal(t, []int{2}, k.IDs())
+	require.NoError(t, k.CreateTopic(t.Context(), "invoices", 2))
+	requireNextOffset(t, k, 1)
+
+	if e.Full() {
+		injectProven(t, e, k.RotateBrokers())
+		require.Equal(t, []string{old}, k.Addresses())
+		injectProven(t, e, k.MoveBrokers())
+		require.NotContains(t, k.Addresses(), old)
+		injectProven(t, e, k.PowerOff()).Heal()
+		require.Equal(t, []int{1}, k.runningBrokers())
+		requireNextOffset(t, k, 2)
+
+		e.Inject(k.Redirect(old, e.StartKafka(KafkaSpec{}).Node(1)).Lasting())
+		require.NotEqual(t, clusterIDAt(t, k.Bootstrap()), clusterIDAt(t, old))
+	}
+	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
+}
+
+func clusterIDAt(t *testing.T, address string) string {
+	t.Helper()
+	response, err := kafka.RoundTrip(t.Context(), address, &kmsg.MetadataRequest{Version: 4})
+	require.NoError(t, err)
+	return *response.(*kmsg.MetadataResponse).ClusterID
+}
+
+func TestUncleanElectionLosesRecordsAndAnEmptyDiskDoesNot(t *testing.T) {
+	startsBrokers(t)
+	fullProfile(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient})
+	k := e.StartKafka(KafkaSpec{Brokers: 3})
+	require.NoError(t, k.CreateTopicOn(t.Context(), "orders", []int{1, 2}))
+	requireNextOffset(t, k, 0)
+	injectProven(t, e, k.ElectUnclean("orders", 0, func(ctx context.Context) error {
+		_, err := appendOrder(ctx, k)
+		return err
+	}))
+	requireNextOffset(t, k, 1)
+
+	injectProven(t, e, k.ReplaceBroker(1))
+	e.Inject(k.ElectPreferred("orders"))
+	requireNextOffset(t, k, 2)
+	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
+}
