@@ -62,6 +62,9 @@ func (e *Env) gather() {
 	e.addClientLogs(b)
 	for _, broker := range e.brokers {
 		for _, n := range broker.nodes {
+			if broker.state.isAbsent(n.Name()) && size(n.LogFile()) == 0 {
+				continue // a spare that never ran
+			}
 			e.addNode(b, n, broker.logFrom[n.Name()])
 		}
 	}

@@ -52,7 +52,7 @@ func (e *Env) preserve() {
 	}
 	var nodes []runtime.Node
 	for _, b := range e.brokers {
-		nodes = append(nodes, b.nodes...)
+		nodes = append(nodes, b.present().nodes...)
 	}
 	e.snapshot.threads = make([]threads, len(nodes))
 	ctx, cancel := context.WithTimeout(context.Background(), e.capToDeadline(2*dumpLimit))
