@@ -56,7 +56,7 @@ func (e *Env) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
 			return bad, true
 		}
 	}
-	return evidence.Combination{}, false
+	return e.libraryBug(f)
 }
 
 // listedElsewhere returns an entry that lists the failure, for any version.

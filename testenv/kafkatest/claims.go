@@ -122,7 +122,7 @@ var kafkaClaims = []claim{{
 	spec:  threeBrokers,
 	steps: steps{start, roll((*testenv.Broker).Restart)},
 }, {
-	Claim: dedicated("rolling-upgrade", "during a rolling upgrade, records never wait for more than 30 s; "+stored+", and is consumed"),
+	Claim: claims.Claim{Name: "rolling-upgrade", Heavy: true, Text: "during a rolling upgrade, records never wait for more than 30 s; " + stored + ", and is consumed"},
 	spec:  threeBrokers,
 	steps: steps{upgradable, start, roll(func(b *testenv.Broker) testenv.Fault { return b.RestartWith(testenv.Change{Version: upgradeTo}) })},
 }}

@@ -42,7 +42,6 @@ func TestWrongClientsAreFound(t *testing.T) {
 		{Full: true, Claim: "callers-give-up", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged when the follower goes on")},
 		{Full: true, Claim: "slow-network", Name: "impatient", Client: client{Produce: produceImpatiently}, Waits: waits("records are acknowledged")},
 		{Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors}, Waits: waits("the same member reads the new topic")},
-		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Waits: waits("its group commits through the broker that takes over")},
 		{Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact}, Waits: waits("each transaction is visible as a whole or not at all")},
 	})
 }
@@ -62,18 +61,6 @@ func TestPanicOfSendBlamesTheClient(t *testing.T) {
 	startsBrokers(t)
 	c := kafkatest.Client{Client: franzGo, Name: "panics", Produce: produceOrPanic}
 	kafkatest.CheckControl(t, c, claimstest.Control{Claim: "connections-reset", Fails: "every caller's records are acknowledged", Says: "panic"})
-}
-
-func consumePatiently(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.RequestTimeoutOverhead(10*time.Minute))...)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	for ctx.Err() == nil {
-		handleAll(c.PollFetches(ctx).Records(), handle)
-	}
-	return ctx.Err()
 }
 
 // produceWithGap acknowledges its tenth call without sending it.

@@ -67,6 +67,9 @@ func waitsForCoordinator(version string) testenv.Combination {
 	}
 }
 
+// extraOptions are for all producers and consumers.
+var extraOptions []kgo.Opt
+
 func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 	all := []kgo.Opt{
 		kgo.SeedBrokers(at.Addresses...),
@@ -84,7 +87,7 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 	if at.SASL == "SCRAM-SHA-512" {
 		all = append(all, kgo.SASL(scram.Auth{User: at.User, Pass: at.Password}.AsSha512Mechanism()))
 	}
-	return append(all, more...)
+	return append(append(all, extraOptions...), more...)
 }
 
 // produce keeps the defaults: the producer is idempotent, waits for the whole ISR, and retries without a deadline.
@@ -130,8 +133,12 @@ func consume(ctx context.Context, at kafkatest.Cluster, group, topic string, han
 
 // tryConsume retries a record until it is handled. The client commits a batch only after the next poll.
 func tryConsume(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
-	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)
+	return consumeWith(ctx, at, group, topic, handle)
+}
+
+func consumeWith(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error, more ...kgo.Opt) error {
+	c, err := kgo.NewClient(options(at, append(more, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)...)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,11 @@ import (
 // TestKafkaGoReadme is a wrapper written as the client's README shows it: the writer waits for no
 // acknowledgement, and the loop ends at the first error of ReadMessage.
 func TestKafkaGoReadme(t *testing.T) {
-	kafkatest.Test(t, kafkatest.Client{
+	kafkatest.Test(t, kafkaGoReadme())
+}
+
+func kafkaGoReadme() kafkatest.Client {
+	return kafkatest.Client{
 		Client: kafkaGoClient,
 		Name:   "kafka-go-readme",
 		Produce: func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
@@ -64,5 +68,5 @@ func TestKafkaGoReadme(t *testing.T) {
 				Helps:    "end the loop only when its context ends",
 			}},
 		},
-	})
+	}
 }

@@ -48,9 +48,11 @@ type Claim struct {
 	// Concurrent says that the claim's faults hit nothing but the test's own topics, groups and
 	// connections, so that others are tested on the same broker at the same time.
 	Concurrent bool
-	// Heavy says that a Concurrent claim loads its broker. It starts after the other Concurrent claims,
-	// whose budgets do not allow for that.
+	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts
+	// after the other claims of its kind.
 	Heavy bool
+	// Long says that the claim mostly waits. It starts immediately, and no claim waits for it.
+	Long bool
 	// KnownBad has the subject's entries for the claim. It is set for [Suite.Run].
 	KnownBad []testenv.Combination
 }
@@ -70,12 +72,8 @@ type Suite[T any] struct {
 // Help has the settings with which each client passes the claims, and leads to what it fails all the same.
 const Help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
 
-// brokersAtOnce is how many claims are tested at the same time that need a broker to themselves.
-const brokersAtOnce = 3
-
-// Test runs every claim with a client: those that are Concurrent at the same time, and beside them
-// the others, three at a time. With InTurn, they are tested one after the other. go test's -parallel limits how many
-// are tested at the same time.
+// Test runs every claim with a client, concurrently as far as the scheduler has brokers for them and
+// go test's -parallel allows. With InTurn, they run one at a time.
 func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 	t.Helper()
 	name, err := s.check(subject)
@@ -90,47 +88,38 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 			wanted = append(wanted, c)
 		}
 	}
-	withBrokers := brokersAtOnce
+	limit := cmp.Or(parallel.Asked(), len(s.Claims))
 	if s.InTurn {
-		withBrokers = 1
+		limit = 1
 	}
-	eachOf(wanted, cmp.Or(parallel.Asked(), len(s.Claims)), withBrokers, func(c Claim) {
+	eachOf(wanted, limit, func(c Claim) {
 		t.Run(c.Name, func(t *testing.T) { s.test(t, path.Join(in, c.Name, name), c, subject, with) })
 	})
 }
 
-// eachOf calls test for each claim: for at most atOnce claims at the same time, and for at most withBrokers of those
-// that are not Concurrent.
-func eachOf(claims []Claim, atOnce, withBrokers int, test func(Claim)) {
-	var running, light sync.WaitGroup
-	defer running.Wait()
-	slots := make(chan struct{}, atOnce)
-	one := func(c Claim) {
-		slots <- struct{}{}
-		defer func() { <-slots }()
-		test(c)
-	}
-	others := make(chan Claim, len(claims))
-	for _, c := range claims {
-		if !c.Concurrent {
-			others <- c
-		} else if !c.Heavy {
-			light.Go(func() { one(c) })
-		}
-	}
-	running.Go(func() {
-		light.Wait()
+// eachOf calls test for at most limit claims at a time. Heavy claims follow the others of their kind.
+func eachOf(claims []Claim, limit int, test func(Claim)) {
+	slots := make(chan struct{}, limit)
+	wave := func(includes func(Claim) bool) {
+		var running sync.WaitGroup
+		defer running.Wait()
 		for _, c := range claims {
-			if c.Concurrent && c.Heavy {
-				running.Go(func() { one(c) })
+			if includes(c) {
+				slots <- struct{}{}
+				running.Go(func() {
+					defer func() { <-slots }()
+					test(c)
+				})
 			}
 		}
-	})
-	close(others)
-	for range withBrokers {
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { wave(func(c Claim) bool { return c.Long }) })
+	for _, concurrent := range []bool{true, false} {
 		running.Go(func() {
-			for c := range others {
-				one(c)
+			for _, heavy := range []bool{false, true} {
+				wave(func(c Claim) bool { return !c.Long && c.Concurrent == concurrent && c.Heavy == heavy })
 			}
 		})
 	}

@@ -55,10 +55,10 @@ func TestClaimsRunAsManyAtOnceAsAsked(t *testing.T) {
 	for i := range claims {
 		claims[i] = Claim{Name: strconv.Itoa(i), Concurrent: i%2 == 0}
 	}
-	for atOnce, want := range map[int]int32{1: 1, 2: 2, len(claims): 6 + brokersAtOnce} {
+	for atOnce, want := range map[int]int32{1: 1, 2: 2, len(claims): 12} {
 		synctest.Test(t, func(t *testing.T) {
 			var running, most, all atomic.Int32
-			eachOf(claims, atOnce, brokersAtOnce, func(Claim) {
+			eachOf(claims, atOnce, func(Claim) {
 				all.Add(1)
 				running.Add(1)
 				time.Sleep(time.Second)
@@ -80,7 +80,7 @@ func TestClientWithoutFunctionsIsRejected(t *testing.T) {
 func TestHeavyClaimsStartAfterTheOtherConcurrentOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		heavy, began := Claim{Concurrent: true, Heavy: true}, time.Now()
-		eachOf([]Claim{heavy, {Concurrent: true}, heavy}, 3, 1, func(Claim) { time.Sleep(time.Minute) })
+		eachOf([]Claim{heavy, {Concurrent: true}, heavy}, 3, func(Claim) { time.Sleep(time.Minute) })
 		require.Equal(t, 2*time.Minute, time.Since(began))
 	})
 }

@@ -174,7 +174,7 @@ func For(d Driver) []Claim {
 
 // Listed returns the claim as a suite lists it. No fault hits other tests on the same broker.
 func (c Claim) Listed() claims.Claim {
-	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true, Heavy: !c.waits}
+	return claims.Claim{Name: c.Name, Text: c.Text, Concurrent: true, Heavy: true, Long: c.waits}
 }
 
 func is[T any](d Driver) bool {

@@ -1,11 +1,15 @@
 package conformance
 
 import (
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // simulation builds the history of a correct client, to which a test adds one bug.
@@ -151,4 +155,32 @@ func TestOnlyLossOfReferenceRecordsBlamesTheBroker(t *testing.T) {
 	own := s.issue(reference, 1)
 	s.resolve(own, acknowledged)
 	require.Equal(t, own, s.validator(Promises{}).lostByBroker())
+}
+
+func TestTransactionIsVisibleEntirelyOrNotAtAll(t *testing.T) {
+	s := &simulation{log: make([][]Record, 2)}
+	whole, _, torn, dropped := s.issue(0, 2), s.issue(0, 2), s.issue(0, 2), s.issue(0, 2)
+	s.resolve(dropped, aborted)
+	s.store(0, whole[0], torn[0], dropped[0])
+	s.store(1, whole[1])
+	require.Equal(t, torn[1:], s.validator(Promises{}).torn())
+	require.Equal(t, dropped[:1], s.validator(Promises{}).visibleThoughAborted())
+}
+
+func TestViolationComesWithTheSettingThatMayExplainIt(t *testing.T) {
+	r, violated := &run{client: Client{LossHint: "acks=all"}}, errors.New("violated")
+	for id, want := range map[string]string{"topic/no-loss": "acks=all", "topic/no-duplicates": "Client.Repeats"} {
+		var hinted *evidence.HintedError
+		require.ErrorAs(t, r.hinted(id, violated), &hinted)
+		require.Contains(t, hinted.Hint, want)
+		require.NoError(t, r.hinted(id, nil))
+	}
+	r.withheldAcks = true
+	require.Same(t, violated, r.hinted("topic/no-loss", violated))
+}
+
+func TestCheckTakesTheAliasThatAnEntryNames(t *testing.T) {
+	aliases := Aliases{"producer/resumes": {"sends on", "sends again"}}
+	require.Equal(t, "sends again", aliases.listed("producer/resumes", []testenv.Combination{{Fails: "sends again"}}))
+	require.Empty(t, aliases.listed("producer/resumes", []testenv.Combination{{}, {Fails: "sends"}, {Fails: "sends on", Check: "topic/order"}}))
 }

@@ -51,6 +51,7 @@ func generate(ctx context.Context) error {
 	}
 	errs := []error{
 		writeRecord("internal/findings/cases.json", record),
+		writeRecord(root+"testenv/internal/openbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
 		writeSection("cases", docgen.CaseTables(cases, sightings)),
 		writeSection("findings", docgen.FindingsIndex(db)),
 	}
@@ -73,7 +74,7 @@ func list(ctx context.Context, dir string) (cases gate.Catalogue, err error) {
 	return cases, nil
 }
 
-func writeRecord(file string, record []findings.Case) error {
+func writeRecord(file string, record any) error {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false) // keeps version ranges readable

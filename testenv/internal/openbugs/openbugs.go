@@ -1,0 +1,37 @@
+// Package openbugs has the open bugs that the conformance suites find in the supported libraries, so
+// that the test of a wrapper need not list them. go generate ./testenv/cmd/faultgate writes the data.
+package openbugs
+
+import (
+	_ "embed" // for openbugs.json
+	"encoding/json"
+	"fmt"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+//go:embed openbugs.json
+var data []byte
+
+// Bug is a KnownBad entry of a library's adapter.
+type Bug struct {
+	Module string `json:"module"`
+	Claim  string `json:"claim"`
+	evidence.Combination
+}
+
+// Find returns the open bug of a library version that explains a failed check of a claim.
+func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) (evidence.Combination, bool) {
+	var bugs []Bug
+	if json.Unmarshal(data, &bugs) != nil {
+		return evidence.Combination{}, false
+	}
+	for _, b := range bugs {
+		if b.Module == library.Current(module) && b.Claim == claim && (b.Broker == "" || b.Broker == brokerVersion) && b.Covers(version) && b.Describes(f) {
+			b.Evidence = fmt.Sprintf("an open bug of %s, seen with %s: %s", evidence.LibraryName(b.Module), b.Client, b.Evidence)
+			return b.Combination, true
+		}
+	}
+	return evidence.Combination{}, false
+}
