@@ -34,6 +34,10 @@ on:
       ignore:
         description: modules whose changes need no verdict, separated by commas, as in GOPRIVATE
         type: string
+      fail-fast:
+        description: stop at the first confirmed regression
+        type: boolean
+        default: false
       quick:
         description: run with the old versions only the cases that fail with the new ones
         type: boolean
@@ -133,6 +137,7 @@ jobs:
           RUNTIME: ${{ inputs.runtime || 'container' }}
           BROKER: ${{ inputs.broker }}
           IGNORE: ${{ inputs.ignore }}
+          FAIL_FAST: ${{ inputs.fail-fast }}
           QUICK: ${{ inputs.quick }}
           # setup-go forbids any Go but its own, and a go.mod or a client may want a newer one.
           GOTOOLCHAIN: auto
@@ -153,6 +158,7 @@ jobs:
           flags=()
           for broker in $BROKER; do flags+=(-broker "$broker"); done
           if [ "$QUICK" = true ]; then flags+=(-quick); fi
+          if [ "$FAIL_FAST" = true ]; then flags+=(-fail-fast); fi
           if [ -n "$IGNORE" ]; then flags+=(-ignore "$IGNORE"); fi
           code=0
           faultgate compare -base "$BASE" -head go.mod -runtime "$RUNTIME" -artifacts "$RUNNER_TEMP/evidence" "${flags[@]}" || code=$?

@@ -188,3 +188,30 @@ jobs:
         env:
           # setup-go forbids any Go but its own, and a new release may want a newer one.
           GOTOOLCHAIN: auto
+
+  # Random sequences of faults, with a new seed each night. A rerun of the job keeps its seed.
+  sweep:
+    name: sweep ${{ matrix.client }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        client: [franz-go, sarama, kafka-go, confluent-kafka-go, pulsar-client-go, rocketmq-clients, rocketmq-client-go]
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+      - run: >
+          go tool faultgate sweep -case /sweep/${{ matrix.client }} -budget 15m -seed "$GITHUB_RUN_ID"
+          -runtime process -html "$RUNNER_TEMP/sweep.html"
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: sweep-${{ matrix.client }}
+          path: ${{ runner.temp }}/sweep.html

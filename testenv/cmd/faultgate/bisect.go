@@ -116,6 +116,9 @@ func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 // verdictOf reports whether all tests of a report recovered.
 func verdictOf(r *gate.Report) (bool, error) {
 	for _, cell := range r.Cells {
+		if cell.Trial() != "" && cell.Outcome() == gate.LeftOut {
+			continue
+		}
 		switch cell.Verdict {
 		case evidence.NotRecovered:
 			return false, nil

@@ -27,18 +27,20 @@ type compare struct {
 	parallel   int
 	reuse      bool
 	quick      bool
+	failFast   bool
 }
 
 func newCompare() *cobra.Command {
 	var p compare
 	c := &cobra.Command{
 		Use:   "compare --base go.mod --head go.mod [flags] [-- go test flags]",
-		Short: "run the cases of the clients that two go.mod differ in, under both, and allow or block",
+		Short: "test the clients that differ between two go.mod files, and allow or block",
 		Long: "compare takes the versions of the clients under test that two go.mod files, or the go.mod of two git\n" +
 			"revisions, are built with, in their workspace if they are in one. It runs the cases of those that differ\n" +
 			"under both, and says for each what changed.\n" +
 			"Forks, commits and directories are compared like releases; with --own, so is your own code.\n" +
-			"Cases whose results differ are repeated on both sides.\n" +
+			"It also runs the sweep of each changed client. Cases and trials whose results differ are repeated on\n" +
+			"both sides, and a regression is printed as soon as it is confirmed.\n" +
 			"It exits with 0 to allow, 1 to block, and 3 if a changed client or a case has no verdict.",
 		Args: noArguments,
 		RunE: p.run,
@@ -48,9 +50,10 @@ func newCompare() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; of a branch, the commit at which the change left it")
 	f.StringArrayVar(&p.brokers, "broker", nil, "the version that you run of a broker: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
-	f.IntVar(&p.parallel, "parallel", suite.SidesAtOnce(), "2 runs both sides at the same time, 1 one after the other; the default is what processors and memory have room for")
+	f.IntVar(&p.parallel, "parallel", suite.SidesAtOnce(), "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
-	f.BoolVar(&p.quick, "quick", false, "run with the base only the cases that fail with the head: a decision sooner, without what got better or slower")
+	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head; fixes and slowdowns are not reported")
+	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
 	f.StringSliceVar(&p.ignored, "ignore", nil, "accept changes of these modules without a verdict: path prefixes or patterns, as in GOPRIVATE")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
 	return c
@@ -121,11 +124,11 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	if len(sc.changed)+len(sc.untested) == 0 && !sc.code {
 		return p.unchanged(c, sc, *at)
 	}
-	t, err := p.newTrial(c.Context(), s, sc, baseFiles, headFiles)
+	plan, err := p.newPlan(c.Context(), s, sc, baseFiles, headFiles)
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	result, both, err := p.runTrial(c, s, t)
+	result, both, err := p.runPlan(c.Context(), s, plan)
 	if err != nil {
 		return err
 	}

@@ -184,9 +184,9 @@ func TestGateBlocksWithTheCodesThatSayNoToTheMerge(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(text), "GOTOOLCHAIN=auto go install github.com/brokerfault/brokerfault/testenv/cmd/faultgate@v0.1.0\n")
 
-	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "quick": true, "ignore": "example.com/*", "suite"`
+	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "quick": true, "fail-fast": true, "ignore": "example.com/*", "suite"`
 	got := step.run(t, strings.Replace(contexts, `"suite"`, more, 1), "RUNNER_TEMP="+temp, "CODE=0")
-	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -quick -ignore example.com/*\n")
+	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -quick -fail-fast -ignore example.com/*\n")
 	got = step.run(t, strings.Replace(contexts, "v0.1.0", "none.example", 1), "RUNNER_TEMP="+temp, "CODE=0")
 	assert.Equal(t, 3, got.code, "a suite that is not there judges nothing: %s", got.log)
 	assert.Contains(t, got.log, "faultgate@none.example could not be installed")

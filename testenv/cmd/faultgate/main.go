@@ -108,6 +108,7 @@ func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "faultgate",
 		Short:         "run fault cases and report their verdicts",
+		Long:          "faultgate runs broker-fault cases and reports their verdicts.\nEvery flag also works with a single dash, as in the go command.",
 		Version:       version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -115,7 +116,7 @@ func newRoot() *cobra.Command {
 		PersistentPreRunE: refuseEmpty,
 	}
 	root.SetFlagErrorFunc(wrongFlag)
-	root.AddCommand(newRun(), newList(), newCompare(), newControls(), newBisect(), newReport(), newPlan(), newMerge())
+	root.AddCommand(newRun(), newSweep(), newList(), newCompare(), newControls(), newBisect(), newReport(), newPlan(), newMerge())
 	root.AddCommand(newNew(), newDoctor(), newPrefetch(), newAudit(), newVersion())
 	return root
 }

@@ -13,9 +13,9 @@ func newMerge() *cobra.Command {
 	var o output
 	c := &cobra.Command{
 		Use:   "merge FILE...",
-		Short: "join what the shards of a run have printed with -json, and exit as the whole",
-		Long: "merge joins what several run -json have printed, as those of a plan, into one such document, and exits\n" +
-			"with the code that one run of it all would have had. It refuses files that have the same cell.",
+		Short: "join the JSON reports of a run's shards",
+		Long: "merge joins the output of several run --json, such as the shards of a plan, into one report. It exits as\n" +
+			"a single run would have, and rejects files that have a result in common.",
 		Args: arguments(1, math.MaxInt, "files that run -json has printed"),
 		RunE: func(c *cobra.Command, files []string) error {
 			defer endAtSignal(c)()

@@ -13,25 +13,37 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
+const newHelp = `With --client, new writes tests that run all claims and the sweep, into any package of any module.
+They run as they are; then call your wrapper in them (docs/conformance.md). The clients are
+  %s
+
+With --trial, it writes one trial as a standalone case. The case uses the client of the package's
+sweep, or the library that --client names.
+
+Otherwise it writes the skeleton of a case into a scenario package of this checkout. The skeleton
+compiles, and fails at the first step to fill in (docs/writing-cases.md).`
+
+const newExamples = `  faultgate new --client github.com/IBM/sarama --name orders-bus
+  faultgate new --trial start.offset-fetch.not-coordinator.once
+  faultgate new --package kafkatxn --name unconfirmed-commit`
+
 func newNew() *cobra.Command {
 	var k scaffold.Case
-	var client string
+	var client, trial string
 	c := &cobra.Command{
-		Use:   "new --client MODULE [--package DIR] [--name NAME] | --package PACKAGE --name NAME [--issue URL] [--claim TEXT]",
-		Short: "write a test that holds your client to every claim, or the skeleton of a case",
-		Long: "new --client writes a test that holds a client, or your own wrapper of it, to every claim about its broker,\n" +
-			"into any package of any module. It runs as it is; then call your wrapper in it. There are tests for\n  " +
-			strings.Join(scaffold.Clients(), "\n  ") + "\n\n" +
-			"Without --client it writes a case into a scenario package of this checkout: a test that compiles and fails\n" +
-			"with the first thing that is to do. Fill it in from top to bottom, running it each time.\n" +
-			"docs/conformance.md goes through the first, docs/writing-cases.md through the second.",
-		Args: arguments(0, 0, "flags only"),
+		Use:     "new [flags]",
+		Short:   "write a test of your client, a case for one trial of a sweep, or the skeleton of a case",
+		Long:    fmt.Sprintf(newHelp, strings.Join(scaffold.Clients(), "\n  ")),
+		Example: newExamples,
+		Args:    arguments(0, 0, "flags only"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if client != "" {
-				if k.Issue != "" || k.Claim != "" {
-					return errors.New("--issue and --claim do not go with --client, whose claims are there already")
-				}
-				return newClientTest(c, scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name})
+			switch test := (scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial}); {
+			case client+trial != "" && k.Issue+k.Claim != "":
+				return errors.New("--issue and --claim do not go with --client or --trial, whose claims are predefined")
+			case trial != "":
+				return newTrialTest(c, test)
+			case client != "":
+				return newClientTest(c, test)
 			}
 			if k.Package == "" || k.Name == "" {
 				return errors.New("--package and --name are both needed, or --client")
@@ -60,7 +72,8 @@ func newNew() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go")
-	f.StringVar(&k.Package, "package", "", "the scenario package; with --client the directory of any package, by default this one")
+	f.StringVar(&trial, "trial", "", "the name of a trial, as sweep prints it")
+	f.StringVar(&k.Package, "package", "", "the scenario package; with --client or --trial the directory of any package, by default this one")
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the address of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")

@@ -65,7 +65,11 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 		steps = append(steps, update...)
 	}
 	steps = append(steps, fmt.Sprintf("go test -count=1 -timeout 30m -v -run '^%s$' %s", w.Test, shellescape.Quote(pkg)))
-	_, err = fmt.Fprintf(c.OutOrStdout(), nextClientSteps, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "))
+	next := nextClientSteps
+	if t.Trial == "" {
+		next += aboutClientTests
+	}
+	_, err = fmt.Fprintf(c.OutOrStdout(), next, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "))
 	return err
 }
 
@@ -121,7 +125,10 @@ func pinService(c *cobra.Command, tests, owner *service.Module, client string) e
 const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 
   %[3]s
+`
 
+const aboutClientTests = `
 Each claim is a subtest; -run '^%[1]s$/^NAME$' runs one of them.
+%[1]sSweep fails each request in turn; faultgate sweep -own runs it and summarizes the trials.
 To test a wrapper of your own, call it in Produce and Consume in place of the client.
 `

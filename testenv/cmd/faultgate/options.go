@@ -36,7 +36,7 @@ func (o *options) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
 	f.StringVar(&o.profile, "profile", "", "fast or full (BROKERFAULT_PROFILE)")
-	f.StringVar(&o.artifacts, "artifacts", "", "keep what the tests leave behind in this directory")
+	f.StringVar(&o.artifacts, "artifacts", "", "keep logs and other evidence in this directory")
 }
 
 // addCases adds what picks the cases.
@@ -48,7 +48,7 @@ func (o *options) addCases(c *cobra.Command) {
 }
 
 func (o *options) addOwn(c *cobra.Command) {
-	c.Flags().BoolVar(&o.own, "own", false, "the cases of the module here, which are built on testenv, and not those of brokerfault")
+	c.Flags().BoolVar(&o.own, "own", false, "use this module's cases in place of brokerfault's")
 }
 
 // suite is the module of brokerfault, or the one that the command runs in if its own cases
@@ -75,7 +75,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	stderr := progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
 	s := &suite.Suite{
 		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
-		Finished: stderr.Report,
+		Finished: stderr.Report, Begin: stderr.Begin,
 	}
 	_, _ = fmt.Fprintln(stderr, "find the cases and read the module versions")
 	find := s.Locate

@@ -22,11 +22,10 @@ func newReport() *cobra.Command {
 	var p report
 	c := &cobra.Command{
 		Use:   "report FILE|DIR",
-		Short: "make a page, HTML or Markdown, of what run -json has printed",
-		Long: "report makes one HTML page, which needs no network and no other file, of the JSON that run -json has\n" +
-			"printed, or of all such files below a directory; - is stdin. The artifacts that it names are looked at where\n" +
-			"they were, else below the directory of the JSON; the page links to them.\n" +
-			"With --markdown it makes a page of Markdown instead, without the artifacts.",
+		Short: "render a JSON report as HTML or Markdown",
+		Long: "report renders the output of run --json or sweep --json as one self-contained HTML page. It reads a file,\n" +
+			"all reports below a directory, or stdin (-). The page links to the artifacts, which are looked for in\n" +
+			"their original place and then beside the report. With --markdown it writes Markdown, without artifacts.",
 		Args: arguments(1, 1, "a file that run -json has printed, or a directory of such files"),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endAtSignal(c)()

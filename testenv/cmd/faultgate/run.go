@@ -20,6 +20,8 @@ type run struct {
 	clients, brokers []string
 	parallel         int
 	shard            string
+	// sweep restricts the run to sweeps. It is nil for the command run.
+	sweep *suite.Sweep
 }
 
 func newRun() *cobra.Command {
@@ -30,12 +32,17 @@ func newRun() *cobra.Command {
 		Args:  noArguments,
 		RunE:  r.run,
 	}
+	r.addFlags(c)
+	c.Flags().StringVar(&r.shard, "shard", "", "which part of a plan this is, as plan prints it, so that merge notices missing parts")
+	return c
+}
+
+// addFlags adds the flags that run and sweep share.
+func (r *run) addFlags(c *cobra.Command) {
 	r.add(c)
 	r.addVersions(c)
 	r.addFiles(c)
-	c.Flags().StringVar(&r.shard, "shard", "", "which part of a plan this is, as plan prints it: merge then misses the others")
-	c.Flags().IntVar(&r.parallel, "parallel", suite.AtOnce(), "how many combinations of versions to run at a time; the default is what processors and memory have room for")
-	return c
+	c.Flags().IntVar(&r.parallel, "parallel", suite.AtOnce(), "how many combinations of versions to run concurrently; the default depends on CPUs and memory")
 }
 
 // addVersions adds what a grid is made of.
@@ -58,7 +65,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	picks := r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
+	picks := r.sweep != nil || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
 	if picks {
 		if err := ownTests(goTestFlags, "--case, --client or --broker, which pick the tests themselves"); err != nil {
 			return err
@@ -67,6 +74,10 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	s, err := r.suite(c, goTestFlags)
 	if err != nil {
 		return err
+	}
+	if r.sweep != nil {
+		s = s.Sweeping(*r.sweep)
+		s.SuitesOnly = true
 	}
 	deployed, err := r.deployed(c, s, sets[0])
 	if err != nil {
@@ -94,9 +105,16 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err := report.Refused(); err != nil {
 		return err
 	}
+	if r.sweep != nil && len(r.sweep.Trials) > 0 && report.Rejection() != "" {
+		return fmt.Errorf("--trial: %s", report.Rejection())
+	}
 	report.Shard = r.shard
 	report.Origins = []gate.Origin{originOf(c, goTestFlags, began, s.Revision())}
 	all := ofReport(report)
+	if r.sweep != nil && report.ExitCode() == gate.ExitOK && !report.TrialsRan() {
+		complain(c.ErrOrStderr(), errors.New("no selected trial reached its fault, so nothing was tested"))
+		return r.print(c, all, gate.ExitNothingRan)
+	}
 	return r.print(c, all, report.ExitCode())
 }
 
@@ -151,6 +169,11 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 	cases, err := r.cataloguePreferring(c, s, preferred)
 	if err != nil {
 		return nil, err
+	}
+	if r.sweep != nil {
+		if cases = cases.Sweeps(); len(cases) == 0 {
+			return nil, exitNothing(c, errors.New("no selected test is a sweep: add one that calls Sweep of kafkatest, pulsartest or rocketmqtest"))
+		}
 	}
 	if err := covered(cases, modules); err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ func (s workflowStep) run(t *testing.T, contexts string, env ...string) ran {
 
 var (
 	expression = regexp.MustCompile(`\$\{\{ *(.*?) *\}\}`)
-	property   = regexp.MustCompile(`^[a-z]\w*(\.\w+)*$`)
+	property   = regexp.MustCompile(`^[a-z]\w*(\.[\w-]+)*$`)
 )
 
 // evaluated replaces the expressions of a text. It knows properties, literals and "||".

@@ -3,10 +3,13 @@ package evidence
 import (
 	"net/url"
 	"os"
+	"path"
 	"regexp"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // ClientsSetting is the variable in which faultgate tells the tests which clients they are built with: MODULE=SOURCE
@@ -51,22 +54,32 @@ type Replay struct {
 func (r Replay) String() string {
 	var words []string
 	for _, s := range r.Settings {
-		words = append(words, quotedSetting(s))
+		if !strings.HasPrefix(s, "BROKERFAULT_TRIALS=") && !strings.HasPrefix(s, "BROKERFAULT_SWEEP_") {
+			words = append(words, quotedSetting(s))
+		}
+	}
+	command := "faultgate run"
+	sweepCase, trial, isTrial := sweep.SplitCase(r.Case)
+	if isTrial {
+		command, r.Case, r.Test = "faultgate sweep -trial "+trial.String(), sweepCase, path.Dir(r.Test)
 	}
 	if len(r.Clients) > 0 || r.Installed {
 		picked := shellescape.Quote("^" + regexp.QuoteMeta(r.Case) + "$")
 		switch {
 		case r.Installed:
-			words = append(words, "faultgate run")
+			words = append(words, command)
 		case r.Own:
-			words = append(words, "go tool faultgate run -own -packages", shellescape.Quote(r.Package))
+			words = append(words, "go tool", command, "-own -packages", shellescape.Quote(r.Package))
 		default:
-			words = append(words, "go tool faultgate run -packages", shellescape.Quote(r.Package))
+			words = append(words, "go tool", command, "-packages", shellescape.Quote(r.Package))
 		}
 		for _, c := range r.Clients {
 			words = append(words, "-client", shellescape.Quote(c))
 		}
 		return strings.Join(append(words, "-case", picked), " ")
+	}
+	if isTrial {
+		words = append(words, "BROKERFAULT_TRIALS="+trial.String())
 	}
 	parts := strings.Split(r.Test, "/")
 	for i, p := range parts {

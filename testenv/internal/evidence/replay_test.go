@@ -36,3 +36,14 @@ func FuzzChosenClientsSurviveEncoding(f *testing.F) {
 		require.Equal(t, map[string]string{"a": source, "b": "v1"}, parseClients("a="+url.PathEscape(source)+" b=v1"))
 	})
 }
+
+func TestReplayOfATrialRunsItAlone(t *testing.T) {
+	const trial = "run.fetch.request-lost.once"
+	r := Replay{
+		Settings: []string{"BROKERFAULT_TRIALS=*", "BROKERFAULT_SWEEP_BUDGET=1h"}, Package: ".",
+		Test: "TestBusSweep/" + trial + "#01", Case: "orders/sweep/bus/" + trial,
+	}
+	require.Equal(t, "BROKERFAULT_TRIALS="+trial+" go test -run '^TestBusSweep$' -count=1 .", r.String())
+	r.Installed = true
+	require.Equal(t, "faultgate sweep -trial "+trial+" -case '^orders/sweep/bus$'", r.String())
+}

@@ -39,28 +39,51 @@ type Standalone struct {
 	Package, Test string
 	// Name is the client's name in the names of the cases. Empty is the library's name.
 	Name string
+	// Trial is the only trial to run. Empty runs all claims and the sweep.
+	Trial string
 	// Prefix starts the names of the file's other declarations.
 	Prefix string
 	// Declared has the names that the package declares already, which the file avoids.
 	Declared map[string]bool
 }
 
-// standaloneFile takes package, imports, test, suite, library, adapter and declarations.
-const standaloneFile = `package %[1]s
+// The parts of a file take package, imports, test, suite, library, adapter, declarations, the adapter's function,
+// and the trial.
+const (
+	fileHeader = `package %[1]s
 
 import (
 %[2]s
 )
+`
+	suiteTests = `
+// %[3]s runs every claim of %[4]s.
+func %[3]s(t *testing.T) {
+	%[4]s.Test(t, %[8]s())
+}
 
-// %[3]s runs every claim of %[4]s with %[5]s. To test your own wrapper, call it in
+// %[3]sSweep fails every request of the client in every way that a broker can.
+func %[3]sSweep(t *testing.T) {
+	%[4]s.Sweep(t, %[8]s())
+}
+`
+	trialTest = `
+// %[3]s runs one trial of the sweep as a standalone case.
+func %[3]s(t *testing.T) {
+	%[4]s.Trial(t, %[8]s(), %[9]q)
+}
+`
+	adapterCode = `
+// %[8]s adapts %[5]s to %[4]s. To test your own wrapper, call it in
 // Produce and Consume, with the settings of your service. If the wrapper avoids a bug that
 // KnownBad lists for the library, delete that entry.
-func %[3]s(t *testing.T) {
-	%[4]s.Test(t, %[6]s)
+func %[8]s() %[4]s.Client {
+	return %[6]s
 }
 
 %[7]s
 `
+)
 
 // Source returns the text of the file.
 func (s Standalone) Source() ([]byte, error) {
@@ -87,7 +110,12 @@ func (s Standalone) Source() ([]byte, error) {
 		adapter = strings.Replace(adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
 	}
 	e.use("testing")
-	text, err := format.Source(fmt.Appendf(nil, standaloneFile, s.Package, e.importBlock(), s.Test, e.use(suite), name, adapter, e.declarations()))
+	tests := suiteTests
+	if s.Trial != "" {
+		tests = trialTest
+	}
+	text, err := format.Source(fmt.Appendf(nil, fileHeader+tests+adapterCode,
+		s.Package, e.importBlock(), s.Test, e.use(suite), name, adapter, e.declarations(), e.newName("UnderTest"), s.Trial))
 	if err != nil {
 		return nil, fmt.Errorf("format the test of %s: %w", name, err)
 	}

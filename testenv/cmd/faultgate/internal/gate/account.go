@@ -3,10 +3,12 @@ package gate
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Account adds a cell with the verdict environment for each test of these cases that ran less often
@@ -15,6 +17,9 @@ import (
 // test has one subtest instead of one for each version, so any subtest of it is enough.
 func (r *Report) Account(c Catalogue, runs int, chosen bool) {
 	for _, e := range c {
+		if e.IsSweep() && slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.SweepCase() == e.Case }) {
+			continue // Trials that are selected by name need no fault-free run.
+		}
 		if chosen {
 			e.Tests = r.ran(e)
 		}
@@ -22,6 +27,9 @@ func (r *Report) Account(c Catalogue, runs int, chosen bool) {
 		for _, cell := range r.Cells {
 			if cell.Case == e.Case {
 				seen[cell.Test]++
+				if cell.crashed {
+					seen[cell.Test] = runs // It is not run again.
+				}
 			}
 		}
 		missing := len(e.Tests) - len(seen)
@@ -36,6 +44,20 @@ func (r *Report) Account(c Catalogue, runs int, chosen bool) {
 		}
 	}
 	slices.SortStableFunc(r.Cells, func(a, b Cell) int { return cmp.Compare(a.Case, b.Case) })
+}
+
+// AccountTrials adds a cell with the verdict environment for each named trial that a sweep did not report.
+func (r *Report) AccountTrials(c Catalogue, selectors []string) {
+	for _, e := range c.Sweeps() {
+		for _, trial := range selectors {
+			name, parent := e.Case+"/"+trial, path.Dir(e.Tests[0])
+			if !sweep.IsPattern(trial) && !slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.Case == name }) {
+				cell := e.without(parent+"/"+trial, r.whyMissing(e.Package, parent))
+				cell.Case = name
+				r.Cells = append(r.Cells, cell)
+			}
+		}
+	}
 }
 
 // ran returns the case's tests of the report, and those listed of which there is no subtest.
@@ -77,7 +99,7 @@ func (r *Report) Expect(c Catalogue) {
 	}
 	seen := map[string]bool{}
 	for _, cell := range r.Cells {
-		if !c.Named(cell.Case) && !seen[cell.Case] {
+		if !c.Named(cell.SweepCase()) && !seen[cell.Case] {
 			seen[cell.Case] = true
 			r.Environment = append(r.Environment, Failure{cell.Package, cell.Test, fmt.Sprintf("the case %s was not named when the cases were listed: let its test name it in any case", cell.Case)})
 		}

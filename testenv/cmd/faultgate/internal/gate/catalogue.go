@@ -141,7 +141,7 @@ func (c Catalogue) Named(name string) bool {
 
 // Keep drops the cells of other cases from a report.
 func (r *Report) Keep(c Catalogue) {
-	r.Cells = slices.DeleteFunc(r.Cells, func(cell Cell) bool { return !c.Named(cell.Case) })
+	r.Cells = slices.DeleteFunc(r.Cells, func(cell Cell) bool { return !c.Named(cell.SweepCase()) })
 }
 
 // AddNew adds the cells of tests that this report has none of.

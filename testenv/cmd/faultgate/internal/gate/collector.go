@@ -36,6 +36,11 @@ type test struct {
 	refused     string // the line before the usage that package flag prints
 	ended       bool   // a package's tests came to their end: its binary printed PASS or FAIL
 	failedBuild string
+	paused      bool
+	// crash is the crash that a test caused. For a package it is what may be the report of one.
+	crash *crash
+	// lastFailed is a package's latest test to fail, not counting its parents.
+	lastFailed *test
 }
 
 // Collector takes a go test -json stream. The zero value is ready. Write and
@@ -44,6 +49,8 @@ type Collector struct {
 	// Finished, if set, is called for each test that ends, each package that does not
 	// build, and each test that waits for other starts.
 	Finished func(Progress)
+	// Echo, if set, receives the output of the tests.
+	Echo func(line string)
 
 	began  time.Time     // the zero value until the first Begin
 	built  time.Duration // from there to the first test
@@ -52,6 +59,8 @@ type Collector struct {
 	order  []*test
 	builds map[string][]string
 	stray  []string
+
+	crashes []*crash
 }
 
 // Silent reports whether there was nothing in the stream.
@@ -155,21 +164,37 @@ func (c *Collector) event(t *test, e event) {
 	case "artifacts":
 		t.artifacts = e.Path
 	case "output":
-		t.say(strings.TrimRight(e.Output, "\n"))
+		line := strings.TrimRight(e.Output, "\n")
+		if c.Echo != nil && !strings.HasPrefix(line, "=== ATTR") {
+			c.Echo(line)
+		}
+		c.watch(t, line)
+		t.say(line)
+	case "pause", "cont":
+		t.paused = e.Action == "pause"
 	case passed, failed, skipped:
 		t.result, t.elapsed, t.failedBuild = e.Action, e.Elapsed, e.FailedBuild
 		if t.failedBuild == "" && t.name == "" {
+			c.attribute(t)
 			return
 		}
-		if c.Finished != nil && !c.isAroundCases(t) {
-			p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}
-			if t.attrs["case"] != "" {
-				cell, _ := c.cell(t)
-				p.Cell = &cell
-			}
-			c.Finished(p)
+		if p := c.tests[key{pkg: t.pkg}]; p != nil && t.result == failed && (t.attrs["case"] != "" || !c.failedBelow(t.key)) {
+			p.lastFailed = t
 		}
+		c.finish(t)
 	}
+}
+
+func (c *Collector) finish(t *test) {
+	if c.Finished == nil || c.isAroundCases(t) {
+		return
+	}
+	p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}
+	if t.attrs["case"] != "" {
+		cell, _ := c.cell(t)
+		p.Cell = &cell
+	}
+	c.Finished(p)
 }
 
 // isAroundCases reports whether all that a test has to report are cases among its subtests.
@@ -183,7 +208,7 @@ func (t *test) say(line string) {
 		return
 	}
 	// The first line about the process's end is the cause; a stack follows.
-	if t.died == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "signal: ")) {
+	if t.died == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
 		t.died = line
 	}
 	if t.name == "" && (line == "PASS" || line == "FAIL") {

@@ -23,6 +23,8 @@ const (
 	Holds Kind = "holds"
 	// KnownFailure is a case that base cannot run, and that fails on head with a listed open bug.
 	KnownFailure Kind = "known failure"
+	// Unconfirmed is a failure on head whose repeats were not completed, usually because another regression decided.
+	Unconfirmed Kind = "unconfirmed"
 )
 
 // Reports for people show these two in place of Unchanged.
@@ -32,7 +34,7 @@ const (
 )
 
 // labels has those that need a reader first.
-var labels = []Kind{Regressed, Environment, flaky, Slower, Fixed, failingOnBoth, KnownFailure, Unchanged, Holds, NotRun}
+var labels = []Kind{Regressed, Unconfirmed, Environment, flaky, Slower, Fixed, failingOnBoth, KnownFailure, Unchanged, Holds, NotRun}
 
 // A recovery is slower if it takes twice as long and this much longer, in ms.
 const slowerBy = 1000
@@ -67,6 +69,8 @@ type Comparison struct {
 	Untested []Untested `json:"untested,omitempty"`
 	// FailingOnBoth counts the changes with FailsOnBoth.
 	FailingOnBoth int `json:"failing_on_both,omitempty"`
+	// Stopped reports whether the comparison ended at its first regression.
+	Stopped bool `json:"stopped,omitempty"`
 
 	interrupted bool
 }
@@ -85,18 +89,21 @@ func (u Untested) String() string {
 	return u.Module + " " + cmp.Or(u.Base, "(none)") + " to " + cmp.Or(u.Head, "(none)")
 }
 
-// CompareFailures is [Compare] with a base that ran only the cases that [Report.Failing] names of head.
+// CompareFailures is [Compare] with a base that ran only the cases for which [Cell.NeedsBase] holds on head.
 // The others hold.
 func CompareFailures(base, head string, b, h *Report) *Comparison {
-	return compare(base, head, b, h, func(ch *Change) Kind {
-		switch {
-		case ch.Base == nil && leftOut(ch.Head):
-			return NotRun
-		case ch.Base == nil && ch.Head.holds() && !ch.Head.NeedsBase():
-			return Holds
-		}
-		return ch.kind()
-	})
+	return compare(base, head, b, h, (*Change).kindWithoutBase)
+}
+
+// kindWithoutBase judges a case that the base runs only if it fails on head.
+func (ch *Change) kindWithoutBase() Kind {
+	switch {
+	case ch.Base == nil && leftOut(ch.Head):
+		return NotRun
+	case ch.Base == nil && ch.Head.holds() && !ch.Head.NeedsBase():
+		return Holds
+	}
+	return ch.kind()
 }
 
 // Compare judges head against base. What the two are is said in words.
@@ -111,6 +118,9 @@ func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Compari
 	put := func(cells []Cell, set func(*Change, *Cell)) {
 		for _, cell := range cells {
 			k := key{cell.Package, cell.Test}
+			if cell.Trial() != "" {
+				k.name = cell.Case // go test numbers the concurrent runs of a trial.
+			}
 			if at[k] == nil {
 				at[k] = &Change{Case: cell.Case, Test: cell.Test}
 				order = append(order, at[k])
@@ -123,23 +133,33 @@ func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Compari
 	for _, ch := range order {
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
-		ch.Kind = judge(ch)
+		switch {
+		case ch.Trial() != "":
+			ch.judgeTrial()
+		case isSweep(ch.Case):
+			ch.Kind = ch.kindWithoutBase()
+		default:
+			ch.Kind = judge(ch)
+		}
 		if (b.Interrupted || h.Interrupted) && ch.Kind == Regressed && ch.unsettled() && !ch.heaviest().Symptom.Conclusive() {
 			ch.Kind = Environment // The repeats that would confirm it were cut off.
 		}
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
-			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), (*Cell).holds)
+			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), func(c *Cell) bool { return c.holds() || leftOut(c) })
 		}
 		if ch.FailsOnBoth {
 			c.FailingOnBoth++
 		}
 		c.Changes = append(c.Changes, *ch)
 	}
-	slices.SortStableFunc(c.Changes, func(x, y Change) int {
-		return cmp.Or(cmp.Compare(slices.Index(labels, x.Label()), slices.Index(labels, y.Label())), cmp.Compare(x.Case, y.Case))
-	})
+	c.sort()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
+	for _, ch := range c.Changes {
+		if isSweep(ch.Case) && c.LacksTrials(ch.Case) {
+			c.Other = append(c.Other, Failure{ch.Head.Package, ch.Test, "no trial of " + ch.Case + " reached its fault"})
+		}
+	}
 	if b.Interrupted || h.Interrupted {
 		c.interrupted = true
 		c.Other = append(c.Other, Failure{Output: "the comparison was interrupted, so this is not all"})
@@ -222,19 +242,6 @@ func (c *Cell) holds() bool {
 // leftOut reports whether the test has said itself that it cannot run here.
 func leftOut(c *Cell) bool { return c != nil && c.Outcome() == LeftOut }
 
-// Failing returns the names of the cases for whose judgement a base is needed: in some run the claim did not
-// hold, or had a warning. Those without a verdict are not among them.
-func (r *Report) Failing() []string {
-	var names []string
-	for i := range r.Cells {
-		if c := &r.Cells[i]; c.NeedsBase() {
-			names = append(names, c.Case)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
 // NeedsBase reports whether the run may be a regression.
 func (c *Cell) NeedsBase() bool { return c.Fails() || reached(c) && len(c.Warnings) > 0 }
 
@@ -244,6 +251,27 @@ func (c *Cell) Fails() bool { return reached(c) && !c.holds() }
 // reached reports whether a verdict on the product was reached.
 func reached(c *Cell) bool {
 	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)
+}
+
+// Stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
+func (c *Comparison) Stop() {
+	c.Stopped = true
+	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool { return ch.Head == nil })
+	for i := range c.Changes {
+		switch ch := &c.Changes[i]; {
+		case ch.Base == nil && ch.Head.NeedsBase():
+			ch.Kind = Unconfirmed
+		case ch.Base == nil:
+			ch.Kind = ch.kindWithoutBase()
+		}
+	}
+	c.sort()
+}
+
+func (c *Comparison) sort() {
+	slices.SortStableFunc(c.Changes, func(x, y Change) int {
+		return cmp.Or(cmp.Compare(slices.Index(labels, x.Label()), slices.Index(labels, y.Label())), cmp.Compare(x.Case, y.Case))
+	})
 }
 
 // Blocks reports whether something got worse.
@@ -257,7 +285,7 @@ func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return ExitFailed
-	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment }):
+	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment || ch.Kind == Unconfirmed }):
 		return ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return ExitNothingRan

@@ -110,7 +110,7 @@ func TestBaseIsNeededOnlyForWhatFailsWithHead(t *testing.T) {
 		cell("holds", evidence.Recovered, passed), cell("fails", evidence.NotRecovered, failed), cell("listed", evidence.NotRecovered, skipped),
 		cell("disk", evidence.NotRun, skipped), cell("untold", evidence.Environment, failed),
 	}
-	require.Equal(t, []string{"fails", "listed"}, head.Failing())
+	require.Equal(t, []string{"fails", "listed"}, needingBase(head))
 	base := NewReport()
 	base.Cells = []Cell{cell("fails", evidence.Recovered, passed), cell("listed", evidence.NotRecovered, skipped)}
 	kinds := map[string]Kind{}
@@ -141,4 +141,13 @@ func TestOneVersionIsEnoughWhereItIsChosen(t *testing.T) {
 		r.Account(listed, 1, chosen)
 		require.Len(t, r.Cells, want)
 	}
+}
+
+func needingBase(r *Report) (names []string) {
+	for _, c := range r.Cells {
+		if c.NeedsBase() {
+			names = append(names, c.Case)
+		}
+	}
+	return names
 }

@@ -33,7 +33,7 @@ func (c *Comparison) Remarks() []string {
 
 // Notable reports whether reports explain the change in full.
 func (ch Change) Notable() bool {
-	return ch.Kind == Regressed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
+	return ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
 }
 
 // Label returns the kind for people: it tells unchanged cases that fail from those that pass.
@@ -93,6 +93,9 @@ func (c *Comparison) Closing() string {
 	if c.NothingPassed() {
 		parts = append(parts, nothingPassed)
 	}
+	if c.Stopped {
+		parts = append(parts, "stopped at the first regression (--fail-fast)")
+	}
 	// A single run may fail, or be slower, by chance.
 	once := func(ch Change) bool { return ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 }
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Regressed && once(ch) && ch.unsettled() }) {
@@ -105,4 +108,12 @@ func (c *Comparison) Closing() string {
 		parts = append(parts, "one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")
+}
+
+// Decisive returns the failure that a regression rests on, with its counts.
+func (ch Change) Decisive() string {
+	if n := ch.heaviest(); n.Head > 0 {
+		return n.String()
+	}
+	return "head fails before any fault"
 }

@@ -77,6 +77,9 @@ func (n CheckCount) mayCount(left int) bool {
 
 // heaviest returns the failure that speaks most against head, or a zero count if there is none.
 func (ch Change) heaviest() CheckCount {
+	if ch.Trial() != "" {
+		return ch.strongest()
+	}
 	var found CheckCount
 	for i, n := range ch.Checks {
 		if i == 0 || n.weight() > found.weight() {
@@ -84,6 +87,17 @@ func (ch Change) heaviest() CheckCount {
 		}
 	}
 	return found
+}
+
+// Confirmed returns the regressions that need no further runs.
+func (c *Comparison) Confirmed() []Change {
+	var certain []Change
+	for _, ch := range c.Changes {
+		if ch.Kind == Regressed && !ch.unsettled() {
+			certain = append(certain, ch)
+		}
+	}
+	return certain
 }
 
 // Unsettled returns the names of the cases that need one more run on both sides. It is empty after
@@ -105,7 +119,7 @@ func (c *Comparison) Unsettled() []string {
 func (ch Change) unsettled() bool {
 	left := maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All)
 	switch {
-	case left <= 0, ch.heaviest().weight() == confirmed:
+	case left <= 0, ch.Trial() != "", ch.heaviest().weight() == confirmed:
 		return false
 	case ch.mayNotWork():
 		return true

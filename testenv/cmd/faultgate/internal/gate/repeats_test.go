@@ -144,7 +144,7 @@ func TestWarningNeedsABase(t *testing.T) {
 	r, cell := NewReport(), runOfLetter('w')
 	cell.ClaimID, cell.Subject = "one", "bus"
 	r.Cells = []Cell{cell}
-	require.Equal(t, []string{"orders/one"}, r.Failing())
+	require.Equal(t, []string{"orders/one"}, needingBase(r))
 }
 
 func TestInterruptedRepeatsBlockOnlyOnWhatIsCertain(t *testing.T) {

@@ -73,6 +73,8 @@ type Cell struct {
 	Result string `json:"result"`
 
 	listing listing
+	// crashed marks a case that crashed its process, and absent a placeholder for one that the base lacks.
+	crashed, absent bool
 }
 
 // listing has the combinations that a case lists, as JSON; only a listing run has them.

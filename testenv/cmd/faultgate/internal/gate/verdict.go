@@ -35,29 +35,20 @@ func (c *Collector) Report(interrupted bool) *Report {
 			r.Environment = append(r.Environment, bad...)
 		case t.name == "":
 			c.packageEnd(r, t)
-		case t.result == failed && !c.failedBelow(t.key):
+		case t.crash != nil, t.result == failed && !c.failedBelow(t.key):
 			r.Failures = append(r.Failures, Failure{t.pkg, t.name, t.tail()})
-		case t.result == "" && !c.unfinishedBelow(t.key):
-			c.unfinished(r, t)
+		case t.result == "" && !c.unfinishedBelow(t.key) && !c.below(t.key, func(sub *test) bool { return sub.crash != nil }):
+			r.Environment = append(r.Environment, Failure{t.pkg, t.name, t.tail()})
 		case t.result == skipped:
 			r.unlisted = append(r.unlisted, Failure{t.pkg, t.name, t.tail()})
 		}
 	}
+	r.Failures = append(r.Failures, c.unattributed()...)
 	if len(c.stray) > 0 && len(c.order) == 0 {
 		r.Environment = append(r.Environment, Failure{Output: strings.Join(c.stray, "\n")})
 	}
 	slices.SortStableFunc(r.Cells, func(a, b Cell) int { return cmp.Compare(a.Case, b.Case) })
 	return r
-}
-
-// unfinished is a test without a case that the end of its process overtook.
-func (c *Collector) unfinished(r *Report, t *test) {
-	f := Failure{t.pkg, t.name, t.tail()}
-	if c.wasCutOff(t) {
-		r.Environment = append(r.Environment, f)
-		return
-	}
-	r.Failures = append(r.Failures, f)
 }
 
 // packageEnd judges a package's own failure: one that no test accounts for.
@@ -122,13 +113,6 @@ func (c *Collector) diedOf(t *test) string {
 		}
 	}
 	return ""
-}
-
-// wasCutOff reports whether the test was ended from outside. A process that died by
-// its own panic was not: a client that panics is a finding.
-func (c *Collector) wasCutOff(t *test) bool {
-	died := c.diedOf(t)
-	return died == "" || strings.HasPrefix(died, "signal: ") || strings.HasPrefix(died, "panic: test timed out")
 }
 
 // cell makes a cell of a test with a case, and says which attributes it could not read.
@@ -197,6 +181,9 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is no verdict", cell.Verdict)})
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
 	}
+	if t.crash != nil {
+		t.crash.judge(&cell, t.tail())
+	}
 	return cell, bad
 }
 
@@ -241,15 +228,12 @@ func (c *Collector) without(cell *Cell, t *test) {
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.NotRun, evidence.Skipped, "the test was skipped"
 	case t.result == passed:
 		cell.Verdict, cell.Reason = evidence.Environment, "the test passed without a verdict"
-	case t.result == "" && c.wasCutOff(t):
+	case t.result == "":
 		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+cmp.Or(c.diedOf(t), "the stream ended")
 	case t.result == failed && strings.HasPrefix(t.died, "panic: test timed out"):
 		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+t.died
 	default:
 		cell.Verdict, cell.AtFault = evidence.NotRecovered, evidence.Unknown
 		cell.Reason = "the test failed without a verdict"
-		if died := c.diedOf(t); died != "" {
-			cell.Reason = "the test process died: " + died
-		}
 	}
 }

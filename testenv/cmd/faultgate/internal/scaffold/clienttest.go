@@ -38,6 +38,8 @@ type ClientTest struct {
 	Client string
 	// Name is that of a wrapper, "orders-bus"; empty is the client's own.
 	Name string
+	// Trial is the valid name of the only trial to run. Empty runs all claims and the sweep.
+	Trial string
 }
 
 // WrittenTest is a test that was written: its path and its name.
@@ -61,12 +63,17 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}
+	if c.Trial != "" {
+		w = namedAfterTrial(c.Dir, camel(name, true), c.Trial)
+	}
 	there, _ := readPackage(c.Dir) // a new package has no names
-	if there.names[w.Test] != "" {
-		return WrittenTest{}, fmt.Errorf("%s has a %s already: give the client another name with --name", there.names[w.Test], w.Test)
+	for _, test := range []string{w.Test, w.Test + "Sweep"} {
+		if there.names[test] != "" {
+			return WrittenTest{}, fmt.Errorf("%s has a %s already: give the client another name with --name", there.names[test], test)
+		}
 	}
 	text, err := adapters.Standalone{
-		Module: module, Package: in, Test: w.Test, Name: c.Name, Prefix: camel(name, false), Declared: there.declared,
+		Module: module, Package: in, Test: w.Test, Name: c.Name, Trial: c.Trial, Prefix: camel(name, false), Declared: there.declared,
 	}.Source()
 	if err != nil {
 		return WrittenTest{}, err

@@ -52,6 +52,12 @@ func TestTestOfEachClientCompilesInAnotherModule(t *testing.T) {
 	for _, test := range tests {
 		_, err := test.Write()
 		require.NoError(t, err)
+		if test.Trial = "run.send.request-lost.once"; test.Name == "" {
+			_, err = test.Write()
+		} else {
+			_, err = TrialTest{Dir: dir, Trial: test.Trial, Name: test.Name}.Write()
+		}
+		require.NoError(t, err)
 	}
 	vet := exec.CommandContext(t.Context(), "go", "vet", "-mod=mod", "./...")
 	vet.Dir, vet.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=")

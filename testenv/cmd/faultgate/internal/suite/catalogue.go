@@ -107,6 +107,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	one := *s
 	one.Env = append(slices.Clone(s.Env), "BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
 	one.Packages, one.Flags, one.Artifacts = packages, slices.Concat(listsAll, picked(s.Flags, "skip", "tags"), flags), ""
+	one.lists = true
 	began, seen := time.Now(), map[string]bool{}
 	one.Finished = func(p gate.Progress) {
 		if !seen[p.Package] {
@@ -194,10 +195,14 @@ func (s *Suite) Among(c gate.Catalogue) *Suite {
 // that: what is below may be named after a version, and have another name in the next run.
 func (s *Suite) pattern(e gate.Entry, test string) string {
 	names := strings.Split(test, "/")
+	faultFree := e.IsSweep() && s.sweep.FaultFree
+	if e.IsSweep() && !faultFree {
+		names = names[:max(1, len(names)-1)] // The trials are siblings of the listed test.
+	}
 	var pattern []string
 	for i, name := range names {
 		pattern = append(pattern, "^"+regexp.QuoteMeta(name)+"$")
-		if !s.hasOthers(e, strings.Join(names[:i+1], "/")) {
+		if !faultFree && !s.hasOthers(e, strings.Join(names[:i+1], "/")) {
 			break
 		}
 	}

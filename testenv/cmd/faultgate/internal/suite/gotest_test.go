@@ -51,8 +51,8 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 }
 
 func TestPackagesGetAnHourUnlessGOFLAGSSetsALimit(t *testing.T) {
-	require.Equal(t, []string{"-timeout=1h"}, packageLimit("-mod=mod -count=1"))
-	require.Empty(t, packageLimit("-mod=mod -timeout=2h"))
+	require.Equal(t, []string{"-timeout=1h0m0s"}, packageLimit("-mod=mod -count=1", 0))
+	require.Empty(t, packageLimit("-mod=mod -timeout=2h", 0))
 }
 
 func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {

@@ -98,6 +98,9 @@ func (s *Suite) wanted() []string {
 // mayHaveWanted reports whether a package of the suite's own module can have cases of the wanted libraries.
 // Brokerfault's packages of cases are named after their broker.
 func (s *Suite) mayHaveWanted(pkg string) bool {
+	if s.builtin && s.SuitesOnly && !isConformanceSuite(pkg) {
+		return false
+	}
 	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(s.wanted(), func(module string) bool {
 		lib, _ := library.Of(module)
 		return lib.Package == "" && hasBrokerPrefix(path.Base(pkg), []string{lib.Broker})

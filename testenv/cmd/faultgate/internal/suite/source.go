@@ -135,6 +135,9 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 	src.packages = slices.Compact(src.packages)
 	// Their names begin with the package's. Where no package has the wanted name, it may be a claim's.
 	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return packagename.Of(p)+"/" == s.Named })
+	if isPackage && s.builtin { // Brokerfault's cases are all named after their package.
+		src.packages = slices.DeleteFunc(src.packages, func(p string) bool { return packagename.Of(p)+"/" != s.Named })
+	}
 	for p := range conforms {
 		mentions[p] = mentions[p] || !isPackage || strings.Contains(packagename.Of(p)+"/", s.Named)
 	}

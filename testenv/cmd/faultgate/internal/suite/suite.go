@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -41,6 +43,10 @@ type Suite struct {
 	// Finished, if it is not nil, is called for each test that ends, by several goroutines at once where tests
 	// run in several processes.
 	Finished func(gate.Progress)
+	// Begin, if it is not nil, is called before each run with its number of cases, or 0 if that is unknown.
+	Begin func(cases int) (end func())
+	// SuitesOnly lets List skip brokerfault's scenario packages.
+	SuitesOnly bool
 
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
@@ -52,6 +58,9 @@ type Suite struct {
 	only gate.Catalogue
 	// partial reports whether cases of only may be left out.
 	partial bool
+	// lists reports whether the tests only name their cases.
+	lists bool
+	sweep Sweep
 }
 
 // Broker is a version of a broker: "kafka", "3.9.2".
@@ -111,7 +120,16 @@ func (s Set) String() string {
 
 // Run runs the tests once. What keeps them from running is in the report, as environment.
 func (s *Suite) Run(ctx context.Context, set Set) *gate.Report {
-	report := s.in(set).runModules(ctx, set)
+	one := s.in(set)
+	if s.Finished != nil && !set.IsZero() {
+		one.Finished = func(p gate.Progress) {
+			if p.Cell != nil {
+				p.Cell.With = set.String()
+			}
+			s.Finished(p)
+		}
+	}
+	report := one.runModules(ctx, set)
 	if !set.IsZero() {
 		for i := range report.Cells {
 			report.Cells[i].With = set.String()
@@ -140,9 +158,13 @@ func (s *Suite) Once() *Suite {
 func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 	set.Clients = s.withPinned(set.Clients)
 	s.announce(set)
+	if s.Begin != nil {
+		defer s.Begin(len(s.only) * s.Runs())()
+	}
 	report, err := s.run(ctx, set)
 	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
-		report.Account(s.only, runs(s.Flags), len(set.Brokers) > 0)
+		report.AccountTrials(s.only, s.sweep.Trials)
+		report.Account(s.only, s.Runs(), len(set.Brokers) > 0)
 		report.Expect(s.listed)
 	}
 	if report == nil {
@@ -158,6 +180,11 @@ func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 	for i := range report.Cells {
 		set.name(&report.Cells[i])
 		set.verify(&report.Cells[i])
+		if report.Cells[i].Crashed() {
+			if err := s.keepCrash(&report.Cells[i], set); err != nil {
+				report.Environment = append(report.Environment, gate.Failure{Output: err.Error()})
+			}
+		}
 	}
 	return report
 }
@@ -185,8 +212,8 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 		return nil, err
 	}
 	defer removeTemp()
-	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), []string{set.clientsSetting()})
-	args := append([]string{"test", "-json", "-count=1"}, packageLimit(os.Getenv("GOFLAGS"))...)
+	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), []string{set.clientsSetting(), labeledTracebacks()})
+	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(os.Getenv("GOFLAGS"), s.sweep.Budget*time.Duration(len(s.only)*s.Runs()))...)
 	if s.Artifacts != "" {
 		dir, err := filepath.Abs(s.Artifacts)
 		if err != nil {
@@ -197,10 +224,22 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	args = slices.Concat(args, s.Packages, s.selects, verbose(s.Flags))
 	out := gate.Collector{Finished: set.namingBuiltOn(s.Finished)}
+	if slices.Contains(s.Flags, "-v") {
+		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
+	}
+	test := func(packages, flags []string, spent time.Duration) (bool, error) {
+		return goTest(ctx, s.Dir, slices.Concat(args, packages, s.selects, verbose(flags)), slices.Concat(env, s.sweepSettings(spent)), &out, s.Stderr)
+	}
+	began := time.Now()
 	out.Begin()
-	failed, err := goTest(ctx, s.Dir, args, env, &out, s.Stderr)
+	failed, err := test(s.Packages, s.Flags, 0)
+	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
+		err = s.rerunCrashed(ctx, &out, func(pkg, skip string) error {
+			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began))
+			return err
+		})
+	}
 	if err == nil && failed && out.Silent() {
 		err = errors.New("go test failed before it came to a package, for the reason that it gives above")
 	}
@@ -219,6 +258,7 @@ func (s Set) namingBuiltOn(finished func(gate.Progress)) func(gate.Progress) {
 	return func(p gate.Progress) {
 		if p.Cell != nil {
 			s.name(p.Cell)
+			s.verify(p.Cell)
 		}
 		if p.Cell != nil && !slices.Contains(s.Modules(), p.Cell.Client) {
 			var below []string
@@ -239,11 +279,11 @@ func (s Set) namingBuiltOn(finished func(gate.Progress)) func(gate.Progress) {
 // packageLimit returns the flag for how long the tests of a package may take. go test's own limit,
 // ten minutes, is too short for a suite of claims. A -timeout of the user's comes later in the
 // arguments, and counts; one in GOFLAGS would not.
-func packageLimit(goflags string) []string {
+func packageLimit(goflags string, extra time.Duration) []string {
 	if strings.Contains(goflags, "-timeout") {
 		return nil
 	}
-	return []string{"-timeout=1h"}
+	return []string{"-timeout=" + (time.Hour + extra).String()}
 }
 
 // verbose puts behind the flags, but before what is the tests' own, what makes the tests frame
@@ -259,10 +299,10 @@ func withFlags(flags []string, more ...string) []string {
 	return slices.Insert(slices.Clone(flags), end, more...)
 }
 
-// runs returns how often go test runs each test with these flags.
-func runs(flags []string) int {
+// Runs returns how often go test runs each test.
+func (s *Suite) Runs() int {
 	n := 1
-	for _, f := range picked(flags, "count") {
+	for _, f := range picked(s.Flags, "count") {
 		if count, err := strconv.Atoi(f[strings.LastIndex(f, "=")+1:]); err == nil {
 			n = count
 		}

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -29,8 +30,24 @@ type Verdicts struct {
 // it is still the same.
 var errUnnamed = errors.New("its source has changes that are not committed")
 
-// Find returns the report of an earlier run with this set and when it was made, or nil if there is none.
-func (v Verdicts) Find(s *Suite, set Set) (*gate.Report, time.Time, error) {
+// Run returns the stored report of a run, or runs the suite and stores the report.
+func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *gate.Report {
+	report, at, err := v.find(s, set)
+	if report != nil && err == nil {
+		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are those of %s (--reuse)\n", set, at.Format(time.DateTime))
+		return report
+	}
+	if report = s.Run(ctx, set); err == nil {
+		err = v.keep(s, set, report)
+	}
+	if err != nil {
+		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
+	}
+	return report
+}
+
+// find returns the report of an earlier run with this set and when it was made, or nil if there is none.
+func (v Verdicts) find(s *Suite, set Set) (*gate.Report, time.Time, error) {
 	path, err := v.file(s, set)
 	if err != nil {
 		return nil, time.Time{}, err
@@ -46,8 +63,8 @@ func (v Verdicts) Find(s *Suite, set Set) (*gate.Report, time.Time, error) {
 	return report, info.ModTime(), err
 }
 
-// Keep stores a report for later runs, unless a case has no verdict in it.
-func (v Verdicts) Keep(s *Suite, set Set, report *gate.Report) error {
+// keep stores a report for later runs, unless a case has no verdict in it.
+func (v Verdicts) keep(s *Suite, set Set, report *gate.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != gate.ExitOK && code != gate.ExitFailed {
 		return nil
 	}

@@ -1,0 +1,39 @@
+package gate
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+func tracebackIn(function string) string {
+	return "panic: boom\n\ngoroutine 7 [running labels:{\"a\": \"1\", \"brokerfault.test\": \"TestA/\\\"b\\\"\"}]:\n" +
+		"sync.(*Once).Do(...)\n\t/go/src/sync/once.go:1\n" + function + "(0x1)\n\t/src/sink.go:12 +0x25\n\ngoroutine 8 [select]:\nexample.com/client.idle()\n\t/src/idle.go:3\n"
+}
+
+func TestCrashIsBlamedByTheStackOfItsGoroutine(t *testing.T) {
+	for function, want := range map[string]Cell{
+		"example.com/client/internal.(*sink).drain":                     {Verdict: evidence.NotRecovered, AtFault: evidence.Client},
+		"example.com/clienttests.TestA.func1":                           {Verdict: evidence.NotRecovered, AtFault: evidence.Unknown},
+		"github.com/brokerfault/brokerfault/testenv/internal/link.pump": {Verdict: evidence.Environment},
+	} {
+		cr, cell := crash{traceback: parseTraceback(strings.Split(tracebackIn(function), "\n"))}, Cell{Client: "example.com/client"}
+		cr.judge(&cell, "")
+		assert.Equal(t, want, Cell{Verdict: cell.Verdict, AtFault: cell.AtFault}, function)
+		assert.Equal(t, `TestA/"b"`, cr.test)
+		assert.Contains(t, cell.Reason, "panic: boom at sink.go:12")
+	}
+}
+
+func FuzzTraceback(f *testing.F) {
+	f.Add(tracebackIn("example.com/client.run"))
+	f.Fuzz(func(t *testing.T, text string) {
+		cr, cell := crash{traceback: parseTraceback(strings.Split(text, "\n"))}, Cell{}
+		cr.judge(&cell, "")
+		assert.True(t, strings.HasPrefix(text, strings.Join(cr.lines, "\n")))
+		assert.False(t, cell.holds())
+	})
+}

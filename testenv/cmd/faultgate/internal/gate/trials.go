@@ -1,0 +1,70 @@
+package gate
+
+import (
+	"path"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// isSweep reports whether a case is the fault-free run of a sweep, PKG/sweep/CLIENT.
+func isSweep(name string) bool {
+	return strings.Count(name, "/") >= 2 && path.Base(path.Dir(name)) == sweep.Claim
+}
+
+// splitTrial returns the listed case that a name belongs to, and the trial if the name is that of one.
+func splitTrial(name string) (listed, trial string) {
+	if sweepCase, _, is := sweep.SplitCase(name); is {
+		return sweepCase, path.Base(name)
+	}
+	return name, ""
+}
+
+// IsSweep reports whether the case stands for a sweep, whose trials are not listed.
+func (e Entry) IsSweep() bool { return isSweep(e.Case) }
+
+// Sweeps returns the cases that stand for sweeps.
+func (c Catalogue) Sweeps() Catalogue { return c.where(Entry.IsSweep) }
+
+// Trial returns the name of the cell's trial, or "" if the cell is not a trial.
+func (c Cell) Trial() string {
+	_, trial := splitTrial(c.Case)
+	return trial
+}
+
+// SweepCase returns the case of a trial's sweep, and the cell's own case otherwise.
+func (c Cell) SweepCase() string {
+	listed, _ := splitTrial(c.Case)
+	return listed
+}
+
+// Trial returns the name of the compared trial, or "" if the change is not about a trial.
+func (ch Change) Trial() string {
+	_, trial := splitTrial(ch.Case)
+	return trial
+}
+
+// TrialsRan reports whether any trial reached its fault and has a verdict.
+func (r *Report) TrialsRan() bool {
+	return count(r.Cells, func(c Cell) bool { return reached(&c) && c.Trial() != "" }) > 0
+}
+
+// LacksTrials reports whether a sweep passed a fault-free run on head, and none of its trials has a verdict there.
+func (c *Comparison) LacksTrials(sweepCase string) bool {
+	passed := false
+	for _, ch := range c.Changes {
+		if path.Dir(ch.Case) == sweepCase && reached(ch.Head) {
+			return false
+		}
+		passed = passed || ch.Case == sweepCase && count(ch.HeadRuns.cells, (*Cell).holds) > 0
+	}
+	return passed
+}
+
+// Rejection returns the message of a test that failed before any case started, as a sweep does for an unknown trial.
+func (r *Report) Rejection() string {
+	if len(r.Failures) == 0 || !all(r.Cells, func(c Cell) bool { return c.Result == cutOff }) {
+		return ""
+	}
+	return firstLine(logged.ReplaceAllString(" "+r.Failures[0].Output, ""))
+}

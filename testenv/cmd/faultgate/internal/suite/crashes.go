@@ -1,0 +1,104 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
+)
+
+// maxReruns limits the restarts of one package, for a client that crashes in every trial.
+const maxReruns = 64
+
+// labeledTracebacks returns the setting with which a crash names the test of its goroutine.
+func labeledTracebacks() string {
+	return "GODEBUG=" + strings.TrimSuffix("tracebacklabels=1,"+os.Getenv("GODEBUG"), ",")
+}
+
+// rerunCrashed runs the tests that a crash left without a result. If the crash does not name its test, as on the
+// goroutine of a timer, each rerun withholds half of the suspects.
+func (s *Suite) rerunCrashed(ctx context.Context, out *gate.Collector, test func(pkg, skip string) error) error {
+	for _, pkg := range slices.Sorted(maps.Keys(out.Crashed())) {
+		var withheld []string
+		for n := 0; ctx.Err() == nil; n++ {
+			suspects := out.Crashed()[pkg]
+			if len(suspects)+len(withheld) == 0 {
+				break
+			}
+			if n == maxReruns {
+				return fmt.Errorf("the tests of %s still crash after %d restarts, so the rest did not run", pkg, n)
+			}
+			done := out.Rewind(pkg, withheld, s.Runs())
+			switch len(suspects) {
+			case 0:
+				withheld = withheld[(len(withheld)+1)/2:]
+			case 1:
+				withheld = nil
+			default:
+				withheld = append(withheld, suspects[len(suspects)/2:]...)
+			}
+			_, _ = fmt.Fprintf(s.Stderr, "run the remaining tests of %s after a crash\n", pkg)
+			if err := test(pkg, s.skipping(slices.Concat(done, withheld))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// skipping returns a value of -skip for these tests and those that the user skips.
+func (s *Suite) skipping(tests []string) string {
+	siblings := map[string][]string{}
+	for _, test := range tests {
+		parent, name := path.Split(regexp.QuoteMeta(test))
+		siblings[parent] = append(siblings[parent], name)
+	}
+	var patterns []string
+	// go test takes the first pattern that matches, even partly, so parents come first.
+	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
+		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
+	}
+	if flags := picked(slices.Concat(strings.Fields(os.Getenv("GOFLAGS")), s.selects, s.Flags), "skip"); len(flags) > 0 {
+		if own := skipFlag.ReplaceAllString(flags[len(flags)-1], ""); own != "" {
+			patterns = append(patterns, own)
+		}
+	}
+	return strings.Join(patterns, "|")
+}
+
+var skipFlag = regexp.MustCompile(`^--?(test\.)?skip=`)
+
+// keepCrash does what a crashed case could not: it names the replay command, and keeps the log and the stack.
+func (s *Suite) keepCrash(cell *gate.Cell, set Set) error {
+	r := evidence.Replay{
+		Settings: slices.Concat(s.Env, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
+		Installed: service.Within(cell.Package, rootModule), Own: true,
+	}
+	for _, c := range set.Clients {
+		r.Clients = append(r.Clients, c.Module+"="+c.Version)
+	}
+	cell.Replay = cmp.Or(cell.Replay, r.String())
+	if s.Artifacts == "" {
+		return nil
+	}
+	if cell.Artifacts == "" {
+		dir, err := os.MkdirTemp(s.Artifacts, "crash-")
+		if err == nil {
+			cell.Artifacts, err = filepath.Abs(dir)
+		}
+		if err != nil {
+			return fmt.Errorf("keep the evidence of a crash: %w", err)
+		}
+	}
+	return os.WriteFile(filepath.Join(cell.Artifacts, "crash.txt"), []byte(cell.Output+"\n"), 0o644)
+}

@@ -1,0 +1,42 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+// Sweep selects what the sweeps among a suite's cases run. The zero value is all single faults, unless the
+// environment has other settings.
+type Sweep struct {
+	// Trials are names and patterns. A trial runs once for each time that it is named.
+	Trials []string
+	// FaultFree runs no trial, only the fault-free run.
+	FaultFree bool
+	// Budget is the time for random sequences of faults, and Seed selects them.
+	Budget time.Duration
+	Seed   uint64
+}
+
+// Sweeping returns the suite with another selection of trials. Call it before Only.
+func (s *Suite) Sweeping(w Sweep) *Suite {
+	one := *s
+	one.sweep = w
+	return &one
+}
+
+// sweepSettings returns the settings for a run that resumes after spent. It returns none without a sweep, because
+// versions of testenv that have no sweep reject them.
+func (s *Suite) sweepSettings(spent time.Duration) []string {
+	if len(s.only.Sweeps()) == 0 {
+		return nil
+	}
+	const trials = "BROKERFAULT_TRIALS"
+	all := []string{trials + "=" + cmp.Or(strings.Join(s.sweep.Trials, ","), os.Getenv(trials), "*")}
+	if s.sweep.Budget > 0 || s.sweep.FaultFree || len(s.sweep.Trials) > 0 {
+		all = append(all, fmt.Sprint("BROKERFAULT_SWEEP_BUDGET=", max(0, s.sweep.Budget-spent)), fmt.Sprint("BROKERFAULT_SWEEP_SEED=", s.sweep.Seed))
+	}
+	return all
+}
