@@ -1,0 +1,64 @@
+package detection
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/library"
+)
+
+func TestEachBugHasItsOwnPairOfReleases(t *testing.T) {
+	bugs, err := Bugs()
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, len(bugs), 25)
+	seen := map[string]bool{}
+	for _, b := range bugs {
+		assert.Contains(t, library.Paths(), b.Module)
+		assert.True(t, semver.IsValid(b.Bad) && semver.Compare(b.Bad, b.Fixed) < 0, b.ID)
+		for _, key := range []string{b.ID, b.Module + b.Bad + b.Fixed} {
+			assert.False(t, seen[key], key)
+			seen[key] = true
+		}
+	}
+}
+
+func TestPageHasTheRecordedResults(t *testing.T) {
+	const root = "../../../../../"
+	bugs, err := Bugs()
+	require.NoError(t, err)
+	results, err := Load(root)
+	require.NoError(t, err)
+	page, err := os.ReadFile(root + pageFile)
+	require.NoError(t, err)
+	require.Contains(t, string(page), tableBegin+results.table(bugs)+tableEnd, "run the benchmark with -table")
+}
+
+func TestOnlyClaimsAndSweepsCount(t *testing.T) {
+	cases := gate.Catalogue{{Case: "k/sweep/c"}, {Case: "k/leader-killed/c", ClaimID: "leader-killed"}, {Case: "k/stalled-batch"}, {Case: "k/run.fetch.request-lost.once/c"}}
+	require.Equal(t, cases[:2], general(slices.Clone(cases)))
+}
+
+func TestOnlyAConfirmedNewFailureIsADetection(t *testing.T) {
+	runs := func(v evidence.Verdict, n int) *gate.Report {
+		r := &gate.Report{Cells: slices.Repeat([]gate.Cell{{Case: "k/a", Test: "A", Verdict: v}}, n)}
+		if v != evidence.Environment {
+			r.Cells = append(r.Cells, gate.Cell{Case: "k/b", Test: "B", Verdict: evidence.Recovered})
+		}
+		return r
+	}
+	outcome := func(fixed, bad evidence.Verdict, n int) Outcome {
+		return Judge(gate.CompareFailures("", "", runs(fixed, n), runs(bad, n))).Outcome
+	}
+	assert.Equal(t, Detected, outcome(evidence.Recovered, evidence.NotRecovered, 3))
+	assert.Equal(t, Undecided, outcome(evidence.Recovered, evidence.NotRecovered, 1))
+	assert.Equal(t, Undecided, outcome(evidence.Environment, evidence.NotRecovered, 3))
+	assert.Equal(t, Missed, outcome(evidence.NotRecovered, evidence.NotRecovered, 3))
+	assert.Equal(t, NotRun, outcome(evidence.Recovered, evidence.Environment, 1))
+}
