@@ -69,7 +69,7 @@ var kafkaClaims = []claim{{
 	steps: steps{oneLeader, start, onAll((*testenv.Kafka).SilenceConnections), producerResumes, engine.ConsumerResumes(30 * time.Second)},
 }, {
 	Claim: concurrent("responses-lost", "when produce responses are lost with their connections for 2 s, "+stored),
-	needs: producer, uses: engine.FrameFaults, spec: threeBrokers,
+	needs: producer, spec: threeBrokers,
 	steps: steps{
 		start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault { return d.Lose(engine.Acks) }), engine.Last(2 * time.Second),
 		engine.Heal, producerResumes,
@@ -100,7 +100,7 @@ var kafkaClaims = []claim{{
 	steps: steps{oneLeader, coordinatorFirst, start, engine.CommitsResume(90 * time.Second), pauseCoordinator, engine.CommitsResume(30 * time.Second), engine.ConsumerResumes(30 * time.Second)},
 }, {
 	Claim: concurrent("topic-recreated", "after a topic was deleted and created again, the same producer sends to the new one and the same consumer reads it from its first record, within 45 s"),
-	uses:  engine.FrameFaults, spec: threeBrokers,
+	spec:  threeBrokers,
 	steps: steps{since(0, 10, 1), oneLeader, start, engine.RecreateTopic(45*time.Second, recreate)},
 }, {
 	Claim: claims.Claim{

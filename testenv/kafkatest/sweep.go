@@ -37,7 +37,7 @@ func (c Client) startTrial(t testing.TB, env *testenv.Env, trial sweep.Trial) fu
 	if slices.ContainsFunc(trial, func(s sweep.Step) bool { return s.Request == conformance.Cluster }) {
 		spec, uses = threeBrokers, conformance.LeaderMoves
 	}
-	c.Security = testenv.KafkaSecurity{}
+	spec.Security = c.Security
 	c.form().Check(env)
 	s := &scene{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
 	return func() (*driver, conformance.Client) {

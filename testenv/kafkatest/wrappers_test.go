@@ -28,7 +28,7 @@ func TestWrappersWorkAsTheyAreOrAreRejectedWithAReason(t *testing.T) {
 		{Claim: claim, Name: "snappy", Client: compressed(kgo.SnappyCompression())},
 		{Claim: claim, Name: "lz4", Client: compressed(kgo.Lz4Compression())},
 		{Claim: claim, Name: "zstd", Client: compressed(kgo.ZstdCompression())},
-		{Full: true, Claim: claim, Name: "secured", Client: secured},
+		{Full: true, Claim: "deliveries-lost-under-load", Name: "secured", Client: secured},
 	})
 }
 

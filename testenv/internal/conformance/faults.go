@@ -77,20 +77,24 @@ func (r *run) cut() { r.inject(r.driver.Links().Cut()) }
 // last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
 func last(d time.Duration) step {
 	return func(r *run) {
-		began, calls, before := time.Now(), r.calls.Load(), r.attempts()
-		r.faults[len(r.faults)-1].Last(d)
-		attempts := r.attempts() - before
-		took := time.Since(began)
-		// The extra second allows for immediate first retries.
-		limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
-		r.env.Note("%d connections and lookups; the limit is %d", attempts, limit)
-		r.expect("retries/back-off").Check("the client backs off between retries", func(context.Context) error {
-			if attempts > limit {
-				return fmt.Errorf("%d connections and lookups in %v; the limit is %d", attempts, took.Round(time.Millisecond), limit)
-			}
-			return nil
-		})
+		r.backsOff("connections and lookups", r.attempts, func(r *run) { r.faults[len(r.faults)-1].Last(d) })
 	}
+}
+
+// backsOff checks the rate at which a count grows during a step.
+func (r *run) backsOff(what string, count func() int, during step) {
+	began, calls, before := time.Now(), r.calls.Load(), count()
+	during(r)
+	attempts, took := count()-before, time.Since(began)
+	// The extra second allows for immediate first retries.
+	limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
+	r.env.Note("%d %s; the limit is %d", attempts, what, limit)
+	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
+		if attempts > limit {
+			return fmt.Errorf("%d %s in %v; the limit is %d", attempts, what, took.Round(time.Millisecond), limit)
+		}
+		return nil
+	})
 }
 
 func (r *run) attempts() int {

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // owner is the key of a pprof label. Goroutines inherit labels, so it marks all that one claim's
@@ -32,8 +34,25 @@ func goroutineProfile() string {
 	return profile.String()
 }
 
-// leaked describes the owner's running goroutines.
-func (o owner) leaked() []string { return o.leakedIn(goroutineProfile()) }
+// shared is the latest profile. A profile stops the world, so all runs together take one a second at most.
+var shared struct {
+	sync.Mutex
+	taken   time.Time
+	profile string
+}
+
+// sharedProfile returns a profile that was taken after the call began.
+func sharedProfile() string {
+	asked := time.Now()
+	shared.Lock()
+	defer shared.Unlock()
+	if !shared.taken.After(asked) {
+		time.Sleep(time.Second - time.Since(shared.taken))
+		shared.taken = time.Now()
+		shared.profile = goroutineProfile()
+	}
+	return shared.profile
+}
 
 // census reads a goroutine profile in text form. For each entry function it returns the number of the
 // owner's goroutines, and the instances that they belong to.

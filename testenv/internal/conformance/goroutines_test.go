@@ -20,13 +20,13 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		leaked, shared := leaky.leaked(), singleton.leaked()
+		leaked, shared := leaky.leakedIn(goroutineProfile()), singleton.leakedIn(goroutineProfile())
 		close(end)
 		synctest.Wait()
 		require.Len(t, leaked, 1)
 		require.Regexp(t, `^4 in .*\.linger$`, leaked[0])
 		require.Empty(t, shared)
-		require.Empty(t, leaky.leaked())
+		require.Empty(t, leaky.leakedIn(goroutineProfile()))
 	})
 }
 

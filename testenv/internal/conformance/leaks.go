@@ -43,7 +43,7 @@ const pileUpRounds = 8
 
 // resources counts the client's goroutines by entry function, and its connections.
 func (r *run) resources() map[string]int {
-	counts, _ := r.owner.census(goroutineProfile())
+	counts, _ := r.owner.census(sharedProfile())
 	_, counts["connections"] = r.driver.Links().ConnectionCounts()
 	return counts
 }
@@ -54,16 +54,13 @@ func withoutPileUp(n int, steps ...step) step {
 	return func(r *run) {
 		r.Do(steps...)
 		base, rounds := r.resources(), 0
-		grown := func(ctx context.Context) (int, error) {
+		grown := func(context.Context) (int, error) {
 			var found []string
 			now, total := r.resources(), 0
 			for _, name := range slices.Sorted(maps.Keys(now)) {
 				if now[name] >= base[name]+rounds {
 					found, total = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name])), total+now[name]
 				}
-			}
-			if total > 0 {
-				sleep(ctx, 500*time.Millisecond) // a profile stops the world
 			}
 			return total, testenv.WithSymptom(testenv.Violation, offence(fmt.Sprintf("grown over %d outages", rounds), found))
 		}
@@ -97,18 +94,15 @@ func (r *run) release() {
 }
 
 func (r *run) verifyReleased() {
-	if r.release(); r.unclosed || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
+	if r.release(); r.unclosed || r.joined+r.producers < 2 || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
 		return
 	}
 	limit := lingerLimit
 	if r.leakingAt > 0 && !r.await(r.expect("connections/released"), "the closed clients leave no connections open", producerPatience, r.fewerConnections(r.leakingAt)) {
 		limit = time.Second // the goroutines have had the same time
 	}
-	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(ctx context.Context) (int, error) {
-		leaked := r.owner.leaked()
-		if len(leaked) > 0 {
-			sleep(ctx, 500*time.Millisecond) // a profile stops the world
-		}
+	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(context.Context) (int, error) {
+		leaked := r.owner.leakedIn(sharedProfile())
 		return len(leaked), testenv.WithSymptom(testenv.Violation, offence("goroutines", leaked))
 	})
 }

@@ -49,7 +49,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	produce, label, n := r.client.Produce, r.owner.newInstance(r.env.Context()), r.callers
 	if produce == nil {
 		produce, label, n = r.referenceProducer, func() {}, int(r.partitions.Load())
-	} else if r.client.OneCaller {
+	} else if r.producers++; r.client.OneCaller {
 		n = 1
 	}
 	for id := range n {

@@ -58,6 +58,7 @@ type run struct {
 
 	producer    *producer
 	members     []*member // the oldest first
+	producers   int       // how many the client has had
 	joined      int
 	faults      []*testenv.Injected // the active ones
 	faultsSince time.Time

@@ -48,7 +48,6 @@ const (
 	ReadCommitted
 	MetadataRefresh
 	LeaderMoves
-	FrameFaults
 )
 
 // RefreshInterval is the metadata refresh interval for claims that use [MetadataRefresh].
@@ -70,12 +69,12 @@ var table = []Claim{{
 }, {
 	Name:  "acks-lost-under-load",
 	Text:  "when acknowledgements are lost during a burst, the records of concurrent callers are stored as promised",
-	Needs: Producer, Uses: FrameFaults, on: is[Interceptor],
+	Needs: Producer, on: is[Interceptor],
 	Steps: []step{start(0), (*run).rush, lose(Acks)},
 }, {
 	Name:  "deliveries-lost-under-load",
 	Text:  "when deliveries and then commits are lost during a burst, the consumer skips nothing and commits everything",
-	Needs: Consumer, Uses: FrameFaults, on: is[Interceptor],
+	Needs: Consumer, on: is[Interceptor],
 	Steps: []step{start(1), lose(Deliveries), (*run).heal, (*run).resume, lose(Commits)},
 }, {
 	Name: "partitions-move",

@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -175,14 +174,5 @@ func (p point[D]) last(r *run, d D) {
 		last(lastingFor)(r)
 		return
 	}
-	began, before, calls := time.Now(), p.request.Count(d), r.calls.Load()
-	last(lastingFor)(r)
-	made, took := p.request.Count(d)-before, time.Since(began)
-	limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
-	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
-		if made > limit {
-			return fmt.Errorf("%d %s requests in %v; the limit is %d", made, p.Request, took.Round(time.Millisecond), limit)
-		}
-		return nil
-	})
+	r.backsOff(p.Request+" requests", func() int { return p.request.Count(d) }, last(lastingFor))
 }

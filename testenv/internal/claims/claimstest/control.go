@@ -61,3 +61,5 @@ func (a *attributes) Attr(key, value string) {
 
 // Fatal skips the test: the control judges its verdict.
 func (a *attributes) Fatal(args ...any) { a.Skip(args...) }
+
+func (a *attributes) Fatalf(format string, args ...any) { a.Skipf(format, args...) }
