@@ -6,7 +6,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// Case says what a test claims, where the claim comes from, and where it is
+// Case declares what a test claims, where the claim comes from, and where it is
 // known to fail and to hold.
 type Case struct {
 	// Name is "package/claim-in-short", unique in the suite.
@@ -21,22 +21,18 @@ type Case struct {
 	Broker string
 	// Client is the client under test, or NoClient.
 	Client Client
-	// Shares says that the test uses only topics, groups and namespaces of its own
-	// (Env.UniqueName). It may then get the broker of an earlier test of the package, and leaves it
-	// to a later one if it is still sound. A broker that was killed and came back is; one that was
-	// left stopped, whose disk was filled, or that may be to blame for a failure is not. Without
-	// Shares or Concurrent a test has a broker of its own.
+	// Shares declares that the test uses only uniquely named topics, groups and namespaces
+	// ([Env.UniqueName]). It may then reuse the broker of an earlier test of the package. A broker is
+	// reused after a kill and restart, but not if it was left stopped, had its disk filled, or may be to
+	// blame for a failure. Without Shares or Concurrent, a test gets a dedicated broker.
 	Shares bool
-	// Concurrent says that the test harms nothing but its own topics, groups and namespaces
-	// (Env.UniqueName) and the connections of its own clients. It then uses a broker at the same time as
-	// other such tests, each with addresses, and so with faults of the network, of its own. Faults that
-	// would hit the others, such as a kill, are refused. A broker that clients log in to, or that
-	// has one address for clients and brokers alike (Kafka before 0.10.2), is shared as with
-	// Shares.
+	// Concurrent declares that the test affects only its own topics, groups, namespaces and connections.
+	// It then shares a broker with other such tests concurrently, through private addresses. Faults that
+	// would hit the other tests, such as a kill, are rejected. A broker with TLS or authentication, or
+	// a Kafka before 0.10.2, is shared as with Shares.
 	Concurrent bool
-	// Help is the address of a page with what helps clients in which the claim does not hold, or empty. A
-	// message that blames the client ends with it, unless the failure is listed in KnownBad, a panic, or
-	// loss in a named check.
+	// Help is the URL of a page with workarounds, or empty. A message that blames the client shows it,
+	// unless the failure is listed in KnownBad, a panic, or loss in a named check.
 	Help string
 	// KnownBad are combinations in which the claim was seen to fail. A test
 	// run with one of them is red.
@@ -45,7 +41,7 @@ type Case struct {
 	KnownGood []Combination
 }
 
-// checkBroker refuses a broker that testenv cannot start.
+// checkBroker rejects a broker that testenv cannot start.
 func (e *Env) checkBroker() {
 	e.t.Helper()
 	for _, known := range e.settings.Brokers() {
@@ -74,8 +70,7 @@ type Combination struct {
 	Broker string `json:"broker,omitempty"`
 	// Evidence is what was measured, and why it happens.
 	Evidence string `json:"evidence,omitempty"`
-	// Helps is what a service can do about it with these versions. Empty is nothing but another
-	// version.
+	// Helps is the workaround for these versions. Empty means that there is none.
 	Helps string `json:"helps,omitempty"`
 	// Fails is the claim of the one wait that fails, as it is given to Within,
 	// Holds or Recovers. An open combination needs it or Check: a failure elsewhere is
@@ -86,7 +81,7 @@ type Combination struct {
 	// listed is reported as skipped, so that a suite does not stay red for what nobody can change.
 	// A claim that holds although it is listed fails, for the entry is wrong.
 	Open string `json:"open,omitempty"`
-	// Sometimes says that the claim fails in some runs and holds in others: neither is a surprise then.
+	// Sometimes marks a flaky failure: the claim may fail or hold.
 	// It needs Check or Fails.
 	Sometimes bool `json:"sometimes,omitempty"`
 	// Check is the ID of the check that fails (see [Env.Named]). It takes precedence over Fails.

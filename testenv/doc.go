@@ -1,5 +1,5 @@
 // Package testenv starts real Kafka, Pulsar and RocketMQ brokers for tests, injects faults into
-// them, and reports whether a client recovers within a budget. If it does not, the verdict says
+// them, and reports whether a client recovers within a budget. If it does not, the verdict reports
 // whether the client or the broker is at fault.
 //
 // The package example is a case in full.
@@ -16,7 +16,7 @@
 //	env.Witness("a fresh producer sends", freshProducerSends)
 //	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 //	quota := env.Inject(fillBacklog)
-//	env.Holds("sends fail while the quota is exceeded", 5*time.Second, refused(producer))
+//	env.Holds("sends fail while the quota is exceeded", 5*time.Second, rejected(producer))
 //	quota.Heal()
 //	env.Recovers("the same producer sends again", 30*time.Second, sends(producer))
 //
@@ -25,10 +25,10 @@
 // with [Env.CloseAtEnd], reaches the verdict, writes the evidence and stops the brokers. Each of
 // these steps is bounded, so a client whose Close never returns keeps no broker alive.
 //
-// Every scenario has a broker of its own, or, if its [Case] shares, one that an earlier test has
+// Every scenario has a dedicated broker, or, if its [Case] shares, one that an earlier test has
 // left, or that others use at the same time ([Case.Concurrent]). Clients connect through a proxy
 // on 127.0.0.1, whose address the broker advertises and which stays the same while the broker is
-// restarted, killed or cut off. Calls of the admin interface go past the proxy.
+// restarted, killed or cut off. Calls of the admin interface bypass the proxy.
 //
 // The version of the client is the one that the test was built with; [Client.Version] reads it
 // from the binary.
@@ -44,9 +44,9 @@
 //     after Heal, not before.
 //   - [Env.Check] runs one once.
 //
-// The first probe runs at once, the next 20 ms after the end of the one before. A wait ends early
+// The first probe runs immediately, the next 20 ms after the end of the one before. A wait ends early
 // if a probe returns an error wrapped in [Permanent], if it panics, or if a broker process exits
-// unexpectedly. A probe runs on a goroutine of its own, so it must return errors and must not
+// unexpectedly. A probe runs on a separate goroutine, so it must return errors and must not
 // call t.FailNow or testify's require. A probe that does not return within a second after the end
 // of the budget is reported as "did not return" and left behind.
 //
@@ -57,7 +57,7 @@
 //
 // A [Fault] describes a failure to inject: how to apply it (Apply), how to prove that it took
 // effect (Bites), and how to undo it (Heal). [Env.Inject] returns once the proof has succeeded. A
-// fault without a proof is refused, and a fault that did not take effect ends the test with the
+// fault without a proof is rejected, and a fault that did not take effect ends the test with the
 // verdict environment, for such a run proves nothing. The same goes for a test that injects no
 // fault, and for one that waits for nothing after its latest fault.
 //
@@ -67,7 +67,7 @@
 //   - [Broker.Stop]: SIGTERM; healed in the same way.
 //   - [Broker.Restart]: stopped (SIGTERM), started, and ready again when Inject returns.
 //   - [Broker.RestartWith]: the same with another version or configuration on the same data. It is
-//     refused where the data could not be taken over.
+//     rejected if the data is incompatible.
 //   - [Broker.Pause]: frozen, with connections that stay open; healed by resuming.
 //
 // Faults of the network between clients and broker. Each is proven through the proxy by a
@@ -76,7 +76,7 @@
 //   - [Broker.Cut]: every connection is reset, and each new one as soon as it is accepted.
 //   - [Broker.CutToBroker], [Broker.CutToClients]: what one side sends is dropped; connections
 //     stay open.
-//   - [Broker.RefuseConnections]: new connections are reset, open ones go on.
+//   - [Broker.RefuseConnections]: new connections are reset, open ones keep working.
 //   - [Broker.ResetConnections]: open connections are reset once; new ones pass.
 //   - [Broker.CloseConnections]: the same, in an orderly way, as a load balancer does.
 //   - [Broker.SilenceConnections]: nothing arrives on open connections any more; new ones pass.
@@ -97,7 +97,7 @@
 //   - [RocketMQ.Proxy] and [RocketMQ.BrokerNode] are parts of a RocketMQ, for all of the faults
 //     above, and [RocketMQ.Node] is one broker of several. A [Relay] in front of the proxy loses,
 //     delays or replaces single gRPC responses.
-//   - Where clients need TLS or a login, methods such as [Kafka.ChangePassword],
+//   - Where clients need TLS or authentication, methods such as [Kafka.ChangePassword],
 //     [Pulsar.ReplaceAuthority] and [RocketMQ.ChangeSecret] change what they need.
 //
 // [Fault.Then] starts the client's call that a fault is to hit: after Apply, before the proof.
@@ -109,7 +109,7 @@
 //
 // A wait that fails does not say who is to blame. Once the faults are healed, the probe registered
 // with [Env.Witness] is asked: can a fresh client do the same thing on the same broker? If it can,
-// the client under test is at fault; if not, the broker is. While a fault lies on the broker
+// the client under test is at fault; if not, the broker is. While a fault is active
 // nobody is asked, and the blame is unknown, unless the witness is one for that time
 // ([Env.WitnessUnderFault]). [Env.WitnessAfterClose] is for clients that leave something behind on
 // the broker until they are closed.
@@ -128,11 +128,12 @@
 //     makes the latter a failure. [Env.Unsupported] is for what no machine changes, and never
 //     fails.
 //
-// A verdict of not recovered or environment fails the test. The test's attributes
+// A verdict of not recovered or environment fails the test. The message names the symptom, then the
+// fault, the expected and observed behavior, who is responsible and how to replay it. The attributes
 // (testing.TB.Attr), which go test -json prints, have the case, issue, client, broker, their
 // versions, runtime, verdict, at_fault, reason, recovery_ms, budget_ms and the counts given to
 // [Env.RecordCount] and [Env.CountLogLines]. For programs, reason_kind says what kind of reason it
-// is, and failed_wait which claim did not hold. A value of more than 4,000 bytes goes on in
+// is, and failed_wait which claim did not hold. A value of more than 4,000 bytes continues in
 // attributes whose keys begin with "more.", each part between quotes.
 //
 // # Known-bad combinations
@@ -169,7 +170,7 @@
 // No process. The test binary starts itself a second time as a supervisor, which starts the
 // brokers and watches a pipe to the test. If the test is killed, kill -9 included, the supervisor
 // kills the brokers and removes the session's containers, networks and directory. If both are
-// killed at once, the next run removes what is left of every session whose lock nobody holds, and
+// killed together, the next run removes what is left of every session whose lock nobody holds, and
 // nothing else; where the session's container engine cannot be reached, its name stays noted for
 // the run after that. On Linux the kernel ends broker processes with a supervisor that was killed.
 // What stays on purpose are the jars in BROKERFAULT_CACHE, Maven's local repository, and images
@@ -177,10 +178,8 @@
 //
 // # Settings
 //
-// A setting that is not set or empty has its default. A wrong value, or a name
-// with this prefix that is no setting, ends the test with a message that says
-// what there is. The table is generated from testenv/internal/settings by
-// TestSettingsTableOfManual:
+// An invalid value, or an unknown name with this prefix, fails the test. An unset or empty setting
+// has its default; the defaults are in parentheses:
 //
 //	BROKERFAULT_BACKEND (auto)
 //		auto, container or process: where brokers run; auto takes containers if an engine answers at once, else processes if Java 17 and Maven are there

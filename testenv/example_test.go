@@ -49,7 +49,7 @@ func Example() {
 	env.Recovers("the same client sends again", 20*time.Second, sends(client))
 }
 
-// A fault of one's own needs a proof that it took effect.
+// A custom fault needs a proof that it took effect.
 func ExampleFault() {
 	env := testenv.New(t, testenv.Case{Name: "pulsarorders/unloaded", Claim: "a reader goes on while its topic moves"})
 	pulsar := env.StartPulsar(testenv.PulsarSpec{})
@@ -74,7 +74,7 @@ func ExampleFault_Lasting() {
 	env.Recovers("it sends", 20*time.Second, func(context.Context) error { return nil })
 }
 
-// The answer to one produce request is lost, while the client sends.
+// The response to one produce request is lost, while the client sends.
 func ExampleKafkaResponses() {
 	env := testenv.New(t, testenv.Case{Name: "kafkaorders/lost-answer", Claim: "a record whose answer is lost is there once"})
 	kafka := env.StartKafka(testenv.KafkaSpec{})

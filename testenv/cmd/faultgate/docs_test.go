@@ -1,9 +1,6 @@
 package main
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -210,26 +207,4 @@ func TestReadmeAndNightlyRunHaveEachPackageOfCases(t *testing.T) {
 			assert.Regexp(t, regexp.QuoteMeta(before)+`[^|\]]*\b`+filepath.Base(dir)+`\b`, string(text), file)
 		}
 	}
-}
-
-// TestCaseOfReadme holds the Go code of README.md to a test that is compiled and run, and to an
-// example that is compiled.
-func TestCaseOfReadme(t *testing.T) {
-	upToDate(t, root+"README.md", "```go\nfunc TestClientSends", "```\n",
-		strings.TrimPrefix(lastFunction(t, root+"docs/kafkaorders/killed_test.go"), "func TestClientSends"))
-	upToDate(t, root+"README.md", "```go\nfunc TestOrdersBus(t *testing.T) {\n", "```\n",
-		strings.TrimPrefix(lastFunction(t, root+"testenv/kafkatest/example_test.go"), "func Example() {\n"))
-}
-
-// lastFunction returns the text of the function that a file ends with.
-func lastFunction(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, text, 0)
-	require.NoError(t, err)
-	f, is := file.Decls[len(file.Decls)-1].(*ast.FuncDecl)
-	require.True(t, is, "%s does not end with a function", path)
-	return string(text[files.Position(f.Pos()).Offset:files.Position(f.End()).Offset]) + "\n"
 }

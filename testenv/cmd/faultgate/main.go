@@ -30,7 +30,6 @@ import (
 
 //go:generate go generate ./internal/adapters
 //go:generate go run ./internal/docgen/generate
-//go:generate go test . -run SettingsTable|BenchmarkTable|CaseOfReadme -update
 
 func main() {
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))

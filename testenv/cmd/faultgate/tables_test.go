@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -14,10 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
-	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 var update = flag.Bool("update", false, "write the generated parts of README.md, docs and testenv/doc.go")
@@ -25,24 +24,31 @@ var update = flag.Bool("update", false, "write the generated parts of README.md,
 // root is the repository's directory.
 const root = "../../../"
 
-func TestSettingsTable(t *testing.T) {
-	rows := [][]string{{"setting", "default", "takes", "does"}}
-	for _, s := range settings.Table {
-		rows = append(rows, []string{"`" + s.Name + "`", s.Default, s.Takes, s.Does})
-	}
-	upToDate(t, root+"docs/settings.md", "<!-- settings:begin -->\n", "<!-- settings:end -->", docgen.Table(rows))
+func TestSettingsTable(t *testing.T) { sectionsUpToDate(t, docgen.SettingsSections()...) }
+
+func TestBenchmarkTable(t *testing.T) {
+	sections, err := docgen.BenchmarkSections(root)
+	require.NoError(t, err)
+	sectionsUpToDate(t, sections...)
 }
 
-func TestSettingsTableOfManual(t *testing.T) {
-	var b strings.Builder
-	for _, s := range settings.Table {
-		value := s.Default
-		if value == "" {
-			value = "none"
-		}
-		fmt.Fprintf(&b, "//\t%s (%s)\n//\t\t%s: %s\n", s.Name, value, s.Takes, s.Does)
+func TestCaseOfReadme(t *testing.T) {
+	sections, err := docgen.ExampleSections(root)
+	require.NoError(t, err)
+	sectionsUpToDate(t, sections...)
+}
+
+func TestClientGridHasTheClaimsOfTheCode(t *testing.T) {
+	record, err := clientgrid.Read(root)
+	require.NoError(t, err)
+	sectionsUpToDate(t, record.Section(catalogue(t)))
+}
+
+func sectionsUpToDate(t *testing.T, sections ...docgen.Section) {
+	t.Helper()
+	for _, s := range sections {
+		upToDate(t, root+s.File, s.Begin, s.End, s.Content)
 	}
-	upToDate(t, root+"testenv/doc.go", "TestSettingsTableOfManual:\n//\n", "//\n// BROKERFAULT_SCALE multiplies", b.String())
 }
 
 func TestCaseTable(t *testing.T) {

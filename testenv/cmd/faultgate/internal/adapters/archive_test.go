@@ -40,7 +40,7 @@ func TestArchiveIsCurrent(t *testing.T) {
 			text, err := fs.ReadFile(testenv, name)
 			require.NoError(t, err)
 			switch {
-			case name == franzGoCopy:
+			case name == franzGoCopy, path.Base(name) == "grid_test.go":
 				continue
 			case path.Dir(name) == nested && samePins && !*update:
 				text = embedded[path.Base(name)]

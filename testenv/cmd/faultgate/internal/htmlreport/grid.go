@@ -41,7 +41,7 @@ type row struct {
 func grids(cells []*cell) []grid {
 	byBroker := map[string][]*cell{}
 	for _, c := range cells {
-		if !render.IsTrial(c.Case) {
+		if !render.IsTrial(c.Case) && !render.IsPassedBaseline(c.Cell) {
 			byBroker[c.Broker] = append(byBroker[c.Broker], c)
 		}
 	}

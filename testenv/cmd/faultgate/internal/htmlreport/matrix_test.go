@@ -20,4 +20,7 @@ func TestMatrixShowsTheWorstTrialAndNeverPassesOneThatWasNotReached(t *testing.T
 	text, _ := rendered(t, Page{Report: r})
 	require.Contains(t, text, "fault fetch produce a ✗ 1/2 failed – 1 not run b ✓ 1/2 recovered Not reached: 2")
 	require.Len(t, viewOf(Page{Report: r}, ".").Cases, 1)
+
+	r.Cells = append(r.Cells, gate.Cell{Case: "p/sweep/bus", Verdict: evidence.Recovered})
+	require.Empty(t, viewOf(Page{Report: r}, ".").Grids, "a green row would hide the failed trial")
 }

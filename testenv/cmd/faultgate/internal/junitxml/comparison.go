@@ -72,7 +72,7 @@ func change(ch gate.Change) junit.Testcase {
 	switch {
 	case ch.Kind == gate.Regressed:
 		t.Failure = result
-	case ch.Kind == gate.Environment:
+	case ch.Kind == gate.Environment, ch.Kind == gate.Unconfirmed:
 		t.Error = result
 	case ch.Head.Verdict == evidence.NotRecovered, ch.Kind == gate.NotRun: // not passed, but no worse than with base
 		t.Skipped = result

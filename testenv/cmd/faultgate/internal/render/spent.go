@@ -55,11 +55,13 @@ func parts(of map[string]int64) []Spent {
 	return all
 }
 
-// spentLine is Spent in a line; "" if no cell says.
+// spentLine returns the noticeable parts of [TotalSpent] in a line, or "".
 func spentLine(r *gate.Report) string {
 	var words []string
 	for _, s := range TotalSpent(r) {
-		words = append(words, s.What+" "+seconds(s.MS))
+		if s.MS >= 50 {
+			words = append(words, s.What+" "+seconds(s.MS))
+		}
 	}
 	if len(words) == 0 {
 		return ""

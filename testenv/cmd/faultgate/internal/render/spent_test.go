@@ -17,5 +17,5 @@ func TestReportSaysWhereTheTimeWent(t *testing.T) {
 		{SpentMS: map[string]int64{"start": 1000, "scenario": 4000}},
 	}
 	text := ReportText(r)
-	require.Contains(t, text, "build 1.5s, download, images and class archives 0s, waiting for other starts 0s, start 3s, fault and observation 4s, recovery 300ms, clean-up 0s\n")
+	require.Contains(t, text, "build 1.5s, start 3s, fault and observation 4s, recovery 300ms\n")
 }

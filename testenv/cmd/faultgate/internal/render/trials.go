@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -122,4 +123,9 @@ func tally(words []string, separator string) string {
 		parts[i] = fmt.Sprintf("%d %s", counts[w], w)
 	}
 	return strings.Join(parts, separator)
+}
+
+// IsPassedBaseline reports whether a run is the first of a sweep, and passed. That implies nothing about the trials.
+func IsPassedBaseline(c gate.Cell) bool {
+	return c.Outcome() == gate.Held && strings.HasSuffix(path.Dir(c.Case), "/"+sweep.Claim)
 }

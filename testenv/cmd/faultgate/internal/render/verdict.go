@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Verdict returns what happened, who is responsible, and whether it was expected.
@@ -16,6 +17,8 @@ func Verdict(c gate.Cell) string {
 		s += fmt.Sprintf(" (%s)", c.AtFault)
 	}
 	switch {
+	case IsPassedBaseline(c):
+		s += " (baseline only)"
 	case c.Accepted():
 		s += ", as listed"
 	case c.Verdict == evidence.Recovered && c.ReasonKind == evidence.HoldsThoughListed:
@@ -59,6 +62,9 @@ func version(name, version string) string { return strings.TrimSpace(name + " " 
 // verdict, or a test.
 func ProgressLine(p gate.Progress) string {
 	if p.WaitsFor != "" {
+		if _, trial, is := sweep.SplitCase(p.Case); is {
+			p.Case = trial.String() // The whole name would fill the line.
+		}
 		return strings.TrimSuffix(line("%s waits for: %s", cmp.Or(p.Case, p.Package+" "+p.Test), p.WaitsFor), "\n")
 	}
 	s := fmt.Sprintf("%-4s %6.1fs ", p.Result, p.Elapsed)

@@ -1,5 +1,5 @@
 // Generate lists the cases of both modules and rewrites the files derived from them: the record that
-// faultgate audit embeds, docs/cases.md and the findings pages. Run it with
+// faultgate audit embeds, and the generated parts of the docs. Run it with
 //
 //	go generate ./testenv/cmd/faultgate
 package main
@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -49,11 +50,22 @@ func generate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	benchmarks, errBenchmarks := docgen.BenchmarkSections(root)
+	examples, errExamples := docgen.ExampleSections(root)
+	grid, errGrid := clientgrid.Read(root)
+	if err := errors.Join(errBenchmarks, errExamples, errGrid); err != nil {
+		return err
+	}
 	errs := []error{
 		writeRecord("internal/findings/cases.json", record),
 		writeRecord(root+"testenv/internal/openbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
-		writeSection("cases", docgen.CaseTables(cases, sightings)),
-		writeSection("findings", docgen.FindingsIndex(db)),
+	}
+	for _, s := range slices.Concat(benchmarks, examples, docgen.SettingsSections(), []docgen.Section{
+		docgen.Marked("docs/cases.md", "cases", docgen.CaseTables(cases, sightings)),
+		docgen.Marked("docs/findings.md", "findings", docgen.FindingsIndex(db)),
+		grid.Section(cases),
+	}) {
+		errs = append(errs, s.Write(root))
 	}
 	for _, p := range db {
 		errs = append(errs, os.WriteFile(root+"docs/"+p.Page(), []byte(docgen.FindingsPage(p)), 0o644))
@@ -83,18 +95,4 @@ func writeRecord(file string, record any) error {
 		return err
 	}
 	return os.WriteFile(file, b.Bytes(), 0o644)
-}
-
-// writeSection replaces the generated section of docs/NAME.md.
-func writeSection(name, content string) error {
-	file := root + "docs/" + name + ".md"
-	old, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	text, err := docgen.Splice(string(old), "<!-- "+name+":begin -->\n", "<!-- "+name+":end -->", content)
-	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	return os.WriteFile(file, []byte(text), 0o644)
 }

@@ -1,0 +1,92 @@
+package clientgrid
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+// Section returns the grids. Their rows are the claims of the cases, whatever was recorded.
+func (r *Record) Section(cases gate.Catalogue) docgen.Section {
+	var b strings.Builder
+	for _, title := range []string{"Kafka", "Pulsar", "RocketMQ"} {
+		broker := strings.ToLower(title)
+		claims := Claims(cases, broker)
+		fmt.Fprintf(&b, "## %s\n\n%s%s", title, r.grid(broker, claims), r.brokerTable(broker, claims))
+	}
+	return docgen.Marked("docs/clients.md", "grid", b.String())
+}
+
+func (r *Record) grid(broker string, claims []gate.Entry) string {
+	rows := [][]string{{"claim"}}
+	for _, claim := range claims {
+		rows = append(rows, []string{claim.ClaimID})
+	}
+	columns, failures := [][]string{{"column", "version", "changed client settings"}}, [][]string{{"column", "claim", "first failed check"}}
+	origins := map[string]bool{}
+	for _, col := range Columns {
+		if col.Broker != broker {
+			continue
+		}
+		rows[0] = append(rows[0], col.Name)
+		versions := map[string]bool{}
+		for i, claim := range claims {
+			result := r.Results[col.Name][claim.ClaimID]
+			if result.Claim != claim.Claim || result.Settings != col.Settings {
+				result = Result{Outcome: "not recorded"}
+			}
+			rows[i+1] = append(rows[i+1], result.Outcome)
+			versions[result.Client], origins[result.Origin] = true, true
+			if result.Expected != "" {
+				failures = append(failures, []string{col.Name, claim.ClaimID, escape.Markdown(result.Expected)})
+			}
+		}
+		columns = append(columns, []string{col.Name, joined(versions), col.Settings})
+	}
+	text := docgen.Table(rows) + "\n"
+	if on := joined(origins); on != "" {
+		text += "Recorded on " + on + ".\n\n"
+	}
+	if len(failures) > 1 {
+		text += docgen.Table(failures) + "\n"
+	}
+	return text + docgen.Table(columns) + "\n"
+}
+
+// brokerTable groups the broker's settings by the claims that ran with them.
+func (r *Record) brokerTable(broker string, claims []gate.Entry) string {
+	users, recorded := map[string][]string{}, 0
+	for _, claim := range claims {
+		if config := r.Brokers[broker][claim.ClaimID]; config != "" {
+			recorded++
+			for setting := range strings.SplitSeq(config, "; ") {
+				users[setting] = append(users[setting], claim.ClaimID)
+			}
+		}
+	}
+	if recorded == 0 {
+		return ""
+	}
+	groups := map[string]map[string]bool{}
+	for setting, ids := range users {
+		if len(ids) == recorded {
+			ids = []string{"(all recorded)"}
+		}
+		put(groups, strings.Join(ids, ", "), "`"+setting+"`", true)
+	}
+	rows := [][]string{{"claims", "settings"}}
+	for _, ids := range slices.Sorted(maps.Keys(groups)) {
+		rows = append(rows, []string{ids, joined(groups[ids])})
+	}
+	return "<details><summary>Broker settings, without addresses and paths</summary>\n\n" + docgen.Table(rows) + "\n</details>\n\n"
+}
+
+func joined(set map[string]bool) string {
+	delete(set, "")
+	return strings.Join(slices.Sorted(maps.Keys(set)), ", ")
+}

@@ -1,0 +1,126 @@
+// Record runs the claims with the public clients and rewrites the grid of docs/clients.md. Run it
+// in the repository's root.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"os/signal"
+	"regexp"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const root = "./"
+
+var (
+	claimPattern  = flag.String("claims", "", "record only the claims that match this regular expression")
+	columnPattern = flag.String("columns", "", "record only the columns that match this regular expression")
+	overtime      = flag.Duration("overtime", 2*time.Minute, "how long a stalled client is watched after its time limit")
+)
+
+func main() {
+	log.SetFlags(0)
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	err := record(ctx)
+	stop()
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func record(ctx context.Context) error {
+	claims, errClaims := regexp.Compile(*claimPattern)
+	columns, errColumns := regexp.Compile(*columnPattern)
+	r, err := clientgrid.Read(root)
+	if err := errors.Join(errClaims, errColumns, err); err != nil {
+		return err
+	}
+	cases, err := list(ctx)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, col := range clientgrid.Columns {
+		var ids []string
+		for _, e := range clientgrid.Claims(cases, col.Broker) {
+			if claims.MatchString(e.ClaimID) {
+				ids = append(ids, e.ClaimID)
+			}
+		}
+		if len(ids) > 0 && columns.MatchString(col.Name) && ctx.Err() == nil {
+			errs = append(errs, run(ctx, r, col, ids), r.Write(root), r.Section(cases).Write(root))
+		}
+	}
+	if len(errs) == 0 {
+		return errors.New("no claim of any column matches")
+	}
+	return errors.Join(errs...)
+}
+
+func list(ctx context.Context) (gate.Catalogue, error) {
+	var tests []string
+	for _, col := range clientgrid.Columns {
+		tests = append(tests, col.Test)
+	}
+	report, err := goTest(ctx, root, []string{"BROKERFAULT_LIST=1"}, "-run", oneOf(tests), "./testenv/kafkatest", "./testenv/pulsartest", "./testenv/rocketmqtest")
+	if err != nil {
+		return nil, err
+	}
+	return gate.NewCatalogue(report)
+}
+
+// run records one column, in a separate process: some settings are variables of the test's package.
+func run(ctx context.Context, r *clientgrid.Record, col clientgrid.Column, claims []string) error {
+	log.Printf("%s: %s", col.Name, strings.Join(claims, ", "))
+	artifacts, err := os.MkdirTemp("", "brokerfault-grid-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(artifacts)
+	// What this machine cannot run must not be recorded as a feature that the client lacks.
+	env := []string{
+		evidence.KeepGoing + "=1", evidence.Overtime + "=" + overtime.String(), "BROKERFAULT_REQUIRE=1", "BROKERFAULT_SCALE=1",
+		"BROKERFAULT_PROFILE=full", // for the optional claims
+	}
+	report, err := goTest(ctx, root+col.Dir, env, "-tags=grid", "-artifacts", "-outputdir", artifacts, "-run", "^"+col.Test+"$/"+oneOf(claims), ".")
+	if err != nil {
+		return fmt.Errorf("%s: %w", col.Name, err)
+	}
+	var errs []error
+	for _, c := range report.Cells {
+		log.Print(render.ProgressLine(gate.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
+		if c.Fails() {
+			log.Print(render.Explain(c))
+		}
+		errs = append(errs, r.Add(col, c, fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())))
+	}
+	return errors.Join(errs...)
+}
+
+func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }
+
+// goTest returns an error only if there are no usable results: failed claims are expected.
+func goTest(ctx context.Context, dir string, env []string, args ...string) (*gate.Report, error) {
+	var out gate.Collector
+	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), env...), &out, os.Stderr
+	err := cmd.Run()
+	report := out.Report(ctx.Err() != nil)
+	if len(report.Cells) == 0 || len(report.Environment) > 0 || report.Interrupted {
+		return nil, errors.Join(err, errors.New(render.ReportText(report)))
+	}
+	return report, nil
+}

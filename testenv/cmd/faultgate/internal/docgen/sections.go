@@ -1,0 +1,69 @@
+package docgen
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// Section is the generated text between two markers in a file of the repository.
+type Section struct{ File, Begin, End, Content string }
+
+// Marked returns the section between the comments NAME:begin and NAME:end.
+func Marked(file, name, content string) Section {
+	return Section{file, "<!-- " + name + ":begin -->\n", "<!-- " + name + ":end -->", content}
+}
+
+// Write replaces the section in the repository at root, which ends with a slash.
+func (s Section) Write(root string) error {
+	old, err := os.ReadFile(root + s.File)
+	if err != nil {
+		return err
+	}
+	text, err := Splice(string(old), s.Begin, s.End, s.Content)
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.File, err)
+	}
+	return os.WriteFile(root+s.File, []byte(text), 0o644)
+}
+
+// SettingsSections returns the tables of settings in the docs and in the package comment of testenv.
+func SettingsSections() []Section {
+	rows := [][]string{{"setting", "default", "takes", "does"}}
+	var comment strings.Builder
+	for _, s := range settings.Table {
+		rows = append(rows, []string{"`" + s.Name + "`", s.Default, s.Takes, s.Does})
+		fmt.Fprintf(&comment, "//\t%s (%s)\n//\t\t%s: %s\n", s.Name, cmp.Or(s.Default, "none"), s.Takes, s.Does)
+	}
+	return []Section{
+		Marked("docs/settings.md", "settings", Table(rows)),
+		{"testenv/doc.go", "defaults are in parentheses:\n//\n", "//\n// BROKERFAULT_SCALE multiplies", comment.String()},
+	}
+}
+
+// ExampleSections returns the Go code of README.md, which is copied from code that is compiled.
+func ExampleSections(root string) ([]Section, error) {
+	scenario, errScenario := lastFunction(root + "docs/kafkaorders/killed_test.go")
+	wrapper, errWrapper := lastFunction(root + "testenv/kafkatest/example_test.go")
+	return []Section{
+		{"README.md", "```go\nfunc TestClientSends", "```\n", strings.TrimPrefix(scenario, "func TestClientSends")},
+		{"README.md", "```go\nfunc TestOrdersBus(t *testing.T) {\n", "```\n", strings.TrimPrefix(wrapper, "func Example() {\n")},
+	}, errors.Join(errScenario, errWrapper)
+}
+
+func lastFunction(file string) (string, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", err
+	}
+	at := bytes.LastIndex(text, []byte("\nfunc "))
+	if at < 0 {
+		return "", fmt.Errorf("%s has no function", file)
+	}
+	return string(text[at+1:]), nil
+}
