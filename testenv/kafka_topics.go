@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -31,7 +32,7 @@ func (k *Kafka) CreateTopicOn(ctx context.Context, topic string, partitions ...[
 
 // Leader returns the ID of the broker that leads a partition, as a running broker knows it.
 func (k *Kafka) Leader(ctx context.Context, topic string, partition int) (int, error) {
-	known, err := kafka.Metadata(ctx, k.anyAdmin())
+	known, err := k.metadataOf(ctx, k.anyAdmin(), topic)
 	if err != nil {
 		return 0, fmt.Errorf("find the leader of partition %d of %q: %w", partition, topic, err)
 	}
@@ -47,7 +48,7 @@ func (k *Kafka) Leader(ctx context.Context, topic string, partition int) (int, e
 func (k *Kafka) Leaderless(topic string, partition int) Probe {
 	return func(ctx context.Context) error {
 		for _, id := range k.runningBrokers() {
-			known, err := kafka.Metadata(ctx, k.admin(id))
+			known, err := k.metadataOf(ctx, k.admin(id), topic)
 			if err != nil {
 				return err
 			}
@@ -86,6 +87,12 @@ func (k *Kafka) TransactionCoordinator(ctx context.Context, id string) (int, err
 
 func (k *Kafka) createTopicAndWait(ctx context.Context, t kafka.Topic, partitions int) error {
 	topic := t.Name
+	select {
+	case creatingTopics <- struct{}{}:
+		defer func() { <-creatingTopics }()
+	case <-ctx.Done():
+		return fmt.Errorf("create topic %q: %w", topic, context.Cause(ctx))
+	}
 	if err := k.createTopic(ctx, t); err != nil {
 		return fmt.Errorf("create topic %q: %w", topic, err)
 	}
@@ -99,6 +106,22 @@ func (k *Kafka) createTopicAndWait(ctx context.Context, t kafka.Topic, partition
 		return err
 	}
 	return k.awaitLeaders(ctx, topic)
+}
+
+// creatingTopics limits concurrent creations. Dozens of them make a busy controller miss the deadline
+// of each request, and the retries keep it busy.
+var creatingTopics = make(chan struct{}, 6)
+
+// metadataOf asks for one topic where that cannot create it, and for all topics otherwise.
+func (k *Kafka) metadataOf(ctx context.Context, address, topic string) (*kmsg.MetadataResponse, error) {
+	if k.Before(0, 11) {
+		return kafka.Metadata(ctx, address)
+	}
+	response, err := kafka.RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	if err != nil {
+		return nil, err
+	}
+	return response.(*kmsg.MetadataResponse), nil
 }
 
 // DeleteTopic deletes a topic and returns once no broker knows it. Brokers before
@@ -170,7 +193,7 @@ func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, 
 func (k *Kafka) awaitTopic(ctx context.Context, topic string, wanted func(partitions int) error) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(topicLimit)}, func(ctx context.Context) error {
 		for _, id := range k.IDs() {
-			known, err := kafka.Metadata(ctx, k.admin(id))
+			known, err := k.metadataOf(ctx, k.admin(id), topic)
 			if err != nil {
 				return err
 			}
@@ -200,7 +223,7 @@ func (k *Kafka) awaitTopic(ctx context.Context, topic string, wanted func(partit
 // metadata, for 5 s in franz-go.
 func (k *Kafka) awaitLeaders(ctx context.Context, topic string) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(topicLimit)}, func(ctx context.Context) error {
-		known, err := kafka.Metadata(ctx, k.anyAdmin())
+		known, err := k.metadataOf(ctx, k.anyAdmin(), topic)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance
@@ -23,5 +24,9 @@ func (e *Env) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) {
 			return evidence.Combination{}, false // the wrapper has a workaround
 		}
 	}
-	return openbugs.Find(module, version, e.version, path.Base(path.Dir(e.c.Name)), f)
+	claim := path.Base(path.Dir(e.c.Name))
+	if _, trial, ok := sweep.SplitCase(e.c.Name); ok {
+		claim = trial.String()
+	}
+	return openbugs.Find(module, version, e.version, claim, f)
 }

@@ -1,8 +1,10 @@
 package kafkatest
 
 import (
+	"context"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
@@ -42,6 +44,13 @@ func (c Client) startTrial(t testing.TB, env *testenv.Env, trial sweep.Trial) fu
 	s := &scene{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
 	return func() (*driver, conformance.Client) {
 		d := s.newDriver(uses)
+		t.Cleanup(func() { // or a long sweep would fill the broker's heap with partitions
+			if !t.Failed() && !t.Skipped() { // the clients are closed
+				ctx, cancel := context.WithTimeout(env.Context(), 10*time.Second)
+				defer cancel()
+				_ = s.kafka.DeleteTopic(ctx, d.topic) // no verdict depends on it
+			}
+		})
 		return d, d.bind(0)
 	}
 }

@@ -1,5 +1,7 @@
 package kafkaclients
 
+import "github.com/brokerfault/brokerfault/testenv"
+
 // What several clients are known to fail, as the claims of kafkatest call it.
 const (
 	commitsElsewhere  = "its group commits through the broker that takes over"
@@ -14,3 +16,12 @@ const (
 	keepsOldOffset = "the consumer goes on at the offset that it had in the old topic, and skips the records before"
 	newGroup       = "after a topic was created again, start the consumers with a new group, or the old one's offsets reset"
 )
+
+// stalledGroup lists a stall for both checks that can be the first to notice it.
+func stalledGroup(bug testenv.Combination) []testenv.Combination {
+	bug.Symptom = testenv.Stall
+	resumes, shares := bug, bug
+	resumes.Check, resumes.Fails = "consumer/resumes", "every partition is consumed"
+	shares.Check, shares.Fails = "consumer/shares", "every member receives records"
+	return []testenv.Combination{resumes, shares}
+}

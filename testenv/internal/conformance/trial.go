@@ -100,7 +100,9 @@ func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part,
 		if first != sweep.Start && first != sweep.Transact {
 			StartLight(1)(r)
 		}
-		r.Do(in.prepare...)
+		if r.Do(in.prepare...); part == Producer && (first == sweep.Start || first == sweep.Run) {
+			r.rush() // further requests are in flight behind the one that fails
+		}
 		missed = slices.IndexFunc(points, func(p point[D]) bool { return slices.Contains(p.way.Except, first) || !p.hit(r, d, in) })
 		if missed == 0 && r.load(&r.fatal) == nil {
 			env.Unsupported(notReached, points[0].Step)

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -26,8 +28,9 @@ type sweeper[D Driver] struct {
 	t       *testing.T
 	subject claims.Subject
 	// name is that of the sweep's case.
-	name  string
-	pacer *pacer
+	name    string
+	pacer   *pacer
+	listing bool
 	// failed has a func() bool for each trial's name, which runs the trial once.
 	failed sync.Map
 }
@@ -45,7 +48,7 @@ func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string)
 		selectors = strings.Split(set.Trials, ",")
 	}
 	client := s.check(t, subject, selectors)
-	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(packagename.OfTest(), sweep.Claim, client), pacer: newPacer(s.Limit)}
+	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(packagename.OfTest(), sweep.Claim, client), pacer: newPacer(s.Limit), listing: set.List}
 	defer w.pacer.running.Wait()
 	var singles []sweep.Trial
 	names := slices.DeleteFunc(slices.Clone(selectors), sweep.IsPattern)
@@ -125,6 +128,9 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 		}
 		w.t.Run(sweep.Claim, func(t *testing.T) {
 			surveyed = true
+			if w.listing {
+				w.listKnown(t)
+			}
 			c := w.newCase(w.name, "the client recovers from each fault of each request that it makes", w.subject)
 			c.KnownBad, c.KnownGood = w.subject.KnownBad[sweep.Claim], w.subject.KnownGood[sweep.Claim]
 			env := testenv.New(t, c)
@@ -148,6 +154,17 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 		w.pacer.start(func() { w.fails(trial) })
 	}
 	return singles
+}
+
+// listKnown adds the known failures of trials to the listing of the sweep.
+func (w *sweeper[D]) listKnown(t *testing.T) {
+	known := maps.Clone(w.subject.KnownBad)
+	maps.DeleteFunc(known, func(key string, _ []testenv.Combination) bool { return !sweep.IsKey(key) })
+	text, err := json.Marshal(known)
+	if err != nil {
+		t.Fatal(err)
+	}
+	evidence.Attrs(t.Name(), "known_trials", string(text), t.Attr)
 }
 
 // runSequences starts random sequences until the budget is spent, and reduces those that fail.
@@ -198,9 +215,9 @@ func (s Sweep[D]) test(t testing.TB, name string, subject claims.Subject, trial 
 // knownBadOf returns the entries under the trial's name. It adds those that match it by a pattern or
 // by some of its faults, which allow a failure but do not predict one.
 func knownBadOf(trial sweep.Trial, listed map[string][]testenv.Combination) []testenv.Combination {
-	entries, related := slices.Clone(listed[trial.String()]), append(trial.Shorter(), trial)
+	entries := slices.Clone(listed[trial.String()])
 	for _, key := range slices.Sorted(maps.Keys(listed)) {
-		if key != trial.String() && slices.ContainsFunc(related, func(t sweep.Trial) bool { return t.Matches(key) }) {
+		if key != trial.String() && trial.Contains(key) {
 			for _, entry := range listed[key] {
 				entry.Sometimes = true
 				entries = append(entries, entry)

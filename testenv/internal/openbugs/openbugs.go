@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 //go:embed openbugs.json
@@ -21,14 +22,19 @@ type Bug struct {
 	evidence.Combination
 }
 
-// Find returns the open bug of a library version that explains a failed check of a claim.
+func (b Bug) isAbout(claim string) bool {
+	trial, err := sweep.Parse(claim)
+	return b.Claim == claim || err == nil && trial.Contains(b.Claim)
+}
+
+// Find returns the open bug of a library version that explains a failed check of a claim or a trial.
 func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) (evidence.Combination, bool) {
 	var bugs []Bug
 	if json.Unmarshal(data, &bugs) != nil {
 		return evidence.Combination{}, false
 	}
 	for _, b := range bugs {
-		if b.Module == library.Current(module) && b.Claim == claim && (b.Broker == "" || b.Broker == brokerVersion) && b.Covers(version) && b.Describes(f) {
+		if b.Module == library.Current(module) && b.isAbout(claim) && (b.Broker == "" || b.Broker == brokerVersion) && b.Covers(version) && b.Describes(f) {
 			b.Evidence = fmt.Sprintf("an open bug of %s, seen with %s: %s", evidence.LibraryName(b.Module), b.Client, b.Evidence)
 			return b.Combination, true
 		}

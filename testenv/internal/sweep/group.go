@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"path"
 	"slices"
 )
 
@@ -11,7 +12,7 @@ type Failure struct {
 	Check, Symptom string
 }
 
-// Group joins the failures that probably have one cause: the same check fails in the same way after
+// Group joins the failures that probably have one cause: the same component fails in the same way after
 // faults of the same requests. A sequence joins the group of a failed trial that has only some of its
 // faults. Each group begins with its simplest trial.
 func Group(failures []Failure) [][]Failure {
@@ -27,7 +28,7 @@ func Group(failures []Failure) [][]Failure {
 }
 
 func (f Failure) sharesCause(simpler Failure) bool {
-	return f.Check == simpler.Check && f.Symptom == simpler.Symptom &&
+	return path.Dir(f.Check) == path.Dir(simpler.Check) && f.Symptom == simpler.Symptom &&
 		(slices.EqualFunc(f.Trial, simpler.Trial, func(a, b Step) bool { return a.Request == b.Request }) ||
 			slices.ContainsFunc(f.Trial.Shorter(), func(t Trial) bool { return slices.Equal(t, simpler.Trial) }))
 }

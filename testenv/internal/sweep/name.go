@@ -136,6 +136,11 @@ func (t Trial) Matches(selectors ...string) bool {
 	})
 }
 
+// Contains reports whether a selector selects the trial or some of its faults.
+func (t Trial) Contains(selector string) bool {
+	return slices.ContainsFunc(append(t.Shorter(), t), func(part Trial) bool { return part.Matches(selector) })
+}
+
 // Shorter returns the trials that have only some of the faults, in the same phase, the shortest first.
 func (t Trial) Shorter() []Trial {
 	var all []Trial

@@ -504,6 +504,17 @@
       reports:
         - https://github.com/segmentio/kafka-go/issues/800
 
+    - title: A group reads nothing after its topic was briefly unknown
+      cases: [kafkaclients/start.consumer-metadata.unknown-topic-or-partition.once/kafka-go]
+      impact: stall
+      description: >-
+        One Metadata response with `UNKNOWN_TOPIC_OR_PARTITION` during a rebalance, as from a broker that has not learned of
+        the topic yet, leaves every member with an empty assignment until the next rebalance.
+      workaround: >-
+        Watch the group's lag, and replace a `Reader` that makes no progress.
+      reports:
+        - https://github.com/segmentio/kafka-go/issues/800
+
     - title: Writer.Close blocks during an outage
       cases: [kafkaclients/close-during-outage/kafka-go]
       impact: delay
@@ -559,6 +570,28 @@
   broker: Kafka
   recommended: v2.14.1
   findings:
+    - title: A consumer never fetches after one coordinator error
+      cases: [kafkaclients/start.offset-fetch.not-coordinator.once/confluent-kafka-go]
+      impact: stall
+      description: >-
+        If the OffsetFetch after an assignment gets `NOT_COORDINATOR` or `COORDINATOR_NOT_AVAILABLE`, as when the coordinator
+        moves, librdkafka does not retry it. The consumer stays in its group and does not read the assigned partitions.
+      workaround: >-
+        Watch the group's lag, and replace a consumer that makes no progress.
+      reports:
+        - https://github.com/confluentinc/librdkafka/issues/5586
+
+    - title: A new idempotent producer loses its first batch
+      cases: [kafkaclients/start.produce.not-leader-or-follower.once/confluent-kafka-go]
+      impact: loss
+      description: >-
+        The first batch for a partition is rejected, as during a leader change, while the next one is in flight. The broker
+        has no state for the producer yet and accepts that batch. The client then reports both as delivered.
+      workaround: >-
+        Set `max.in.flight` to 1.
+      reports:
+        - https://github.com/confluentinc/confluent-kafka-go/issues/921
+
     - title: Consumer.Close can hang during an outage
       cases: [kafkaclients/close-during-outage/confluent-kafka-go]
       impact: stall

@@ -28,6 +28,8 @@ type Entry struct {
 	Subject   string        `json:"subject,omitempty"`
 	KnownBad  []Combination `json:"known_bad"`
 	KnownGood []Combination `json:"known_good"`
+	// KnownTrials has the known failures of a sweep, by the name or pattern of their trials.
+	KnownTrials map[string][]Combination `json:"known_trials,omitempty"`
 }
 
 // Catalogue is the cases there are, sorted by name.
@@ -44,8 +46,8 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 			byName[cell.Case] = e
 			for _, list := range []struct {
 				text string
-				into *[]Combination
-			}{{l.knownBad, &e.KnownBad}, {l.knownGood, &e.KnownGood}} {
+				into any
+			}{{l.knownBad, &e.KnownBad}, {l.knownGood, &e.KnownGood}, {l.knownTrials, &e.KnownTrials}} {
 				if list.text == "" {
 					continue
 				}

@@ -78,7 +78,7 @@ type Cell struct {
 }
 
 // listing has the combinations that a case lists, as JSON; only a listing run has them.
-type listing struct{ knownBad, knownGood string }
+type listing struct{ knownBad, knownGood, knownTrials string }
 
 // Accepted reports whether go test let the case pass although it did not recover: it
 // is listed as known-bad and open.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"maps"
+	"path"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -12,10 +14,16 @@ import (
 // that a wrapper can change.
 func openBugs(cases gate.Catalogue) (bugs []openbugs.Bug) {
 	for _, e := range cases {
-		for _, bad := range e.KnownBad {
-			bug := openbugs.Bug{Module: e.Client, Claim: e.ClaimID, Combination: bad}
-			if e.Subject == evidence.LibraryName(e.Client) && bad.Open != "" && bad.Check != "" && !slices.Contains(bugs, bug) {
-				bugs = append(bugs, bug)
+		listed, subject := map[string][]gate.Combination{e.ClaimID: e.KnownBad}, e.Subject
+		if e.IsSweep() {
+			listed, subject = e.KnownTrials, path.Base(e.Case)
+		}
+		for _, key := range slices.Sorted(maps.Keys(listed)) {
+			for _, bad := range listed[key] {
+				bug := openbugs.Bug{Module: e.Client, Claim: key, Combination: bad}
+				if subject == evidence.LibraryName(e.Client) && bad.Open != "" && bad.Check != "" && !slices.Contains(bugs, bug) {
+					bugs = append(bugs, bug)
+				}
 			}
 		}
 	}
