@@ -1,10 +1,12 @@
 package testenv
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
@@ -41,7 +43,7 @@ func (c PulsarCommands) Only(n int) PulsarCommands {
 }
 
 // Hold keeps commands back; what follows one in its direction of its connection waits
-// behind it. It takes effect when one is held, and heals by letting them go on.
+// behind it. It takes effect when one is held, and heals by releasing them.
 func (p *Pulsar) Hold(c PulsarCommands) Fault { return p.commands(c, "held", framing.Hold()) }
 
 // Delay hands commands on d after they have arrived; what follows one in its direction of
@@ -55,9 +57,53 @@ func (p *Pulsar) Delay(c PulsarCommands, d time.Duration) Fault {
 // After the heal all commands pass.
 func (p *Pulsar) Drop(c PulsarCommands) Fault { return p.commands(c, "dropped", framing.Drop()) }
 
-// Lose swallows commands and resets the connection of each. It takes effect when one was lost. The
+// Lose drops commands and resets the connection of each. It takes effect when one was lost. The
 // heal lets later ones pass.
 func (p *Pulsar) Lose(c PulsarCommands) Fault { return p.commands(c, "lost", framing.Lose()) }
+
+// Truncate passes on the first half of commands, and resets the connection of each. It takes effect when
+// one was truncated.
+func (p *Pulsar) Truncate(c PulsarCommands) Fault {
+	return p.commands(c, "truncated", framing.Truncate())
+}
+
+// Fail makes commands fail as they can on a real broker. The code is a ServerError of PulsarApi.proto, such
+// as "ServiceNotReady", or a command with which the broker disconnects: "CLOSE_PRODUCER" or "CLOSE_CONSUMER".
+// A command of a client is not applied. A command of the broker is replaced, so the message of a failed
+// SEND_RECEIPT is stored. The fault takes effect when one command has failed.
+//
+// A disconnect, which PersistenceError on a send includes, also removes the producer or consumer from the
+// broker. A command or code that no broker fails that way is rejected, with a list of the valid ones.
+func (p *Pulsar) Fail(c PulsarCommands, code string) Fault { return p.FailTopic(c, code, "") }
+
+// FailTopic is [Pulsar.Fail] for one topic or partition, such as "orders-partition-0"; empty is all. It
+// takes the commands that name a topic: PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE.
+func (p *Pulsar) FailTopic(c PulsarCommands, code, topic string) Fault {
+	become := "rejected with " + code
+	if c.FromBroker {
+		become = "replaced with " + code
+	}
+	if topic != "" {
+		become += " for " + topic
+	}
+	action, err := frames.Fail(c.Type, c.FromBroker, code, topic)
+	f := p.commands(c, become, action)
+	if err != nil {
+		f.Apply = func(context.Context) error { return err }
+	}
+	return f
+}
+
+// Count returns how many commands of this type and direction have reached the links, those of the
+// harness's handshakes included. With TLS it is always zero. An unknown type ends the test.
+func (p *Pulsar) Count(c PulsarCommands) int {
+	m, err := c.match(false)
+	if err != nil {
+		p.env.t.Helper()
+		p.env.endUnproven(evidence.BadScenario, "count commands: %v", err)
+	}
+	return int(p.wire.Seen(m.Type, m.Direction))
+}
 
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
 	return frameFault{

@@ -27,6 +27,7 @@ var clientGo = pulsartest.Client{
 	TryConsume: tryConsume,
 	Read:       read,
 	Strict:     true,
+	Shared:     true,
 	// A queued message waits for its receipt or for SendTimeout.
 	IgnoresContext: true,
 	KnownBad: map[string][]testenv.Combination{
@@ -71,7 +72,11 @@ func startsBrokers(t *testing.T) {
 func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 	logger := logrus.New()
 	logger.SetOutput(at.Log)
-	c, err := pulsar.NewClient(pulsar.ClientOptions{URL: at.URL, KeepAliveInterval: 5 * time.Second, Logger: log.NewLoggerWithLogrus(logger)})
+	options := pulsar.ClientOptions{URL: at.URL, TLSTrustCertsFilePath: at.CAFile, KeepAliveInterval: 5 * time.Second, Logger: log.NewLoggerWithLogrus(logger)}
+	if at.Token != "" {
+		options.Authentication = pulsar.NewAuthenticationToken(at.Token)
+	}
+	c, err := pulsar.NewClient(options)
 	if err == nil {
 		at.CloseAtEnd("the client", c.Close)
 	}
@@ -114,10 +119,15 @@ func tryConsume(ctx context.Context, at pulsartest.Cluster, topic, subscription 
 	if err != nil {
 		return err
 	}
-	consumer, err := c.Subscribe(pulsar.ConsumerOptions{
+	options := pulsar.ConsumerOptions{
 		Topic: topic, SubscriptionName: subscription, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
 		NackRedeliveryDelay: time.Second, // the default is a minute
-	})
+		AutoDiscoveryPeriod: at.MetadataRefresh(time.Minute),
+	}
+	if at.Shared {
+		options.Type = pulsar.Failover
+	}
+	consumer, err := c.Subscribe(options)
 	if err != nil {
 		return err
 	}

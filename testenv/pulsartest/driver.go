@@ -1,90 +1,156 @@
 package pulsartest
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
+	"testing"
 	"time"
-
-	"github.com/apache/pulsar-client-go/pulsar"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// driver is the reference client of the shared claims.
+const (
+	// tokenLife outlasts any claim.
+	tokenLife = 24 * time.Hour
+	maxBatch  = 250
+
+	needsPlaintext = "faults of single commands need connections without TLS"
+)
+
+// setup describes the topic of a claim or a trial, and its consumers.
+type setup struct {
+	// partitions is zero for a topic without partitions.
+	partitions   int
+	deduplicates bool
+	// unbatched makes each record of the reference client an entry, which is what the broker tracks.
+	unbatched bool
+	// late disables the automatic creation of topics.
+	late bool
+	// several allows more than one consumer, and reads replaces the consumer with the client's reader.
+	several, reads bool
+}
+
+// driver is the reference client for one topic.
 type driver struct {
-	*scene
-	topic     string
-	reference pulsar.Client
-	producers []pulsar.Producer // by partition
+	setup
+	t                              testing.TB
+	env                            *testenv.Env
+	broker                         *testenv.Pulsar
+	client                         Client
+	reference                      *reference.Client
+	namespace, topic, subscription string
+}
+
+// newDriver creates a namespace that retains acknowledged messages.
+func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client, s setup) *driver {
+	t.Helper()
+	_, hosts, _ := strings.Cut(broker.ServiceURL(), "://")
+	d := &driver{
+		setup: s, t: t, env: env, broker: broker, client: c, namespace: "public/" + env.UniqueName("pulsartest"), subscription: cmp.Or(c.Subscription, "billing"),
+		reference: &reference.Client{
+			Brokers: strings.Split(hosts, ","), Resolve: broker.Bypass,
+			Credentials: func() (*tls.Config, string) { return broker.TLSConfig(), broker.Token(tokenLife) },
+		},
+	}
+	d.topic = "persistent://" + d.namespace + "/orders"
+	env.CloseAtEnd("the reference client", d.reference.Disconnect)
+	policies := map[string]any{
+		"retention_policies":   map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1},
+		"deduplicationEnabled": s.deduplicates,
+	}
+	if s.late {
+		policies["autoTopicCreationOverride"] = map[string]bool{"allowAutoTopicCreation": false}
+	}
+	if err := broker.Admin(env.Context(), http.MethodPut, "/admin/v2/namespaces/"+d.namespace, policies, nil); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// admin calls the admin API at a path below the topic's.
+func (d *driver) admin(ctx context.Context, method, path string, body, response any) error {
+	return d.broker.Admin(ctx, method, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+path, body, response)
 }
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
 func (d *driver) String() string {
-	return fmt.Sprintf("topic %q, subscription %q", d.topic, subscription)
+	return fmt.Sprintf("topic %q, subscription %q", d.topic, d.subscription)
 }
 
 // Size has bursts that exceed the default queues and permits of 1,000 messages a partition.
-func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
+func (d *driver) Size() (partitions, burst int) { return max(1, d.partitions), 12288 }
 
-func (d *driver) partition(p int) string { return fmt.Sprintf("%s-partition-%d", d.topic, p) }
+func (d *driver) partition(p int) string {
+	if d.partitions == 0 {
+		return d.topic
+	}
+	return fmt.Sprintf("%s-partition-%d", d.topic, p)
+}
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
-	if err := d.broker.CreatePartitionedTopic(ctx, d.topic, partitions); err != nil {
-		return err
+	if d.partitions == 0 {
+		return d.admin(ctx, http.MethodPut, "", nil, nil)
 	}
-	d.env.Within("the reference client creates its producers", time.Minute, func(context.Context) error {
-		for len(d.producers) < partitions {
-			p, err := d.reference.CreateProducer(pulsar.ProducerOptions{Topic: d.partition(len(d.producers)), DisableBatching: d.client.Key != nil})
-			if err != nil {
-				return err
-			}
-			d.producers = append(d.producers, p)
-		}
-		return nil
-	})
-	return nil
+	return d.broker.CreatePartitionedTopic(ctx, d.topic, partitions)
+}
+
+func (d *driver) Grow(ctx context.Context, partitions int) error {
+	return d.admin(ctx, http.MethodPost, "/partitions", partitions, nil)
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	return d.sendAll(ctx, d.producers[partition], values...)
+	size := maxBatch
+	if d.unbatched || d.client.Key != nil { // the broker dispatches a whole entry by one key
+		size = 1
+	}
+	var entries []wire.Entry
+	for batch := range slices.Chunk(values, size) {
+		var e wire.Entry
+		if d.client.Key != nil {
+			e.Key = d.client.Key(batch[0])
+		}
+		for _, value := range batch {
+			e.Payloads = append(e.Payloads, d.client.form().Stored(value))
+		}
+		entries = append(entries, e)
+	}
+	return d.reference.Append(ctx, d.partition(partition), entries...)
 }
 
 // offset orders the entries of a partition. The messages of a batch share one.
 func offset(ledger, entry int64) int64 { return ledger*1_000_000 + entry }
 
-func (d *driver) Read(ctx context.Context, partition int, last string) (records []conformance.Record, err error) {
-	r, err := d.reference.CreateReader(pulsar.ReaderOptions{Topic: d.partition(partition), StartMessageID: pulsar.EarliestMessageID()})
-	if err != nil {
-		return nil, err
+func (d *driver) Read(ctx context.Context, partition int, _ string) ([]conformance.Record, error) {
+	messages, err := d.reference.Read(ctx, d.partition(partition))
+	records := make([]conformance.Record, len(messages))
+	for i, m := range messages {
+		records[i] = conformance.Record{Offset: offset(m.Ledger, m.Entry), Value: d.client.form().Value(m.Payload)}
 	}
-	defer r.Close()
-	for len(records) == 0 || records[len(records)-1].Value != last {
-		m, err := r.Next(ctx)
-		if err != nil {
-			return nil, err
-		}
-		records = append(records, conformance.Record{Offset: offset(m.ID().LedgerID(), m.ID().EntryID()), Value: d.client.form().Value(m.Payload())})
-	}
-	return records, nil
+	return records, err
 }
 
-// Committed returns the positions after the subscription's mark-delete positions.
+// Committed returns the positions after the subscription's mark-delete positions. It asks for each
+// partition, because a broker that is asked for all of them makes the same requests to itself.
 func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	var stats struct {
-		Partitions map[string]struct {
-			Cursors map[string]struct{ MarkDeletePosition string }
-		}
-	}
-	if err := d.broker.Admin(ctx, http.MethodGet, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+"/partitioned-internalStats", nil, &stats); err != nil {
-		return nil, err
-	}
 	offsets := make([]int64, partitions)
 	for p := range offsets {
-		cursor, ok := stats.Partitions[d.partition(p)].Cursors[subscription]
+		var stats struct {
+			Cursors map[string]struct{ MarkDeletePosition string }
+		}
+		if err := d.admin(ctx, http.MethodGet, strings.TrimPrefix(d.partition(p), d.topic)+"/internalStats", nil, &stats); err != nil {
+			return nil, err
+		}
+		cursor, ok := stats.Cursors[url.QueryEscape(d.subscription)]
 		if !ok {
 			continue
 		}
@@ -97,7 +163,24 @@ func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error)
 	return offsets, nil
 }
 
+func (d *driver) Members(ctx context.Context) (int, error) {
+	stats, err := d.broker.TopicStats(ctx, d.partition(0))
+	return len(stats.Subscriptions[d.subscription].Consumers), err
+}
+
+// Evict has nothing to do: a consumer has no session beyond its connection.
+func (d *driver) Evict(context.Context) error { return nil }
+
+func (d *driver) Lookups() int {
+	return d.sent("PARTITIONED_METADATA") + d.sent("LOOKUP") + d.sent("PRODUCER") + d.sent("SUBSCRIBE")
+}
+
+func (d *driver) sent(command string) int { return d.broker.Count(testenv.PulsarFromClients(command)) }
+
 func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
+	if d.client.Security.TLS {
+		d.env.Unsupported(needsPlaintext)
+	}
 	return d.broker.Lose(map[conformance.Frames]testenv.PulsarCommands{
 		conformance.Acks:       testenv.PulsarFromBroker("SEND_RECEIPT"),
 		conformance.Deliveries: testenv.PulsarFromBroker("MESSAGE"),
@@ -110,7 +193,7 @@ func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 	f := d.broker.Unload(d.partition(0))
 	for p := 1; p < partitions; p++ {
 		f = f.Then(d.broker.Unload(d.partition(p)).Apply)
+		f.Name = "every partition is unloaded"
 	}
-	f.Name = "every partition is unloaded"
 	return f
 }

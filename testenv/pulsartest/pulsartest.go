@@ -1,6 +1,6 @@
-// Package pulsartest tests how a Go client of Pulsar, or a service's own wrapper of one, gets
-// over the faults of a broker. Test runs each claim against a real broker, as a subtest and a
-// case of its own:
+// Package pulsartest tests how a Go client of Pulsar, or a service's own wrapper of one, recovers
+// from the faults of a broker. Test runs each claim against a real broker, as a separate subtest
+// and case:
 //
 //	func TestOrdersBus(t *testing.T) {
 //		pulsartest.Test(t, pulsartest.Client{
@@ -16,18 +16,22 @@ package pulsartest
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 )
 
 // Client is a client library, or a wrapper around one, with the settings that a service uses.
 //
 // A function that is nil, or returns an error that is [errors.ErrUnsupported], is something that the
 // client cannot do. Claims about that alone are not run. In those about producer and consumer
-// together, another client takes its part.
+// together, the reference client takes its part.
 // A Client without any function fails the test.
 type Client struct {
 	// Client names the library whose version the verdicts have.
@@ -47,14 +51,19 @@ type Client struct {
 	// TryConsume is Consume with a handler that can fail. After an error the message must not be
 	// acknowledged, and has to be delivered again within a minute. TryConsume may return; it is restarted then.
 	TryConsume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string) error) error
-	// Read reads a topic from its start, without a subscription of its own, and calls handle in the
+	// Read reads a topic from its start, without a durable subscription, and calls handle in the
 	// same way. It returns when ctx ends, or with an error as Consume does.
 	Read func(ctx context.Context, at Cluster, topic string, handle func(value string)) error
 	// Encode returns what the client stores for a value, and Decode the value of what is stored. They are
-	// for a wrapper that gives values a form of its own, such as JSON: other clients, which share its
-	// topics, do the same then. Without them, values are stored as they are.
+	// for a wrapper that encodes values, such as in JSON: the reference client, which shares its
+	// topics, does the same then. Without them, values are stored as they are.
 	Encode func(value string) []byte
 	Decode func(stored []byte) (value string, err error)
+	// Subscription is the name that a wrapper uses whatever it is given. Empty lets the suite choose.
+	Subscription string
+	// Security is what the brokers of all claims require; [Cluster] has the credentials. The zero value is
+	// plaintext without authentication. With TLS, claims about single commands and the sweep are not run.
+	Security testenv.PulsarSecurity
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool
 	// Key returns the message key of a value, for a consumer that keeps order only per key, such as a
@@ -70,7 +79,8 @@ type Client struct {
 	Strict bool
 	// Claims are the names of the claims to test: "restart". Empty is all of them.
 	Claims []string
-	// KnownBad and KnownGood are those of [testenv.Case], by the name of the claim: "restart".
+	// KnownBad and KnownGood are those of [testenv.Case], by the name of a claim, such as "restart", or by
+	// the name or pattern of a trial of [Sweep].
 	KnownBad, KnownGood map[string][]testenv.Combination
 }
 
@@ -89,25 +99,44 @@ type Cluster struct {
 	// CloseAtEnd registers what outlives a producer or a consumer and is closed when the test
 	// ends, such as a client whose connections they share. The name is used in messages.
 	CloseAtEnd func(name string, closeClient func())
+	// TLS trusts the broker's CA, whose certificate is also in the PEM file CAFile. Both are zero unless
+	// Client.Security asks for TLS.
+	TLS    *tls.Config
+	CAFile string
+	// Token is a JSON Web Token for authentication, or empty unless Client.Security asks for one.
+	Token string
+	// Shared says that this claim may run several consumers at a time. It is set only with Client.Shared.
+	Shared bool
+
+	refreshes *atomic.Bool
 }
 
-// claim is a claim with its test.
-type claim struct {
-	claims.Claim
-	test func(s *scene)
+// MetadataRefresh returns the interval at which a consumer should look for new partitions: usual, or 5 s in
+// the claims that add topics and partitions. The claim "partitions-added" is run only if Consume calls it.
+func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
+	if c.refreshes == nil {
+		return usual
+	}
+	c.refreshes.Store(true)
+	return conformance.RefreshInterval
 }
 
-// all has the claims in the order in which they are tested.
-var all = append([]claim{
-	restart, killed, hangs, unloaded, quotaException, quotaHold, silent, idle,
-	consumerQueue, readerQueue, closedWhileReconnecting, receiptsLost,
-}, sharedClaims()...)
-
-// Test runs every claim with a client. Claims whose faults hit the client's own connections alone are
-// tested at the same time, on one broker; the others have a broker to themselves, three at a time.
+// Test runs every claim with a client. Claims whose faults hit only the client's connections and topics
+// run concurrently on one broker; the others have a dedicated broker.
 func Test(t *testing.T, c Client) {
 	t.Helper()
 	suite().Test(t, c.subject(), c.guarded())
+}
+
+// Withstand runs the workload and all checks of the claims around your own fault, in your own case. fault
+// gets the name of the topic, which has three partitions. The fault is healed when it has lasted for the
+// duration. Only the client's functions and promises are used: the [testenv.Case] has the name and the
+// known failures, and the broker's spec has the security.
+func Withstand(t testing.TB, env *testenv.Env, p *testenv.Pulsar, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
+	t.Helper()
+	c.form().Check(env)
+	d := newDriver(t, env, p, c.guarded(), setup{partitions: 3})
+	conformance.Around(func() testenv.Fault { return fault(d.topic) }, lasts).Test(t, env, d, d.bind(0))
 }
 
 func suite() claims.Suite[Client] {
@@ -129,7 +158,7 @@ func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {
 	t.Helper()
 	for _, one := range all {
 		if one.Name == of.Name {
-			one.test(newScene(t, env, c))
+			one.test(t, env, c)
 		}
 	}
 }

@@ -1,0 +1,112 @@
+package pulsartest
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
+)
+
+// guarded returns the client with functions whose panics are errors, and whose producers are made within a
+// minute.
+func (c Client) guarded() Client {
+	if produce := c.Produce; produce != nil {
+		c.Produce = func(at Cluster, topic string) (Send, func(), error) {
+			return traffic.Produce(func() (Send, func(), error) { return produce(at, topic) })
+		}
+	}
+	if consume := c.Consume; consume != nil {
+		c.Consume = func(ctx context.Context, at Cluster, topic, subscription string, handle func(string)) error {
+			return traffic.Call("Consume", func() error { return consume(ctx, at, topic, subscription, handle) })
+		}
+	}
+	if consume := c.TryConsume; consume != nil {
+		c.TryConsume = func(ctx context.Context, at Cluster, topic, subscription string, handle func(string) error) error {
+			return traffic.Call("TryConsume", func() error { return consume(ctx, at, topic, subscription, handle) })
+		}
+	}
+	if read := c.Read; read != nil {
+		c.Read = func(ctx context.Context, at Cluster, topic string, handle func(string)) error {
+			return traffic.Call("Read", func() error { return read(ctx, at, topic, handle) })
+		}
+	}
+	return c
+}
+
+// form is how the client stores values.
+func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
+
+// cluster returns what the client under test knows of the broker.
+func (d *driver) cluster() Cluster {
+	at := Cluster{
+		URL: d.broker.ServiceURL(), Version: d.broker.Version(), Log: d.env.Log("client"), CloseAtEnd: d.env.CloseAtEnd,
+		TLS: d.broker.TLSConfig(), Token: d.broker.Token(tokenLife), Shared: d.several && d.client.Shared,
+	}
+	if at.TLS != nil {
+		at.CAFile = filepath.Join(d.t.TempDir(), "ca.pem")
+		if err := os.WriteFile(at.CAFile, []byte(d.broker.Authority()), 0o600); err != nil {
+			d.t.Fatal(err)
+		}
+	}
+	return at
+}
+
+// bind returns the client under test for the driver's topic.
+func (d *driver) bind(uses conformance.Feature) conformance.Client {
+	c, at, kept := d.client, d.cluster(), new(closers)
+	at.CloseAtEnd = kept.add
+	d.env.CloseAtEnd("the client", kept.closeAll)
+	bound := conformance.Client{Release: kept.closeAll, Promises: conformance.Promises{
+		Strict: c.Strict, IgnoresContext: c.IgnoresContext, OneCaller: !c.Strict, OneMember: !at.Shared,
+		Repeats: !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
+	}}
+	if uses == conformance.MetadataRefresh {
+		at.refreshes = new(atomic.Bool)
+		bound.Refreshes = at.refreshes.Load
+	}
+	if c.Produce != nil {
+		bound.Produce = func() (Send, func(), error) { return c.Produce(at, d.topic) }
+	}
+	if c.Consume != nil || uses == conformance.HandlerErrors || d.reads {
+		bound.Consume = func(ctx context.Context, handle func(string) error) error {
+			accept := func(value string) { _ = handle(value) }
+			switch {
+			case d.reads:
+				return c.Read(ctx, at, d.topic, accept)
+			case uses == conformance.HandlerErrors:
+				return c.TryConsume(ctx, at, d.topic, d.subscription, handle)
+			}
+			return c.Consume(ctx, at, d.topic, d.subscription, accept)
+		}
+	}
+	return bound
+}
+
+// closers collects what is given to Cluster.CloseAtEnd, which has to be closed before the leak checks.
+type closers struct {
+	mu  sync.Mutex
+	all []func()
+}
+
+func (c *closers) add(_ string, closeClient func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if closeClient != nil {
+		c.all = append(c.all, closeClient)
+	}
+}
+
+func (c *closers) closeAll() {
+	c.mu.Lock()
+	all := c.all
+	c.all = nil
+	c.mu.Unlock()
+	for _, closeClient := range slices.Backward(all) {
+		closeClient()
+	}
+}

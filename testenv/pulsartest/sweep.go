@@ -1,0 +1,132 @@
+package pulsartest
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// Sweep fails each command of a client in each way that a broker can, and runs the checks of the claims on
+// every trial. A fault-free run finds the commands. Call it in a test function whose name ends in Sweep.
+//
+// trials are names or patterns, such as "reconnect.subscribe.*"; none is all single faults.
+// BROKERFAULT_TRIALS overrides them. See docs/sweep.md.
+func Sweep(t *testing.T, c Client, trials ...string) {
+	t.Helper()
+	c.sweep().Test(t, c.subject(), trials)
+}
+
+// Trial runs one trial of [Sweep] as a standalone case: "run.send.persistence-error.once".
+func Trial(t *testing.T, c Client, name string) {
+	t.Helper()
+	c.sweep().Trial(t, c.subject(), name)
+}
+
+type (
+	request = conformance.Request[*driver]
+	way     = conformance.Way[*driver]
+)
+
+func (c Client) sweep() conformance.Sweep[*driver] {
+	return conformance.Sweep[*driver]{
+		Broker: "pulsar",
+		Requests: []request{
+			swept("subscribe", conformance.Consumer, "SUBSCRIBE", "SUCCESS"),
+			swept("producer", conformance.Producer, "PRODUCER", "PRODUCER_SUCCESS"),
+			swept("send", conformance.Producer, "SEND", "SEND_RECEIPT"),
+			swept("flow", conformance.Consumer, "FLOW", ""),
+			swept("message", conformance.Consumer, "", "MESSAGE"),
+			swept("ack", conformance.Consumer, "ACK", ""),
+			swept("consumer-lookup", conformance.Consumer, "LOOKUP", "LOOKUP_RESPONSE"),
+			swept("producer-lookup", conformance.Producer, "LOOKUP", "LOOKUP_RESPONSE"),
+			swept("consumer-metadata", conformance.Consumer, "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE"),
+			swept("producer-metadata", conformance.Producer, "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE"),
+			swept("consumer-connect", conformance.Consumer, "CONNECT", "CONNECTED"),
+			swept("producer-connect", conformance.Producer, "CONNECT", "CONNECTED"),
+			swept("close-consumer", conformance.Consumer, "CLOSE_CONSUMER", "SUCCESS"),
+			swept("close-producer", conformance.Producer, "CLOSE_PRODUCER", "SUCCESS"),
+		},
+		Events: []way{
+			{Name: "unloaded", Extents: once, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.unload() }},
+			{Name: "killed", Extents: once, Exclusive: true, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.broker.Kill() }},
+		},
+		Start: func(t testing.TB, env *testenv.Env, trial sweep.Trial) func() (*driver, conformance.Client) {
+			if c.Security.TLS {
+				env.Unsupported(needsPlaintext)
+			}
+			c.form().Check(env)
+			broker := env.StartPulsar(c.spec())
+			return func() (*driver, conformance.Client) {
+				d := newDriver(t, env, broker, c.guarded(), setup{partitions: 2, deduplicates: true, several: trial == nil || trial[0].Phase == sweep.Rebalance})
+				return d, d.bind(0)
+			}
+		},
+	}
+}
+
+var once = []sweep.Extent{sweep.Once}
+
+// swept returns a request with all its faults. The command or the response may be empty.
+func swept(name string, of conformance.Part, command, response string) request {
+	up, down := testenv.PulsarFromClients(command), testenv.PulsarFromBroker(response)
+	q, counted := request{Name: name, Of: of, Phases: phases[command]}, down
+	if command != "" {
+		counted = up
+		q.Ways = append(failures("", up), damage("request-lost", up, (*testenv.Pulsar).Lose, nil))
+	}
+	if response != "" {
+		q.Ways = append(q.Ways, failures("applied-", down)...)
+		q.Ways = append(q.Ways, damage("response-lost", down, (*testenv.Pulsar).Lose, nil), damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
+	}
+	q.Count = func(d *driver) int { return d.broker.Count(counted) }
+	// A reconnect repeats a whole queue of these.
+	q.Polls = command == "SEND" || command == "ACK" || response == "MESSAGE"
+	return q
+}
+
+// phases leaves out those in which timing decides whether a command is sent, and those that repeat
+// another: a consumer that restarts or joins finds its broker as the first one did.
+var phases = map[string][]sweep.Phase{
+	"CONNECT":              {sweep.Start, sweep.Reconnect},
+	"LOOKUP":               {sweep.Start, sweep.Reconnect},
+	"PARTITIONED_METADATA": {sweep.Start},
+	"SEND":                 {sweep.Start, sweep.Run, sweep.Reconnect},
+	"FLOW":                 {sweep.Start, sweep.Rebalance, sweep.Reconnect},
+	"ACK":                  {sweep.Run, sweep.Rebalance, sweep.Reconnect},
+	"":                     {sweep.Start, sweep.Run, sweep.Rebalance, sweep.Reconnect},
+}
+
+func damage(name string, c testenv.PulsarCommands, fault func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault, extents []sweep.Extent) way {
+	return way{Name: name, Extents: extents, Fault: func(d *driver, e sweep.Extent) testenv.Fault { return fault(d.broker, limited(c, e)) }}
+}
+
+var wordBreak = regexp.MustCompile(`([a-z])([A-Z])|_`)
+
+func failures(prefix string, c testenv.PulsarCommands) (ways []way) {
+	for _, code := range frames.Codes(c.Type, c.FromBroker) {
+		w := way{Name: prefix + strings.ToLower(wordBreak.ReplaceAllString(code, "$1-$2")), Fault: func(d *driver, e sweep.Extent) testenv.Fault {
+			if e.OnePartition() {
+				return d.broker.FailTopic(c, code, d.partition(1))
+			}
+			return d.broker.Fail(limited(c, e), code)
+		}}
+		// Each command is about one partition, so "once" already spares the others.
+		if frames.NamesTopic(c.Type) && c.Type != "PARTITIONED_METADATA" {
+			w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.LastingOnePartition}
+		}
+		ways = append(ways, w)
+	}
+	return ways
+}
+
+func limited(c testenv.PulsarCommands, e sweep.Extent) testenv.PulsarCommands {
+	if e.Lasts() {
+		return c
+	}
+	return c.Only(1)
+}
