@@ -63,7 +63,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	d.env.CloseAtEnd("the client", kept.closeAll)
 	bound := conformance.Client{Release: kept.closeAll, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, OneCaller: !c.Strict, OneMember: !at.Shared,
-		Repeats: !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
+		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
 	}}
 	if uses == conformance.MetadataRefresh {
 		at.refreshes = new(atomic.Bool)

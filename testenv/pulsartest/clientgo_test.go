@@ -59,6 +59,13 @@ func TestPulsarClientGo(t *testing.T) {
 	pulsartest.Test(t, clientGo)
 }
 
+// BROKERFAULT_TRIALS='*' runs all trials.
+func TestPulsarClientGoSweep(t *testing.T) {
+	startsBrokers(t)
+	pulsartest.Sweep(t, clientGo, "run.send.applied-persistence-error.once", "run.send.checksum-error.once", "run.ack.close-consumer.once",
+		"run.message.response-truncated.once", "reconnect.producer-lookup.service-not-ready.lasting-one-partition")
+}
+
 // startsBrokers skips a test where only short ones are wanted.
 func startsBrokers(t *testing.T) {
 	t.Helper()

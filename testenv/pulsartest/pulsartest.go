@@ -64,6 +64,9 @@ type Client struct {
 	// Security is what the brokers of all claims require; [Cluster] has the credentials. The zero value is
 	// plaintext without authentication. With TLS, claims about single commands and the sweep are not run.
 	Security testenv.PulsarSecurity
+	// Repeats allows a message to be stored twice although the broker deduplicates, as happens when a
+	// wrapper sends it again after an error.
+	Repeats bool
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool
 	// Key returns the message key of a value, for a consumer that keeps order only per key, such as a
