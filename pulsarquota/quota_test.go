@@ -51,7 +51,12 @@ func newScene(t *testing.T, env *testenv.Env, policy string, more map[string]str
 	t.Helper()
 	settings := config(env)
 	maps.Copy(settings, more)
-	s := &scene{env: env, broker: env.StartPulsar(testenv.PulsarSpec{Config: settings})}
+	return sceneOn(t, env, policy, testenv.PulsarSpec{Config: settings})
+}
+
+func sceneOn(t *testing.T, env *testenv.Env, policy string, spec testenv.PulsarSpec) *scene {
+	t.Helper()
+	s := &scene{env: env, broker: env.StartPulsar(spec)}
 	ctx, cancel := context.WithTimeout(env.Context(), 30*time.Second)
 	defer cancel()
 	var err error

@@ -35,12 +35,16 @@ func (p *Pulsar) installCertificate(ctx context.Context, renew func()) error {
 		return errors.New("clients connect without TLS: PulsarSpec.Security has to ask for it")
 	}
 	renew()
-	return p.nodes[0].Rewrite(ctx)
+	var errs error
+	for _, n := range p.nodes {
+		errs = errors.Join(errs, n.Rewrite(ctx))
+	}
+	return errs
 }
 
 // showsCertificate returns an error unless the broker shows its present certificate.
 func (p *Pulsar) showsCertificate(ctx context.Context) error {
-	return handshakeAt(ctx, p.link(), p.security.ShowsCertificate)
+	return p.probes().AtEachBroker(ctx, p.security.ShowsCertificate)
 }
 
 // ChangeTokenKey is a one-shot fault: the broker is restarted with another key for tokens, so that it
@@ -57,7 +61,7 @@ func (p *Pulsar) ChangeTokenKey() Fault {
 			if err := p.refusesToken(ctx, former); err != nil {
 				return err
 			}
-			return handshakeAt(ctx, p.link(), p.security.Login(p.Token(time.Hour)))
+			return p.probes().AtEachBroker(ctx, p.security.Login(p.Token(time.Hour)))
 		},
 		BitesWithin: readyLimit + 2*stopGrace,
 	}
@@ -89,11 +93,11 @@ func (p *Pulsar) restartWithKey(ctx context.Context, change func()) error {
 	if !p.security.Tokens {
 		return errors.New("clients log in without a token: PulsarSpec.Security has to ask for one")
 	}
-	if err := p.stop(ctx); err != nil {
+	if err := p.shutDown(ctx); err != nil {
 		return err
 	}
 	change()
-	return p.start(ctx)
+	return p.startUp(ctx)
 }
 
 // ExpireToken is the fault of a token that has expired. It waits until the broker refuses the token,
@@ -109,7 +113,7 @@ func (p *Pulsar) ExpireToken(token string) Fault {
 
 // refusesToken returns an error unless the broker refuses a login with the token.
 func (p *Pulsar) refusesToken(ctx context.Context, token string) error {
-	err := handshakeAt(ctx, p.link(), p.security.Login(token))
+	err := p.probes().AtEachBroker(ctx, p.security.Login(token))
 	if err == nil {
 		return errors.New("the token is still accepted")
 	}

@@ -20,7 +20,14 @@ type PulsarSpec struct {
 	// Image is an image of yours that the broker runs from, laid out as apachepulsar/pulsar: see docs/images.md.
 	// Version may then be empty. It needs containers; in processes the start is refused.
 	Image string
-	// Config are settings of standalone.conf, on top of the test's own; a
+	// Brokers is the number of brokers in a cluster, which also has a ZooKeeper and bookies, each in its own
+	// JVM. Zero is standalone, with everything in one JVM. A dead broker keeps its topics for 10 s.
+	Brokers int
+	// Bookies is the number of a cluster's storage nodes; zero is one. With three or more, each entry is
+	// stored twice, so that one bookie can fail.
+	Bookies int
+	// Config are settings of standalone.conf, or of a cluster's broker.conf and bookkeeper.conf,
+	// on top of the test's own; a
 	// setting with an empty value is left out.
 	Config map[string]string
 	// Security is what the broker asks of clients. The zero value asks for nothing.
@@ -32,12 +39,13 @@ type PulsarSpec struct {
 	DataLimit int64
 }
 
-// Pulsar is a running standalone Pulsar. Its methods take a topic's whole name,
+// Pulsar is a running Pulsar, standalone or a cluster. Its methods take a topic's whole name,
 // "persistent://public/default/orders", or a short one, "orders", as clients do.
 type Pulsar struct {
 	*Broker
 
 	version  string
+	topology pulsar.Topology
 	security *pulsar.Security
 	// wire is where single commands are found on the link.
 	wire *framing.Rules
@@ -46,31 +54,37 @@ type Pulsar struct {
 // Version returns the version that the broker was started with first.
 func (p *Pulsar) Version() string { return p.version }
 
-// ServiceURL returns where clients connect: the link in front of the broker. It
-// stays the same over restarts.
+// ServiceURL returns where clients connect: the links in front of the brokers, separated by
+// commas. It stays the same over restarts.
 func (p *Pulsar) ServiceURL() string {
 	scheme := "pulsar://"
 	if p.security.TLS {
 		scheme = "pulsar+ssl://"
 	}
-	return scheme + p.link()
+	return scheme + strings.Join(p.addresses(), ",")
 }
 
-func (p *Pulsar) link() string { return p.links[pulsar.NodeName+"/"+pulsar.BinaryPort].Address() }
+func (p *Pulsar) addresses() (all []string) {
+	for id := 1; id <= max(1, p.topology.Brokers); id++ {
+		all = append(all, p.links[p.topology.BrokerName(id)+"/"+pulsar.BinaryPort].Address())
+	}
+	return all
+}
+
+func (p *Pulsar) probes() pulsar.Cluster {
+	return pulsar.Cluster{View: view{p.Broker}, Topology: p.topology, Security: p.security}
+}
 
 // adminLimit bounds one administrative call.
 const adminLimit = 20 * time.Second
 
-// Admin calls the broker's admin interface, past the link. body and answer may be nil;
-// both are JSON. An answer that is not 2xx is an error with the broker's words.
-func (p *Pulsar) Admin(ctx context.Context, method, path string, body, answer any) error {
+// Admin calls the broker's admin interface, past the link. body and response may be nil;
+// both are JSON. A status other than 2xx is an error with the broker's message. In a cluster,
+// the call goes to a running broker and follows its redirects.
+func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
 	defer cancel()
-	address, err := p.nodes[0].Address(pulsar.HTTPPort)
-	if err != nil {
-		return err
-	}
-	return pulsar.Admin(ctx, address, p.security.OwnToken(), method, path, body, answer)
+	return p.probes().Admin(ctx, method, path, body, response)
 }
 
 // PulsarQuota is a backlog quota of a namespace. A limit that is zero does not hold.
@@ -205,18 +219,25 @@ func (p *Pulsar) opened(ctx context.Context, topic string) (string, error) {
 
 // verifyChange returns an error unless the broker runs with the changed version and settings.
 func (p *Pulsar) verifyChange(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {
-	if c.Version != "" {
-		log := b.nodes[0].LogFile()
-		if err := loggedVersion(log, logs[log], pulsar.LoggedVersion, c.Version); err != nil {
+	for _, n := range b.nodes {
+		if !strings.HasPrefix(n.Name(), pulsar.NodeName) {
+			continue // bookies and ZooKeeper report neither
+		}
+		if c.Version != "" {
+			if err := loggedVersion(n.LogFile(), logs[n.LogFile()], pulsar.LoggedVersion, c.Version); err != nil {
+				return err
+			}
+		}
+		if len(c.Config) == 0 {
+			continue
+		}
+		var got map[string]string
+		if err := p.probes().AdminAt(ctx, n.Name(), http.MethodGet, "/admin/v2/brokers/configuration/runtime", nil, &got); err != nil {
+			return err
+		}
+		if err := configured(c.Config, got); err != nil {
 			return err
 		}
 	}
-	if len(c.Config) == 0 {
-		return nil
-	}
-	var got map[string]string
-	if err := p.Admin(ctx, http.MethodGet, "/admin/v2/brokers/configuration/runtime", nil, &got); err != nil {
-		return err
-	}
-	return configured(c.Config, got)
+	return nil
 }

@@ -14,7 +14,7 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 		e := New(t, Case{Name: "testenv/pulsar-security", Claim: "the broker takes new secrets"})
 		p := e.StartPulsar(spec)
 		admits := func(token string) Probe {
-			return func(ctx context.Context) error { return handshakeAt(ctx, p.link(), p.security.Login(token)) }
+			return func(ctx context.Context) error { return p.probes().AtEachBroker(ctx, p.security.Login(token)) }
 		}
 		first := p.Token(time.Hour)
 		require.NoError(t, admits(first)(t.Context()))

@@ -3,23 +3,20 @@ package testenv
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"net"
-	"net/http"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
 )
 
-// StartPulsar starts a Pulsar of this Env's own, or takes over the one of an earlier test
-// (Case.Shares), and returns once a health
-// check of the broker, which sends and receives a message in it, and a
-// handshake at the advertised address have succeeded. If it does not start,
-// the test ends with the verdict environment and the broker's last log lines.
+// StartPulsar starts a Pulsar, or reuses that of another test (Case.Shares, Case.Concurrent), and returns
+// once it is ready: standalone has passed its health check, all nodes of a cluster have registered, and
+// each broker responds to a handshake. If the spec cannot work or the broker does not start, the test ends
+// with the verdict environment and the reason.
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
 	spec.Version, spec.Image = e.pick("pulsar", spec.Version, spec.Image, e.settings.Pulsar)
@@ -42,7 +39,10 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 	if p.security == nil {
 		p.security = pulsar.NewSecurity(spec.Security.TLS, spec.Security.Tokens)
 	}
-	nodes, err := limited(pulsar.Nodes(bill, p.security, spec.Config), spec.DataLimit, spec.Config,
+	if p.topology, err = pulsar.NewTopology(spec.Brokers, spec.Bookies, spec.Config); err != nil {
+		return plan{}, err
+	}
+	nodes, err := limited(p.topology.Nodes(bill, p.security, spec.Config), spec.DataLimit, spec.Config,
 		"journalDirectory", "journalDirectories", "ledgerDirectories", "indexDirectories", "metadataStoreUrl")
 	if err != nil {
 		return plan{}, err
@@ -57,7 +57,13 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 		spec:       spec,
 		secrets:    p.security,
 		attach:     func(b *Broker) { p.Broker, p.security = b, b.secrets.(*pulsar.Security) },
-		ready:      p.answers,
+		ready: func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
+			defer cancel()
+			return p.probes().Ready(ctx)
+		},
+		warm:   func(ctx context.Context) error { return p.probes().Initialize(ctx, pulsar.ClusterName(spec.Config)) },
+		before: func(node string) Probe { return p.probes().Before(node) },
 		with: func(c Change) (plan, error) {
 			next := spec
 			next.Config = c.on(spec.Config)
@@ -67,18 +73,14 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			return p.plan(next)
 		},
 		verifyChange: p.verifyChange,
-		handshakes:   map[string]handshake{pulsar.BinaryPort: func(conn net.Conn) error { return p.security.Handshake(conn) }},
+		handshakes: map[string]handshake{
+			pulsar.StoragePort: pulsar.BookieHandshake,
+			pulsar.ZooKeeper:   zookeeper.Handshake,
+			pulsar.BinaryPort:  func(conn net.Conn) error { return p.security.Handshake(conn) },
+		},
 		inspect: func(_ string, l *link.Link) {
 			l.Inspect(rewrite.Responses(p.wire.Inspect, rewrite.Pulsar(p.routes())))
 			l.Settles(p.security.Settled)
 		},
 	}, nil
-}
-
-// answers is the readiness probe.
-func (p *Pulsar) answers(ctx context.Context) error {
-	if err := p.Admin(ctx, http.MethodGet, "/admin/v2/brokers/health", nil, nil); err != nil {
-		return fmt.Errorf("check the broker's health: %w", err)
-	}
-	return errors.Join(p.handshakes(ctx)...)
 }

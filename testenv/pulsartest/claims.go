@@ -15,8 +15,8 @@ type claim struct {
 	claims.Claim
 	setup
 	engine conformance.Claim
-	// brokers is zero for standalone.
-	brokers int
+	// clustered says that it needs a cluster.
+	clustered bool
 }
 
 const (
@@ -90,7 +90,7 @@ var all = slices.Concat([]claim{{
 	},
 	setup:  setup{deduplicates: true},
 	engine: running(conformance.Either, conformance.Inject((*driver).loseReceipts), conformance.Last(2*time.Second), conformance.Heal, resume(patience)),
-}}, sharedClaims())
+}}, sharedClaims(), clusterClaims)
 
 // sharedClaims returns the claims that all brokers have.
 func sharedClaims() (shared []claim) {
@@ -140,8 +140,14 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 		env.Unsupported("the client has no reader")
 	case c.Name == "members-change" && !client.Shared:
 		env.Unsupported("the subscription admits one consumer only (Client.Shared)")
+	case c.clustered && !client.Cluster && !env.Full() && len(client.Claims) == 0:
+		env.Unsupported("claims about a cluster run with Client.Cluster, or in the profile full")
 	}
-	d := newDriver(t, env, env.StartPulsar(client.spec()), client, c.setup)
+	spec := client.spec()
+	if c.clustered {
+		spec.Brokers = clusterSize
+	}
+	d := newDriver(t, env, env.StartPulsar(spec), client, c.setup)
 	bound := d.bind(c.engine.Uses)
 	bound.KnownBad = client.KnownBad[c.Name]
 	c.engine.Test(t, env, d, bound)

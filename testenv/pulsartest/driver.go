@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,6 +49,8 @@ type driver struct {
 	client                         Client
 	reference                      *reference.Client
 	namespace, topic, subscription string
+	// hung is the address of a frozen broker, for which the reference client need not wait.
+	hung atomic.Value
 }
 
 // newDriver creates a namespace that retains acknowledged messages.
@@ -57,9 +60,15 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 	d := &driver{
 		setup: s, t: t, env: env, broker: broker, client: c, namespace: "public/" + env.UniqueName("pulsartest"), subscription: cmp.Or(c.Subscription, "billing"),
 		reference: &reference.Client{
-			Brokers: strings.Split(hosts, ","), Resolve: broker.Bypass,
+			Brokers:     strings.Split(hosts, ","),
 			Credentials: func() (*tls.Config, string) { return broker.TLSConfig(), broker.Token(tokenLife) },
 		},
+	}
+	d.reference.Resolve = func(address string) (string, error) {
+		if d.hung.Load() == address {
+			return "", fmt.Errorf("%s is frozen", address)
+		}
+		return broker.Bypass(address)
 	}
 	d.topic = "persistent://" + d.namespace + "/orders"
 	env.CloseAtEnd("the reference client", d.reference.Disconnect)

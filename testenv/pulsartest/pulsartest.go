@@ -67,6 +67,9 @@ type Client struct {
 	// Repeats allows a message to be stored twice although the broker deduplicates, as happens when a
 	// wrapper sends it again after an error.
 	Repeats bool
+	// Cluster adds the claims that need a cluster of two brokers, such as "owner-killed". They are also run
+	// in the profile full, and if Claims names them.
+	Cluster bool
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool
 	// Key returns the message key of a value, for a consumer that keeps order only per key, such as a
@@ -93,7 +96,7 @@ type Send = func(ctx context.Context, values ...string) error
 
 // Cluster is where a client connects.
 type Cluster struct {
-	// URL is the service URL: "pulsar://127.0.0.1:40001".
+	// URL is the service URL: "pulsar://127.0.0.1:40001". That of a cluster has several hosts, separated by commas.
 	URL string
 	// Version is that of the broker: "3.0.2".
 	Version string

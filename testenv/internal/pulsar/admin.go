@@ -7,17 +7,28 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 )
 
-// client keeps no connection open between requests.
-var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+// client keeps no connection open between requests, and leaves redirects to [Cluster.Admin].
+var client = &http.Client{
+	Transport:     &http.Transport{DisableKeepAlives: true},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
 
-// AdminError is a call of the admin interface that the broker has refused.
+// plainText receives a response that is not JSON.
+type plainText string
+
+// AdminError is a call of the admin interface that the broker has rejected.
 type AdminError struct {
 	Call, Status string
 	// Message is the broker's.
 	Message string
+
+	code int
+	// location is the target of a redirect.
+	location *url.URL
 }
 
 func (e *AdminError) Error() string { return e.Call + ": " + e.Status + ": " + e.Message }
@@ -49,7 +60,12 @@ func Admin(ctx context.Context, address, token, method, path string, body, respo
 		return fmt.Errorf("read the response to %s %s: %w", method, path, err)
 	}
 	if got.StatusCode/100 != 2 {
-		return &AdminError{Call: method + " " + path, Status: got.Status, Message: strings.TrimSpace(string(text))}
+		location, _ := got.Location() // nil without one
+		return &AdminError{Call: method + " " + path, Status: got.Status, Message: strings.TrimSpace(string(text)), code: got.StatusCode, location: location}
+	}
+	if plain, ok := response.(*plainText); ok {
+		*plain = plainText(text)
+		return nil
 	}
 	if response == nil {
 		return nil

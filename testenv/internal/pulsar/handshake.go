@@ -8,22 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 
-	"google.golang.org/protobuf/encoding/protowire"
-)
-
-// Numbers of PulsarApi.proto: types of commands, and the fields of CONNECT.
-const (
-	connect   = 2
-	connected = 3
-	failed    = 14
-	ping      = 18
-
-	clientVersion   = 1
-	authData        = 3
-	protocolVersion = 4
-	authMethodName  = 5
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
 // ErrLogin is the reason of a handshake that the broker has refused.
@@ -72,40 +60,31 @@ func (s *Security) secure(conn net.Conn) (*tls.Conn, error) {
 
 // login sends CONNECT, as a client does, and waits for CONNECTED.
 func login(conn net.Conn, token string) error {
-	if _, err := conn.Write(connectFrame(token)); err != nil {
+	if _, err := conn.Write(wire.NewConnect(token).Frame()); err != nil {
 		return fmt.Errorf("send CONNECT: %w", err)
 	}
-	head := make([]byte, 10) // two lengths, then field 1 of the command: its type
-	if _, err := io.ReadFull(conn, head); err != nil {
-		return fmt.Errorf("await the response to CONNECT: %w", err)
-	}
+	response, err := wire.Read(conn)
 	switch {
-	case head[8] == 0x08 && head[9] == connected:
+	case err != nil:
+		return fmt.Errorf("await the response to CONNECT: %w", err)
+	case response.Type == wire.Connected:
 		return nil
-	case head[8] == 0x08 && head[9] == failed:
+	case response.Type == wire.Error:
 		return ErrLogin
 	}
 	return errors.New("the response to CONNECT is not CONNECTED")
 }
 
-// connectFrame returns a CONNECT command.
-func connectFrame(token string) []byte {
-	content := protowire.AppendString(protowire.AppendTag(nil, clientVersion, protowire.BytesType), "brokerfault")
-	if token != "" {
-		content = protowire.AppendString(protowire.AppendTag(content, authData, protowire.BytesType), token)
+// BookieHandshake asks a bookie for an entry that does not exist, in version 2 of its protocol.
+func BookieHandshake(conn net.Conn) error {
+	const size, version, readEntry = 20, 2, 2
+	request := binary.BigEndian.AppendUint64([]byte{0, 0, 0, size, version, readEntry, 0, 0}, math.MaxInt32) // the ledger
+	if _, err := conn.Write(binary.BigEndian.AppendUint64(request, 0)); err != nil {
+		return fmt.Errorf("send a read request: %w", err)
 	}
-	content = protowire.AppendVarint(protowire.AppendTag(content, protocolVersion, protowire.VarintType), 12)
-	if token != "" {
-		content = protowire.AppendString(protowire.AppendTag(content, authMethodName, protowire.BytesType), "token")
+	// The response repeats the request, with an error code.
+	if _, err := io.ReadFull(conn, make([]byte, 4+size+4)); err != nil {
+		return fmt.Errorf("await the response to a read request: %w", err)
 	}
-	return commandFrame(connect, content)
-}
-
-// commandFrame returns a command: two lengths, then its type in field 1 and its content in the field of
-// that number.
-func commandFrame(number protowire.Number, content []byte) []byte {
-	command := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), uint64(number))
-	command = protowire.AppendBytes(protowire.AppendTag(command, number, protowire.BytesType), content)
-	frame := binary.BigEndian.AppendUint32(nil, uint32(len(command)+4))
-	return append(binary.BigEndian.AppendUint32(frame, uint32(len(command))), command...)
+	return nil
 }

@@ -1,4 +1,4 @@
-// Package pulsar has everything that is specific to Pulsar: its node and settings, the jars of a
+// Package pulsar has everything that is specific to Pulsar: its nodes and settings, the jars of a
 // version, and the handshake of its binary protocol.
 package pulsar
 
@@ -7,37 +7,39 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 )
 
-// Names of Pulsar's only node and of its ports.
+// Names of standalone's only node and of the ports.
 const (
 	NodeName   = "pulsar"
 	BinaryPort = "binary"
 	HTTPPort   = "http"
 	// plainPort is for the broker itself where clients need TLS.
-	plainPort  = "plain"
-	bookiePort = "bookie"
+	plainPort = "plain"
+	// bookiePort is standalone's, which only its broker reaches. StoragePort is a separate bookie's.
+	bookiePort  = "bookie"
+	StoragePort = "storage"
 
 	// dataDir is the directory of the bookie and of the metadata, below the node's own.
 	dataDir = "data"
 )
 
-// Nodes returns a standalone Pulsar: broker, bookie and metadata store in one JVM. It answers
+// Nodes returns a standalone Pulsar: broker, bookie and metadata store in one JVM. It responds to
 // binary lookups with "connect through the service URL", so a client whose service URL is the
 // link stays on the link, whatever the broker advertises. The broker advertises the link all the
 // same, for HTTP lookups.
 func Nodes(bill dist.Bill, security *Security, config map[string]string) []broker.Node {
-	ports := []broker.Port{
-		{Name: BinaryPort, Inside: 6650, Client: true},
-		{Name: HTTPPort, Inside: 8080},
-		{Name: bookiePort, Inside: 3181},
-	}
-	if security.TLS {
-		ports = append(ports, broker.Port{Name: plainPort, Inside: 6652})
-	}
 	return []broker.Node{{
 		Name:   NodeName,
 		Bill:   bill,
-		Ports:  ports,
+		Ports:  append(brokerPorts(security), broker.Port{Name: bookiePort, Inside: 3181}),
 		Launch: func(at broker.Site) broker.Launch { return launch(at, security, config) },
 		Data:   dataDir,
 	}}
+}
+
+func brokerPorts(security *Security) []broker.Port {
+	ports := []broker.Port{{Name: BinaryPort, Inside: 6650, Client: true}, {Name: HTTPPort, Inside: 8080}}
+	if security.TLS {
+		ports = append(ports, broker.Port{Name: plainPort, Inside: 6652})
+	}
+	return ports
 }

@@ -1,7 +1,6 @@
 package pulsar
 
 import (
-	"cmp"
 	"maps"
 	"net"
 	"path"
@@ -16,10 +15,14 @@ const ioThreads = 2
 
 func launch(at broker.Site, security *Security, config map[string]string) broker.Launch {
 	data := path.Join(at.Home, dataDir)
-	settings := defaults(at)
+	settings := brokerDefaults(at)
+	maps.Copy(settings, bookieDefaults())
+	// The bookie listens on the loopback interface only, and on the configured port: without
+	// these settings it takes any free port, and needs the same port at its next start.
+	settings["listeningInterface"], settings["allowEphemeralPorts"] = loopback(at.Bind), "true"
 	secrets, files := security.settings(at)
 	maps.Copy(settings, secrets)
-	cluster := cmp.Or(config["clusterName"], settings["clusterName"])
+	cluster := ClusterName(config)
 	maps.Copy(files, map[string]string{
 		"standalone.conf": broker.Properties(settings, config),
 		"bookkeeper.conf": broker.Properties(map[string]string{"metadataServiceUri": "metadata-store:rocksdb://" + path.Join(data, "metadata")}, nil),
@@ -93,33 +96,21 @@ func nameOfLoopback(all []net.Interface) string {
 	return "lo"
 }
 
-// defaults returns settings for tests: one copy of everything, small caches, and short intervals,
+// brokerDefaults returns settings for tests: one copy of everything, small caches, and short intervals,
 // so that changes take effect quickly.
-func defaults(at broker.Site) map[string]string {
+func brokerDefaults(at broker.Site) map[string]string {
 	return map[string]string{
-		"clusterName":       "standalone",
-		"bindAddress":       at.Bind,
-		"advertisedAddress": "127.0.0.1",
-		"brokerServicePort": strconv.Itoa(at.Port(BinaryPort)),
-		"webServicePort":    strconv.Itoa(at.Port(HTTPPort)),
-		// The bookie listens on the loopback interface only, and on the configured port: without
-		// these settings it takes any free port, and needs the same port at its next start.
-		"allowLoopback":                     "true",
-		"listeningInterface":                loopback(at.Bind),
-		"allowEphemeralPorts":               "true",
-		"httpServerEnabled":                 "false",
+		"clusterName":                       ClusterName(nil),
+		"bindAddress":                       at.Bind,
+		"advertisedAddress":                 "127.0.0.1",
+		"brokerServicePort":                 strconv.Itoa(at.Port(BinaryPort)),
+		"webServicePort":                    strconv.Itoa(at.Port(HTTPPort)),
 		"zookeeperServers":                  "",
 		"configurationMetadataStoreUrl":     "",
 		"managedLedgerDefaultEnsembleSize":  "1",
 		"managedLedgerDefaultWriteQuorum":   "1",
 		"managedLedgerDefaultAckQuorum":     "1",
 		"managedLedgerCacheSizeMB":          "32",
-		"dbStorage_writeCacheMaxSizeMb":     "16",
-		"dbStorage_readAheadCacheMaxSizeMb": "8",
-		"dbStorage_rocksDB_blockCacheSize":  "8388608",
-		"journalMaxSizeMB":                  "64",
-		"journalPreAllocSizeMB":             "4",
-		"journalSyncData":                   "false",
 		"numIOThreads":                      strconv.Itoa(ioThreads),
 		"numHttpServerThreads":              "8",
 		"numOrderedExecutorThreads":         "2",
@@ -132,6 +123,19 @@ func defaults(at broker.Site) map[string]string {
 		"brokerDeleteInactiveTopicsEnabled": "false",
 		"allowAutoTopicCreation":            "true",
 		"brokerShutdownTimeoutMs":           "2000",
+	}
+}
+
+func bookieDefaults() map[string]string {
+	return map[string]string{
+		"allowLoopback":                     "true",
+		"httpServerEnabled":                 "false",
+		"dbStorage_writeCacheMaxSizeMb":     "16",
+		"dbStorage_readAheadCacheMaxSizeMb": "8",
+		"dbStorage_rocksDB_blockCacheSize":  "8388608",
+		"journalMaxSizeMB":                  "64",
+		"journalPreAllocSizeMB":             "4",
+		"journalSyncData":                   "false",
 		"diskUsageThreshold":                "0.99",
 		"diskUsageWarnThreshold":            "0.98",
 		"diskUsageLwmThreshold":             "0.97",

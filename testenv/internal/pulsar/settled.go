@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
 // settleLimit is how long a broker that does not answer is waited for.
@@ -32,7 +33,7 @@ func (s *Security) Settled(ctx context.Context, address string) {
 			if s.Handshake(conn) != nil || s.TLS { // which begins with a round trip of its own
 				return
 			}
-			if _, err := conn.Write(commandFrame(ping, nil)); err == nil {
+			if _, err := conn.Write(wire.Command{Type: wire.Ping}.Frame()); err == nil {
 				_, _ = io.ReadFull(conn, make([]byte, 4))
 			}
 		})

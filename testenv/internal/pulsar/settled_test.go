@@ -1,7 +1,6 @@
 package pulsar
 
 import (
-	"io"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -10,20 +9,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
 // threads stands for a broker that responds to CONNECT at once, and to PING when it may.
 func threads(t *testing.T, may <-chan struct{}, pings *atomic.Int64) string {
 	t.Helper()
 	return linktest.Serve(t, func(conn *net.TCPConn) {
-		_, _ = io.ReadFull(conn, make([]byte, len(connectFrame(""))))
-		_, _ = conn.Write([]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, connected})
-		if _, err := io.ReadFull(conn, make([]byte, len(commandFrame(ping, nil)))); err != nil {
+		_, _ = wire.Read(conn)
+		_, _ = conn.Write([]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, wire.Connected})
+		if _, err := wire.Read(conn); err != nil {
 			return
 		}
 		pings.Add(1)
 		<-may
-		_, _ = conn.Write([]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, ping + 1})
+		_, _ = conn.Write([]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, wire.Pong})
 	})
 }
 

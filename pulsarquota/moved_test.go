@@ -1,0 +1,36 @@
+package pulsarquota
+
+import (
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+var selfHealMoved = testenv.Case{
+	Name:   "pulsarquota/self-heal-moved",
+	Claim:  "on a cluster, the same producer sends again after its blocked topic has moved to another broker and the backlog is cleared",
+	Issue:  selfHeal.Issue,
+	Client: underTest,
+	KnownBad: []testenv.Combination{{
+		Client: "v0.18.0", Versions: quotaBug, Check: "producer/resumes", Symptom: testenv.Stall,
+		Evidence: "the producer stops reconnecting at the first rejection, and never reaches the new owner; a fresh producer sends",
+	}},
+	KnownGood: []testenv.Combination{{Client: "v0.21.0"}},
+}
+
+func TestBlockedProducerFollowsItsTopicToAnotherBroker(t *testing.T) {
+	t.Parallel()
+	env := testenv.New(t, selfHealMoved)
+	s := sceneOn(t, env, "producer_exception", testenv.PulsarSpec{Brokers: 2, Config: config(env)})
+	producer := s.newProducer(t, producerOptions(s.topic))
+	env.CountLogLines("client", countsOfIncident)
+
+	env.Within("the producer sends before the fault", 10*time.Second, testenv.InARow(2, sends(producer)))
+	quota := env.Inject(s.fillBacklog(sends(producer)))
+	env.Inject(s.broker.MoveTopic(s.topic))
+	quota.Last(env.ByProfile(3*time.Second, 60*time.Second))
+	quota.Heal()
+	env.Named("producer/resumes").Recovers("the same producer sends again", env.ByProfile(30*time.Second, 90*time.Second), sends(producer))
+	s.goesOnSending(producer)
+}

@@ -1,0 +1,130 @@
+package pulsar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
+)
+
+// Cluster is a running Pulsar, which may be standalone.
+type Cluster struct {
+	broker.View
+	Topology
+	Security *Security
+}
+
+// running returns the IDs of the brokers that are up. If none is, it returns the first, so that a request fails as it would.
+func (c Cluster) running() []int {
+	if ids := broker.Running(c, c.Brokers, c.BrokerName); len(ids) > 0 {
+		return ids
+	}
+	return []int{1}
+}
+
+// AtEachBroker makes a handshake with each running broker, and returns the first error.
+func (c Cluster) AtEachBroker(ctx context.Context, shake func(net.Conn) error) error {
+	for _, id := range c.running() {
+		if err := c.Handshake(ctx, c.BrokerName(id), BinaryPort, shake); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Ready returns an error unless all nodes that are up serve requests.
+func (c Cluster) Ready(ctx context.Context) error {
+	if c.Standalone() {
+		if err := c.Admin(ctx, http.MethodGet, "/admin/v2/brokers/health", nil, nil); err != nil {
+			return fmt.Errorf("check the broker's health: %w", err)
+		}
+		return c.AtEachBroker(ctx, c.Security.Handshake)
+	}
+	// The health check of a cluster's broker would go through its link, which may have a fault.
+	registered, err := c.registry(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range broker.Running(c, c.Bookies, BookieName) {
+		if !c.isIn(registered, BookieName(id), StoragePort) {
+			return fmt.Errorf("%s is not registered", BookieName(id))
+		}
+		if err := c.Handshake(ctx, BookieName(id), StoragePort, BookieHandshake); err != nil {
+			return err
+		}
+	}
+	for _, id := range broker.Running(c, c.Brokers, c.BrokerName) {
+		name := c.BrokerName(id)
+		if !c.isIn(registered, name, HTTPPort) || !registered.hasLeader() {
+			return fmt.Errorf("%s is not registered, or has no leader", name)
+		}
+		if err := errors.Join(c.AdminAt(ctx, name, http.MethodGet, "/admin/v2/brokers/ready", nil, nil), c.Handshake(ctx, name, BinaryPort, c.Security.Handshake)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (c Cluster) registry(ctx context.Context) (registry, error) {
+	address, err := c.Direct(ZooKeeper, ZooKeeper)
+	if err != nil {
+		return nil, err
+	}
+	return zookeeper.Ephemerals(ctx, address)
+}
+
+func (c Cluster) isIn(r registry, node, port string) bool {
+	address, _ := c.Direct(node, port) // a stopped container has none, and is found by its name
+	return r.has(node, address)
+}
+
+// Before returns what must succeed before a node starts, or nil. A broker exits if it finds the
+// registration of its killed predecessor.
+func (c Cluster) Before(node string) func(context.Context) error {
+	if c.Standalone() || node == ZooKeeper {
+		return nil
+	}
+	return func(ctx context.Context) error {
+		registered, err := c.registry(ctx)
+		switch {
+		case err != nil:
+			return err
+		case c.isIn(registered, node, HTTPPort), c.isIn(registered, node, StoragePort):
+			return fmt.Errorf("the previous session of %s has not expired", node)
+		case strings.HasPrefix(node, NodeName):
+			return nil
+		}
+		address, err := c.Direct(ZooKeeper, ZooKeeper)
+		if err != nil {
+			return err
+		}
+		return format(ctx, address)
+	}
+}
+
+// Initialize creates the namespace public/default, which standalone has from its setup.
+func (c Cluster) Initialize(ctx context.Context, name string) error {
+	if c.Standalone() {
+		return nil
+	}
+	for _, resource := range []struct {
+		path string
+		body any
+	}{
+		// Only other clusters would use these addresses.
+		{"clusters/" + name, map[string]string{"serviceUrl": "http://127.0.0.1:8080", "brokerServiceUrl": "pulsar://127.0.0.1:6650"}},
+		{"tenants/public", map[string][]string{"allowedClusters": {name}}},
+		{"namespaces/public/default", nil},
+	} {
+		err := c.Admin(ctx, http.MethodPut, "/admin/v2/"+resource.path, resource.body, nil)
+		if rejected, ok := errors.AsType[*AdminError](err); err != nil && (!ok || rejected.code != http.StatusConflict) {
+			return err
+		}
+	}
+	return nil
+}

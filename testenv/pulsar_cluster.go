@@ -1,0 +1,57 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+)
+
+// Node returns one broker, with faults that hit it alone. IDs count from 1.
+func (p *Pulsar) Node(id int) *Broker { return p.part(p.topology.BrokerName(id)) }
+
+// Bookie returns one storage node of a cluster, for faults of its process and its disk. IDs count from 1.
+// While a cluster's only bookie is down, the brokers accept connections but store nothing.
+func (p *Pulsar) Bookie(id int) *Broker { return p.part(pulsar.BookieName(id)) }
+
+// MetadataStore returns the ZooKeeper of a cluster, for faults of its process.
+func (p *Pulsar) MetadataStore() *Broker { return p.part(pulsar.ZooKeeper) }
+
+// Owner returns the ID of the broker that serves a topic without partitions, or one partition. A topic
+// without an owner gets one. It is an error if the owner is down and has not yet lost the topic.
+func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
+	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
+	defer cancel()
+	return p.probes().Owner(ctx, lookupPath(topic))
+}
+
+func lookupPath(topic string) string { return strings.TrimPrefix(topicPath(topic), "/admin/v2/") }
+
+// MoveTopic is a one-shot fault: a topic without partitions, or one partition, moves to another broker, as
+// in load balancing. The other topics of its namespace bundle move too. It takes effect once a lookup
+// returns the new owner.
+func (p *Pulsar) MoveTopic(topic string) Fault {
+	var from int
+	return Fault{
+		Name: topic + " moves to another broker",
+		Apply: func(ctx context.Context) (err error) {
+			if p.topology.Brokers < 2 {
+				return errors.New("a topic can move only with PulsarSpec.Brokers of 2 or more")
+			}
+			if from, err = p.Owner(ctx, topic); err != nil {
+				return err
+			}
+			return p.probes().Transfer(ctx, lookupPath(topic), from)
+		},
+		Bites: func(ctx context.Context) error {
+			if now, err := p.Owner(ctx, topic); err != nil || now != from {
+				return err
+			}
+			return errors.Join(fmt.Errorf("broker %d owns it again", from), p.probes().Transfer(ctx, lookupPath(topic), from))
+		},
+		BitesWithin: time.Minute,
+	}
+}

@@ -1,0 +1,106 @@
+package pulsartest
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+)
+
+const (
+	clusterSize = 2
+	// failoverPatience has room for a session to expire, and for the back-off that has grown meanwhile.
+	failoverPatience = 75 * time.Second
+)
+
+var clusterClaims = []claim{{
+	Claim:     claims.Claim{Name: "topic-moves", Concurrent: true, Text: "when a partition moves to another broker and back under load, " + afterwards},
+	clustered: true, setup: setup{partitions: 3},
+	engine: running(conformance.Either, conformance.Repeat(2, conformance.Rush, conformance.Inject((*driver).move), conformance.Heal, resume(patience))),
+}, {
+	Claim: claims.Claim{
+		Name: "quota-topic-moves", Concurrent: true, Issue: quotaIssue,
+		Text: "after a topic has moved to another broker while a backlog quota blocked its producer, " + afterwards,
+	},
+	clustered: true,
+	engine:    running(conformance.Either, exceedQuota("producer_exception"), conformance.Inject((*driver).move), conformance.Last(time.Second), conformance.Heal, resume(patience)),
+}, {
+	Claim:     claims.Claim{Name: "rolling-restart", Text: "the same producer and the same consumer resume after each step of a rolling restart"},
+	clustered: true, setup: setup{partitions: 3},
+	engine: running(conformance.Either, conformance.With((*driver).roll)),
+}, {
+	Claim: claims.Claim{
+		Name: "storage-fails", Issue: "https://github.com/apache/pulsar-client-go/issues/810",
+		Text: "while the bookie is down, nothing is acknowledged and the producer backs off; the same producer and consumer resume when it returns",
+	},
+	clustered: true,
+	engine:    running(conformance.Either, conformance.With((*driver).failStorage), conformance.Heal, resume(failoverPatience)),
+}, {
+	Claim:     claims.Claim{Name: "owner-killed", Text: "when a topic's broker is killed and stays down, the same producer and the same consumer resume on the other"},
+	clustered: true, setup: setup{partitions: 3},
+	engine: running(conformance.Either, conformance.With((*driver).killOwner)),
+}, {
+	Claim:     claims.Claim{Name: "owner-hangs", Text: "when a topic's broker hangs, the same producer and the same consumer resume on the other within 120 s"},
+	clustered: true, setup: setup{partitions: 3},
+	engine: running(conformance.Either, conformance.With((*driver).freezeOwner)),
+}}
+
+func (d *driver) move() testenv.Fault { return d.broker.MoveTopic(d.partition(0)) }
+
+func (d *driver) owner(r *conformance.Run) (id int) {
+	r.Within("reference/works", "the reference client finds the topic's broker", patience, func(ctx context.Context) (err error) {
+		id, err = d.broker.Owner(ctx, d.partition(0))
+		return err
+	})
+	return id
+}
+
+func (d *driver) roll(r *conformance.Run) {
+	for id := 1; id <= clusterSize; id++ {
+		r.Inject(d.broker.Node(id).Restart())
+		r.Do(conformance.Heal, resume(failoverPatience))
+	}
+}
+
+// killOwner injects its fault past the engine, which would restart the broker for the final checks.
+func (d *driver) killOwner(r *conformance.Run) {
+	d.env.Inject(d.broker.Node(d.owner(r)).Kill().Lasting())
+	r.Do(resume(failoverPatience))
+}
+
+// freezeOwner kills the broker in the end, as a liveness probe does. One that wakes up after its session has
+// expired still claims its topics, which would test the broker and not the client.
+func (d *driver) freezeOwner(r *conformance.Run) {
+	id := d.owner(r)
+	d.hung.Store(d.reference.Brokers[id-1])
+	d.reference.Disconnect()
+	d.env.Inject(d.broker.Node(id).Pause().Lasting())
+	r.Do(resume(keepAlivePatience))
+	d.env.Inject(d.broker.Node(id).Kill().Lasting())
+}
+
+// failStorage has a tighter limit on retries than the engine. The broker accepts each reconnect and then
+// fails the write, so a producer that resets its back-off on a reconnect never slows down.
+func (d *driver) failStorage(r *conformance.Run) {
+	const (
+		lasts = 10 * time.Second
+		// A pause that doubles from 100 ms allows seven.
+		limit = 30
+	)
+	r.Inject(d.broker.Bookie(1).Kill())
+	before := d.sent("PRODUCER")
+	r.Do(conformance.NoAcks(lasts))
+	reconnects := d.sent("PRODUCER") - before
+	d.env.RecordCount("reconnects", reconnects)
+	d.whileUnwritable(r, func(r *conformance.Run) {
+		r.Expect("retries/back-off", "the producer backs off while its writes fail", time.Second, func(context.Context) error {
+			if reconnects > limit {
+				return testenv.Permanent(testenv.WithSymptom(testenv.Violation, fmt.Errorf("%d reconnects in %v; the limit is %d", reconnects, lasts, limit)))
+			}
+			return nil
+		})
+	})
+}
