@@ -105,6 +105,10 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 	return int(p.wire.Seen(m.Type, m.Direction))
 }
 
+// Topics returns the sorted full names of the topics that clients have named in a type of command:
+// "PARTITIONED_METADATA", "LOOKUP", "PRODUCER" or "SUBSCRIBE". For other types, and with TLS, there are none.
+func (p *Pulsar) Topics(command string) []string { return p.topics.Of(command) }
+
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
 	return frameFault{
 		name:   frameName(c, c.Nth, become),

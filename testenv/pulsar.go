@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
 // PulsarSpec says which Pulsar to start. Its zero value is a standalone broker
@@ -48,7 +49,8 @@ type Pulsar struct {
 	topology pulsar.Topology
 	security *pulsar.Security
 	// wire is where single commands are found on the link.
-	wire *framing.Rules
+	wire   *framing.Rules
+	topics *frames.Topics
 }
 
 // Version returns the version that the broker was started with first.

@@ -20,7 +20,8 @@ import (
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
 	spec.Version, spec.Image = e.pick("pulsar", spec.Version, spec.Image, e.settings.Pulsar)
-	p := &Pulsar{wire: frames.New()}
+	p := &Pulsar{wire: frames.New(), topics: new(frames.Topics)}
+	p.topics.Watch(p.wire)
 	plan, err := p.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)

@@ -74,6 +74,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	}
 	if c.Consume != nil || uses == conformance.HandlerErrors || d.reads {
 		bound.Consume = func(ctx context.Context, handle func(string) error) error {
+			d.consuming.Store(true)
 			accept := func(value string) { _ = handle(value) }
 			switch {
 			case d.reads:

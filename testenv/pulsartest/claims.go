@@ -82,7 +82,7 @@ var all = slices.Concat([]claim{{
 		Name: "closed-while-reconnecting", Concurrent: true, Issue: "https://github.com/milvus-io/milvus/issues/53492",
 		Text: "a producer that is closed while it reconnects leaves nothing behind on the broker, at whatever point of the reconnect",
 	},
-	engine: running(conformance.Producer, conformance.StopProducer, conformance.With((*driver).closeWhileReconnecting), conformance.StartProducer),
+	engine: running(conformance.Producer, conformance.Idle, conformance.With((*driver).closeWhileReconnecting)),
 }, {
 	Claim: claims.Claim{
 		Name: "receipts-lost", Concurrent: true,
@@ -95,7 +95,9 @@ var all = slices.Concat([]claim{{
 // sharedClaims returns the claims that all brokers have.
 func sharedClaims() (shared []claim) {
 	for _, c := range conformance.For((*driver)(nil)) {
-		shared = append(shared, claim{Claim: c.Listed(), engine: c, setup: setup{
+		listed := c.Listed()
+		listed.Heavy = false // they mostly wait for back-offs and timers, so they overlap with the others
+		shared = append(shared, claim{Claim: listed, engine: c, setup: setup{
 			partitions: 3, deduplicates: c.Needs == conformance.Producer, late: c.Name == "topic-created-late",
 			several: c.Name == "outage-under-load" || c.Name == "members-change",
 		}})
@@ -136,6 +138,8 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 	switch {
 	case c.engine.Uses == conformance.HandlerErrors && client.TryConsume == nil:
 		env.Unsupported("the client has no handler that can fail (Client.TryConsume)")
+	case client.Security.TLS && (c.engine.Uses == conformance.FrameFaults || c.Name == "receipts-lost"):
+		env.Unsupported(needsPlaintext)
 	case c.reads && client.Read == nil:
 		env.Unsupported("the client has no reader")
 	case c.Name == "members-change" && !client.Shared:
@@ -149,6 +153,6 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 	}
 	d := newDriver(t, env, env.StartPulsar(spec), client, c.setup)
 	bound := d.bind(c.engine.Uses)
-	bound.KnownBad = client.KnownBad[c.Name]
+	bound.KnownBad = c.KnownBad
 	c.engine.Test(t, env, d, bound)
 }

@@ -74,12 +74,14 @@ func startsBrokers(t *testing.T) {
 	}
 }
 
-// connect makes a client that outlives its producers and consumers, as in a service. Its keep-alive
-// detects a silent connection after 10 s; the default takes a minute.
+// keepAlive detects a silent connection after 10 s; the default takes a minute.
+var keepAlive = 5 * time.Second
+
+// connect makes a client that outlives its producers and consumers, as in a service.
 func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 	logger := logrus.New()
 	logger.SetOutput(at.Log)
-	options := pulsar.ClientOptions{URL: at.URL, TLSTrustCertsFilePath: at.CAFile, KeepAliveInterval: 5 * time.Second, Logger: log.NewLoggerWithLogrus(logger)}
+	options := pulsar.ClientOptions{URL: at.URL, TLSTrustCertsFilePath: at.CAFile, KeepAliveInterval: keepAlive, Logger: log.NewLoggerWithLogrus(logger)}
 	if at.Token != "" {
 		options.Authentication = pulsar.NewAuthenticationToken(at.Token)
 	}

@@ -51,6 +51,8 @@ type driver struct {
 	namespace, topic, subscription string
 	// hung is the address of a frozen broker, for which the reference client need not wait.
 	hung atomic.Value
+	// consuming says that the client's consumer has been started.
+	consuming atomic.Bool
 }
 
 // newDriver creates a namespace that retains acknowledged messages.
@@ -187,9 +189,6 @@ func (d *driver) Lookups() int {
 func (d *driver) sent(command string) int { return d.broker.Count(testenv.PulsarFromClients(command)) }
 
 func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
-	if d.client.Security.TLS {
-		d.env.Unsupported(needsPlaintext)
-	}
 	return d.broker.Lose(map[conformance.Frames]testenv.PulsarCommands{
 		conformance.Acks:       testenv.PulsarFromBroker("SEND_RECEIPT"),
 		conformance.Deliveries: testenv.PulsarFromBroker("MESSAGE"),

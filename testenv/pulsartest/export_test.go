@@ -3,11 +3,16 @@ package pulsartest
 import (
 	"testing"
 
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 )
 
-// CheckControl tests a claim with a client of which the verdict is known.
-func CheckControl(t *testing.T, c Client, control claimstest.Control) {
+// Expect tests wrappers of a library whose failed checks are known.
+func Expect(t *testing.T, library testenv.Client, all []claimstest.Expectation[Client]) {
 	t.Helper()
-	claimstest.Test(t, suite(), c.subject(), c.guarded(), control)
+	claimstest.Expect(t, suite(), func(c Client) (claims.Subject, Client) {
+		c.Client = library
+		return c.subject(), c.guarded()
+	}, all)
 }

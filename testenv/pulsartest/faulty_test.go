@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 
-// Package kafkatest has a faulty client for each check and claim. These cover the Pulsar driver.
+// Each claim has a faulty client, except those that pulsar-client-go itself fails. Package kafkatest has one for each check.
 func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	startsBrokers(t)
 	type client = pulsartest.Client
@@ -25,13 +27,61 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	ignoresErrors := client{TryConsume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string) error) error {
 		return consume(ctx, at, topic, subscription, func(value string) { _ = handle(value) })
 	}}
-	pulsartest.Expect(t, clientGo.Client, []claimstest.Expectation[client]{
+	leaks := client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+		at.CloseAtEnd = func(_ string, closeClient func()) { t.Cleanup(closeClient) }
+		send, _, err := produce(at, topic)
+		return send, nil, err
+	}}
+	type options = pulsar.ConsumerOptions
+	acksFirst := consumer(true, func(*options) {})
+	deaf := consumer(false, func(o *options) { o.MaxReconnectToBroker = new(uint) })
+	mute := producer(pulsar.ProducerOptions{MaxReconnectToBroker: new(uint), SendTimeout: 5 * time.Second})
+	fixed := consumer(false, func(o *options) { o.SubscriptionName = "our service" })
+	declared, secured := fixed, clientGo
+	declared.Subscription, secured.Security = "our service", testenv.PulsarSecurity{TLS: true, Tokens: true}
+	all := []claimstest.Expectation[client]{
+		{Claim: "restart", Name: "gives-up", Client: givesUp, Waits: []string{"the same consumer reads on"}},
+		{Claim: "consumer-queue", Name: "acks-first", Client: acksFirst, Waits: []string{"no message is acknowledged before it was handled"}},
+		{Claim: "quota-hold", Name: "slow", Client: slow},
+		{Claim: "consumer-queue", Name: "pool", Client: severalAtATime},
+		{Claim: "receipts-lost", Name: "resends", Client: impatient(true), Fails: ids("topic/no-duplicates")},
+		{Claim: "unloaded", Name: "fixed-topic", Client: producer(pulsar.ProducerOptions{Topic: "bills"}), Rejected: ids("default/bills /orders")},
+		{Claim: "unloaded", Name: "fixed-source", Client: consumer(false, func(o *options) { o.Topic = "refunds" }), Rejected: ids("default/refunds /orders")},
+		{Claim: "unloaded", Name: "fixed-subscription", Client: fixed, Rejected: []string{"our service", "billing"}},
+		{Claim: "unloaded", Name: "declared-subscription", Client: declared},
 		{Claim: "handler-fails", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Claim: "acks-lost-under-load", Name: "drops-a-call", Client: client{Produce: produceWithGap}, Fails: ids("topic/no-loss")},
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Full: true, Claim: "outage-under-load", Name: "slow", Client: slow},
 		{Full: true, Claim: "one-record-hangs", Name: "pool", Client: severalAtATime},
-	})
+		{Full: true, Claim: "partitions-move", Name: "secured", Client: secured},
+		{Full: true, Claim: "topic-moves", Name: "secured", Client: secured},
+		{Full: true, Claim: "calls-cancelled", Name: "ignores-context", Client: client{Produce: produce}, Warns: ids("send/cancels")},
+		{Full: true, Claim: "close-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
+		{Full: true, Claim: "repeated-restarts", Name: "leaks", Client: leaks, Warns: ids("connections/released")},
+		{Full: true, Claim: "topic-created-late", Name: "deaf", Client: deaf, Warns: ids("metadata/discovers")},
+		{Full: true, Claim: "partitions-added", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Warns: ids("metadata/discovers")},
+	}
+	for _, faulty := range []struct {
+		name          string
+		client        client
+		check, claims string
+	}{
+		{"deaf", deaf, "consumer/resumes", `killed idle-restart connections-silent unloaded long-outage outage-under-load repeated-outages
+			deliveries-lost-under-load partitions-move topic-moves rolling-restart owner-killed owner-hangs`},
+		{"mute", mute, "producer/resumes", "quota-exception quota-hold quota-topic-moves"},
+		{"assumes-success", impatient(false), "producer/withholds-ack", "hangs storage-fails"},
+		{"acks-first", acksFirst, "consumer/no-early-commit", "one-record-hangs consumer-replaced members-change"},
+	} {
+		for _, claim := range ids(faulty.claims) {
+			all = append(all, claimstest.Expectation[client]{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: ids(faulty.check)})
+		}
+	}
+	// The reference client reads what each codec stores. Old releases have no name for the last.
+	for i, codec := range ids("lz4 zlib zstd snappy") {
+		all = append(all, claimstest.Expectation[client]{Claim: "unloaded", Name: codec, Client: producer(pulsar.ProducerOptions{CompressionType: pulsar.CompressionType(i + 1)})})
+	}
+	pulsartest.Expect(t, clientGo.Client, all)
 }
 
 // produceWithGap acknowledges its third call without sending it.

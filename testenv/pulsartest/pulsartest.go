@@ -164,6 +164,7 @@ func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {
 	t.Helper()
 	for _, one := range all {
 		if one.Name == of.Name {
+			one.Claim = of
 			one.test(t, env, c)
 		}
 	}

@@ -13,7 +13,8 @@ const (
 var releasedTexts = conformance.Aliases{
 	"reference/works":          {"what is stored is read back", "messages are stored before the fault", "the last of them has its outcome"},
 	"broker/enforces-quota":    {"the broker refuses each producer while the quota is exceeded"},
-	"producer/starts":          {"messages are acknowledged before the fault", "a message is sent before the fault", "they are stored as they were sent"},
+	"producer/starts":          {"messages are acknowledged before the fault", "a message is sent before the fault"},
+	"topic/as-sent":            {"they are stored as they were sent"},
 	"producer/resumes":         {"messages are acknowledged", "the next message is acknowledged"},
 	"producer/returns":         {"the last send returns"},
 	"producer/withholds-ack":   {"no message is acknowledged while the broker hangs"},

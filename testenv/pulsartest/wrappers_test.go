@@ -1,6 +1,7 @@
 package pulsartest_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -12,31 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
-
-// controls are wrappers that do something wrong, and the claim that has to find it. One that is odd but
-// right has to pass.
-var controls = []struct {
-	client pulsartest.Client
-	claimstest.Control
-}{
-	{givesUp, claimstest.Control{Claim: "restart", Fails: "the same consumer reads on", Says: "Consume returned: "}},
-	{acknowledgesFirst, claimstest.Control{Claim: "consumer-queue", Fails: "no message is acknowledged before it was handled"}},
-	{slow, claimstest.Control{Claim: "quota-hold"}},
-	{severalAtATime, claimstest.Control{Claim: "consumer-queue"}},
-}
-
-func TestSuiteBlamesOnlyWrappersThatAreWrong(t *testing.T) {
-	startsBrokers(t)
-	for _, control := range controls {
-		t.Run(control.client.Name, func(t *testing.T) {
-			pulsartest.CheckControl(t, control.client, control.Control)
-		})
-	}
-}
 
 // It runs in a process of its own, since it has to fail.
 func TestValuesHaveToBeReadAsTheyAreStored(t *testing.T) {
@@ -138,30 +117,67 @@ var severalAtATime = pulsartest.Client{
 	},
 }
 
-// acknowledgesFirst is a wrapper that loses the message it is handling if the service ends.
-var acknowledgesFirst = pulsartest.Client{
-	Client: clientGo.Client, Name: "acknowledges-first", Produce: produce,
-	Consume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
-		c, err := connect(at)
-		if err != nil {
-			return err
-		}
-		consumer, err := c.Subscribe(pulsar.ConsumerOptions{
-			Topic: topic, SubscriptionName: subscription, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
-		})
-		if err != nil {
-			return err
-		}
-		defer consumer.Close()
-		for {
-			m, err := consumer.Receive(ctx)
+// consumer returns a wrapper with changed options, which acknowledges each message before or after it is
+// handled. It ignores errors, and then stays idle. Its key keeps the reference client from batching.
+func consumer(acksFirst bool, change func(*pulsar.ConsumerOptions)) pulsartest.Client {
+	return pulsartest.Client{
+		Shared: true, Key: func(string) string { return "key" },
+		Consume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
+			defer func() { <-ctx.Done() }()
+			c, err := connect(at)
 			if err != nil {
 				return err
 			}
-			if err := consumer.Ack(m); err != nil {
+			options := pulsar.ConsumerOptions{
+				Topic: topic, SubscriptionName: subscription, Type: pulsar.Failover, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+				AutoDiscoveryPeriod: at.MetadataRefresh(time.Minute),
+			}
+			change(&options)
+			consumer, err := c.Subscribe(options)
+			if err != nil {
 				return err
 			}
-			handle(string(m.Payload()))
-		}
-	},
+			defer consumer.Close()
+			for {
+				m, err := consumer.Receive(ctx)
+				if err != nil {
+					return err
+				}
+				if acksFirst {
+					_ = consumer.Ack(m)
+				}
+				handle(string(m.Payload()))
+				_ = consumer.Ack(m)
+			}
+		},
+	}
+}
+
+// producer returns a wrapper with these options. A topic among them is used whatever it is given.
+func producer(options pulsar.ProducerOptions) pulsartest.Client {
+	return pulsartest.Client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+		own := options
+		own.Topic = cmp.Or(own.Topic, topic)
+		return produceWith(at, own)
+	}}
+}
+
+// impatient returns a wrapper that, after a second without a receipt, sends again or reports success.
+func impatient(resends bool) pulsartest.Client {
+	return pulsartest.Client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+		send, stop, err := produce(at, topic)
+		return func(ctx context.Context, values ...string) error {
+			first := make(chan error, 1)
+			go func() { first <- send(ctx, values...) }()
+			select {
+			case err := <-first:
+				return err
+			case <-time.After(time.Second):
+			}
+			if resends {
+				return send(ctx, values...)
+			}
+			return nil
+		}, stop, err
+	}}
 }

@@ -1,0 +1,34 @@
+package pulsartest
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
+)
+
+// WrongTopic allows further topics, such as one for dead letters.
+func (d *driver) WrongTopic() error {
+	isGiven := func(topic string) bool { return topic == d.topic || strings.HasPrefix(topic, d.topic+"-partition-") }
+	used := slices.Concat(d.broker.Topics("PARTITIONED_METADATA"), d.broker.Topics("LOOKUP"))
+	if d.consuming.Load() && slices.ContainsFunc(used, isGiven) { // perhaps by the producer alone
+		used = d.broker.Topics("SUBSCRIBE")
+	}
+	if len(used) == 0 || slices.ContainsFunc(used, isGiven) {
+		return nil
+	}
+	return fmt.Errorf("the client uses the topic %q, but was given %q: pass that full name to the wrapper", used[0], d.topic)
+}
+
+func (d *driver) WrongGroup(ctx context.Context) error {
+	stats, err := d.broker.TopicStats(ctx, d.partition(0))
+	if _, ok := stats.Subscriptions[d.subscription]; err != nil || ok || d.reads {
+		return err
+	}
+	used := slices.DeleteFunc(slices.Sorted(maps.Keys(stats.Subscriptions)), func(name string) bool { return strings.HasPrefix(name, reference.ReaderPrefix) })
+	return fmt.Errorf("the consumer uses the subscription %q, but was given %q: pass that name to the wrapper, or set Client.Subscription",
+		strings.Join(used, ", "), d.subscription)
+}
