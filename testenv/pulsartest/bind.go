@@ -65,6 +65,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, OneCaller: !c.Strict, OneMember: !at.Shared,
 		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
 	}}
+	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
 	if uses == conformance.MetadataRefresh {
 		at.refreshes = new(atomic.Bool)
 		bound.Refreshes = at.refreshes.Load

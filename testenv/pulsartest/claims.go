@@ -101,6 +101,9 @@ func sharedClaims() (shared []claim) {
 			partitions: 3, deduplicates: c.Needs == conformance.Producer, late: c.Name == "topic-created-late",
 			several: c.Name == "outage-under-load" || c.Name == "members-change",
 		}})
+		if c.Name == "partitions-added" {
+			shared = append(shared, notReady(shared[len(shared)-1]))
+		}
 	}
 	return shared
 }
@@ -138,7 +141,7 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 	switch {
 	case c.engine.Uses == conformance.HandlerErrors && client.TryConsume == nil:
 		env.Unsupported("the client has no handler that can fail (Client.TryConsume)")
-	case client.Security.TLS && (c.engine.Uses == conformance.FrameFaults || c.Name == "receipts-lost"):
+	case client.Security.TLS && (c.engine.Uses == conformance.FrameFaults || c.fences || c.Name == "receipts-lost"):
 		env.Unsupported(needsPlaintext)
 	case c.reads && client.Read == nil:
 		env.Unsupported("the client has no reader")

@@ -41,6 +41,10 @@ var clientGo = pulsartest.Client{
 			Evidence: "the broker still has the old connection, and refuses the new one with ConsumerBusy; the client takes that for final and closes the consumer",
 			Helps:    "subscribe again when Receive returns ConsumerClosed, or use a broker that asks whether the old connection is alive, as 3.0.2 does",
 		}},
+		"partition-not-ready": {{
+			Client: "v0.21.0", Check: "metadata/discovers", Symptom: testenv.Stall, Open: "no public report was found",
+			Evidence: "after the rejection the client closes the consumers of the existing partitions, and then reads only the new ones",
+		}},
 		"reader-queue": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
 			Fails: "the same reader reads the others", Open: "no public report was found",

@@ -36,6 +36,8 @@ type setup struct {
 	unbatched bool
 	// late disables the automatic creation of topics.
 	late bool
+	// fences rejects the first subscription to an added partition.
+	fences bool
 	// several allows more than one consumer, and reads replaces the consumer with the client's reader.
 	several, reads bool
 }
@@ -113,10 +115,6 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 		return d.admin(ctx, http.MethodPut, "", nil, nil)
 	}
 	return d.broker.CreatePartitionedTopic(ctx, d.topic, partitions)
-}
-
-func (d *driver) Grow(ctx context.Context, partitions int) error {
-	return d.admin(ctx, http.MethodPost, "/partitions", partitions, nil)
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {

@@ -112,6 +112,8 @@ type Client struct {
 	Patience map[string]time.Duration
 	// LeaksOnlyOnRestarts confines the goroutine check to the claim "repeated-restarts".
 	LeaksOnlyOnRestarts bool
+	// Lingers does the same for one entry function, by the end of its name, that ends with a timer. It may be empty.
+	Lingers string
 	// LossHint names the setting with which a producer acknowledges too early. It may be empty.
 	LossHint string
 	// KnownBad has the client's entries for this claim.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -102,7 +103,9 @@ func (r *run) verifyReleased() {
 		limit = time.Second // the goroutines have had the same time
 	}
 	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(context.Context) (int, error) {
-		leaked := r.owner.leakedIn(sharedProfile())
+		leaked := slices.DeleteFunc(r.owner.leakedIn(sharedProfile()), func(found string) bool {
+			return r.leakingAt == 0 && r.client.Lingers != "" && strings.HasSuffix(found, r.client.Lingers)
+		})
 		return len(leaked), testenv.WithSymptom(testenv.Violation, offence("goroutines", leaked))
 	})
 }
