@@ -32,8 +32,8 @@ type subscription struct {
 	received chan string
 }
 
-// subscribe makes a consumer that acknowledges cumulatively what it receives.
-func (s subscriptions) subscribe(client, name string) (*subscription, error) {
+// connect returns a client that logs under this name and is closed when the test ends.
+func (s subscriptions) connect(client string) (pulsar.Client, error) {
 	logger := logrus.New()
 	logger.SetOutput(s.env.Log(client))
 	c, err := pulsar.NewClient(pulsar.ClientOptions{URL: s.broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
@@ -41,6 +41,15 @@ func (s subscriptions) subscribe(client, name string) (*subscription, error) {
 		return nil, err
 	}
 	s.env.CloseAtEnd(client, c.Close)
+	return c, nil
+}
+
+// subscribe makes a consumer that acknowledges cumulatively what it receives.
+func (s subscriptions) subscribe(client, name string) (*subscription, error) {
+	c, err := s.connect(client)
+	if err != nil {
+		return nil, err
+	}
 	consumer, err := c.Subscribe(pulsar.ConsumerOptions{Topic: s.topic, SubscriptionName: name, ReceiverQueueSize: permits})
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-// Package pulsarconsumer tests whether a Go consumer goes on after its Pulsar broker was away.
+// Package pulsarconsumer tests whether a Go consumer resumes after an outage of its Pulsar broker.
 //
 // # The incidents
 //
@@ -15,4 +15,7 @@
 // A producer can send a large message in chunks (EnableChunking). If the connection is lost between two of them, the
 // broker sends the first ones again. Before v0.19.0 the consumer then discards all of them, and never gets the
 // message (apache/pulsar-client-go#1446).
+//
+// A connection that is lost while its consumer resubscribes triggers a second reconnect. That one clears the
+// queue of a consumer that is connected already, and the broker has no reason to send those messages again.
 package pulsarconsumer

@@ -113,7 +113,7 @@ func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action
 	return frameFault{
 		name:   frameName(c, c.Nth, become),
 		rules:  p.wire,
-		match:  func() (framing.Match, error) { return c.match(p.security.TLS) },
+		match:  func() (framing.Match, error) { return c.match(p.security.TLS && !p.terminatesTLS) },
 		become: become,
 		action: action,
 	}.fault()

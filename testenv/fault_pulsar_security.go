@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 )
 
-// RenewCertificate is a one-shot fault: the broker gets a new certificate of the same authority while
-// it runs. It takes effect once a new connection is shown it. Open connections go on with the old
+// RenewCertificate is a one-shot fault: the broker gets a new certificate of the same CA while
+// it runs. It takes effect once a new connection is shown it. Open connections keep the old
 // one: [Broker.ResetConnections] has clients see the new one.
 func (p *Pulsar) RenewCertificate() Fault {
 	return Fault{
@@ -20,10 +20,10 @@ func (p *Pulsar) RenewCertificate() Fault {
 	}
 }
 
-// ReplaceAuthority is the fault of a broker whose certificate comes from another authority. Meanwhile
+// ReplaceAuthority is the fault of a broker whose certificate comes from another CA. Meanwhile
 // [Pulsar.TLSConfig] and [Pulsar.Authority] are about that one. It heals by a new certificate of the
-// former authority; with [Fault.Lasting] it is for clients that are given the new one. Open
-// connections go on, as with RenewCertificate.
+// former CA; with [Fault.Lasting] it is for clients that are given the new one. Open
+// connections stay, as with RenewCertificate.
 func (p *Pulsar) ReplaceAuthority() Fault {
 	return certified{p.Broker, p.security.ReplaceAuthority, p.installCertificate, p.showsCertificate}.
 		replaceAuthority("the certificate of the broker comes from another authority")
@@ -48,7 +48,7 @@ func (p *Pulsar) showsCertificate(ctx context.Context) error {
 }
 
 // ChangeTokenKey is a one-shot fault: the broker is restarted with another key for tokens, so that it
-// refuses all that there are. [Pulsar.Token] signs with the new one.
+// rejects all that there are. [Pulsar.Token] signs with the new one.
 func (p *Pulsar) ChangeTokenKey() Fault {
 	var former string
 	return Fault{
@@ -67,8 +67,8 @@ func (p *Pulsar) ChangeTokenKey() Fault {
 	}
 }
 
-// RefuseLogins is the fault of a broker that was restarted with a wrong key for tokens: it refuses all
-// clients, while the harness still logs in. It heals by a restart with the right one.
+// RefuseLogins is the fault of a broker that was restarted with a wrong key for tokens: it rejects all
+// clients, while the harness still authenticates. It heals by a restart with the right one.
 func (p *Pulsar) RefuseLogins() Fault {
 	applied := false
 	return Fault{
@@ -100,7 +100,7 @@ func (p *Pulsar) restartWithKey(ctx context.Context, change func()) error {
 	return p.startUp(ctx)
 }
 
-// ExpireToken is the fault of a token that has expired. It waits until the broker refuses the token,
+// ExpireToken is the fault of a token that has expired. It waits until the broker rejects the token,
 // which is due when its time is over: take one of a few seconds.
 func (p *Pulsar) ExpireToken(token string) Fault {
 	return Fault{
@@ -111,7 +111,7 @@ func (p *Pulsar) ExpireToken(token string) Fault {
 	}
 }
 
-// refusesToken returns an error unless the broker refuses a login with the token.
+// refusesToken returns an error unless the broker rejects authentication with the token.
 func (p *Pulsar) refusesToken(ctx context.Context, token string) error {
 	err := p.probes().AtEachBroker(ctx, p.security.Login(token))
 	if err == nil {

@@ -51,6 +51,8 @@ type Pulsar struct {
 	// wire is where single commands are found on the link.
 	wire   *framing.Rules
 	topics *frames.Topics
+	// terminatesTLS says that the links see the plaintext of TLS connections.
+	terminatesTLS bool
 }
 
 // Version returns the version that the broker was started with first.

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
+	fullProfile(t) // package pulsarsecurity has the same faults
 	both := PulsarSpec{Security: PulsarSecurity{TLS: true, Tokens: true}}
 	inEveryRuntime(t, map[string]PulsarSpec{"pulsar": both}, func(t *testing.T, _ string, spec PulsarSpec) {
 		e := New(t, Case{Name: "testenv/pulsar-security", Claim: "the broker takes new secrets"})

@@ -50,7 +50,8 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 	}
 	return plan{
 		name:       "pulsar",
-		concurrent: !spec.Security.TLS && !spec.Security.Tokens,
+		concurrent: true,
+		secured:    spec.Security.TLS || spec.Security.Tokens,
 		version:    spec.Version,
 		image:      spec.Image,
 		setting:    "BROKERFAULT_PULSAR=" + cmp.Or(spec.Image, spec.Version),
@@ -79,9 +80,16 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			pulsar.ZooKeeper:   zookeeper.Handshake,
 			pulsar.BinaryPort:  func(conn net.Conn) error { return p.security.Handshake(conn) },
 		},
-		inspect: func(_ string, l *link.Link) {
-			l.Inspect(rewrite.Responses(p.wire.Inspect, rewrite.Pulsar(p.routes())))
-			l.Settles(p.security.Settled)
-		},
+		inspect: p.inspect,
 	}, nil
+}
+
+// inspect installs frame faults and the rewriting of addresses. Only private links terminate TLS.
+func (p *Pulsar) inspect(_ string, l *link.Link) {
+	layers := rewrite.Responses(p.wire.Inspect, rewrite.Pulsar(p.routes()))
+	if p.terminatesTLS = p.shared && p.security.TLS; p.terminatesTLS {
+		layers = rewrite.TLS(layers, p.security.ServerTLS(), p.security.TLSConfig())
+	}
+	l.Inspect(layers)
+	l.Settles(p.security.Settled)
 }

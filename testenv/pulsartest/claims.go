@@ -141,8 +141,6 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 	switch {
 	case c.engine.Uses == conformance.HandlerErrors && client.TryConsume == nil:
 		env.Unsupported("the client has no handler that can fail (Client.TryConsume)")
-	case client.Security.TLS && (c.engine.Uses == conformance.FrameFaults || c.fences || c.Name == "receipts-lost"):
-		env.Unsupported(needsPlaintext)
 	case c.reads && client.Read == nil:
 		env.Unsupported("the client has no reader")
 	case c.Name == "members-change" && !client.Shared:

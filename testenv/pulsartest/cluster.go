@@ -39,11 +39,11 @@ var clusterClaims = []claim{{
 	clustered: true,
 	engine:    running(conformance.Either, conformance.With((*driver).failStorage), conformance.Heal, resume(failoverPatience)),
 }, {
-	Claim:     claims.Claim{Name: "owner-killed", Text: "when a topic's broker is killed and stays down, the same producer and the same consumer resume on the other"},
+	Claim:     claims.Claim{Name: "owner-killed", Heavy: true, Text: "when a topic's broker is killed and stays down, the same producer and the same consumer resume on the other"},
 	clustered: true, setup: setup{partitions: 3},
 	engine: running(conformance.Either, conformance.With((*driver).killOwner)),
 }, {
-	Claim:     claims.Claim{Name: "owner-hangs", Text: "when a topic's broker hangs, the same producer and the same consumer resume on the other within 120 s"},
+	Claim:     claims.Claim{Name: "owner-hangs", Heavy: true, Text: "when a topic's broker hangs, the same producer and the same consumer resume on the other within 120 s"},
 	clustered: true, setup: setup{partitions: 3},
 	engine: running(conformance.Either, conformance.With((*driver).freezeOwner)),
 }}

@@ -23,8 +23,6 @@ const (
 	// tokenLife outlasts any claim.
 	tokenLife = 24 * time.Hour
 	maxBatch  = 250
-
-	needsPlaintext = "faults of single commands need connections without TLS"
 )
 
 // setup describes the topic of a claim or a trial, and its consumers.

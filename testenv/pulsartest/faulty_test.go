@@ -54,7 +54,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Full: true, Claim: "outage-under-load", Name: "slow", Client: slow},
 		{Full: true, Claim: "one-record-hangs", Name: "pool", Client: severalAtATime},
-		{Full: true, Claim: "partitions-move", Name: "secured", Client: secured},
+		{Full: true, Claim: "receipts-lost", Name: "secured", Client: secured},
 		{Full: true, Claim: "topic-moves", Name: "secured", Client: secured},
 		{Full: true, Claim: "calls-cancelled", Name: "ignores-context", Client: client{Produce: produce}, Warns: ids("send/cancels")},
 		{Full: true, Claim: "close-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},

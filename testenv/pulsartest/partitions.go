@@ -20,10 +20,7 @@ func notReady(added claim) claim {
 // the client meets a fenced subscription.
 func (d *driver) Grow(ctx context.Context, partitions int) error {
 	grow := func() error { return d.admin(ctx, http.MethodPost, "/partitions", partitions, nil) }
-	switch {
-	case d.client.Security.TLS:
-		return grow()
-	case d.fences: // a consumer cannot read the last partition without meeting this fault
+	if d.fences { // a consumer cannot read the last partition without meeting this fault
 		fenced := d.broker.FailTopic(testenv.PulsarFromClients("SUBSCRIBE").Only(1), "ServiceNotReady", d.partition(partitions-1))
 		return errors.Join(fenced.Apply(ctx), grow())
 	}

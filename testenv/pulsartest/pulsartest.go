@@ -62,7 +62,7 @@ type Client struct {
 	// Subscription is the name that a wrapper uses whatever it is given. Empty lets the suite choose.
 	Subscription string
 	// Security is what the brokers of all claims require; [Cluster] has the credentials. The zero value is
-	// plaintext without authentication. With TLS, claims about single commands and the sweep are not run.
+	// plaintext without authentication.
 	Security testenv.PulsarSecurity
 	// Repeats allows a message to be stored twice although the broker deduplicates, as happens when a
 	// wrapper sends it again after an error.

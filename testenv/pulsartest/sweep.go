@@ -56,9 +56,6 @@ func (c Client) sweep() conformance.Sweep[*driver] {
 			{Name: "killed", Extents: once, Exclusive: true, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.broker.Kill() }},
 		},
 		Start: func(t testing.TB, env *testenv.Env, trial sweep.Trial) func() (*driver, conformance.Client) {
-			if c.Security.TLS {
-				env.Unsupported(needsPlaintext)
-			}
 			c.form().Check(env)
 			broker := env.StartPulsar(c.spec())
 			return func() (*driver, conformance.Client) {

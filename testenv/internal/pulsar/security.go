@@ -91,6 +91,13 @@ func (s *Security) TLSConfig() *tls.Config {
 	return config
 }
 
+// ServerTLS returns a configuration that presents the broker's certificate.
+func (s *Security) ServerTLS() *tls.Config {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
+}
+
 // ChangeKey has the broker check tokens with a new key from its next start on. The tokens of clients
 // are signed with it too, unless it is a wrong one.
 func (s *Security) ChangeKey(wrong bool) {

@@ -11,6 +11,7 @@
     - title: A producer blocked by a backlog quota never sends again
       cases:
         - pulsarquota/self-heal
+        - pulsarquota/self-heal-moved
         - pulsarquota/message-age
         - pulsarquota/one-full-partition
         - pulsarquota/killed-while-blocked
@@ -40,6 +41,26 @@
         producers of the other partitions too, and all sends fail with `ProducerClosed`.
       workaround: >-
         Create a new producer when a send fails with `ProducerClosed`.
+
+    - title: A consumer stops reading its partitions when a new one cannot be added
+      cases: [pulsartest/partition-not-ready/pulsar-client-go]
+      impact: stall
+      description: >-
+        Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
+        with `Subscription is fenced`, if the client comes while the partitions are being created. The client closes the
+        consumers of all partitions, and later subscribes to the new ones only. `Receive` returns no error.
+      workaround: >-
+        Recreate the consumers after adding partitions.
+
+    - title: A consumer skips its queued messages when a reconnect is interrupted
+      cases: [pulsarconsumer/resubscribe-lost]
+      impact: stall
+      description: >-
+        The connection is lost again while a consumer resubscribes. The client then reconnects twice, and the second time
+        clears the queue of a consumer that is already connected. Later messages arrive, but the cleared ones stay in the
+        backlog until the next reconnect. The broker logs `Consumer with the same id is already created`.
+      workaround: >-
+        Acknowledge individually, not cumulatively, and recreate a consumer whose oldest unacknowledged message keeps aging.
 
     - title: Send ignores its timeout while the broker is down
       cases: [pulsarproducer/send-timeout]

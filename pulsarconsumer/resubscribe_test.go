@@ -1,0 +1,76 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
+	t.Parallel()
+	const backlog = permits / 2
+	env := testenv.New(t, testenv.Case{
+		Name:       "pulsarconsumer/resubscribe-lost",
+		Claim:      "a busy consumer that loses its connection again while it resubscribes gets all messages",
+		Client:     underTest,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Client: "v0.21.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
+			Evidence: "the client subscribes twice on one connection and clears its queue in between; the broker does not resend those messages",
+		}},
+	})
+	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	subscribe := func(name string) (pulsar.Consumer, error) {
+		return client.Subscribe(pulsar.ConsumerOptions{
+			Topic: s.topic, SubscriptionName: name, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+			MessageChannel: make(chan pulsar.ConsumerMessage, 1),
+		})
+	}
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
+	require.NoError(t, err)
+	for i := range backlog {
+		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(i))})
+		require.NoError(t, err)
+	}
+	producer.Close()
+	env.Witness("a fresh consumer gets all messages", func(ctx context.Context) error {
+		fresh, err := subscribe(env.UniqueName("witness"))
+		if err != nil {
+			return err
+		}
+		return receivesAll(ctx, fresh, backlog)
+	})
+
+	var billing pulsar.Consumer
+	// The delay lets the queue fill before a further reconnect.
+	slow := env.Inject(s.broker.Delay(testenv.PulsarFromClients("LOOKUP"), time.Second).Then(func(context.Context) (err error) {
+		billing, err = subscribe("billing")
+		return err
+	}))
+	env.Inject(s.broker.Lose(testenv.PulsarFromClients("SUBSCRIBE").Only(1)).Then(s.broker.ResetConnections().Apply)).Heal()
+	slow.Last(6 * time.Second)
+	slow.Heal()
+	env.Named("consumer/complete").Recovers("the same consumer gets all messages", 15*time.Second, func(ctx context.Context) error {
+		return receivesAll(ctx, billing, backlog)
+	})
+}
+
+func receivesAll(ctx context.Context, consumer pulsar.Consumer, n int) error {
+	for got := map[string]bool{}; len(got) < n; {
+		m, err := consumer.Receive(ctx)
+		if err != nil {
+			return fmt.Errorf("%d of %d messages received: %w", len(got), n, err)
+		}
+		got[string(m.Payload())] = true
+	}
+	return nil
+}
