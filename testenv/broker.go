@@ -79,8 +79,8 @@ func (b *Broker) pastLink(node, port string) (string, error) {
 	return "", fmt.Errorf("%s has no node %q", b.name, node)
 }
 
-// BytesFromClients returns how much clients have sent to the broker so far. If it does not grow while a client
-// sends, that client is connected to another broker, and no fault of this one hits it.
+// BytesFromClients returns the number of bytes that clients have sent to these nodes. If it does not grow
+// while a client sends, that client is connected elsewhere, and faults of these nodes do not affect it.
 func (b *Broker) BytesFromClients() int64 {
 	n := int64(0)
 	for _, l := range b.links {

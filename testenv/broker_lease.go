@@ -49,7 +49,7 @@ func (e *Env) start(p plan) {
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "%v", err)
 	}
-	among, err := starts()
+	among, err := starts(rt.Name())
 	e.requireStart(p, err)
 	e.startIn(rt, among, p)
 }

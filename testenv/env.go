@@ -21,8 +21,7 @@ import (
 // Env owns everything that a scenario starts. When the test ends, also after a
 // failure or a panic, it heals the faults, waits for the goroutines, closes the
 // clients, writes the evidence and stops the brokers, in that order. Its
-// methods are for the test's goroutine, but for Log and Note, which a probe
-// may call as well.
+// methods are for the test's goroutine, except where noted. Probes may call Log and Note.
 type Env struct {
 	t        testing.TB
 	c        Case
@@ -120,7 +119,7 @@ func New(t testing.TB, c Case) *Env {
 func (e *Env) Context() context.Context { return e.ctx }
 
 // InContainers reports whether the test's brokers run in containers, which [Broker.FillDisk] needs.
-// It is false as well where no broker can run; the start of one says why.
+// It also returns false if no runtime is available; starting a broker reports why.
 func (e *Env) InContainers() bool {
 	rt, err := runtimeOf(e.ctx, e.settings)
 	return err == nil && rt.Name() == "container"
@@ -132,7 +131,7 @@ func (e *Env) UniqueName(name string) string {
 	return name + "-" + strings.ToLower(rand.Text()[:8])
 }
 
-// Full reports whether the profile is the original experiment's timings.
+// Full reports whether the profile is "full", which uses the timings of the original incidents.
 func (e *Env) Full() bool { return e.settings.Profile == "full" }
 
 // ByProfile picks a duration by the profile.
@@ -151,7 +150,7 @@ func (e *Env) Go(f func(ctx context.Context)) {
 }
 
 // CloseAtEnd registers a client to be closed at the end, before the brokers are
-// stopped. A close that does not return within 10 s is noted and left behind. Nil is nothing to close.
+// stopped. A close that does not return within 10 s is noted and left behind. A nil function is ignored.
 // A probe may call it, too: a witness whose own close hangs would blame nobody.
 func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	if closeClient != nil {

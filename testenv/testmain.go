@@ -62,9 +62,8 @@ func SetParallel(tests int) {
 	}
 }
 
-// ProcessDir makes a directory that goes with the test process, also when that is killed:
-// for what a client keeps once for all tests, such as a log file. It may be called in a
-// TestMain.
+// ProcessDir creates a directory that is removed when the test process exits or is killed. Use it for
+// a client's process-wide files, such as its log. TestMain may call it.
 func ProcessDir() (string, error) {
 	if supervisor.Supported() != nil {
 		return os.MkdirTemp("", "brokerfault-") // TestMain has to reach the cases, which skip
@@ -81,8 +80,8 @@ func ProcessDir() (string, error) {
 }
 
 // KafkaVersions returns the versions to test a claim on: the given ones and the default. If
-// BROKERFAULT_KAFKA is set, it returns that version alone, for a run with a version is a run with no
-// other. An image there is the empty version, as in KafkaSpec.
+// BROKERFAULT_KAFKA is set, it returns that version alone. If the setting names an image, the version
+// is empty, as in KafkaSpec.
 func KafkaVersions(these ...string) []string {
 	s, _ := settings.FromEnvironment() // what is wrong in there New says
 	if os.Getenv("BROKERFAULT_KAFKA") != "" {

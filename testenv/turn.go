@@ -6,19 +6,31 @@ import (
 	"fmt"
 	"path/filepath"
 	goruntime "runtime"
+	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
+// engineCPUs returns the CPUs of the container engine, which may run in a smaller virtual machine.
+var engineCPUs = sync.OnceValue(func() int {
+	cpus, _ := auto.Capacity(context.Background(), auto.Container)
+	return cpus
+})
+
 // starts returns the turnstile of all test processes of this user. It admits one start for every two CPUs.
-func starts() (scheduler.Turnstile, error) {
+func starts(runtime string) (scheduler.Turnstile, error) {
 	session, err := supervisor.Current()
 	if err != nil {
 		return scheduler.Turnstile{}, err
 	}
-	return scheduler.Turnstile{Dir: filepath.Join(filepath.Dir(session.Dir), "turns"), Places: max(1, goruntime.NumCPU()/2)}, nil
+	cpus := goruntime.NumCPU()
+	if runtime != auto.Process {
+		cpus = engineCPUs()
+	}
+	return scheduler.Turnstile{Dir: filepath.Join(filepath.Dir(session.Dir), "turns"), Places: max(1, cpus/2)}, nil
 }
 
 // awaitTurn waits until the cluster may start. The returned function ends the turn.
@@ -38,7 +50,7 @@ func (b *Broker) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leav
 					pids = append(pids, pid)
 				}
 			}
-			cpus, err := meter.Processors(pids)
+			cpus, err := meter.CPUs(pids)
 			return cpus, err == nil && len(pids) > 0 && b.state.launching.Load() == 0
 		},
 		Blocked: func(other scheduler.Turn) {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Meter measures the time between two calls of Processors.
+// Meter measures the CPU demand of processes between two calls of CPUs.
 type Meter struct {
 	since time.Time
 	spent map[string]time.Duration // by each thread, named by its file
@@ -20,10 +20,10 @@ type Meter struct {
 // NewMeter begins a measurement. The processes must not have started yet.
 func NewMeter() *Meter { return &Meter{since: time.Now()} }
 
-// Processors returns how many processors these processes and their descendants have used or
+// CPUs returns how many CPUs these processes and their descendants have used or
 // waited for since the last call, on average. A process that has exited counts as zero. The error
 // is errors.ErrUnsupported on kernels without these counters, which is all but Linux.
-func (m *Meter) Processors(pids []int) (float64, error) {
+func (m *Meter) CPUs(pids []int) (float64, error) {
 	if _, err := os.Stat("/proc/self/schedstat"); err != nil {
 		return 0, fmt.Errorf("measure the demand for processors: %w", errors.ErrUnsupported)
 	}
@@ -50,7 +50,7 @@ func (m *Meter) Processors(pids []int) (float64, error) {
 	return more.Seconds() / took.Seconds(), nil
 }
 
-// wanted returns how long a thread has run or waited for a processor, and false if the thread has
+// wanted returns how long a thread has run or waited for a CPU, and false if the thread has
 // exited.
 func wanted(schedstat string) (d time.Duration, there bool) {
 	text, err := os.ReadFile(schedstat)

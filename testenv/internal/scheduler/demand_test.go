@@ -34,7 +34,7 @@ func TestProgramAtWorkWantsAProcessorAndOneThatWaitsDoesNot(t *testing.T) {
 	time.Sleep(300 * time.Millisecond) // until the shells have started their children
 	measure := func(m *Meter, cmd *exec.Cmd) float64 {
 		t.Helper()
-		n, err := m.Processors([]int{cmd.Process.Pid})
+		n, err := m.CPUs([]int{cmd.Process.Pid})
 		require.NoError(t, err)
 		return n
 	}

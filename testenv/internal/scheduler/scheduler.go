@@ -50,10 +50,9 @@ type Limits struct {
 	// Exclusive and Dedicated are the numbers of unshared leases at which a request of that mode waits.
 	Exclusive, Dedicated int
 	// CPUs is the number of such leases at which a test waits for a busy cluster rather than
-	// start a second one with the same key.
+	// start a second one with the same key, unless the queue for that key is long.
 	CPUs int
-	// Patience is how long, per node, a test waits for a busy cluster even below that number. It does not
-	// apply while more tests wait than the cluster has nodes.
+	// Patience is how long, per node, a test waits for a busy cluster even below that number.
 	Patience time.Duration
 	// IdleNodes is the maximum number of nodes in idle clusters.
 	IdleNodes int
@@ -176,21 +175,23 @@ type cost int
 
 const (
 	reuse cost = iota
-	firstStart
+	neededStart
 	// duplicateStart could be avoided by waiting for a busy cluster.
 	duplicateStart
 )
 
-func (s *Scheduler) cost(r Request) cost {
+func (s *Scheduler) cost(r Request, cpus int) cost {
 	switch {
 	case r.Mode == Dedicated:
-		return firstStart
+		return neededStart
 	case s.findIdle(r) != nil:
 		return reuse
+	case s.congested(r, cpus):
+		return neededStart
 	case slices.ContainsFunc(s.busy, func(b *slot) bool { return b.Key == r.Key && !b.retired }):
 		return duplicateStart
 	}
-	return firstStart
+	return neededStart
 }
 
 // next returns the Dedicated or Exclusive lease to grant now, or nil. The cheapest comes first, then
@@ -208,12 +209,12 @@ func (s *Scheduler) next() *Lease {
 		if l.request.Mode == Shared {
 			continue
 		}
-		c := s.cost(l.request)
+		c := s.cost(l.request, limits.CPUs)
 		limit := limits.Exclusive
 		switch {
 		case l.request.Mode == Dedicated:
 			limit = limits.Dedicated
-		case c == duplicateStart && l.patient && s.backlog(l.request.Key) <= l.request.Nodes:
+		case c == duplicateStart && l.patient:
 			limit = 0
 		case c == duplicateStart:
 			limit = min(limit, limits.CPUs)
@@ -228,15 +229,21 @@ func (s *Scheduler) next() *Lease {
 	return next
 }
 
-// backlog returns the number of Exclusive requests that wait for a cluster with this key.
-func (s *Scheduler) backlog(key string) int {
-	n := 0
+// congested reports whether the queue for a key justifies another cluster: more tests wait than it has nodes,
+// and fewer clusters serve them than there are CPUs.
+func (s *Scheduler) congested(r Request, cpus int) bool {
+	waiting, serving := 0, 0
 	for _, l := range s.waiting {
-		if l.request.Mode == Exclusive && l.request.Key == key {
-			n++
+		if l.request.Mode == Exclusive && l.request.Key == r.Key {
+			waiting++
 		}
 	}
-	return n
+	for _, b := range s.busy {
+		if b.Mode == Exclusive && b.Key == r.Key {
+			serving++
+		}
+	}
+	return waiting > r.Nodes && serving < cpus
 }
 
 // nested reports whether the test or a parent holds a lease that counts towards the limits.

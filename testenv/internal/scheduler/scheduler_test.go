@@ -124,6 +124,7 @@ func TestLeasesGoWhereTheyCostLeast(t *testing.T) {
 		"reuse before a start":             {[]Request{exclusive("A", "a", 3), exclusive("B", "z", 1)}, "B"},
 		"a first start before a duplicate": {[]Request{exclusive("A", "x", 3), exclusive("B", "b", 1)}, "B"},
 		"no duplicate on busy CPUs":        {[]Request{exclusive("A", "x", 1)}, ""},
+		"a duplicate for a long queue":     {[]Request{exclusive("A", "x", 1), exclusive("B", "x", 1)}, "A"},
 		"a subtest beyond any limit":       {[]Request{exclusive("XY", "x", 1), exclusive("X/sub", "x", 1)}, "X/sub"},
 		"a test's second cluster":          {[]Request{exclusive("X", "x", 1)}, "X"},
 	} {
@@ -136,7 +137,7 @@ func TestLeasesGoWhereTheyCostLeast(t *testing.T) {
 				asked[r.Test] = f.ask(r)
 			}
 			z.Release(true)
-			synctest.Wait()
+			time.Sleep(45 * time.Second) // longer than any patience
 			for who, done := range asked {
 				if len(done) > 0 {
 					granted += who
@@ -224,7 +225,9 @@ func TestRandomLeasesKeepTheLimitsAndStopEachClusterOnce(t *testing.T) {
 				pause(2000)
 				r := Request{Test: fmt.Sprint(i), Key: fmt.Sprint(random.IntN(4)), Mode: Mode(random.IntN(3)), Nodes: 2}
 				l, err := f.Acquire(t.Context(), r)
-				assert.NoError(t, err)
+				if !assert.NoError(t, err) {
+					return
+				}
 				if l.Cluster() == nil {
 					l.WhileNeeded(t.Context(), func(context.Context) { pause(5) })
 				}
