@@ -47,6 +47,8 @@ type run struct {
 	burstSize atomic.Int64
 	// rushing takes away the callers' pauses, and impatient gives their calls short deadlines.
 	rushing, impatient atomic.Bool
+	// reserving holds every second caller back.
+	reserving atomic.Bool
 	// idling stops the callers, except for the calls that a check waits for.
 	idling atomic.Bool
 	// callLimit is the duration after which callers give up, or zero.

@@ -16,7 +16,7 @@ const (
 	// period is longer than the usual intervals of heartbeats, commits and metadata retries.
 	period = 6 * time.Second
 	// trialCallers is enough to have several requests in flight.
-	trialCallers = 4
+	trialCallers = 8
 )
 
 // phase makes the client do something while a fault waits for its request.
@@ -50,6 +50,15 @@ func (p phase) goal(r *run) goal {
 		return r.consumes()
 	}
 	return r.producer.acknowledges(2)
+}
+
+// pipeline puts further requests in flight behind the one that fails. Callers that wait for one
+// response share the next request, so half of them are held back until the fault hits.
+func (r *run) pipeline() {
+	r.reserving.Store(true)
+	time.AfterFunc(period, func() { r.reserving.Store(false) })
+	r.rushing.Store(true)
+	r.inject(r.driver.Links().Latency(2 * latency))
 }
 
 // noticeCut lets the client's first attempt to reconnect fail, which makes it look the brokers up again.
@@ -101,7 +110,7 @@ func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part,
 			StartLight(1)(r)
 		}
 		if r.Do(in.prepare...); part == Producer && (first == sweep.Start || first == sweep.Run) {
-			r.rush() // further requests are in flight behind the one that fails
+			r.pipeline()
 		}
 		missed = slices.IndexFunc(points, func(p point[D]) bool { return slices.Contains(p.way.Except, first) || !p.hit(r, d, in) })
 		if missed == 0 && r.load(&r.fatal) == nil {
@@ -130,6 +139,8 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 	}
 	if r.inject(f); p.Extent.Lasts() {
 		p.last(r, d)
+	} else if r.rushing.Load() && p.final {
+		sleep(r.env.Context(), 4*latency) // healing would release the response
 	}
 	r.heal()
 	return true
@@ -157,6 +168,7 @@ func (r *run) reaches(f testenv.Fault, in phase) bool {
 	// The next fault of a sequence must be active before the client retries.
 	for ; ctx.Err() == nil; sleep(ctx, 10*time.Millisecond) {
 		if f.Bites(ctx) == nil {
+			r.reserving.Store(false)
 			return true
 		}
 	}

@@ -102,13 +102,15 @@ type point[D Driver] struct {
 	sweep.Step
 	request Request[D]
 	way     Way[D]
+	// final says that no further fault follows.
+	final bool
 }
 
 // resolve looks up the steps of a trial, and returns the part of the client that they are about.
 func (s Sweep[D]) resolve(trial sweep.Trial) (points []point[D], part Part, err error) {
 	requests := append(slices.Clone(s.Requests), Request[D]{Name: Cluster, Ways: s.Events})
 	for _, step := range trial {
-		p := point[D]{Step: step}
+		p := point[D]{Step: step, final: len(points) == len(trial)-1}
 		if p.request, err = named(requests, func(q Request[D]) string { return q.Name }, step.Request); err != nil {
 			return nil, 0, fmt.Errorf("trial %s: request %w", trial, err)
 		}
