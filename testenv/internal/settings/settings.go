@@ -67,7 +67,7 @@ type Setting struct {
 // Table lists every setting in the order of the documentation.
 var Table = []Setting{
 	{"BROKERFAULT_BACKEND", "auto", "auto, container or process",
-		"where brokers run; auto takes containers if an engine answers at once, else processes if Java 17 and Maven are there",
+		"where brokers run; auto takes containers if an engine responds immediately, else processes if Java 17 and Maven are there",
 		oneOf(func(s *Settings) *string { return &s.Runtime }, "auto", "container", "process")},
 	{"BROKERFAULT_PULSAR", "3.0.2", "a version, or an image with its tag", "the Pulsar of tests that name none: a release, or the one in an image of yours",
 		release(func(s *Settings) *string { return &s.Pulsar })},
