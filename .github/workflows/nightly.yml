@@ -76,6 +76,29 @@ jobs:
           BROKERFAULT_PROFILE: full
           BROKERFAULT_BACKEND: process
 
+  # The harness and the command, with the tests that are too slow for a pull request.
+  harness:
+    name: harness (${{ matrix.runtime }})
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        runtime: [process, container]
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+      - run: go test -count=1 -timeout 80m ./testenv ./testenv/cmd/faultgate
+        env:
+          BROKERFAULT_PROFILE: full
+          BROKERFAULT_BACKEND: ${{ matrix.runtime }}
+
   # The repository's track record with what this night saw: docs/cases.md says how it is committed.
   record:
     needs: controls

@@ -50,7 +50,7 @@ func newCompare() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; of a branch, the commit at which the change left it")
 	f.StringArrayVar(&p.brokers, "broker", nil, "the version that you run of a broker: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
-	f.IntVar(&p.parallel, "parallel", suite.SidesAtOnce(), "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
+	f.IntVar(&p.parallel, "parallel", 0, "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
 	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head; fixes and slowdowns are not reported")
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
@@ -69,7 +69,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.quick && p.reuse {
 		return errors.New("--reuse does not go with --quick, which runs with the base only what fails with the head: take one of them")
 	}
-	if p.parallel < 1 {
+	if c.Flags().Changed("parallel") && p.parallel < 1 {
 		return fmt.Errorf("--parallel %d: it takes a number from 1 on", p.parallel)
 	}
 	sets, err := suite.Sets(nil, p.brokers)

@@ -16,7 +16,7 @@ import (
 
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.Plan) (*gate.Comparison, *gate.Report, error) {
-	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, min(p.parallel, 2), p.quick, p.failFast
+	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, p.parallel, p.quick, p.failFast
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprintln(s.Stderr, escape.Terminal(fmt.Sprintf("regression confirmed: %s\n  %s\n  %s", ch.Case, ch.Decisive(), ch.Reason())))

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -42,9 +43,11 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 	require.Equal(t, "v1.60.0", report.Cells[0].ClientVersion)
 	require.Equal(t, 1, strings.Count(progress, "list the cases"), "only sarama's cases are built")
 
-	var moved compared
-	run(gate.ExitOK, &moved, "compare", "-base", "shopify.mod", "-head", "fixed.mod")
-	require.Equal(t, []string{"v1.38.1", "v1.60.1"}, []string{moved.Changes[0].Base.ClientVersion, moved.Changes[0].Head.ClientVersion})
+	if os.Getenv("BROKERFAULT_PROFILE") == "full" { // It builds two more versions and starts their brokers.
+		var moved compared
+		run(gate.ExitOK, &moved, "compare", "-base", "shopify.mod", "-head", "fixed.mod")
+		require.Equal(t, []string{"v1.38.1", "v1.60.1"}, []string{moved.Changes[0].Base.ClientVersion, moved.Changes[0].Head.ClientVersion})
+	}
 
 	t.Setenv("CGO_ENABLED", "0")
 	var withoutCgo compared

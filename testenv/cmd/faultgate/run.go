@@ -42,7 +42,7 @@ func (r *run) addFlags(c *cobra.Command) {
 	r.add(c)
 	r.addVersions(c)
 	r.addFiles(c)
-	c.Flags().IntVar(&r.parallel, "parallel", suite.AtOnce(), "how many combinations of versions to run concurrently; the default depends on CPUs and memory")
+	c.Flags().IntVar(&r.parallel, "parallel", 0, "how many combinations of versions to run concurrently; the default depends on CPUs and memory")
 }
 
 // addVersions adds what a grid is made of.
@@ -53,7 +53,7 @@ func (r *run) addVersions(c *cobra.Command) {
 }
 
 func (r *run) run(c *cobra.Command, goTestFlags []string) error {
-	if r.parallel < 1 {
+	if c.Flags().Changed("parallel") && r.parallel < 1 {
 		return fmt.Errorf("--parallel %d: it takes a number from 1 on", r.parallel)
 	}
 	if r.shard != "" {
@@ -100,8 +100,11 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 			s = s.Only(cases)
 		}
 	}
+	if r.parallel == 0 && len(sets) > 1 {
+		r.parallel = s.MaxRuns(c.Context())
+	}
 	began := time.Now()
-	report := s.Grid(c.Context(), sets, r.parallel)
+	report := s.Grid(c.Context(), sets, max(1, r.parallel))
 	if err := report.Refused(); err != nil {
 		return err
 	}

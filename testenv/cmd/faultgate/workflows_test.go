@@ -23,6 +23,8 @@ func TestMain(m *testing.M) {
 		_ = os.Unsetenv(asCommand)
 		os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 	}
+	// These tests spend their time in hundreds of short runs of the go command, the compiler and the linker.
+	_ = os.Setenv("GOGC", "400")
 	os.Exit(m.Run())
 }
 

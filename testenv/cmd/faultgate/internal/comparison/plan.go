@@ -26,7 +26,7 @@ type Plan struct {
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
 	Cases, Added gate.Catalogue
-	// Parallel is 1 to run one go test at a time, or 2 to overlap them.
+	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero depends on CPUs and memory.
 	Parallel int
 	// Quick runs on the base only the cases that fail on the head. Sweeps always run that way.
 	Quick bool
@@ -38,6 +38,9 @@ type Plan struct {
 
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
 func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) {
+	if p.Parallel = min(p.Parallel, 2); p.Parallel < 1 {
+		p.Parallel = p.Suite.MaxSides(ctx)
+	}
 	r := &runner{Plan: p, onBase: map[string]bool{}, repeats: map[string]int{}, announced: map[string]bool{}, news: make(chan struct{}, 1)}
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()

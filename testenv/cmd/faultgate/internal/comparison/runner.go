@@ -224,7 +224,7 @@ func (r *runner) stream(j *job, p gate.Progress) {
 	if p.Cell == nil || !j.cases.Named(p.Cell.SweepCase()) {
 		return
 	}
-	if j.cases.Sweeps().Named(p.Cell.SweepCase()) && (!r.FailFast || p.Cell.Accepted() || p.Cell.Trial() == "") {
+	if j.cases.Sweeps().Named(p.Cell.SweepCase()) && (!r.FailFast || p.Cell.Accepted() || p.Cell.Trial() == "" && !p.Cell.Crashed()) {
 		return
 	}
 	r.update(func() { j.report.Cells = append(j.report.Cells, *p.Cell) })

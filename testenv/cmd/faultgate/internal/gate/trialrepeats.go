@@ -105,8 +105,9 @@ func (c *Comparison) TrialRepeats(sweepCase string) (base, head []string) {
 	slices.SortStableFunc(suspects, func(a, b Change) int { return cmp.Compare(a.strongest().chance(), b.strongest().chance()) })
 	var both []string
 	for _, ch := range suspects {
-		if len(both) < roundSize {
-			both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)
+		both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)
+		if len(both) >= roundSize || ch.Head.crashed { // Each crash costs a restart of the broker.
+			break
 		}
 	}
 	return append(base, both...), append(head, both...)

@@ -33,7 +33,7 @@ func (s *Suite) download(ctx context.Context, clients []Client) error {
 		return err
 	}
 	// Running none of the tests lets the go command keep the build and not link it again each time.
-	build := append([]string{"test", "-run=^$"}, s.Packages...)
+	build := append([]string{"test", "-vet=off", "-run=^$"}, s.Packages...)
 	_, err = s.goCommandIn(ctx, env, build...)
 	return err
 }

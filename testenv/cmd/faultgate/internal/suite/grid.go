@@ -1,54 +1,47 @@
 package suite
 
 import (
+	"cmp"
 	"context"
-	"runtime"
+	"os"
 
-	"github.com/shirou/gopsutil/v4/mem"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // perRun is the memory that one run's brokers, tests and compilers may take, in bytes.
 const perRun = 4 << 30
 
-// AtOnce is how many runs this machine has room for side by side: each keeps two
-// processors busy.
-func AtOnce() int {
-	n := runtime.NumCPU() / 2
-	if memory, err := mem.VirtualMemory(); err == nil {
-		n = min(n, int(memory.Available/perRun))
-	}
-	return max(1, n)
+// capacity returns the CPUs and the memory that the suite's brokers can use.
+func (s *Suite) capacity(ctx context.Context) (cpus int, memory uint64) {
+	in, _ := settings.Parse(append(os.Environ(), s.Env...)) // The command has validated them.
+	return auto.Capacity(ctx, in.Runtime)
 }
 
-// SidesAtOnce returns how many of the two sides of a comparison this machine has room for at the same
-// time. Most cases wait nearly all of their time, so two processors are enough for both.
-func SidesAtOnce() int {
-	memory, err := mem.VirtualMemory()
-	if runtime.NumCPU() < 2 || err == nil && memory.Available < 2*perRun {
+// MaxRuns returns how many runs of a grid fit side by side. Each keeps two CPUs busy.
+func (s *Suite) MaxRuns(ctx context.Context) int {
+	cpus, memory := s.capacity(ctx)
+	return max(1, min(cpus/2, int(memory/perRun)))
+}
+
+// MaxSides returns how many sides of a comparison can run concurrently. Cases mostly wait, so two CPUs are enough
+// for both.
+func (s *Suite) MaxSides(ctx context.Context) int {
+	if cpus, memory := s.capacity(ctx); cpus < 2 || memory < 2*perRun {
 		return 1
 	}
 	return 2
 }
 
-// Grid runs the tests once for each set, so many at a time, and joins what they
-// showed in the order of the sets.
-func (s *Suite) Grid(ctx context.Context, sets []Set, atOnce int) *gate.Report {
-	all := gate.NewReport()
-	for _, r := range s.Each(ctx, sets, atOnce) {
-		all.Add(r)
-	}
-	return all
-}
-
-// Each runs the tests once for each set, so many at a time, and returns a report for each. After an
-// interrupt no other one begins.
-func (s *Suite) Each(ctx context.Context, sets []Set, atOnce int) []*gate.Report {
+// Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.
+// No run starts after an interrupt.
+func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *gate.Report {
 	reports := make([]*gate.Report, len(sets))
 	var g errgroup.Group
-	g.SetLimit(atOnce)
+	g.SetLimit(limit)
 	for i, set := range sets {
 		g.Go(func() error {
 			if ctx.Err() == nil {
@@ -58,11 +51,9 @@ func (s *Suite) Each(ctx context.Context, sets []Set, atOnce int) []*gate.Report
 		})
 	}
 	_ = g.Wait()
-	for i, r := range reports {
-		if r == nil {
-			reports[i] = gate.NewReport()
-			reports[i].Interrupted = true
-		}
+	all := gate.NewReport()
+	for _, r := range reports {
+		all.Add(cmp.Or(r, &gate.Report{Interrupted: true}))
 	}
-	return reports
+	return all
 }

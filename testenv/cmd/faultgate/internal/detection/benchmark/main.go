@@ -26,7 +26,7 @@ var (
 	only     = flag.String("only", "", "measure only the bugs whose ID matches this regular expression")
 	again    = flag.Bool("again", false, "also measure the bugs that have a result, and reuse no runs")
 	table    = flag.Bool("table", false, "measure nothing, only update the table")
-	parallel = flag.Int("parallel", suite.SidesAtOnce(), "2 overlaps the sweep and the claims; 1 runs the sweep first")
+	parallel = flag.Int("parallel", 0, "2 overlaps the sweep and the claims; 1 runs the sweep first; the default depends on CPUs and memory")
 )
 
 func main() {
@@ -60,7 +60,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	meter := &detection.Meter{Suite: s, Parallel: min(max(*parallel, 1), 2)}
+	meter := &detection.Meter{Suite: s, Parallel: *parallel}
 	if !*again {
 		meter.Cache = &suite.Verdicts{Dir: filepath.Join(in.Cache, "verdicts")}
 	}
