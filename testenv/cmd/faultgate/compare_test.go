@@ -19,7 +19,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
-// healsAtTwo is a case that recovers with v1.2.0 and newer, as it lists.
+// healsAtTwo is a case that recovers with v1.2.0 and newer, as it lists. Older versions lose data, which a
+// comparison need not repeat, or with STALL they stall.
 const healsAtTwo = `package cases
 
 import (
@@ -44,6 +45,9 @@ func TestCase(t *testing.T) {
 		t.Attr("verdict", "not recovered")
 		t.Attr("at_fault", "client")
 		t.Attr("reason", "dead")
+		if os.Getenv("STALL") == "" {
+			t.Attr("failed_checks", ` + "`" + `[{"check":"stored","symptom":"loss","reason":"dead"}]` + "`" + `)
+		}
 		t.Fatal("dead")
 	}
 	t.Attr("recovery_ms", "100")
@@ -332,6 +336,7 @@ func TestAddedClientIsTestedOnTheHead(t *testing.T) {
 func TestCaseThatDiffersIsRepeatedOnBothSides(t *testing.T) {
 	takesLong(t)
 	cases(t)
+	t.Setenv("STALL", "1")
 	change := decision(t, gate.ExitFailed, "-base", "go.mod", "-head", "old.mod").Changes[0]
 	require.Greater(t, change.HeadRuns.All, 1)
 	require.Equal(t, change.HeadRuns.All, change.BaseRuns.All)

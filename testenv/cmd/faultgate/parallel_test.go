@@ -110,6 +110,17 @@ func TestTwo(t *testing.T) {
 }
 `
 
+func TestCaseThatIsKnownToFailOnTheHeadRunsFirst(t *testing.T) {
+	takesLong(t)
+	cases(t)
+	writeFiles(t, map[string]string{"a_test.go": sweeps})
+	for _, parallel := range []string{"1", "2"} {
+		result := decision(t, gate.ExitFailed, "-fail-fast", "-parallel", parallel, "-base", "go.mod", "-head", "old.mod")
+		require.Len(t, result.Changes, 1)
+		require.Equal(t, "cases/one", result.Changes[0].Case)
+	}
+}
+
 func TestQuickCompareBeginsWithTheBaseWhileTheHeadGoesOn(t *testing.T) {
 	cases(t)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(waitsForTheBase), 0o600))

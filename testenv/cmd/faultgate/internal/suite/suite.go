@@ -159,7 +159,7 @@ func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 	set.Clients = s.withPinned(set.Clients)
 	s.announce(set)
 	if s.Begin != nil {
-		defer s.Begin(len(s.only) * s.Runs())()
+		defer s.Begin((len(s.only) - s.skippedSurveys()) * s.Runs())()
 	}
 	report, err := s.run(ctx, set)
 	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {

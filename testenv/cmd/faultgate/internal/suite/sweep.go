@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Sweep selects what the sweeps among a suite's cases run. The zero value is all single faults, unless the
@@ -39,4 +42,12 @@ func (s *Suite) sweepSettings(spent time.Duration) []string {
 		all = append(all, fmt.Sprint("BROKERFAULT_SWEEP_BUDGET=", max(0, s.sweep.Budget-spent)), fmt.Sprint("BROKERFAULT_SWEEP_SEED=", s.sweep.Seed))
 	}
 	return all
+}
+
+// skippedSurveys returns how many fault-free runs are skipped because all trials are selected by name.
+func (s *Suite) skippedSurveys() int {
+	if len(s.sweep.Trials) == 0 || slices.ContainsFunc(s.sweep.Trials, sweep.IsPattern) {
+		return 0
+	}
+	return len(s.only.Sweeps())
 }
