@@ -46,7 +46,7 @@ func (e *Env) cleanup() {
 	}
 	e.healAll()
 	e.cancel(errors.New("the test has ended"))
-	// What is left behind goes on talking to the brokers.
+	// What is left behind continues talking to the brokers.
 	ended := e.bounded("stop the scenario's goroutines", closeLimit, func(context.Context) error {
 		e.work.Wait()
 		return nil
@@ -93,7 +93,7 @@ func (e *Env) healAll() {
 }
 
 // bounded runs one step of the clean-up within a limit and reports whether it succeeded. A failure
-// is logged, and the clean-up goes on. A panic would have ended the program, so it fails the test.
+// is logged, and the clean-up continues. A panic would have ended the program, so it fails the test.
 func (e *Env) bounded(what string, limit time.Duration, act func(ctx context.Context) error) (done bool) {
 	e.t.Helper()
 	began := time.Now()

@@ -31,7 +31,7 @@ type threads struct {
 	err        error
 }
 
-// dumpLimit is ample for a JVM that is not paused: it writes its threads at once.
+// dumpLimit is ample for a JVM that is not paused: it writes its threads immediately.
 const dumpLimit = 3 * time.Second
 
 // dumpEnd is what a JVM writes after its last thread.

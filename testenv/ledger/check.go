@@ -6,21 +6,21 @@ import (
 )
 
 // Limits are the limits of what a client promises. The zero value is the strictest promise: each
-// acknowledged message comes, none comes twice, and those of a key come in order.
+// acknowledged message arrives, none arrives twice, and those of a key arrive in order.
 type Limits struct {
-	// Repeats says where a message may come more than once. Zero is [Never].
+	// Repeats says where a message may arrive more than once. Zero is [Never].
 	Repeats Repeats
-	// AnyOrder allows the messages of a key to come in any order.
+	// AnyOrder allows the messages of a key to arrive in any order.
 	AnyOrder bool
 	// MayLose allows acknowledged messages to be missing, as where a consumer commits before
 	// it processes (at most once).
 	MayLose bool
-	// AnyFailed allows messages that were not acknowledged to come in any order and more than
-	// once. Without it they may be missing, but what comes of them is held to the other limits.
+	// AnyFailed allows messages that were not acknowledged to arrive in any order and more than
+	// once. Without it they may be missing, but those that arrive are held to the other limits.
 	AnyFailed bool
 }
 
-// Repeats says where a message may come more than once.
+// Repeats says where a message may arrive more than once.
 type Repeats int
 
 const (
@@ -30,13 +30,13 @@ const (
 	// is what a producer that sends one message at a time and is not idempotent stores when
 	// it sends again.
 	InPlace
-	// Anywhere allows a message to come again at any time until it is [Reader.Committed]: at
+	// Anywhere allows a message to arrive again at any time until it is [Reader.Committed]: at
 	// least once.
 	Anywhere
 )
 
-// Check compares what was read with what was sent, and returns nil or an [*Error]. What is on its
-// way counts as lost, so read to the end first, or check until it comes.
+// Check compares what was read with what was sent, and returns nil or an [*Error]. A message in
+// flight counts as lost, so read to the end first, or check until it arrives.
 func (r *Reader) Check(limits Limits) error {
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
@@ -85,7 +85,7 @@ func (r *Reader) Check(limits Limits) error {
 	return &e
 }
 
-// lost returns the acknowledged messages that did not come, by key and number.
+// lost returns the acknowledged messages that did not arrive, by key and number.
 func (r *Reader) lost() []Message {
 	var lost []Message
 	for m, outcome := range r.ledger.outcomes {
@@ -99,8 +99,8 @@ func (r *Reader) lost() []Message {
 	return lost
 }
 
-// unread counts the missing messages beyond the greatest number that came of their key. Without an
-// order a gap proves nothing, so all of a key count until its last message has come.
+// unread counts the missing messages beyond the greatest number that arrived of their key. Without an
+// order a gap proves nothing, so all of a key count until its last message has arrived.
 func (r *Reader) unread(missing []Message, anyOrder bool) int {
 	greatest := map[string]int{}
 	for m := range r.seen {

@@ -6,24 +6,24 @@ import (
 )
 
 // Error has all messages that broke a promise, each once a kind. Except for the lost ones, they
-// are in the order in which they came.
+// are in the order in which they arrived.
 type Error struct {
-	Lost      []Message // acknowledged, and did not come; by key and number
-	Repeated  []Message // came more often than allowed
-	Late      []Late    // came out of order
-	NeverSent []Message // came, and are not in the ledger
+	Lost      []Message // acknowledged, and did not arrive; by key and number
+	Repeated  []Message // arrived more often than allowed
+	Late      []Late    // arrived out of order
+	NeverSent []Message // arrived, and are not in the ledger
 	// Unread is how many of Lost the reader has not reached: a reader that is behind may still get
 	// them. It skipped the others.
 	Unread int
 }
 
-// Late is a message that came for the first time after a greater number of its key.
+// Late is a message that arrived for the first time after a greater number of its key.
 type Late struct {
 	Message
-	After int // the greatest number that had come
+	After int // the greatest number that had arrived
 }
 
-// String returns the message and what it came after.
+// String returns the message and what it arrived after.
 func (l Late) String() string { return fmt.Sprintf("%v after %d", l.Message, l.After) }
 
 func (e *Error) empty() bool {

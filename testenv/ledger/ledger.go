@@ -1,4 +1,4 @@
-// Package ledger keeps account of numbered messages, and reports which of them a client or its
+// Package ledger tracks numbered messages, and reports which of them a client or its
 // broker lost, repeated or reordered.
 //
 //	var orders ledger.Ledger
@@ -6,7 +6,7 @@
 //	orders.Acknowledged("eu", 1)
 //	// ... inject a fault, heal it, read the topic back, and then:
 //	read := orders.Reader()
-//	read.Read("eu", 1) // for each message, as it comes
+//	read.Read("eu", 1) // for each message, as it arrives
 //	err := read.Check(ledger.Limits{})
 //
 // A message is known by its key and its number. The key is whatever the client keeps in order: a
@@ -53,16 +53,16 @@ const (
 	acknowledged
 )
 
-// Sent notes that a message is about to be sent. Call it before the send if a reader is at work
+// Sent records that a message is about to be sent. Call it before the send if a reader is at work
 // meanwhile, which may else read the message before the ledger knows it.
 func (l *Ledger) Sent(key string, number int) { l.set(Message{key, number}, pending) }
 
-// Acknowledged notes that a message was acknowledged, and so has to be there. This stays so
+// Acknowledged records that a message was acknowledged, and so must be stored. This stays so
 // whatever else is reported of the message.
 func (l *Ledger) Acknowledged(key string, number int) { l.set(Message{key, number}, acknowledged) }
 
-// Failed notes that the send of a message returned an error. Such a message may be there or not:
-// the broker may have stored it before its answer was lost.
+// Failed records that the send of a message returned an error. Such a message may be there or not:
+// the broker may have stored it before its response was lost.
 func (l *Ledger) Failed(key string, number int) { l.set(Message{key, number}, failed) }
 
 func (l *Ledger) set(m Message, to outcome) {

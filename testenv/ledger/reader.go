@@ -2,7 +2,7 @@ package ledger
 
 // Reader has what one reader, or one consumer group, was given of a ledger's messages. A topic
 // that is read from its start a second time needs a second Reader. Its methods may be called from
-// many goroutines, but the messages of a key have to be noted in the order in which they came.
+// many goroutines, but the messages of a key have to be noted in the order in which they arrived.
 type Reader struct {
 	ledger    *Ledger // its lock guards the reader, too
 	reads     []delivery
@@ -21,7 +21,7 @@ func (l *Ledger) Reader() *Reader {
 	return &Reader{ledger: l, seen: map[Message]bool{}, committed: map[Message]bool{}}
 }
 
-// Read notes that a message came.
+// Read records that a message arrived.
 func (r *Reader) Read(key string, number int) {
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
@@ -30,15 +30,15 @@ func (r *Reader) Read(key string, number int) {
 	r.seen[m] = true
 }
 
-// Committed notes that the broker has confirmed that a message is consumed, by a committed offset
-// or by an acknowledgement. From then on it must not come again, whatever [Limits] allow.
+// Committed records that the broker has confirmed that a message is consumed, by a committed offset
+// or by an acknowledgement. From then on it must not arrive again, whatever [Limits] allow.
 func (r *Reader) Committed(key string, number int) {
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
 	r.committed[Message{key, number}] = true
 }
 
-// Distinct returns how many different messages came.
+// Distinct returns how many different messages arrived.
 func (r *Reader) Distinct() int {
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()

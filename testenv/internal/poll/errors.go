@@ -50,7 +50,7 @@ type Ended struct {
 	Result
 }
 
-// Error begins with the reason. How long the wait took is left out if it ended at once.
+// Error begins with the reason. How long the wait took is left out if it ended immediately.
 func (e *Ended) Error() string {
 	text := e.Why.Error()
 	if e.Last != nil && e.Last.Error() != text {
@@ -94,7 +94,7 @@ func (e *Panicked) Unwrap() error {
 
 type stopped struct{ err error }
 
-// Stop marks an error after which further probes are pointless. The wait ends at once and returns
+// Stop marks an error after which further probes are pointless. The wait ends immediately and returns
 // the error without the mark. Stop(nil) is nil.
 func Stop(err error) error {
 	if err == nil {

@@ -14,7 +14,7 @@ import (
 // failure, but at least one probe must have succeeded. Clients say that in errors of their own, so
 // a probe that fails then with another error is run once more. So is one that had waited for much
 // longer than those before it: a client may have stopped in the middle of the budget. A hung probe is
-// a failure (errors.Is ErrHung). As with Until, an *Ended means that the wait could not go on.
+// a failure (errors.Is ErrHung). As with Until, an *Ended means that the wait could not continue.
 func Holds(ctx context.Context, o Options, p Probe) (Result, error) {
 	w, cancel, err := begin(ctx, o)
 	if err != nil {

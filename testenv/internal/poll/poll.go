@@ -18,7 +18,7 @@ const (
 	defaultGrace = time.Second
 )
 
-// Probe checks once whether the awaited condition is met. It runs in a goroutine of its own, so
+// Probe checks once whether the awaited condition is met. It runs in a separate goroutine, so
 // it must return errors and may not call t.FailNow or testify's require. Its context ends with
 // the budget.
 type Probe func(ctx context.Context) error
@@ -30,7 +30,7 @@ type Options struct {
 	// Every is the pause between the end of a probe and the start of the next.
 	// Zero means 20ms.
 	Every time.Duration
-	// Grace is how long a probe may go on after the budget's end before it counts
+	// Grace is how long a probe may continue after the budget's end before it counts
 	// as hung. Zero means 1s.
 	Grace time.Duration
 }

@@ -7,10 +7,10 @@ import (
 )
 
 // Until runs the probe until it returns nil within the budget. The first probe
-// starts at once.
+// starts immediately.
 //
 // The error is a *NotWithin if the budget ended first. That includes a success that came too late
-// and a probe that hung (errors.Is ErrHung). It is an *Ended if the wait could not go on: ctx
+// and a probe that hung (errors.Is ErrHung). It is an *Ended if the wait could not continue: ctx
 // ended (errors.Is finds its cause), even while a probe was in flight, or the probe returned an
 // error marked with Stop, panicked or ended its goroutine.
 func Until(ctx context.Context, o Options, p Probe) (Result, error) {

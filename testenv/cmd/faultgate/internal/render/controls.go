@@ -31,7 +31,7 @@ func controlsTable(all gate.Controls, shown func(string) string) table.Writer {
 	return tableOf([]string{"case", "at", "listed as", "outcome"}, rows)
 }
 
-// controlReasons are those of what is not as listed, each written as a line or as an item.
+// controlReasons returns a line or an item for each control that is not as listed.
 func controlReasons(all gate.Controls, written func(format string, args ...any) string) string {
 	var b strings.Builder
 	for _, c := range all {

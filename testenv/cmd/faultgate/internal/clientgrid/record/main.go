@@ -102,8 +102,9 @@ func run(ctx context.Context, r *clientgrid.Record, col clientgrid.Column, claim
 	var errs []error
 	for _, c := range report.Cells {
 		log.Print(render.ProgressLine(gate.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
-		if c.Fails() {
-			log.Print(render.Explain(c))
+		if shown := c; c.Fails() {
+			shown.Replay, shown.Artifacts = "", "" // The command lacks the build tag, and the directory is temporary.
+			log.Print(render.Explain(shown))
 		}
 		errs = append(errs, r.Add(col, c, fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())))
 	}
