@@ -37,7 +37,11 @@ func officialImage(t *testing.T, broker, version string) string {
 	require.NoError(t, err)
 	jars, err := rt.Prepare(t.Context(), bill, t.Logf)
 	require.NoError(t, err)
-	return buildImage(t, broker+":"+version, "FROM "+s.BaseImage, strings.Replace(official[broker], "%s", jars.Name, 1),
+	step := official[broker]
+	if broker == "kafka" && version == "4.4.0" {
+		step = strings.Replace(step, "/opt/kafka/libs", "/usr/share/java/kafka", 1) // Confluent's layout
+	}
+	return buildImage(t, broker+":"+version, "FROM "+s.BaseImage, strings.Replace(step, "%s", jars.Name, 1),
 		"USER 1000", `ENTRYPOINT ["/bin/false"]`)
 }
 

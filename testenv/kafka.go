@@ -28,7 +28,7 @@ type KafkaSpec struct {
 	// then lose their quorum if one fails, so use three for a failover.
 	Brokers int
 	// Spares is the number of further brokers that [Kafka.AddBroker] and [Kafka.RotateBrokers] can
-	// start. Their IDs follow those of Brokers. They need Kafka 2.4, and imply DedicatedController.
+	// start. Their IDs follow those of Brokers. They imply DedicatedController.
 	Spares int
 	// DedicatedController runs one KRaft controller as a separate node, so that any broker can fail or
 	// be removed. It has no effect before 3.3.

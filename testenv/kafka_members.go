@@ -32,6 +32,7 @@ func (k *Kafka) idsWhere(absent bool) (ids []int) {
 
 // AddBroker returns a one-shot fault: one of [KafkaSpec.Spares], or a removed broker, joins the
 // cluster. It takes effect once every broker lists it. It has no partitions until [Kafka.Reassign].
+// It needs Kafka 2.4.
 func (k *Kafka) AddBroker(id int) Fault {
 	return k.changeMembers(kafka.NodeName(id)+" is added", func() (join, leave []int, err error) {
 		if !slices.Contains(k.spares(), id) {
@@ -58,7 +59,7 @@ func (k *Kafka) RemoveBroker(id int) Fault {
 
 // RotateBrokers returns a one-shot fault: as many spares join as there are brokers, all partitions
 // move to them, and the former brokers are removed. No former ID or address remains valid, except
-// [Kafka.Bootstrap].
+// [Kafka.Bootstrap]. It needs Kafka 2.4.
 func (k *Kafka) RotateBrokers() Fault {
 	return k.changeMembers("all brokers are rotated", func() (join, leave []int, err error) {
 		if join, leave = k.spares(), k.IDs(); len(join) < len(leave) {

@@ -21,7 +21,6 @@ func TestImpossibleKafkaTopologyIsRejectedBeforeAnyStart(t *testing.T) {
 		"conflicts with the controller quorum": {Brokers: 2, BrokerConfig: map[int]config{2: {"process.roles": "broker"}}},
 		"past the proxy":                       {Config: config{"advertised.listeners": "CLIENT://127.0.0.1:1"}},
 		"-1 spares":                            {Spares: -1},
-		"spares need Kafka 2.4":                {Version: "1.0.0", Spares: 1},
 		"ignore client certificates":           {Version: "2.7.2", Security: KafkaSecurity{ClientCertificate: true, SASL: "PLAIN"}},
 	} {
 		if spec.Version == "" {

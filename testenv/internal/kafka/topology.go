@@ -59,8 +59,6 @@ func (t Topology) Check(version string) error {
 		return fmt.Errorf("%d brokers: there can be 1 to %d", t.Brokers, maxBrokers)
 	case t.Spares < 0 || t.Spares > maxBrokers:
 		return fmt.Errorf("%d spares: there can be 0 to %d", t.Spares, maxBrokers)
-	case t.Spares > 0 && dist.Before(version, 2, 4):
-		return errors.New("spares need Kafka 2.4, the first with a request that reassigns partitions (KIP-455)")
 	}
 	for id := range t.BrokerConfig {
 		if id < 1 || id > t.Size() {

@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
@@ -92,4 +94,30 @@ func TestOldJavaGetsNoFlagsOfModules(t *testing.T) {
 	require.Equal(t, all, (&given{major: 11}).flags(all))
 	require.Equal(t, []string{"-Xmx1g", "-Da=--add-b"}, (&given{major: 8}).flags(all))
 	require.Len(t, all, 4)
+}
+
+func TestVendorDirectoryIsUsedOnlyWithoutTheOfficialOne(t *testing.T) {
+	dir := t.TempDir()
+	for _, libs := range []string{"vendor", "official"} {
+		require.NoError(t, os.Mkdir(filepath.Join(dir, libs), 0o700))
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", fmt.Sprintf(lookScript, "PATH=.", "offici*", "other vendor"))
+		cmd.Dir = dir
+		output, err := cmd.Output()
+		require.NoError(t, err)
+		require.Equal(t, []string{libs}, parseLook(string(output)).libs)
+	}
+}
+
+func TestImageIsBuiltDespiteAFailingCredentialHelper(t *testing.T) {
+	r := newRuntime(t)
+	useDockerConfig(t, `{"credHelpers": {"cloud.example": "expired"}}`)
+	_, err := r.pull(t.Context(), r.base, t.Logf)
+	require.NoError(t, err)
+	archive, err := r.buildContext(t.Context(), zookeeperBill, t.Logf)
+	require.NoError(t, err)
+	defer archive.Close()
+	require.NoError(t, r.build(t.Context(), "brokerfault-test/helper", r.session.ID, archive))
+	_, err = r.engine.ImageRemove(t.Context(), "brokerfault-test/helper:"+r.session.ID, client.ImageRemoveOptions{})
+	require.NoError(t, err)
+	require.NoError(t, r.engine.Close())
 }

@@ -1,0 +1,99 @@
+package kafkatest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+)
+
+// silentHostLimit allows for a request timeout of 60 s, the longest default among the clients, and a dial timeout of 30 s.
+const silentHostLimit = 90 * time.Second
+
+var (
+	oneSpare = testenv.KafkaSpec{Spares: 1}
+
+	bothResume = engine.Repeat(1, producerResumes, consumerResumes)
+	// behindBootstrap gives the clients only the address of a load balancer.
+	behindBootstrap = arrange(func(d *driver) { d.bootstrap = d.kafka.Bootstrap() })
+)
+
+// topologyClaims are about hosts that disappear, and brokers and partitions that move.
+var topologyClaims = []claim{{
+	Claim: concurrent("hosts-unreachable", "after all dials timed out and all connections were silent for 12 s, the same producer and consumer resume within 45 s"),
+	spec:  threeBrokers,
+	steps: steps{start, onAll((*testenv.Kafka).Unreachable), engine.NoAcks(12 * time.Second), engine.Heal, bothResume},
+}, {
+	Claim: concurrent("partitions-reassigned", "clients follow partitions that are reassigned away from their leader, and then back to it; "+stored),
+	spec:  threeBrokers,
+	steps: steps{since(2, 4), replicas(1, 2), start, reassign(3, 2), bothResume, reassign(1, 3), restoreLeaders, bothResume},
+}, {
+	Claim: dedicated("broker-moved", "when a partition leader returns at a new address, the producer finds it within 30 s and the consumer within 45 s; "+stored),
+	spec:  threeBrokers,
+	steps: steps{since(2, 4), oneLeader, start, moveLeader, restoreLeaders, bothResume},
+}, {
+	Claim: dedicated("brokers-rotated", "when all brokers are replaced by others behind a stable bootstrap address, the same producer and consumer resume within 45 s; "+stored),
+	spec:  oneSpare, optional: true,
+	steps: steps{since(2, 4), behindBootstrap, start, engine.Idle, onAll((*testenv.Kafka).RotateBrokers), bothResume},
+}, {
+	Claim: dedicated("all-brokers-moved", "when all brokers return at new addresses, the same producer and consumer find them through the bootstrap address within 45 s"),
+	spec:  oneBroker, optional: true,
+	steps: steps{since(2, 4), behindBootstrap, start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.MoveBrokers() }), bothResume},
+}, {
+	Claim: dedicated("cluster-resized", "clients follow their partitions to a broker that is added, and back when it is removed; "+stored),
+	spec:  oneSpare, optional: true,
+	steps: steps{
+		since(2, 4), start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.AddBroker(2) }), reassign(2), bothResume,
+		onAll(func(k *testenv.Kafka) testenv.Fault { return k.RemoveBroker(2) }), bothResume,
+	},
+}, {
+	Claim: dedicated("address-reused", "when a partition leader returns at a new address and its old one leads to another broker, the same producer and consumer resume within 45 s"),
+	spec:  threeBrokers, optional: true,
+	steps: steps{since(2, 4), oneLeader, start, engine.With((*driver).reuseLeaderAddress), restoreLeaders, bothResume},
+}, {
+	Claim: dedicated("leader-powered-off", "when a partition leader's host disappears, so that connections go silent and dials time out, producer and consumer resume within 90 s; "+stored),
+	spec:  threeBrokers, optional: true,
+	steps: steps{oneLeader, start, onLeader((*testenv.Broker).PowerOff), engine.ProducerResumes(silentHostLimit), engine.ConsumerResumes(silentHostLimit)},
+}, {
+	Claim: dedicated("unclean-election", "after an unclean election has truncated a partition, producer and consumer resume within 45 s, and the consumer gets the records that reuse the offsets"),
+	spec:  threeBrokers, optional: true,
+	steps: steps{since(2, 4), engine.With((*driver).electUnclean)},
+}, {
+	Claim: dedicated("broker-replaced", "when a partition leader returns with an empty disk and leads again, the same producer and consumer resume within 45 s; "+stored),
+	spec:  threeBrokers, optional: true,
+	steps: steps{since(2, 4), oneLeader, start, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.ReplaceBroker(d.pinned[0]) }), restoreLeaders, bothResume},
+}}
+
+var moveLeader = engine.Inject(func(d *driver) testenv.Fault { return d.kafka.MoveBrokers(d.pinned[0]) })
+
+// reassign moves all partitions to these brokers.
+func reassign(ids ...int) engine.Step {
+	return engine.Inject(func(d *driver) testenv.Fault {
+		d.pinned = ids
+		partitions, _ := d.Size()
+		return d.kafka.Reassign(d.topic, slices.Repeat([][]int{ids}, partitions)...)
+	})
+}
+
+// restoreLeaders elects the preferred leaders, unless the controller's periodic election came first.
+var restoreLeaders = engine.With(func(d *driver, r *engine.Run) {
+	if leader, err := d.kafka.Leader(d.env.Context(), d.topic, 0); err != nil || leader != d.pinned[0] {
+		r.Inject(d.kafka.ElectPreferred(d.topic))
+	}
+})
+
+func (d *driver) reuseLeaderAddress(r *engine.Run) {
+	old := d.kafka.Addresses()[d.pinned[0]-1]
+	r.Do(moveLeader)
+	r.Inject(d.kafka.Redirect(old, d.kafka.Node(d.pinned[1])).Lasting())
+}
+
+// electUnclean places the topic on the two brokers that do not coordinate the group.
+func (d *driver) electUnclean(r *engine.Run) {
+	leader := d.next(d.coordinator())
+	d.pinned = []int{leader, d.next(leader)}
+	r.Do(start, engine.TruncateLog(45*time.Second, func(d *driver, write testenv.Probe) testenv.Fault {
+		return d.kafka.ElectUnclean(d.topic, 0, write)
+	}))
+}

@@ -1,0 +1,79 @@
+package kafkatest_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
+	"github.com/brokerfault/brokerfault/testenv/kafkatest"
+)
+
+func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
+	startsBrokers(t)
+	type client = kafkatest.Client
+	stalls := []string{"producer/resumes"}
+	givesUp, cachesAddresses := client{Produce: produceUntilError, Repeats: true}, client{Produce: produceToFirstAddresses}
+	all := []claimstest.Expectation[client]{
+		{Claim: "partitions-reassigned", Name: "stale-metadata", Client: client{Produce: produceWithStaleMetadata}, Fails: stalls},
+		{Full: true, Claim: "hosts-unreachable", Name: "gives-up", Client: givesUp, Fails: stalls},
+		{Full: true, Claim: "broker-replaced", Name: "gives-up", Client: givesUp, Fails: stalls},
+		{Full: true, Claim: "leader-powered-off", Name: "waits-forever", Client: client{Produce: producePatiently}, Fails: stalls},
+		{Full: true, Claim: "unclean-election", Name: "filters-offsets", Client: client{Consume: consumeRisingOffsets, Strict: true}, Fails: []string{"consumer/detects-truncation"}},
+	}
+	for _, claim := range []string{"broker-moved", "all-brokers-moved", "address-reused", "brokers-rotated", "cluster-resized"} {
+		all = append(all, claimstest.Expectation[client]{Full: true, Claim: claim, Name: "caches-addresses", Client: cachesAddresses, Fails: stalls})
+	}
+	kafkatest.Expect(t, franzGo, all)
+}
+
+func produceWithStaleMetadata(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	return produceWith(at, kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour), kgo.RetryBackoffFn(func(int) time.Duration { return time.Hour }))
+}
+
+// produceToFirstAddresses dials no new address once a call has been acknowledged.
+func produceToFirstAddresses(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var mu sync.Mutex
+	known, frozen := slices.Clone(at.Addresses), false
+	send, stop, err := produceWith(at, kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if frozen && !slices.Contains(known, address) {
+			return nil, errors.New("unknown broker")
+		}
+		known = append(known, address)
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}))
+	return func(ctx context.Context, topic string, values ...string) error {
+		err := send(ctx, topic, values...)
+		mu.Lock()
+		defer mu.Unlock()
+		frozen = frozen || err == nil
+		return err
+	}, stop, err
+}
+
+// consumeRisingOffsets takes an offset that it has seen for a duplicate.
+func consumeRisingOffsets(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	next := map[int32]int64{}
+	for ctx.Err() == nil {
+		for _, r := range c.PollFetches(ctx).Records() {
+			if r.Offset >= next[r.Partition] {
+				next[r.Partition] = r.Offset + 1
+				handle(string(r.Value))
+			}
+		}
+	}
+	return ctx.Err()
+}
