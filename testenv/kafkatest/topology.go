@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
 )
 
@@ -60,8 +61,11 @@ var topologyClaims = []claim{{
 	spec:  threeBrokers, optional: true,
 	steps: steps{since(2, 4), engine.With((*driver).electUnclean)},
 }, {
-	Claim: dedicated("broker-replaced", "when a partition leader returns with an empty disk and leads again, the same producer and consumer resume within 45 s; "+stored),
-	spec:  threeBrokers, optional: true,
+	Claim: claims.Claim{
+		Name: "broker-replaced", Heavy: true,
+		Text: "when a partition leader returns with an empty disk and leads again, the same producer and consumer resume within 45 s; " + stored,
+	},
+	spec: threeBrokers, optional: true,
 	steps: steps{since(2, 4), oneLeader, start, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.ReplaceBroker(d.pinned[0]) }), restoreLeaders, bothResume},
 }}
 

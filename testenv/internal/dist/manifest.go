@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
+	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
 
 const manifestFile = "manifest.json"
@@ -47,7 +47,7 @@ func (m manifest) write(dir string) error {
 		return fmt.Errorf("write the manifest: %w", err)
 	}
 	// A reader in another process must see the old manifest or the new one.
-	return renameio.WriteFile(filepath.Join(dir, manifestFile), append(body, '\n'), 0o644, renameio.IgnoreUmask(), renameio.WithTempDir(dir))
+	return directory.ReplaceFile(filepath.Join(dir, manifestFile), append(body, '\n'), 0o644)
 }
 
 // check compares a directory with its manifest and returns the jars in it. It always compares

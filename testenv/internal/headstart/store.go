@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
+	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
 
 // Runner runs a command to its end in the directory dir, with its output in
@@ -56,7 +56,7 @@ func (s Store) write(name string, content []byte) error {
 	if err := os.MkdirAll(s.Dir, 0o755); err != nil {
 		return fmt.Errorf("keep %s: %w", name, err)
 	}
-	if err := renameio.WriteFile(s.path(name), content, 0o600, renameio.WithTempDir(s.Dir)); err != nil {
+	if err := directory.ReplaceFile(s.path(name), content, 0o600); err != nil {
 		return fmt.Errorf("keep %s: %w", name, err)
 	}
 	return nil

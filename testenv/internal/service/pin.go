@@ -10,9 +10,10 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
-	"github.com/google/renameio/v2"
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
 
 // Dependency is a module with its source.
@@ -44,7 +45,7 @@ func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, e
 		written = append(written, strings.TrimSpace(d.Module+" => "+to.Path+" "+to.Version))
 	}
 	m.file.Cleanup()
-	return written, renameio.WriteFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
+	return written, directory.ReplaceFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
 }
 
 // pins returns the service itself, its versions of a client's modules, and the replacements without which its packages

@@ -5,7 +5,11 @@ package directory
 import (
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"syscall"
+
+	"github.com/google/renameio/v2"
 )
 
 // Room returns the free space of the directory's file system.
@@ -19,4 +23,9 @@ func (d Directory) Room() (Room, error) {
 		room.Files = math.MaxUint64
 	}
 	return room, nil
+}
+
+// ReplaceFile writes a file atomically. A new file gets the mode, regardless of the umask.
+func ReplaceFile(path string, content []byte, mode os.FileMode) error {
+	return renameio.WriteFile(path, content, mode, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(path)))
 }
