@@ -60,6 +60,10 @@ type (
 		// WrongGroup is called when the consumer has started.
 		WrongGroup(ctx context.Context) error
 	}
+	// Witness checks parts of the broker that the client needs and the reference client bypasses.
+	Witness interface {
+		Witness(ctx context.Context) error
+	}
 	// Interceptor sees the client's frames.
 	Interceptor interface {
 		// Lose returns the fault that drops one kind of frame and resets its connection.

@@ -52,6 +52,11 @@ func (r *run) witness(ctx context.Context) error {
 	if _, err := r.committed(ctx); err != nil {
 		return err
 	}
+	if w, ok := r.driver.(Witness); ok {
+		if err := w.Witness(ctx); err != nil {
+			return err
+		}
+	}
 	return offence("the broker lost records of the reference client", v.list((*validator).lostByBroker))
 }
 

@@ -39,6 +39,7 @@ var phases = map[sweep.Phase]phase{
 	sweep.Rebalance: {begin: []step{(*run).burst, (*run).join}, over: (*run).shares, finish: []step{(*run).share}},
 	sweep.Restart:   {prepare: []step{(*run).awaitCommit, (*run).leaveAll, (*run).backlog}, begin: []step{(*run).rejoin}},
 	sweep.Reconnect: {prepare: []step{(*run).cut}, begin: []step{(*run).burst, (*run).noticeCut, (*run).heal}, periodic: true},
+	sweep.Redeliver: {begin: []step{(*run).failHandler}, finish: []step{(*run).heal}},
 	sweep.Close:     {begin: []step{(*run).beginClose}, over: (*run).hasClosed, finish: []step{(*run).reopen}},
 }
 
@@ -132,7 +133,7 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 	}
 	if p.Request == Cluster {
 		r.Do(in.begin...)
-	} else if r.reaches(f, in) {
+	} else if r.reaches(f, in, p.request.Every) {
 		f.Apply = func(context.Context) error { return nil }
 	} else {
 		return false
@@ -147,7 +148,7 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 }
 
 // reaches applies a fault, begins the phase, and reports whether the fault hits before the phase is well over.
-func (r *run) reaches(f testenv.Fault, in phase) bool {
+func (r *run) reaches(f testenv.Fault, in phase, interval time.Duration) bool {
 	ctx, cancel := context.WithCancel(r.env.Context())
 	defer cancel()
 	if err := f.Apply(ctx); err != nil {
@@ -163,7 +164,7 @@ func (r *run) reaches(f testenv.Fault, in phase) bool {
 			}
 			return over(limit)
 		})
-		sleep(ctx, r.scaled(period))
+		sleep(ctx, interval+r.scaled(period))
 	})
 	// The next fault of a sequence must be active before the client retries.
 	for ; ctx.Err() == nil; sleep(ctx, 10*time.Millisecond) {

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -31,6 +32,9 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 		trialClaim(tour.part, tour.phases[0], func(r *run) {
 			meters := s.meters(d, tour.part)
 			for _, name := range tour.phases {
+				if name == sweep.Redeliver && !slices.ContainsFunc(s.Requests, func(q Request[D]) bool { return slices.Contains(q.Phases, name) }) {
+					continue
+				}
 				if _, divides := r.driver.(Coordinator); name != sweep.Rebalance || divides && !client.OneMember {
 					surveyPhase(r, name, meters, found)
 				}
@@ -83,7 +87,7 @@ func surveyPhase[D Driver](r *run, name sweep.Phase, meters []*meter[D], found f
 		sleep(r.env.Context(), period)
 	}
 	for i, m := range meters {
-		seen := m.count() > before[i]
+		seen := m.count() > before[i] || name == sweep.Run && m.request.Every > 0
 		m.steady = m.steady || seen && name == sweep.Run
 		if seen || m.steady && name != sweep.Close {
 			for _, trial := range m.request.trials(name, m.way) {

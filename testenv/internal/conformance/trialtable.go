@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -30,10 +31,14 @@ type Request[D Driver] struct {
 	Name string
 	// Of is Producer or Consumer.
 	Of Part
-	// Phases limits the phases of its trials. Nil is each phase in which the client makes the request.
+	// Phases limits the phases of its trials. Nil is each phase in which the client makes the request,
+	// except Redeliver.
 	Phases []sweep.Phase
 	// Count returns how many have reached the driver's links.
 	Count func(D) int
+	// Every is the interval of a request that a slow timer sends. Its trials in the phase Run wait that
+	// long, and the fault-free run need not see it.
+	Every time.Duration
 	// Polls says that a correct client may repeat it without a pause.
 	Polls bool
 	// Recovers says that clients make it to recover, so sequences have it even if the fault-free run does not.
@@ -63,7 +68,7 @@ const Cluster = "cluster"
 
 // phasesOf has the phases of each part in the order of the fault-free run.
 var phasesOf = map[Part][]sweep.Phase{
-	Consumer: {sweep.Start, sweep.Run, sweep.Rebalance, sweep.Restart, sweep.Reconnect, sweep.Close},
+	Consumer: {sweep.Start, sweep.Run, sweep.Rebalance, sweep.Restart, sweep.Reconnect, sweep.Redeliver, sweep.Close},
 	Producer: {sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close, sweep.Transact},
 }
 
@@ -76,7 +81,7 @@ func (w Way[D]) extents() []sweep.Extent {
 
 // trials returns the single-fault trials of one way in one phase.
 func (q Request[D]) trials(phase sweep.Phase, w Way[D]) (trials []sweep.Trial) {
-	if q.Phases != nil && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) {
+	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) {
 		return nil
 	}
 	for _, extent := range w.extents() {

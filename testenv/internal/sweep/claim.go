@@ -7,6 +7,7 @@ import (
 
 var phaseTexts = map[Phase]string{
 	Start: "at startup", Run: "in steady state", Rebalance: "in a rebalance", Restart: "when it restarts from committed offsets",
+	Redeliver: "after a handler has failed",
 	Reconnect: "after a reconnect", Close: "at shutdown", Transact: "in transactions", Recovery: "while it recovers",
 }
 

@@ -20,13 +20,14 @@ const (
 	Rebalance Phase = "rebalance"
 	Restart   Phase = "restart"
 	Reconnect Phase = "reconnect"
+	Redeliver Phase = "redeliver"
 	Close     Phase = "close"
 	Transact  Phase = "transact"
 	Recovery  Phase = "recovery"
 )
 
 // Phases are those of a first step.
-var Phases = []Phase{Start, Run, Rebalance, Restart, Reconnect, Close, Transact}
+var Phases = []Phase{Start, Run, Rebalance, Restart, Reconnect, Redeliver, Close, Transact}
 
 // Extent is how many requests and partitions a fault hits.
 type Extent string
