@@ -66,6 +66,21 @@ func TestRocketMQFrameFaultsSayWhatTheyDo(t *testing.T) {
 
 func TestRocketMQFrameFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 	r := &RocketMQ{wire: frames.New()}
-	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL")).Apply(t.Context()), `no request between clients and brokers of RocketMQ is called "PULL": there are ACK_MESSAGE, `)
+	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL")).Apply(t.Context()), `unknown RocketMQ request "PULL": remoting has ACK_MESSAGE, `)
 	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL_MESSAGE").Only(-1)).Apply(t.Context()), "it cannot be negative")
+}
+
+func TestRocketMQRejectsFaultsThatNoBrokerCauses(t *testing.T) {
+	r := &RocketMQ{wire: frames.New()}
+	for want, f := range map[string]Fault{
+		"FLUSH_SLAVE_TIMEOUT] for responses": r.Fail(RocketMQResponses("SEND_MESSAGE"), "SYSTEM_BUSY"),
+		"UNAVAILABLE] for requests":          r.Fail(RocketMQRequests("SendMessage"), "HA_NOT_AVAILABLE"),
+		"[] for requests":                    r.Fail(RocketMQRequests("NOTIFY_CONSUMER_IDS_CHANGED"), "SYSTEM_BUSY"),
+		"unknown RocketMQ request":           r.Fail(RocketMQRequests("Send"), "SYSTEM_BUSY"),
+		"RocketMQ.Intercept":                 r.Fail(RocketMQRequests("SendMessage"), "FORBIDDEN"),
+		"only responses":                     r.Truncate(RocketMQRequests("PULL_MESSAGE")),
+		"Telemetry stream":                   r.Drop(RocketMQResponses("Telemetry")),
+	} {
+		require.ErrorContains(t, f.Apply(t.Context()), want)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,9 @@ type RocketMQSpec struct {
 	// Brokers is how many there are, 1 to 9; zero is one. Each is the master of queues of its own: a
 	// topic has them on every broker.
 	Brokers int
+	// Replicated gives each broker an asynchronous replica (a slave), which serves reads while its
+	// master is down. A replica is never promoted. See [RocketMQ.Replica].
+	Replicated bool
 	// Version is any from 5.1 on that Maven Central has; empty is BROKERFAULT_ROCKETMQ, else
 	// 5.5.1. Of 5.5.1 the broker alone is taken, over name server and proxy 5.5.0.
 	Version string
@@ -55,10 +59,15 @@ type RocketMQSpec struct {
 // remoting protocol, as github.com/apache/rocketmq-client-go, ask NameServerAddress for the brokers.
 type RocketMQ struct {
 	*Broker
-	brokers int
-	users   rocketmq.Users
-	// wire is where single frames are found on the links of the brokers.
+	brokers    int
+	replicated bool
+	users      rocketmq.Users
+	// wire is where single frames are found on the links of brokers and name server.
 	wire *framing.Rules
+	// intercepted is the relay behind the link of the proxy, or nil.
+	intercepted *Relay
+	// topics and groups have the names in remoting requests as keys.
+	topics, groups sync.Map
 	// secret is the client's present secret key, if it has changed.
 	secret atomic.Pointer[string]
 }
@@ -86,7 +95,7 @@ func (r *RocketMQ) Proxy() *Broker { return r.part(rocketmq.Proxy) }
 // NameServer returns the name server alone.
 func (r *RocketMQ) NameServer() *Broker { return r.part(rocketmq.NameServer) }
 
-// BrokerNode returns the broker alone, or all brokers, without proxy and name server.
+// BrokerNode returns the broker alone, or all masters, without replicas, proxy and name server.
 func (r *RocketMQ) BrokerNode() *Broker {
 	var nodes []string
 	for id := 1; id <= r.brokers; id++ {
@@ -97,6 +106,17 @@ func (r *RocketMQ) BrokerNode() *Broker {
 
 // Node returns one broker of several, with faults that hit it alone. Its ID counts from 1.
 func (r *RocketMQ) Node(id int) *Broker { return r.part(rocketmq.NodeName(id)) }
+
+// Replica returns the replica of the broker with this ID. It needs [RocketMQSpec.Replicated].
+func (r *RocketMQ) Replica(id int) *Broker { return r.part(rocketmq.ReplicaName(id)) }
+
+// NodeAddress returns the host:port at which remoting clients reach the broker with this ID.
+func (r *RocketMQ) NodeAddress(id int) string { return r.link(r.Node(id).name, rocketmq.RemotingPort) }
+
+// ReplicaAddress is like [RocketMQ.NodeAddress] for the broker's replica.
+func (r *RocketMQ) ReplicaAddress(id int) string {
+	return r.link(r.Replica(id).name, rocketmq.RemotingPort)
+}
 
 // runningBrokers returns the IDs of the brokers that no fault has taken down.
 func (r *RocketMQ) runningBrokers() []int { return r.running(r.brokers, rocketmq.NodeName) }
@@ -190,12 +210,11 @@ func (r *RocketMQ) admin(id int) (rocketmq.Server, error) { return r.probes().Ad
 func (r *RocketMQ) verifyChange(ctx context.Context, b *Broker, c Change, _ map[string]int64) error {
 	verified := false
 	for _, n := range b.nodes {
-		id, isBroker := rocketmq.BrokerID(n.Name())
-		if !isBroker {
+		if !rocketmq.IsBroker(n.Name()) {
 			continue
 		}
 		verified = true
-		if err := r.verifyBroker(ctx, id, c); err != nil {
+		if err := r.verifyBroker(ctx, n.Name(), c); err != nil {
 			return fmt.Errorf("%s: %w", n.Name(), err)
 		}
 	}
@@ -205,8 +224,8 @@ func (r *RocketMQ) verifyChange(ctx context.Context, b *Broker, c Change, _ map[
 	return nil
 }
 
-func (r *RocketMQ) verifyBroker(ctx context.Context, id int, c Change) error {
-	admin, err := r.admin(id)
+func (r *RocketMQ) verifyBroker(ctx context.Context, node string, c Change) error {
+	admin, err := r.probes().Node(node)
 	if err != nil {
 		return err
 	}

@@ -11,8 +11,7 @@ import (
 )
 
 // Relay is a gRPC server between clients and the proxy of a RocketMQ. It forwards every call, and
-// can drop, delay or replace answers. It is behind the link's faults: clients connect to the
-// relay, and the relay to the link.
+// can drop, delay or replace responses. [RocketMQ.Relay] and [RocketMQ.Intercept] open one.
 type Relay struct {
 	// Relay points to the relay itself.
 	//
@@ -85,10 +84,33 @@ func (r *RelayRule) Bites(ctx context.Context) error {
 }
 
 // Relay opens a relay that lasts as long as the test. Clients connect to its Address, with or
-// without TLS.
+// without TLS, and the relay connects to the link.
 func (r *RocketMQ) Relay() *Relay {
 	r.env.t.Helper()
-	relay, err := rawgrpc.Listen(r.Endpoint(), rocketmq.Certificate(), "Telemetry")
+	return r.openRelay(func() (string, error) { return r.Endpoint(), nil })
+}
+
+// Intercept puts a relay between [RocketMQ.Endpoint] and the proxy for the rest of the test, so that
+// [RocketMQ.Fail] and the other faults of frames can select gRPC calls. Call it before the client
+// connects. Further calls return the same relay.
+//
+// Network faults still hit the client's connections. But the relay hides the proxy's own
+// connections, so do not combine it with faults of the proxy's process.
+func (r *RocketMQ) Intercept() *Relay {
+	r.env.t.Helper()
+	if r.intercepted == nil {
+		proxy := func() (string, error) { return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort) }
+		relay, l := r.openRelay(proxy), r.links[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
+		l.Forward(func() (string, error) { return relay.Address(), nil })
+		r.intercepted = relay
+		r.env.CloseAtEnd("the link to the relay", func() { l.Forward(proxy) }) // a later test may get this link
+	}
+	return r.intercepted
+}
+
+func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
+	r.env.t.Helper()
+	relay, err := rawgrpc.Listen(target, rocketmq.Certificate(), rocketmq.Telemetry)
 	if err != nil {
 		r.env.endUnproven(evidence.NotStarted, "open a relay: %v", err)
 	}

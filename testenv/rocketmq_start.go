@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"sync"
+	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
@@ -20,7 +23,8 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
 	e.pickRocketMQ(&spec)
 	spec.Brokers = cmp.Or(spec.Brokers, 1)
-	r := &RocketMQ{brokers: spec.Brokers, wire: frames.New()}
+	r := &RocketMQ{brokers: spec.Brokers, replicated: spec.Replicated, wire: frames.New()}
+	r.watchNames()
 	if spec.ACL {
 		r.users = newUsers()
 	}
@@ -28,11 +32,27 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start rocketmq: %v", err)
 	}
+	p.fits = func(runtime string) error { e.warnIfExposed(runtime); return nil }
 	e.start(p)
 	if spec.Version != spec.BrokerVersion {
 		e.Note("name server and proxy are RocketMQ %s", spec.Version)
 	}
 	return r
+}
+
+// exposureWarning is printed once for each process.
+var exposureWarning sync.Once
+
+// warnIfExposed warns of the ports for which RocketMQ has no bind address.
+func (e *Env) warnIfExposed(runtime string) {
+	const text = "warning: RocketMQ's proxy and replication ports listen on all interfaces in the process runtime; set BROKERFAULT_BACKEND=container to keep them on loopback"
+	if runtime != "process" {
+		return
+	}
+	e.Note("%s", text)
+	if !testing.Verbose() { // the log of a passing test is not shown
+		exposureWarning.Do(func() { fmt.Fprintln(os.Stderr, text) })
+	}
 }
 
 // pickRocketMQ names both versions, and the image if there is one, which has all parts in one version.
@@ -61,18 +81,19 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 			err = fmt.Errorf("ACL with RocketMQ %s: it needs 5.3, where a broker has users that can be changed while it runs", version)
 		}
 	}
-	if err != nil {
+	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config)); err != nil {
 		return plan{}, err
 	}
 	bill.Image = rocketmq.Layout.In(spec.Image)
-	cluster := rocketmq.Cluster{Bill: bill, Brokers: spec.Brokers, Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users}
+	cluster := rocketmq.Cluster{Bill: bill, Brokers: spec.Brokers, Replicated: spec.Replicated, Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users}
 	nodes, err := limited(cluster.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
 	if err != nil {
 		return plan{}, err
 	}
 	return plan{
 		name:       "rocketmq",
-		concurrent: !spec.ACL,
+		concurrent: true,
+		secured:    spec.ACL,
 		// The broker's own: what the suite's cases are about is its doing.
 		version: spec.BrokerVersion,
 		image:   spec.Image,
@@ -123,11 +144,11 @@ func (s RocketMQSpec) versions(setting string) (version, brokerVersion string) {
 func (r *RocketMQ) route() {
 	routes := rocketmq.Routes{}
 	for _, n := range r.nodes {
-		if _, isBroker := rocketmq.BrokerID(n.Name()); isBroker {
+		if rocketmq.IsBroker(n.Name()) {
 			routes[rocketmq.Advertised(n.Launch())] = r.link(n.Name(), rocketmq.RemotingPort)
 		}
 	}
-	r.links[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(routes.Inspect)
+	r.links[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(routes.Inspector(r.wire.Inspect))
 }
 
 // neededBy is what must hold before a node can start: the proxy ends at once if no
@@ -140,7 +161,7 @@ func (r *RocketMQ) neededBy(node string) Probe {
 }
 
 func (r *RocketMQ) probes() rocketmq.Probes {
-	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
+	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Replicated: r.replicated, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
 }
 
 // roundTrip is the readiness probe.

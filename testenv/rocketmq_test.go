@@ -38,3 +38,13 @@ func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
 	require.ErrorContains(t, r.CreateGroup(t.Context(), RocketMQGroup{Name: "billing"}), "no broker runs")
 	require.ErrorContains(t, r.CreateTopic(t.Context(), RocketMQTopic{Name: "orders"}), "no broker runs")
 }
+
+func TestRocketMQRejectsAMasterThatIsConfiguredAsAReplica(t *testing.T) {
+	planWith := func(key, value string) error {
+		_, err := new(RocketMQ).plan(RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 1, Config: map[string]string{key: value}})
+		return err
+	}
+	require.ErrorContains(t, planWith("brokerRole", "SLAVE"), "RocketMQSpec.Replicated")
+	require.ErrorContains(t, planWith("brokerId", "1"), "RocketMQSpec.Replicated")
+	require.NoError(t, planWith("brokerRole", "SYNC_MASTER"))
+}

@@ -8,9 +8,9 @@ import (
 )
 
 // Dial returns a plaintext connection whose calls use [Codec]. It connects in the background.
-func Dial(address string) (*grpc.ClientConn, error) {
+func Dial(address string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	//nolint:staticcheck // NewClient needs gRPC v1.63, and a tests module may pin an older version.
-	return grpc.Dial("passthrough:///"+address,
+	return grpc.Dial("passthrough:///"+address, append(options,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodec(Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32)))
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32)))...)
 }

@@ -41,8 +41,18 @@ type Relay struct {
 // Listen opens a relay to a server at host:port. streams are the methods in which the client
 // sends more than one message: their messages are forwarded as they arrive, and no rule applies
 // to them. The certificate is for clients that connect with TLS.
-func Listen(target string, certificate tls.Certificate, streams ...string) (*Relay, error) {
-	conn, err := Dial(target)
+func Listen(target func() (string, error), certificate tls.Certificate, streams ...string) (*Relay, error) {
+	first, err := target()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := Dial(first, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+		address, err := target() // a restart may change it
+		if err != nil {
+			return nil, err
+		}
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}))
 	if err != nil {
 		return nil, fmt.Errorf("make the relay's connection: %w", err)
 	}
@@ -97,6 +107,18 @@ func (r *Relay) Calls(method string) []Call {
 	return all
 }
 
+// Count returns how many calls of a method match so far. matches must not use the relay.
+func (r *Relay) Count(method string, matches func(Call) bool) (n int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.calls {
+		if c.Method == method && matches(*c) {
+			n++
+		}
+	}
+	return n
+}
+
 func (r *Relay) handle(_ any, client grpc.ServerStream) error {
 	full, _ := grpc.MethodFromServerStream(client)
 	var request []byte
@@ -109,19 +131,22 @@ func (r *Relay) handle(_ any, client grpc.ServerStream) error {
 	if md, ok := metadata.FromIncomingContext(ctx); ok {
 		ctx = metadata.NewOutgoingContext(ctx, md)
 	}
-	if slices.Contains(r.streams, call.Method) {
-		return r.through(ctx, full, call, client)
+	proceed := func() error { return r.through(ctx, full, call, client) }
+	if !slices.Contains(r.streams, call.Method) {
+		sent := r.rewrite(call)
+		proceed = func() error {
+			r.ended(call, r.forward(ctx, full, call, sent))
+			if rule := r.rule(call, false); rule != nil {
+				return rule.apply(client, call, func() error { return call.answer(client) })
+			}
+			return call.answer(client)
+		}
 	}
-	sent := r.rewrite(call)
 	if rule := r.rule(call, true); rule != nil {
 		r.ended(call, nil)
-		return rule.answer(ctx, client, call)
+		return rule.apply(client, call, proceed)
 	}
-	r.ended(call, r.forward(ctx, full, call, sent))
-	if rule := r.rule(call, false); rule != nil {
-		return rule.answer(ctx, client, call)
-	}
-	return call.answer(client)
+	return proceed()
 }
 
 func (r *Relay) record(call *Call) {
@@ -158,7 +183,7 @@ func (r *Relay) rulesOf(method string) []*Rule {
 	defer r.mu.Unlock()
 	var found []*Rule
 	for _, rule := range r.rules {
-		if rule.Method == method {
+		if rule.Method == method && (rule.Action != nil || !slices.Contains(r.streams, method)) {
 			found = append(found, rule)
 		}
 	}
@@ -207,11 +232,14 @@ func (c *Call) answer(client grpc.ServerStream) error {
 	return c.Err
 }
 
-func (r *Rule) answer(ctx context.Context, client grpc.ServerStream, call *Call) error {
-	if r.Swallow {
-		<-ctx.Done()
-		return status.FromContextError(ctx.Err()).Err()
+func (r *Rule) apply(client grpc.ServerStream, call *Call, proceed func() error) error {
+	switch {
+	case r.Action != nil:
+		return r.Action(client, *call, proceed)
+	case r.Swallow:
+		return Drop(client, *call, proceed)
 	}
+	ctx := client.Context()
 	select {
 	case <-time.After(r.Delay):
 	case <-ctx.Done():

@@ -43,7 +43,7 @@ func newFixture(t *testing.T) *fixture {
 	server := grpc.NewServer(grpc.ForceServerCodec(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(f.echo))
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)
-	f.relay, err = Listen(listener.Addr().String(), certificate(t), "Talk")
+	f.relay, err = Listen(func() (string, error) { return listener.Addr().String(), nil }, certificate(t), "Talk")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, f.relay.Close()) })
 	f.conn, err = grpc.NewClient("passthrough:///"+f.relay.Address(), grpc.WithTransportCredentials(insecure.NewCredentials()),

@@ -41,6 +41,8 @@ type Rule struct {
 	// addition to a rule for the answer. Matches sees the call without answers.
 	Rewrite func(request []byte) []byte
 
+	// Action replaces the four fields below. An Unmade rule with one also applies to the start of a stream.
+	Action Action
 	// Swallow never answers: the client waits until its deadline.
 	Swallow bool
 	// Fail ends the call with this error, which is a gRPC status.

@@ -49,6 +49,10 @@ func (c *undecided) decide() (net.Conn, error) {
 	return c.decided, c.err
 }
 
+func (c *undecided) RemoteAddr() net.Addr {
+	return peerAddress{c.Conn.RemoteAddr(), c.Conn.(*net.TCPConn)}
+}
+
 func (c *undecided) Read(b []byte) (int, error) {
 	conn, err := c.decide()
 	if err != nil {

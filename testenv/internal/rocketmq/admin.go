@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -32,6 +33,8 @@ type Server struct {
 	Limit time.Duration
 	// Login signs the requests.
 	Login Login
+	// Pool reuses connections. Nil makes one for each request.
+	Pool *Pool
 }
 
 // Route returns the address of each broker that the name server's route of a topic leads to, by the
@@ -150,6 +153,9 @@ func (s Server) CreateGroup(ctx context.Context, g Group) error {
 	return nil
 }
 
+// ErrNoOffset says that a group has not committed a queue yet.
+var ErrNoOffset = errors.New("the group has no offset")
+
 // ConsumerOffset returns the offset up to which a group has consumed a queue.
 func (s Server) ConsumerOffset(ctx context.Context, group, topic string, queue int) (int64, error) {
 	return s.offset(ctx, command{Code: queryConsumerOffset, Fields: map[string]string{
@@ -166,6 +172,9 @@ func (s Server) MaxOffset(ctx context.Context, topic string, queue int) (int64, 
 
 func (s Server) offset(ctx context.Context, request command) (int64, error) {
 	response, err := s.call(ctx, request)
+	if response.Code == queryNotFound {
+		err = ErrNoOffset
+	}
 	if err != nil {
 		return 0, fmt.Errorf("query an offset of %q: %w", request.Fields["topic"], err)
 	}

@@ -26,6 +26,10 @@ func Jars(version, brokerVersion string) (dist.Bill, error) {
 	// which makes the proxy's start 0.6 s slower: its jars are signed, so class archives cannot
 	// include them.
 	bill := dist.Bill{Broker: "rocketmq", Version: version, Without: []string{"org.bouncycastle"}}
+	if !dist.Before(brokerVersion, 5, 2) && dist.Before(brokerVersion, 5, 5) {
+		// These releases depend on 1.0.2, which has no library for linux/arm64.
+		bill.Pins = append(bill.Pins, module("rocksdb", "1.0.6"))
+	}
 	if version == brokerVersion {
 		for _, name := range []string{"broker", "namesrv", "proxy", "tools"} {
 			bill.Artifacts = append(bill.Artifacts, module(name, version))

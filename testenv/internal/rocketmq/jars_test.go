@@ -35,3 +35,11 @@ func TestNewerBrokerIsPinnedAndTheRestStays(t *testing.T) {
 	require.Equal(t, plain, same)
 	require.Empty(t, same.Pins)
 }
+
+func TestReleasesWithoutRocksDBForARM64GetANewerOne(t *testing.T) {
+	for _, version := range []string{"5.2.0", "5.4.0"} {
+		bill, err := Jars(version, "")
+		require.NoError(t, err)
+		require.Contains(t, bill.Pins, module("rocksdb", "1.0.6"))
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 const (
@@ -18,13 +19,25 @@ const (
 )
 
 // Messages returns the bodies of the messages of a queue, in its order.
-func (s Server) Messages(ctx context.Context, topic string, queue int) ([]string, error) {
+func (s Server) Messages(ctx context.Context, topic string, queue int) (bodies []string, err error) {
+	messages, err := s.Read(ctx, topic, queue, 0)
+	for _, m := range messages {
+		bodies = append(bodies, m.Body)
+	}
+	return bodies, err
+}
+
+// Message is a stored message. Its producer chooses ID, and on a FIFO topic Group.
+type Message struct{ Body, ID, Group string }
+
+// Read returns the messages of a queue from an offset to its end.
+func (s Server) Read(ctx context.Context, topic string, queue int, from int64) ([]Message, error) {
 	end, err := s.MaxOffset(ctx, topic, queue)
 	if err != nil {
 		return nil, err
 	}
-	var bodies []string
-	for next := int64(0); next < end; {
+	var messages []Message
+	for next := from; next < end; {
 		response, err := s.call(ctx, command{Code: pullMessage, Fields: map[string]string{
 			"consumerGroup": readingGroup, "topic": topic, "queueId": strconv.Itoa(queue),
 			"queueOffset": strconv.FormatInt(next, 10), "maxMsgNums": "32", "sysFlag": strconv.Itoa(ofSubscription),
@@ -33,17 +46,17 @@ func (s Server) Messages(ctx context.Context, topic string, queue int) ([]string
 		if err != nil {
 			return nil, fmt.Errorf("pull from %q at offset %d: %w", topic, next, err)
 		}
-		some, err := storedBodies(response.Body)
+		some, err := decodeMessages(response.Body)
 		if err != nil {
 			return nil, fmt.Errorf("decode the messages of %q from offset %d on: %w", topic, next, err)
 		}
 		if len(some) == 0 {
 			return nil, fmt.Errorf("pull from %q at offset %d: the response has no messages", topic, next)
 		}
-		bodies = append(bodies, some...)
+		messages = append(messages, some...)
 		next += int64(len(some))
 	}
-	return bodies[:min(len(bodies), int(end))], nil
+	return messages, nil
 }
 
 // Of a stored message (MessageDecoder.java).
@@ -57,9 +70,9 @@ const (
 
 var errCutShort = errors.New("a message is cut short")
 
-// storedBodies returns the bodies of messages as the broker stores them, one after the other.
-func storedBodies(messages []byte) ([]string, error) {
-	var bodies []string
+// decodeMessages decodes consecutive messages in the broker's storage format.
+func decodeMessages(messages []byte) ([]Message, error) {
+	var decoded []Message
 	for len(messages) > 0 {
 		if len(messages) < bornHostAt {
 			return nil, errCutShort
@@ -87,8 +100,28 @@ func storedBodies(messages []byte) ([]string, error) {
 		if length > size-bodyAt-4 {
 			return nil, errCutShort
 		}
-		bodies = append(bodies, string(messages[bodyAt+4:bodyAt+4+length]))
+		body, rest := messages[bodyAt+4:bodyAt+4+length], messages[bodyAt+4+length:size]
+		decoded = append(decoded, Message{Body: string(body), ID: property(rest, idProperty), Group: property(rest, groupProperty)})
 		messages = messages[size:]
 	}
-	return bodies, nil
+	return decoded, nil
+}
+
+// Names and separators of a message's properties (MessageConst.java).
+const (
+	idProperty, groupProperty = "UNIQ_KEY", "__SHARDINGKEY"
+	nameEnd, valueEnd         = "\x01", "\x02"
+)
+
+// property returns a property from the bytes after a body: the topic and the properties, each with its length.
+func property(rest []byte, name string) string {
+	if len(rest) == 0 {
+		return ""
+	}
+	for pair := range strings.SplitSeq(string(rest[min(len(rest), 1+int(rest[0])+2):]), valueEnd) {
+		if value, found := strings.CutPrefix(pair, name+nameEnd); found {
+			return value
+		}
+	}
+	return ""
 }

@@ -29,28 +29,38 @@ func storedMessage(body string, flags uint32) []byte {
 func TestBodiesOfStoredMessages(t *testing.T) {
 	all := append(storedMessage("1", 0), storedMessage("", bornHostIPv6)...)
 	all = append(all, storedMessage("3", bornHostIPv6|storeHostIPv6)...)
-	bodies, err := storedBodies(all)
+	bodies, err := decodeMessages(all)
 	require.NoError(t, err)
-	require.Equal(t, []string{"1", "", "3"}, bodies)
-	_, err = storedBodies(storedMessage("zip", bodyCompressed))
+	require.Equal(t, []Message{{Body: "1"}, {}, {Body: "3"}}, bodies)
+	_, err = decodeMessages(storedMessage("zip", bodyCompressed))
 	require.ErrorContains(t, err, "compressed")
 }
 
 func TestBrokenStoredMessagesAreRefused(t *testing.T) {
 	whole := storedMessage("body", 0)
 	for n := 1; n < len(whole); n++ {
-		_, err := storedBodies(whole[:n])
+		_, err := decodeMessages(whole[:n])
 		require.ErrorIs(t, err, errCutShort, "%d bytes", n)
 		// The same with a size that fits.
 		short := append([]byte(nil), whole[:n]...)
 		if n >= 4 && n < len(whole)-9 {
 			binary.BigEndian.PutUint32(short, uint32(n))
-			_, err = storedBodies(short)
+			_, err = decodeMessages(short)
 			require.ErrorIs(t, err, errCutShort, "%d bytes of a message of that size", n)
 		}
 	}
 	long := storedMessage("body", 0)
 	binary.BigEndian.PutUint32(long[84:], 1<<31)
-	_, err := storedBodies(long)
+	_, err := decodeMessages(long)
 	require.ErrorIs(t, err, errCutShort)
+}
+
+func FuzzDecodeMessages(f *testing.F) {
+	f.Add(storedMessage("body", bornHostIPv6))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		messages, _ := decodeMessages(b)
+		for _, m := range messages {
+			require.Contains(t, string(b), m.Body)
+		}
+	})
 }

@@ -5,7 +5,6 @@ package rocketmq
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
@@ -44,14 +43,8 @@ func NodeName(id int) string {
 	return fmt.Sprintf("%s-%d", Broker, id)
 }
 
-// BrokerID returns the ID of the broker that a node runs, and false for name server and proxy.
-func BrokerID(node string) (id int, ok bool) {
-	if node == Broker {
-		return 1, true
-	}
-	id, err := strconv.Atoi(strings.TrimPrefix(node, Broker+"-"))
-	return id, err == nil
-}
+// IsBroker reports whether a node is a master or a replica.
+func IsBroker(node string) bool { return strings.HasPrefix(node, Broker) }
 
 // BrokerName returns the name under which a broker registers itself: "broker-a" for the first.
 func BrokerName(id int) string { return "broker-" + string(rune('a'+id-1)) }
@@ -61,6 +54,8 @@ type Cluster struct {
 	Bill dist.Bill
 	// Brokers is how many there are, each the master of its own queues.
 	Brokers int
+	// Replicated gives each of them a replica.
+	Replicated bool
 	// Config is that of each broker, ProxyConfig that of the proxy.
 	Config, ProxyConfig map[string]string
 	// Users are those that can log in. The zero value has everyone do everything.
@@ -85,17 +80,10 @@ func (c Cluster) Nodes() []broker.Node {
 		Launch: forRelease(c.Bill, launchNameServer),
 	}}
 	for id := 1; id <= c.Brokers; id++ {
-		nodes = append(nodes, broker.Node{
-			Name: NodeName(id),
-			Bill: c.Bill,
-			Ports: []broker.Port{
-				// The broker also opens the port two below it, for its fast remoting server.
-				{Name: RemotingPort, Inside: 10911, Client: true, Also: []int{-2}},
-				{Name: replicaPort, Inside: 10912, Everywhere: true},
-			},
-			Launch: forRelease(c.Bill, func(at broker.Site) broker.Launch { return launchBroker(at, id, c.Users, c.Config) }),
-			Data:   storeDir,
-		})
+		nodes = append(nodes, c.brokerNode(NodeName(id), id))
+		if c.Replicated {
+			nodes = append(nodes, c.brokerNode(ReplicaName(id), id))
+		}
 	}
 	return append(nodes, broker.Node{
 		Name: Proxy,
@@ -109,4 +97,18 @@ func (c Cluster) Nodes() []broker.Node {
 		// connection, within three seconds. No setting changes that (DefaultAdminService).
 		GivesUp: "create system broadcast topic",
 	})
+}
+
+func (c Cluster) brokerNode(name string, id int) broker.Node {
+	return broker.Node{
+		Name: name,
+		Bill: c.Bill,
+		Ports: []broker.Port{
+			// The broker also opens the port two below it, for its fast remoting server.
+			{Name: RemotingPort, Inside: 10911, Client: true, Also: []int{-2}},
+			{Name: replicaPort, Inside: 10912, Everywhere: true},
+		},
+		Launch: forRelease(c.Bill, func(at broker.Site) broker.Launch { return c.launchBroker(at, id) }),
+		Data:   storeDir,
+	}
 }

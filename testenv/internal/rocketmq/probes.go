@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
@@ -18,7 +19,8 @@ const Readiness = "brokerfault-ready"
 type Probes struct {
 	broker.View
 
-	Brokers int
+	Brokers    int
+	Replicated bool
 	// Login is the harness's own.
 	Login Login
 	// Limit bounds an administrative request.
@@ -64,7 +66,12 @@ func (p Probes) Ready(ctx context.Context) error {
 	if err := RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: p.Brokers, Login: p.Login}); err != nil {
 		return fmt.Errorf("send and receive through the proxy: %w", err)
 	}
-	return nil
+	for _, id := range p.runningReplicas() {
+		if slices.Contains(p.running(), id) {
+			err = errors.Join(err, p.replicates(ctx, id))
+		}
+	}
+	return err
 }
 
 // HasRoute returns an error unless the name server has a topic's route to all brokers that run.
@@ -82,9 +89,16 @@ func (p Probes) OnBrokers(request func(Server) error) error {
 	if len(running) == 0 {
 		return errors.New("no broker runs")
 	}
-	var errs error
+	var nodes []string
 	for _, id := range running {
-		admin, err := p.Admin(id)
+		nodes = append(nodes, NodeName(id))
+	}
+	for _, id := range p.runningReplicas() { // a replica copies topics and groups only every ten seconds
+		nodes = append(nodes, ReplicaName(id))
+	}
+	var errs error
+	for _, node := range nodes {
+		admin, err := p.Node(node)
 		if err == nil {
 			err = request(admin)
 		}
@@ -94,7 +108,10 @@ func (p Probes) OnBrokers(request func(Server) error) error {
 }
 
 // Admin returns a client for the administrative requests to a broker, past the link.
-func (p Probes) Admin(id int) (Server, error) {
-	address, err := p.Direct(NodeName(id), RemotingPort)
+func (p Probes) Admin(id int) (Server, error) { return p.Node(NodeName(id)) }
+
+// Node is like Admin for a master or a replica, by the node's name.
+func (p Probes) Node(name string) (Server, error) {
+	address, err := p.Direct(name, RemotingPort)
 	return Server{Address: address, Limit: p.Limit, Login: p.Login}, err
 }

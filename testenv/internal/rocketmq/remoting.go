@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
 )
 
 // command is a request or a response of RocketMQ's remoting protocol: a
@@ -27,6 +25,12 @@ type command struct {
 	Body     []byte            `json:"-"`
 }
 
+// Codes of ResponseCode.java.
+const (
+	systemError   = 1
+	queryNotFound = 22
+)
+
 // maxFrame is the broker's own limit.
 const maxFrame = 16 << 20
 
@@ -39,15 +43,12 @@ func RemotingHandshake(conn net.Conn) error {
 // unknownRequest is a request code that neither of them supports.
 const unknownRequest = 65000
 
-// call returns the response to a request. A response other than success is returned as an error
-// with the server's message.
+// call returns the response to a request. A response other than success comes with an error
+// that has the server's message.
 func (s Server) call(ctx context.Context, request command) (command, error) {
-	conn, err := dial.Within(ctx, s.Address, s.Limit)
-	if err != nil {
-		return command{}, err
-	}
-	defer conn.Close()
-	response, err := exchange(conn, s.Login.signed(request))
+	ctx, cancel := context.WithTimeout(ctx, s.Limit)
+	defer cancel()
+	response, err := s.Pool.exchange(ctx, s.Address, s.Login.signed(request))
 	if err != nil {
 		return command{}, err
 	}
@@ -55,7 +56,7 @@ func (s Server) call(ctx context.Context, request command) (command, error) {
 		return command{}, fmt.Errorf("request %d: %w: %s", request.Code, ErrLogin, response.Remark)
 	}
 	if response.Code != 0 {
-		return command{}, fmt.Errorf("request %d was rejected with code %d: %s", request.Code, response.Code, response.Remark)
+		return response, fmt.Errorf("request %d was rejected with code %d: %s", request.Code, response.Code, response.Remark)
 	}
 	return response, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
 func TestRoutesHaveTheLinksOfBrokers(t *testing.T) {
@@ -20,7 +21,7 @@ func TestRoutesHaveTheLinksOfBrokers(t *testing.T) {
 
 	for _, piece := range []int{1, 7, len(first), len(stream)} {
 		var sent, got bytes.Buffer
-		up, down := routes.Inspect(nil, func(b []byte) { sent.Write(b) }, func(b []byte) { got.Write(b) })
+		up, down := routes.Inspector(frames.New().Inspect)(nil, func(b []byte) { sent.Write(b) }, func(b []byte) { got.Write(b) })
 		for rest := stream; len(rest) > 0; {
 			n := min(piece, len(rest))
 			up.Pass(rest[:n])
@@ -45,7 +46,7 @@ func TestRoutesHaveTheLinksOfBrokers(t *testing.T) {
 func TestRoutesPassWhatIsNoFrame(t *testing.T) {
 	for _, stream := range []string{"HTTP/1.1 400 Bad Request\r\n\r\n\"broker:1\"", "\x00\x00\x00\x20\x00\x00", "\x00\x00\x00\x20\x00\x00\x00\x02{}cut short"} {
 		var got bytes.Buffer
-		_, down := Routes{"broker:1": "x:2"}.Inspect(nil, nil, func(b []byte) { got.Write(b) })
+		_, down := Routes{"broker:1": "x:2"}.Inspector(frames.New().Inspect)(nil, nil, func(b []byte) { got.Write(b) })
 		down.Pass([]byte(stream[:5]))
 		down.Pass([]byte(stream[5:]))
 		down.End()
@@ -58,6 +59,6 @@ func TestAdvertisedAddressIsThatOfTheConfiguration(t *testing.T) {
 		Node: "broker-2", Home: "/h", Port: func(string) int { return 10911 },
 		Peer: func(node, _ string) string { return node + ":10911" },
 	}
-	require.Equal(t, "broker-2:10911", Advertised(launchBroker(at, 2, Users{}, nil)))
-	require.Equal(t, "example:10911", Advertised(launchBroker(at, 2, Users{}, map[string]string{"brokerIP1": "example"})))
+	require.Equal(t, "broker-2:10911", Advertised(Cluster{}.launchBroker(at, 2)))
+	require.Equal(t, "example:10911", Advertised(Cluster{Config: map[string]string{"brokerIP1": "example"}}.launchBroker(at, 2)))
 }

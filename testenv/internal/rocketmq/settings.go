@@ -39,9 +39,19 @@ func launchNameServer(at broker.Site) broker.Launch {
 // brokerFile is the name of a broker's configuration file.
 const brokerFile = "broker.conf"
 
-func launchBroker(at broker.Site, id int, users Users, config map[string]string) broker.Launch {
+func (c Cluster) launchBroker(at broker.Site, id int) broker.Launch {
 	defaults := brokerDefaults(at, id)
-	maps.Copy(defaults, users.brokerSettings())
+	maps.Copy(defaults, c.Users.brokerSettings())
+	config := maps.Clone(c.Config)
+	if c.Replicated {
+		defaults["slaveReadEnable"] = "true"
+	}
+	if at.Node == ReplicaName(id) {
+		for key, value := range map[string]string{"brokerId": "1", "brokerRole": "SLAVE"} {
+			defaults[key] = value
+			delete(config, key) // it is meant for the masters
+		}
+	}
 	return launch(at, broker.Program{
 		Class: "org.apache.rocketmq.broker.BrokerStartup",
 		Args:  []string{"-c", path.Join(at.Home, brokerFile)},

@@ -14,7 +14,7 @@ type code struct {
 	fromBroker bool
 }
 
-// codes are those of the requests between clients and brokers in RequestCode.java, as of RocketMQ 5.5.
+// codes are those of the requests between clients and servers in RequestCode.java, as of RocketMQ 5.5.
 var codes = map[string]code{
 	"SEND_MESSAGE":                 {number: 10, forms: []int{310, 320}},
 	"PULL_MESSAGE":                 {number: 11},
@@ -36,6 +36,7 @@ var codes = map[string]code{
 	"LOCK_BATCH_MQ":                {number: 41},
 	"UNLOCK_BATCH_MQ":              {number: 42},
 	"CHECK_CLIENT_CONFIG":          {number: 46},
+	"GET_ROUTEINFO_BY_TOPIC":       {number: 105},
 	"RESET_CONSUMER_CLIENT_OFFSET": {number: 220, fromBroker: true},
 	"GET_CONSUMER_RUNNING_INFO":    {number: 307, fromBroker: true},
 	"CONSUME_MESSAGE_DIRECTLY":     {number: 309, fromBroker: true},

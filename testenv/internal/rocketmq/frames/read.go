@@ -74,7 +74,7 @@ func readHeader(b []byte) (h header, bytes int, err error) {
 		return h, 0, framing.ErrIncomplete
 	}
 	bytes = framing.SizeBytes + int(binary.BigEndian.Uint32(b))
-	end := headerAt + int(binary.BigEndian.Uint32(b[framing.SizeBytes:])&0xffffff)
+	end := headerEnd(b)
 	if end > min(bytes, headerAt+mostHeaderBytes) || b[framing.SizeBytes] == inJSON && len(b) > headerAt && b[headerAt] != '{' {
 		return h, 0, framing.ErrForeign
 	}
@@ -98,4 +98,15 @@ func readHeader(b []byte) (h header, bytes int, err error) {
 		Opaque: int32(binary.BigEndian.Uint32(b[headerAt+5:])),
 		Flag:   int(binary.BigEndian.Uint32(b[headerAt+9:])),
 	}, bytes, nil
+}
+
+func headerEnd(frame []byte) int {
+	return headerAt + int(binary.BigEndian.Uint32(frame[framing.SizeBytes:])&0xffffff)
+}
+
+// Fields returns the fields of a whole, valid frame with a JSON header.
+func Fields(frame []byte) map[string]string {
+	var h struct{ ExtFields map[string]string }
+	_ = json.Unmarshal(frame[headerAt:headerEnd(frame)], &h) // malformed fields are left out
+	return h.ExtFields
 }

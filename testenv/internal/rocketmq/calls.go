@@ -1,0 +1,136 @@
+package rocketmq
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+)
+
+// Methods of the proxy that need special handling.
+const (
+	SendMessage    = "SendMessage"
+	ReceiveMessage = "ReceiveMessage"
+	AckMessage     = "AckMessage"
+	// Telemetry is the only method in which the client sends a stream.
+	Telemetry = "Telemetry"
+)
+
+var (
+	brokerMethods = []string{SendMessage, ReceiveMessage, AckMessage, "ChangeInvisibleDuration", "ForwardMessageToDeadLetterQueue"}
+	routeMethods  = []string{"QueryRoute", "QueryAssignment"}
+	// Methods are those of the proxy's MessagingService that faults can select.
+	Methods = slices.Concat(brokerMethods, routeMethods, []string{"EndTransaction", "Heartbeat", "NotifyClientTermination", Telemetry})
+)
+
+// callError is a transient error of the proxy.
+type callError struct {
+	name string
+	// code is a Code of apache/rocketmq-apis, or a gRPC status if it is below popOK.
+	code uint64
+	// before lists the methods that can fail with it without being applied, and after those that may
+	// have been applied.
+	before, after []string
+}
+
+// callErrors follows the package proxy.grpc.v2 of RocketMQ.
+var callErrors = []callError{
+	{"INVALID_RECEIPT_HANDLE", 40013, []string{AckMessage, "ChangeInvisibleDuration"}, nil},
+	{"UNRECOGNIZED_CLIENT_TYPE", 40015, []string{"Heartbeat"}, nil},
+	{"FORBIDDEN", 40300, []string{SendMessage, ReceiveMessage, "QueryAssignment"}, nil},
+	{"MESSAGE_NOT_FOUND", 40401, []string{ReceiveMessage}, nil},
+	{"TOPIC_NOT_FOUND", 40402, append([]string{SendMessage, ReceiveMessage}, routeMethods...), nil},
+	{"TOO_MANY_REQUESTS", 42900, Methods, nil},
+	{"INTERNAL_SERVER_ERROR", 50001, slices.Concat(brokerMethods, routeMethods, []string{"EndTransaction"}), brokerMethods},
+	{"HA_NOT_AVAILABLE", 50002, nil, []string{SendMessage}},
+	{"PROXY_TIMEOUT", 50400, brokerMethods, brokerMethods},
+	{"MASTER_PERSISTENCE_TIMEOUT", 50401, nil, []string{SendMessage}},
+	{"SLAVE_PERSISTENCE_TIMEOUT", 50402, nil, []string{SendMessage}},
+	{"DEADLINE_EXCEEDED", uint64(codes.DeadlineExceeded), brokerMethods, brokerMethods},
+	{"UNAVAILABLE", uint64(codes.Unavailable), Methods, brokerMethods},
+}
+
+// CallErrors returns the names of the errors that a method can get, before or after it was applied.
+func CallErrors(method string, applied bool) (valid []string) {
+	for _, e := range callErrors {
+		if applied && slices.Contains(e.after, method) || !applied && slices.Contains(e.before, method) {
+			valid = append(valid, e.name)
+		}
+	}
+	return valid
+}
+
+// FailCall returns the response to a call with one of [CallErrors], or the error if it is a gRPC status.
+func FailCall(c rawgrpc.Call, name string) ([]byte, error) {
+	e := callErrors[slices.IndexFunc(callErrors, func(e callError) bool { return e.name == name })]
+	message := name + " (injected)"
+	if e.code < popOK {
+		return nil, status.Error(codes.Code(e.code), message)
+	}
+	failure := appendField(appendNumber(nil, 1, e.code), 2, []byte(message))
+	response := appendField(nil, 1, failure)
+	switch {
+	case c.Method == SendMessage && e.before == nil: // the status of a stored message
+		response = appendField(response, 2, appendField(nil, 1, failure))
+	case c.Method == AckMessage && name != "TOO_MANY_REQUESTS": // flow control rejects the call as a whole
+		for _, entry := range repeated(c.Request, 3) {
+			id, _ := field(entry, 1)
+			handle, _ := field(entry, 2)
+			response = appendField(response, 2, appendField(appendField(appendField(nil, 1, id), 2, handle), 3, failure))
+		}
+	}
+	return response, nil
+}
+
+// Succeeded reports whether the proxy's response is OK. That of an empty poll is not.
+func Succeeded(c rawgrpc.Call) bool {
+	return c.Err == nil && len(c.Answers) > 0 && popStatus(c.Answers[0]) == nil
+}
+
+// Acknowledged returns the IDs of the messages that a forwarded AckMessage may have acknowledged: all,
+// unless the proxy has rejected the request.
+func Acknowledged(c rawgrpc.Call) (ids []string) {
+	if len(c.Answers) > 0 {
+		result, _ := field(c.Answers[0], 1)
+		if code, _ := number(result, 1); code/10000 == 4 {
+			return nil
+		}
+	}
+	for _, entry := range repeated(c.Request, 3) {
+		id, _ := field(entry, 1)
+		ids = append(ids, string(id))
+	}
+	return ids
+}
+
+// WithoutRenewal returns a ReceiveMessage request with a fixed invisible time, if it asks the proxy
+// to renew that time.
+func WithoutRenewal(request []byte, invisible time.Duration) []byte {
+	if renew, _ := number(request, 6); renew == 0 {
+		return request
+	}
+	// The last value of a field counts.
+	return appendNumber(appendField(slices.Clone(request), 5, popDuration(invisible)), 6, 0)
+}
+
+// FirstResource returns the name of the topic or group that a request begins with.
+func FirstResource(request []byte) string {
+	resource, _ := field(request, 1)
+	name, _ := field(resource, 2)
+	return string(name)
+}
+
+// repeated returns all values of a length-delimited field.
+func repeated(message []byte, want protowire.Number) (values [][]byte) {
+	each(message, func(number protowire.Number, kind protowire.Type, raw []byte) {
+		if number == want && kind == protowire.BytesType {
+			value, _ := protowire.ConsumeBytes(raw)
+			values = append(values, value)
+		}
+	})
+	return values
+}
