@@ -71,6 +71,8 @@ func official() rocketmqtest.Client {
 			"proxy-killed":        {refusedByNewProxy},
 			"proxy-restarted":     {refusedByNewProxy},
 			"receive-answer-lost": {heldForLostReceive},
+			"close-during-outage": {waitsForDials("producer/closes"), waitsForDials("consumer/closes")},
+			"repeated-outages":    {orphansChannels},
 			"repeated-restarts":   {keepsConnections},
 		},
 	}
@@ -82,7 +84,7 @@ var heldForLostReceive = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
 	Fails: consumerGoesOn,
 	Open:  "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client and ordered groups; no report of the Go client was found",
-	Evidence: "the messages of the lost answer, up to 32, do not come in the 30 s that are watched: the proxy extends the time in which they are invisible. " +
+	Evidence: "the messages of the lost answer, up to 32, do not arrive: the proxy extends the time in which they are invisible. " +
 		"The simple consumer, for which it does not, gets them after 12 s",
 }
 
@@ -93,8 +95,21 @@ var keepsConnections = testenv.Combination{
 	Helps:    "keep one producer for the life of the process",
 }
 
+func waitsForDials(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v5.1.4", Versions: ">=v5.1.3 <=v5.1.4", Check: check, Symptom: testenv.Stall, Sometimes: true, Open: "no public report is known",
+		Evidence: "with 20 requests pending, GracefulStop can take more than 75 s: each request dials for 5 s under a lock that the last request needs too",
+		Helps:    "call GracefulStop on another goroutine, and wait for it with a time limit",
+	}
+}
+
+var orphansChannels = testenv.Combination{
+	Client: "v5.1.4", Versions: ">=v5.1.3 <=v5.1.4", Check: "resources/bounded", Symptom: testenv.Violation, Sometimes: true, Open: "no public report is known",
+	Evidence: "up to one gRPC channel with three goroutines is left behind by each outage: a late error of the old channel removes its successor from the table without closing it",
+}
+
 var refusedByNewProxy = testenv.Combination{
-	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
+	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/resumes", Symptom: testenv.Stall,
 	Fails: consumerGoesOn,
 	Open:  "https://github.com/apache/rocketmq-clients/issues/1137",
 	Evidence: "nothing comes for the 30 s that are watched, and a fresh client receives at once: the new proxy refuses the consumer's calls " +
@@ -106,10 +121,17 @@ func TestRocketMQClients(t *testing.T) {
 	rocketmqtest.Test(t, official())
 }
 
+func TestRocketMQClientsSweep(t *testing.T) {
+	startsBrokers(t)
+	rocketmqtest.Sweep(t, official(), "run.send.applied-master-persistence-timeout.once", "run.ack.internal-server-error.once")
+}
+
 func TestRocketMQClientsOrdered(t *testing.T) {
 	startsBrokers(t)
 	c := official()
 	c.Name, c.Ordered, c.Produce = "rocketmq-clients-fifo", true, produceOrdered
+	c.KnownBad["receive-answer-lost"][0].Check = "consumer/resumes" // the lost messages block their queue
+	delete(c.KnownBad, "close-during-outage")                       // few requests are pending
 	rocketmqtest.Test(t, c)
 }
 
@@ -120,12 +142,13 @@ func TestRocketMQClientsSimple(t *testing.T) {
 	c := official()
 	c.Name, c.Consume = "rocketmq-clients-simple", consumeSimple
 	delete(c.KnownBad, "receive-answer-lost")
+	c.KnownBad["close-during-outage"] = []testenv.Combination{waitsForDials("producer/closes")}
 	rocketmqtest.Test(t, c)
 }
 
 func config(at rocketmqtest.Cluster, group string) *rmq.Config {
 	logFile() // before the first client logs
-	return &rmq.Config{Endpoint: at.Endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
+	return &rmq.Config{Endpoint: at.Endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{AccessKey: at.AccessKey, AccessSecret: at.SecretKey}}
 }
 
 func producer(at rocketmqtest.Cluster, topic string) (rmq.Producer, func(), error) {

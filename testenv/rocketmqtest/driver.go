@@ -4,50 +4,183 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// driver is the reference client of the shared claims.
+// driver is the reference client for one topic and group. It speaks the remoting protocol directly to
+// the broker, past the links and the proxy, and shares no code with any client library.
 type driver struct {
-	*scene
-	topic     string
-	reference *rocketmq.ProxyClient
+	env    *testenv.Env
+	broker *testenv.RocketMQ
+	client Client
+
+	topic, group string
+	// queues is the topic's initial number, and burst the largest burst.
+	queues, burst int
+	// retries is how often a message is redelivered before it goes to the dead-letter queue.
+	retries int
+	pool    rocketmq.Pool
+	// viaProxy makes Append depend on the proxy, as the sends of a gRPC client do.
+	viaProxy atomic.Bool
+
+	// acks is nil unless a relay shows the acknowledgements of a gRPC client.
+	acks *acknowledgements
+	// consuming counts the running calls of Consume, and members has the IDs of remoting consumers seen so far.
+	consuming atomic.Int64
+	members   sync.Map
+	// handled says for each delivered value whether its handler has succeeded yet.
+	handled sync.Map
+	// messageGroups has the message group of each value that was read back.
+	messageGroups sync.Map
+	latestError   atomic.Value
+	poison        poison
+}
+
+func newDriver(env *testenv.Env, broker *testenv.RocketMQ, c Client, queues int) *driver {
+	d := &driver{
+		env: env, broker: broker, client: c, topic: env.UniqueName("orders"), group: env.UniqueName("billing"),
+		// Bursts are small, because a message takes one request to send and one to acknowledge.
+		queues: queues, burst: 192, retries: 16,
+	}
+	env.CloseAtEnd("the reference client", d.pool.Close)
+	return d
+}
+
+// server returns a client of the broker. It looks up the address each time, since a restart may change it.
+func (d *driver) server() rocketmq.Server {
+	s := d.serverAt(d.broker.NodeAddress(1))
+	s.Pool = &d.pool
+	return s
+}
+
+func (d *driver) serverAt(link string) rocketmq.Server {
+	s := rocketmq.Server{Limit: 20 * time.Second}
+	s.Address, _ = d.broker.Bypass(link) // a node that is down has none, and the request fails
+	s.Login.AccessKey, s.Login.SecretKey = d.broker.Credentials()
+	return s
 }
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
-func (d *driver) String() string { return fmt.Sprintf("topic %q", d.topic) }
+func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.topic, d.group) }
 
-// Size is one queue, because the proxy picks the queue of a message, and small bursts, because each
-// message takes a request.
-func (d *driver) Size() (partitions, burst int) { return 1, 768 }
+func (d *driver) Size() (partitions, burst int) { return d.queues, d.burst }
 
-// CreateTopic has nothing to do: the reference client needed the topic first.
-func (d *driver) CreateTopic(context.Context, int) error { return nil }
+func (d *driver) CreateTopic(ctx context.Context, queues int) error {
+	return d.broker.CreateTopic(ctx, d.topicSpec(d.topic, queues))
+}
 
-func (d *driver) Append(ctx context.Context, _ int, values []string) error {
-	for _, v := range values {
-		if err := d.reference.Send(ctx, string(d.client.form().Stored(v))); err != nil {
+func (d *driver) Grow(ctx context.Context, queues int) error { return d.CreateTopic(ctx, queues) }
+
+func (d *driver) topicSpec(name string, queues int) testenv.RocketMQTopic {
+	t := testenv.RocketMQTopic{Name: name, Queues: queues}
+	if d.client.Ordered {
+		t.Type = "FIFO"
+	}
+	return t
+}
+
+func (d *driver) Append(ctx context.Context, queue int, values []string) error {
+	if d.viaProxy.Load() {
+		if err := d.Witness(ctx); err != nil {
 			return err
 		}
 	}
-	return nil
+	bodies, group := make([][]byte, len(values)), ""
+	for i, v := range values {
+		bodies[i] = d.client.form().Stored(v)
+	}
+	if d.client.Ordered {
+		group = fmt.Sprint("reference-", queue)
+	}
+	return d.server().Send(ctx, d.topic, queue, group, bodies)
 }
 
-func (d *driver) Read(ctx context.Context, _ int, last string) ([]conformance.Record, error) {
-	var values []string
-	for !slices.Contains(values, last) { // the broker adds a message to its queue after the acknowledgement
-		var err error
-		if values, err = d.stored(ctx, d.topic); err != nil {
+func (d *driver) Read(ctx context.Context, queue int, last string) (records []conformance.Record, err error) {
+	// The broker adds a message to its queue shortly after the acknowledgement.
+	for !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
+		messages, err := d.server().Read(ctx, d.topic, queue, int64(len(records)))
+		if err != nil {
 			return nil, err
 		}
-	}
-	records := make([]conformance.Record, len(values))
-	for i, v := range values {
-		records[i] = conformance.Record{Offset: int64(i), Value: v}
+		if len(messages) == 0 {
+			time.Sleep(20 * time.Millisecond)
+		}
+		for _, m := range messages {
+			records = append(records, conformance.Record{Offset: int64(len(records)), Value: d.value(m)})
+			d.messageGroups.Store(d.value(m), m.Group)
+		}
 	}
 	return records, nil
+}
+
+func (d *driver) value(m rocketmq.Message) string { return d.client.form().Value([]byte(m.Body)) }
+
+// request returns the name of a request in the client's protocol.
+func (d *driver) request(grpc, remoting string) string {
+	if d.client.Remoting {
+		return remoting
+	}
+	return grpc
+}
+
+func (d *driver) frames(kind conformance.Frames) testenv.RocketMQFrames {
+	return [...]testenv.RocketMQFrames{
+		conformance.Acks:       testenv.RocketMQResponses(d.request(rocketmq.SendMessage, "SEND_MESSAGE")),
+		conformance.Deliveries: testenv.RocketMQResponses(d.request(rocketmq.ReceiveMessage, "PULL_MESSAGE")),
+		conformance.Commits:    testenv.RocketMQRequests(d.request(rocketmq.AckMessage, "UPDATE_CONSUMER_OFFSET")),
+	}[kind]
+}
+
+func (d *driver) Lose(kind conformance.Frames) testenv.Fault { return d.broker.Lose(d.frames(kind)) }
+
+func (d *driver) Lookups() (n int) {
+	for _, name := range []string{
+		"QueryRoute", "QueryAssignment", "Heartbeat", rocketmq.Telemetry, "GET_ROUTEINFO_BY_TOPIC", "GET_CONSUMER_LIST_BY_GROUP", "HEART_BEAT",
+	} {
+		n += d.broker.Seen(testenv.RocketMQRequests(name))
+	}
+	return n
+}
+
+// withoutRenewal makes the proxy redeliver a message that is not acknowledged within the invisible time.
+//
+// For a push consumer, the proxy would renew that time for three hours. It also renews messages whose
+// response never arrived, which the client knows nothing of, so any lost or late response would look
+// like a consumer that drops messages.
+func (d *driver) withoutRenewal() {
+	if !d.client.Remoting {
+		d.broker.Intercept().Add(&testenv.RelayRule{Method: rocketmq.ReceiveMessage, Times: -1, Rewrite: func(request []byte) []byte {
+			return rocketmq.WithoutRenewal(request, invisibleTime)
+		}})
+	}
+}
+
+// Witness checks the proxy, which the reference client bypasses. It uses a new topic: an ordered group
+// gets nothing while earlier messages are unacknowledged.
+func (d *driver) Witness(ctx context.Context) error {
+	if d.client.Remoting {
+		return nil
+	}
+	to := rocketmq.Destination{Topic: d.env.UniqueName("witness"), Group: d.env.UniqueName("witness"), Ordered: d.client.Ordered, Login: d.server().Login}
+	if err := d.broker.CreateTopic(ctx, d.topicSpec(to.Topic, 1)); err != nil {
+		return err
+	}
+	if err := d.broker.CreateGroup(ctx, testenv.RocketMQGroup{Name: to.Group, Orderly: to.Ordered}); err != nil {
+		return err
+	}
+	proxy, err := d.broker.Bypass(d.broker.Endpoint())
+	if err != nil {
+		return err
+	}
+	// A proxy that is slower than the timeout of a client's receive is at fault itself.
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	return rocketmq.RoundTrip(ctx, proxy, to)
 }

@@ -1,13 +1,29 @@
 package rocketmqtest
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 )
 
-// CheckControl tests a claim with a client of which the verdict is known.
-func CheckControl(t *testing.T, c Client, control claimstest.Control) {
+// Expect tests wrappers of a library whose failed checks are known.
+func Expect(t *testing.T, library testenv.Client, all []claimstest.Expectation[Client]) {
 	t.Helper()
-	claimstest.Test(t, suite(c), c.subject(), c.guarded(), control)
+	claimstest.Expect(t, suite(Client{}), func(c Client) (claims.Subject, Client) {
+		c.Client = library
+		return c.subject(), c.guarded()
+	}, all)
+}
+
+// CheckCoverage fails the test if no client is expected to fail some claim.
+func CheckCoverage(t *testing.T, expected []claimstest.Expectation[Client]) {
+	t.Helper()
+	for _, c := range all {
+		if !slices.ContainsFunc(expected, func(e claimstest.Expectation[Client]) bool { return e.Claim == c.Name && len(e.Fails) > 0 }) {
+			t.Errorf("the claim %q has no faulty client", c.Name)
+		}
+	}
 }

@@ -1,22 +1,223 @@
 package rocketmqtest_test
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// Package kafkatest has a faulty client for each check and claim. This one covers the RocketMQ driver.
+type (
+	client      = rocketmqtest.Client
+	expectation = claimstest.Expectation[client]
+)
+
+func expectations() []expectation {
+	all := []expectation{
+		{Claim: "broker-killed", Name: "gives-up", Client: client{Consume: givesUp}, Waits: []string{consumerGoesOn}},
+		{Claim: "broker-killed", Name: "ignores-errors", Client: client{Produce: ignoresErrors}, Fails: []string{"topic/no-loss"}},
+		{Claim: "dead-letter", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/dead-letter"}},
+		{Claim: "handler-fails", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/no-early-commit"}},
+		{Claim: "broker-paused", Name: "slow", Client: client{Produce: producesSlowly, Consume: consumesSlowly, Encode: withVersion, Decode: withoutVersion}},
+		{Claim: "handler-fails", Name: "fixed-topic", Client: fixed("payments", ""), Rejected: []string{`"payments"`, `"orders-`}},
+		{Claim: "handler-fails", Name: "fixed-group", Client: fixed("", "ledger"), Rejected: []string{`"ledger"`, `"billing-`}},
+		{Full: true, Claim: "start-during-outage", Name: "secured", Client: client{Produce: produce, Consume: consume, Security: rocketmqtest.Security{ACL: true, TLS: true}}},
+	}
+	for _, faulty := range []struct {
+		name, check string
+		client      client
+		claims      string
+	}{
+		{"drops-values", "topic/no-loss", client{Produce: dropsValues}, "outage-under-load"},
+		{"ignores-errors", "topic/no-loss", client{Produce: ignoresErrors}, "broker-restarted proxy-killed proxy-restarted master-killed long-outage close-during-outage calls-cancelled"},
+		{"ignores-errors", "producer/withholds-ack", client{Produce: ignoresErrors}, "broker-paused proxy-paused"},
+		{"breaks", "producer/resumes", client{Produce: breaks}, "send-answer-lost acks-lost-under-load repeated-outages"},
+		{"no-route-cache", "producer/resumes", client{Remoting: true, Produce: withoutRouteCache}, "name-server-killed"},
+		{"leaks", "connections/released", client{Produce: leaks}, "repeated-restarts"},
+		{"hangs-after-error", "consumer/resumes", client{Consume: hangsAfterError}, "receive-answer-lost ack-lost deliveries-lost-under-load start-during-outage"},
+		{"hangs-after-error", "metadata/discovers", client{Consume: hangsAfterError}, "topic-created-late"},
+		{"three-queues", "metadata/discovers", client{Consume: knowsThreeQueues}, "partitions-added"},
+		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst}, "one-record-hangs consumer-replaced members-change"},
+	} {
+		for claim := range strings.FieldsSeq(faulty.claims) {
+			all = append(all, expectation{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: []string{faulty.check}})
+		}
+	}
+	return all
+}
+
 func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	startsBrokers(t)
-	type client = rocketmqtest.Client
-	producer := client{Produce: func(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
-		send, stop, err := produce(at, topic)
-		return func(ctx context.Context, values ...string) error { return send(ctx, values[1:]...) }, stop, err
+	rocketmqtest.Expect(t, official().Client, expectations())
+}
+
+func TestEveryClaimHasAFaultyClient(t *testing.T) { rocketmqtest.CheckCoverage(t, expectations()) }
+
+// fixed returns a consumer that ignores the topic or the group that it is given.
+func fixed(ownTopic, ownGroup string) client {
+	return client{Consume: func(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+		return consume(ctx, at, cmp.Or(ownTopic, topic), cmp.Or(ownGroup, group), handle)
 	}}
-	rocketmqtest.Expect(t, official().Client, []claimstest.Expectation[client]{
-		{Full: true, Claim: "outage-under-load", Name: "drops-values", Client: producer, Fails: []string{"topic/no-loss"}},
+}
+
+func dropsValues(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error { return send(ctx, values[:min(len(values), 1)]...) }, stop, err
+}
+
+func leaks(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, _, err := produce(at, topic)
+	return send, nil, err
+}
+
+// breaks makes a producer without retries that fails for good after its first error.
+func breaks(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	p, err := rocketmq.Connect(at.Endpoint, rocketmq.Destination{Topic: topic})
+	if err != nil {
+		return nil, nil, err
+	}
+	var broken atomic.Bool
+	return func(ctx context.Context, values ...string) error {
+		if broken.Load() || p.Send(ctx, values...) != nil {
+			broken.Store(true)
+			return errors.New("the producer is broken")
+		}
+		return nil
+	}, p.Close, nil
+}
+
+// withoutRouteCache makes a remoting producer that asks the name server before each send.
+func withoutRouteCache(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	return func(ctx context.Context, values ...string) error {
+		route, err := rocketmq.Server{Address: at.NameServer, Limit: time.Minute}.Route(ctx, topic)
+		if err != nil {
+			return err
+		}
+		var bodies [][]byte
+		for _, v := range values {
+			bodies = append(bodies, []byte(v))
+		}
+		return rocketmq.Server{Address: route[rocketmq.BrokerName(1)], Limit: time.Minute}.Send(ctx, topic, 0, "", bodies)
+	}, nil, nil
+}
+
+func hangsAfterError(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	err := givesUp(ctx, at, topic, group, handle)
+	<-ctx.Done()
+	return err
+}
+
+// knowsThreeQueues ignores the messages of further queues.
+func knowsThreeQueues(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
+		if queue := strings.Fields(m.GetReceiptHandle())[6]; queue >= "3" || handle(string(m.GetBody())) == nil {
+			_ = c.Ack(ctx, m)
+		}
 	})
+}
+
+func acknowledgesFirst(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
+		_ = c.Ack(ctx, m) // a late response must not lose the message
+		_ = handle(string(m.GetBody()))
+	})
+}
+
+func receiveEach(ctx context.Context, at rocketmqtest.Cluster, topic, group string, each func(rmq.SimpleConsumer, *rmq.MessageView)) error {
+	c, err := simple(at, topic, group)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = c.GracefulStop() }()
+	for ctx.Err() == nil {
+		messages, _ := c.Receive(ctx, 16, 10*time.Second)
+		for _, m := range messages {
+			each(c, m)
+		}
+	}
+	return ctx.Err()
+}
+
+// ignoresErrors makes a producer that reports what failed as sent. Without a deadline, the client's
+// retries can outlast a broker that is away for three seconds, and nothing fails.
+func ignoresErrors(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error {
+		ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+		defer cancel()
+		_ = send(ctx, values...)
+		return nil
+	}, stop, err
+}
+
+// version begins all that the slow wrapper stores.
+const version = "v1|"
+
+func withVersion(value string) []byte { return []byte(version + value) }
+
+func withoutVersion(stored []byte) (string, error) {
+	value, is := strings.CutPrefix(string(stored), version)
+	if !is {
+		return "", fmt.Errorf("%q has no version", stored)
+	}
+	return value, nil
+}
+
+// producesSlowly makes a producer that sends a message a second.
+func producesSlowly(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error {
+		for _, v := range values {
+			time.Sleep(time.Second)
+			if err := send(ctx, string(withVersion(v))); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, stop, err
+}
+
+// consumesSlowly handles 30 messages a second, and acknowledges each by itself.
+func consumesSlowly(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	return consumeSimple(ctx, at, topic, group, func(stored string) error {
+		time.Sleep(time.Second / 30)
+		value, err := withoutVersion([]byte(stored))
+		if err != nil {
+			return err
+		}
+		return handle(value)
+	})
+}
+
+// givesUp is a loop that ends at the first error.
+func givesUp(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	c, err := simple(at, topic, group)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = c.GracefulStop() }()
+	for {
+		messages, err := c.Receive(ctx, 16, 10*time.Second)
+		if err != nil && !isEmpty(err) {
+			return err
+		}
+		for _, m := range messages {
+			if handle(string(m.GetBody())) != nil {
+				continue
+			}
+			if err := c.Ack(ctx, m); err != nil {
+				return err
+			}
+		}
+	}
 }

@@ -1,7 +1,7 @@
 // Package rocketmqtest runs conformance tests for Go clients of RocketMQ 5, and for the wrappers
 // that services build around them. [Test] starts a real name server, broker and proxy, makes them
-// fail, and holds the client to a list of claims: what was acknowledged is stored and is consumed,
-// and producers and consumers go on without help. Each claim is a subtest and a case of its own,
+// fail, and holds the client to a list of claims: acknowledged messages are stored and consumed,
+// and producers and consumers resume without help. Each claim is a subtest and a case of its own,
 // with a verdict that says whether the client or the broker is at fault.
 //
 //	func TestOrdersBus(t *testing.T) {
@@ -14,16 +14,20 @@
 //	}
 //
 // The package example has both functions in full. go test -run 'TestOrdersBus/broker-killed'
-// runs one claim.
+// runs one claim. [Sweep] fails each request of the client in each way that a broker can.
 package rocketmqtest
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 // Client is a client library, or a wrapper around one, with the settings that a service gives it.
@@ -46,6 +50,12 @@ type Client struct {
 	// does: it asks a name server for the brokers, and connects to them without the proxy. Claims about the
 	// proxy have the verdict "not run" then.
 	Remoting bool
+	// Instances says that a Remoting client gives each producer and consumer [Cluster.Instance] as its
+	// instance name. Claims and trials then run concurrently. Without it they run one at a time, a group
+	// has one member, and slow claims run only if Claims names them.
+	Instances bool
+	// Security is what the client connects with. The zero value is no authentication.
+	Security Security
 	// Produce makes a producer for a topic, and stop closes it.
 	Produce func(at Cluster, topic string) (send Send, stop func(), err error)
 	// Consume joins a group and calls handle with the body of each message. It acknowledges the
@@ -59,13 +69,21 @@ type Client struct {
 	Encode func(value string) []byte
 	Decode func(stored []byte) (value string, err error)
 	// Strict turns warnings into failures. They are about retry storms, leaks, slow shutdown and the
-	// like: docs/conformance.md lists them. Send is then also called concurrently.
+	// like: docs/conformance.md lists them. Send and Consume are then also called concurrently.
 	Strict bool
 	// Claims are the names of the claims to test: "broker-killed". Empty is all of them.
 	Claims []string
 	// KnownBad and KnownGood are those of [testenv.Case], by the name of the claim:
-	// "broker-killed".
+	// "broker-killed". For [Sweep], a key is the name of a trial or a pattern.
 	KnownBad, KnownGood map[string][]testenv.Combination
+}
+
+// Security selects authentication and TLS.
+type Security struct {
+	// ACL makes the proxy and the broker require [Cluster.AccessKey] and [Cluster.SecretKey].
+	ACL bool
+	// TLS sets [Cluster.TLS]. It is for gRPC only, and the proxy accepts plaintext as well.
+	TLS bool
 }
 
 // Send stores values in the producer's topic, each as the body of a message, and returns nil once
@@ -80,6 +98,12 @@ type Cluster struct {
 	// NameServer is the address of the name server, as host:port, for a client with Remoting. It is empty
 	// for others.
 	NameServer string
+	// Instance is a unique instance name for this producer or consumer of a client with Remoting.
+	Instance string
+	// AccessKey and SecretKey are empty without [Security.ACL].
+	AccessKey, SecretKey string
+	// TLS trusts the CA of the proxy's certificate. It is nil without [Security.TLS].
+	TLS *tls.Config
 	// Version is that of the broker: "5.5.1".
 	Version string
 	// Retries is how often the group is delivered a message again before it goes to the dead-letter queue.
@@ -89,52 +113,35 @@ type Cluster struct {
 	Log io.Writer
 }
 
-// parts are what a claim needs of a client.
-type parts int
-
-const (
-	either       parts = iota // a producer, a consumer, or both
-	onlyProducer              // its consumer has no part in the claim
-	withConsumer              // and a producer, if it has one
-)
-
-// node is one that only clients of one protocol use.
-type node string
-
-const (
-	proxy      node = "the proxy"
-	nameServer node = "the name server"
-)
-
-// uses reports whether the client connects to a node.
-func (c Client) uses(n node) bool { return n == "" || c.Remoting == (n == nameServer) }
-
-// claim is a claim with its test.
-type claim struct {
-	claims.Claim
-	needs parts
-	// about says which clients the claim is about: those that use this node. Empty is all.
-	about node
-	test  func(s *scene)
-}
-
-// all has the claims in the order in which they are tested.
-var all = append([]claim{
-	brokerKilled, brokerRestarted, brokerPaused, proxyKilled, proxyRestarted, proxyPaused, nameServerKilled,
-	sendAnswerLost, receiveAnswerLost, ackLost, deadLetter,
-}, sharedClaims()...)
-
-// Test runs every claim with a client. Claims whose faults hit the client's own connections alone are
-// tested at the same time, on one broker; the others have a broker to themselves, three at a time. Those
-// of a client with Remoting are tested one after the other.
+// Test runs every claim with a client. Claims whose faults hit only the client's connections run
+// concurrently on one broker; the others get a dedicated broker. With Remoting and without
+// Instances, they run one at a time.
 func Test(t *testing.T, c Client) {
 	t.Helper()
 	suite(c).Test(t, c.subject(), c.guarded())
 }
 
+// Withstand runs the workload and all checks of the claims around a fault of your own, in a case of
+// your own. fault gets the name of the topic, which has three queues, and is healed after the duration.
+// The cluster must have one master. The [testenv.Case] has the name and the known failures.
+//
+// Call [testenv.RocketMQ.Intercept] first for a fault of gRPC calls. The commits of a gRPC client are not
+// checked, and the proxy keeps the messages of a push consumer's lost response invisible for up to
+// renewMaxTimeMillis.
+func Withstand(t testing.TB, env *testenv.Env, r *testenv.RocketMQ, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
+	t.Helper()
+	c.check(t, env)
+	d := newDriver(env, r, c.guarded(), 3)
+	if masters, err := d.serverAt(r.NameServerAddress()).Route(env.Context(), rocketmq.ClusterName); err != nil {
+		t.Fatal(err)
+	} else if len(masters) != 1 {
+		t.Fatalf("Withstand needs a cluster with one master, not %d", len(masters))
+	}
+	conformance.Around(func() testenv.Fault { return fault(d.topic) }, lasts).Test(t, env, d, d.bind(t))
+}
+
 func suite(c Client) claims.Suite[Client] {
-	// By default, all producers of rocketmq-client-go in a process have one name server.
-	s := claims.Suite[Client]{Broker: "rocketmq", Run: run, InTurn: c.Remoting}
+	s := claims.Suite[Client]{Broker: "rocketmq", Run: run, InTurn: c.sharesInstance()}
 	for _, one := range all {
 		s.Claims = append(s.Claims, one.Claim)
 	}
@@ -148,21 +155,15 @@ func (c Client) subject() claims.Subject {
 	}
 }
 
-func run(t testing.TB, env *testenv.Env, of claims.Claim, c Client) {
+// sharesInstance reports whether all producers and consumers of the process may share one name server
+// address and one member for each group, as those of rocketmq-client-go do by default.
+func (c Client) sharesInstance() bool { return c.Remoting && !c.Instances }
+
+// check ends the test if the client's fields contradict each other.
+func (c Client) check(t testing.TB, env *testenv.Env) {
 	t.Helper()
-	for _, one := range all {
-		if one.Name != of.Name {
-			continue
-		}
-		switch { // before a broker is started for nothing
-		case !c.uses(one.about):
-			env.Unsupported("the client does not use %s", one.about)
-		case c.Produce == nil && one.needs == onlyProducer:
-			env.Unsupported("the client has no producer")
-		case c.Consume == nil && one.needs == withConsumer:
-			env.Unsupported("the client has no consumer")
-		}
-		c.form().Check(env)
-		one.test(&scene{t: t, env: env, client: c, needs: one.needs, broker: env.StartRocketMQ(spec), retries: 16})
+	if c.Remoting && c.Security.TLS {
+		t.Fatal("Client.Security.TLS is supported only for gRPC clients: unset it or Client.Remoting")
 	}
+	c.form().Check(env)
 }

@@ -13,39 +13,67 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-func TestRocketMQClientGo(t *testing.T) {
-	rocketmqtest.Test(t, rocketmqtest.Client{
-		Client:   underTest,
-		Remoting: true, // it connects to the name server and the brokers, not to a proxy
-		Produce:  produce,
-		Consume:  consume,
-		KnownBad: knownBad,
-		Strict:   true,
-	})
+func clientGo() rocketmqtest.Client {
+	return rocketmqtest.Client{
+		Client:    underTest,
+		Remoting:  true, // it connects to the name server and the brokers, not to a proxy
+		Instances: true,
+		Produce:   produce,
+		Consume:   consume,
+		KnownBad: map[string][]testenv.Combination{
+			"repeated-restarts":                   keepsConnection,
+			"redeliver.send-back.system-*.*":      ignoresRejection,
+			"redeliver.send-back.no-permission.*": ignoresRejection,
+		},
+		Strict: true,
+	}
+}
+
+func TestRocketMQClientGo(t *testing.T) { rocketmqtest.Test(t, clientGo()) }
+
+func TestRocketMQClientGoSweep(t *testing.T) {
+	rocketmqtest.Sweep(t, clientGo(), "run.send.applied-flush-disk-timeout.once", "run.pull.subscription-not-exist.once")
 }
 
 func TestRocketMQClientGoOrdered(t *testing.T) {
-	rocketmqtest.Test(t, rocketmqtest.Client{
-		Client: underTest, Name: "rocketmq-client-go-fifo", Remoting: true, Ordered: true, Produce: produce, Consume: consumeInOrder,
-		Strict: true, KnownBad: knownBad,
-	})
+	c := clientGo()
+	c.Name, c.Ordered, c.Consume = "rocketmq-client-go-fifo", true, consumeInOrder
+	rocketmqtest.Test(t, c)
 }
 
-var knownBad = map[string][]testenv.Combination{"repeated-restarts": {{
+func TestRocketMQClientGoTrial(t *testing.T) {
+	const loses = "redeliver.send-back.system-busy.once"
+	c := clientGo()
+	c.KnownBad = map[string][]testenv.Combination{loses: ignoresRejection}
+	rocketmqtest.Trial(t, c, loses)
+}
+
+var ignoresRejection = []testenv.Combination{{
+	Client: "v2.1.2", Versions: ">=v2.1.0 <=v2.1.2", Check: "consumer/complete", Symptom: testenv.Stall,
+	Open:     "https://github.com/apache/rocketmq-client-go/issues/1106",
+	Evidence: "a message whose handler failed is not redelivered: the consumer ignores that the broker rejected it, and commits past it",
+	Helps:    "retry inside the handler instead of returning ConsumeRetryLater",
+}}
+
+var keepsConnection = []testenv.Combination{{
 	Client: "v2.1.2", Versions: ">=v2.1.0", Check: "connections/released", Symptom: testenv.Violation,
 	Fails: "the closed clients leave no connections open", Open: "no public report was found",
 	Evidence: "each producer leaves a connection open for the 45 s that are watched: Shutdown closes the connections to brokers, but not the one to the name server",
 	Helps:    "keep one producer for the life of the process",
-}}}
+}}
 
 func resolver(at rocketmqtest.Cluster) primitive.NsResolver {
 	return primitive.NewPassthroughResolver([]string{at.NameServer})
 }
 
-// produce makes a producer. The topics have one queue, so that its messages are stored in order.
+func credentials(at rocketmqtest.Cluster) primitive.Credentials {
+	return primitive.Credentials{AccessKey: at.AccessKey, SecretKey: at.SecretKey}
+}
+
 func produce(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
 	saveLog := copyLog(at.Log)
-	p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(topic))
+	p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(topic),
+		producer.WithInstanceName(at.Instance), producer.WithCredentials(credentials(at)))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,8 +100,10 @@ func consumeInOrder(ctx context.Context, at rocketmqtest.Cluster, topic, group s
 
 // consumeWith returns refused to the client for a message that was not handled.
 func consumeWith(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error, refused consumer.ConsumeResult, more ...consumer.Option) error {
+	logFile() // before the first client logs
 	c, err := rocketmq.NewPushConsumer(append([]consumer.Option{
 		consumer.WithNsResolver(resolver(at)), consumer.WithGroupName(group),
+		consumer.WithInstance(at.Instance), consumer.WithCredentials(credentials(at)),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithMaxReconsumeTimes(int32(at.Retries)),
 	}, more...)...)
 	if err != nil {

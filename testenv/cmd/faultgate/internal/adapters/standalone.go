@@ -28,7 +28,7 @@ var locations = map[string]location{
 	"confluent-kafka-go": {"clients/kafkaclients", "confluentAdapter", "confluent"},
 	"pulsar-client-go":   {"pulsartest", "clientGo", ""},
 	"rocketmq-clients":   {"rocketmqtest", "official", ""},
-	"rocketmq-client-go": {"clients/rocketmqclients", "TestRocketMQClientGo", ""},
+	"rocketmq-client-go": {"clients/rocketmqclients", "clientGo", ""},
 }
 
 // Standalone is a test file that runs a conformance suite with a copy of an adapter.

@@ -691,6 +691,29 @@
   broker: RocketMQ
   recommended: v5.1.4
   findings:
+    - title: GracefulStop blocks during an outage
+      cases:
+        - rocketmqtest/close-during-outage/rocketmq-clients
+        - rocketmqtest/close-during-outage/rocketmq-clients-simple
+      impact: stall
+      description: >-
+        While the proxy is unreachable, each pending send or acknowledgement dials for 5 s while it holds a lock.
+        `GracefulStop` waits for that lock. With 20 pending requests, that can take more than 75 s.
+      workaround: >-
+        Call `GracefulStop` on another goroutine, and wait for it with a time limit.
+
+    - title: Reconnects leak gRPC channels
+      cases:
+        - rocketmqtest/repeated-outages/rocketmq-clients
+        - rocketmqtest/repeated-outages/rocketmq-clients-fifo
+        - rocketmqtest/repeated-outages/rocketmq-clients-simple
+      impact: leak
+      description: >-
+        A connection breaks with several requests in flight. Each failed request removes the proxy's channel from the
+        client's table, even if that is already a new channel, which is then never closed.
+      workaround: >-
+        None is known.
+
     - title: A stopped producer keeps its connection and goroutines
       cases:
         - rocketmqtest/repeated-restarts/rocketmq-clients
@@ -762,6 +785,17 @@
   broker: RocketMQ
   recommended: v2.1.2
   findings:
+    - title: A failed message is lost if the broker rejects its retry
+      cases: [rocketmqclients/redeliver.send-back.system-busy.once/rocketmq-client-go]
+      impact: loss
+      description: >-
+        A handler returns `ConsumeRetryLater`, and the consumer sends the message back to the broker. If the broker is busy,
+        read-only or cannot store it, the consumer ignores the error response and commits past the message.
+      workaround: >-
+        Retry inside the handler instead of returning `ConsumeRetryLater`.
+      reports:
+        - https://github.com/apache/rocketmq-client-go/issues/1106
+
     - title: Shutdown leaves the connection to the name server open
       cases:
         - rocketmqclients/repeated-restarts/rocketmq-client-go

@@ -1,0 +1,96 @@
+package rocketmqtest
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
+)
+
+// guarded returns the client with functions whose panics are errors, and whose producers are made within a
+// minute.
+func (c Client) guarded() Client {
+	if produce := c.Produce; produce != nil {
+		c.Produce = func(at Cluster, topic string) (Send, func(), error) {
+			return traffic.Produce(func() (Send, func(), error) { return produce(at, topic) })
+		}
+	}
+	if consume := c.Consume; consume != nil {
+		c.Consume = func(ctx context.Context, at Cluster, topic, group string, handle func(string) error) error {
+			return traffic.Call("Consume", func() error { return consume(ctx, at, topic, group, handle) })
+		}
+	}
+	return c
+}
+
+// form is how the client stores values.
+func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
+
+// bind creates the group, and returns the client under test for the driver's topic and group.
+func (d *driver) bind(t testing.TB) conformance.Client {
+	t.Helper()
+	c := d.client
+	bound := conformance.Client{
+		// No client has a setting for it: routes are refreshed every 30 s, and queues assigned every 20 s.
+		Refreshes: func() bool { return true },
+		Patience:  map[string]time.Duration{"metadata/discovers": 75 * time.Second},
+		// Both libraries leave goroutines behind at every stop.
+		LeaksOnlyOnRestarts: true,
+		Promises: conformance.Promises{
+			Strict: c.Strict, IgnoresContext: true, OneCaller: !c.Strict, OneMember: c.sharesInstance() || !c.Strict,
+			Repeats: true, AnyOrder: !c.Ordered, Replays: !c.Remoting,
+		},
+	}
+	if c.Ordered && !c.Remoting {
+		bound.Key = func(value string) string {
+			group, _ := d.messageGroups.Load(value)
+			return fmt.Sprint(group)
+		}
+	}
+	if c.Produce != nil {
+		bound.Produce = func() (Send, func(), error) {
+			send, stop, err := c.Produce(d.at(), d.topic)
+			return send, stop, d.noted(err)
+		}
+	}
+	if c.Consume != nil {
+		if err := d.createGroup(d.env.Context()); err != nil {
+			t.Fatal(err)
+		}
+		bound.Consume = d.consume
+	}
+	return bound
+}
+
+func (d *driver) consume(ctx context.Context, handle func(string) error) error {
+	d.consuming.Add(1)
+	defer d.consuming.Add(-1)
+	return d.noted(d.client.Consume(ctx, d.at(), d.topic, d.group, func(value string) error {
+		if err := handle(value); err != nil {
+			d.handled.LoadOrStore(value, false)
+			return err
+		}
+		d.handled.Store(value, true)
+		return d.poison.reject(value)
+	}))
+}
+
+// at returns the Cluster of one new producer or consumer.
+func (d *driver) at() Cluster {
+	at := Cluster{Version: d.broker.Version(), Retries: d.retries, Log: d.env.Log("client")}
+	at.AccessKey, at.SecretKey = d.broker.Credentials()
+	if d.client.Security.TLS {
+		at.TLS = rocketmq.ClientTLS()
+	}
+	if d.client.Remoting {
+		at.NameServer, at.Instance = d.broker.NameServerAddress(), rand.Text()
+	} else {
+		at.Endpoint = d.broker.Endpoint()
+	}
+	return at
+}

@@ -1,0 +1,221 @@
+package rocketmqtest
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// claim is a row of the suite.
+type claim struct {
+	claims.Claim
+	needs engine.Part
+	// about limits the claim to clients that connect to this node. Empty is all clients.
+	about node
+	// overlapped says that the claim is too slow for a client whose claims run one at a time.
+	overlapped bool
+	replicated bool
+	// setUp adjusts the driver before the client starts. It may be nil.
+	setUp func(*driver)
+	steps []engine.Step
+}
+
+// node is one that only the clients of one protocol connect to.
+type node string
+
+const (
+	proxy      node = "the proxy"
+	nameServer node = "the name server"
+)
+
+const (
+	recovery   = 30 * time.Second
+	afterwards = "the same producer and consumer resume within 30 s; every acknowledged message is stored and consumed, in order if the client is ordered"
+)
+
+// start has few callers. Each message takes a request, and clients resend after 3 s, so many callers in
+// many claims would overload a broker on a busy machine.
+var start = engine.Repeat(1, engine.Callers(2), engine.StartLight(1))
+
+// all has the claims in the order in which they start.
+var all = append([]claim{{
+	Claim: claims.Claim{Name: "proxy-killed", Text: "after the proxy is killed and restarted, " + afterwards},
+	about: proxy,
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Kill() }),
+}, {
+	Claim: claims.Claim{Name: "proxy-restarted", Text: "after a restart of the proxy, " + afterwards},
+	about: proxy,
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Restart() }),
+}, {
+	Claim: claims.Claim{Name: "name-server-killed", Text: "while the name server is down for 40 s, no message fails or waits for more than 10 s; after its restart, " + afterwards},
+	about: nameServer,
+	// Clients refresh their routes every 30 s.
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.NameServer().Kill() },
+		engine.Last(40*time.Second), engine.ProducerResumes(10*time.Second), engine.Uninterrupted(10*time.Second)),
+}, {
+	Claim: claims.Claim{
+		Name: "master-killed", Heavy: true,
+		Text:  "while a master is down, an unordered remoting consumer reads its replica; after the master's restart, all clients resume and skip nothing",
+		Issue: "https://github.com/apache/rocketmq-client-go/issues/699",
+	},
+	replicated: true, overlapped: true, setUp: (*driver).withoutRenewal,
+	steps: []engine.Step{start, engine.With((*driver).killMaster)},
+}, {
+	Claim: claims.Claim{Name: "broker-killed", Text: "after the broker is killed and restarted, " + afterwards},
+	setUp: (*driver).withoutRenewal,
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.BrokerNode().Kill() }),
+}, {
+	Claim: claims.Claim{Name: "broker-restarted", Text: "after a restart of the broker, " + afterwards},
+	setUp: (*driver).withoutRenewal,
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.BrokerNode().Restart() }),
+}, {
+	Claim: claims.Claim{Name: "broker-paused", Text: "after the broker has hung for 5 s, " + afterwards},
+	setUp: (*driver).withoutRenewal,
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.BrokerNode().Pause() }, engine.NoAcks(5*time.Second)),
+}, {
+	Claim: claims.Claim{Name: "proxy-paused", Text: "after the proxy has hung for 2 s, " + afterwards},
+	about: proxy,
+	// The pause is shorter than the timeout of a receive, whose late response would be lost.
+	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Pause() }, engine.With((*driver).noAcksFromProxy)),
+}, {
+	Claim: claims.Claim{
+		Name: "send-answer-lost", Concurrent: true,
+		Text: "after the response to a send is lost, the same producer resumes within 30 s; every acknowledged message is stored",
+	},
+	needs: engine.Producer, setUp: (*driver).watchAcks,
+	steps: dropOne(engine.Acks),
+}, {
+	Claim: claims.Claim{
+		Name: "receive-answer-lost", Concurrent: true,
+		Text:  "after the response to a receive is lost, the same consumer gets its messages and all later ones, in order if the client is ordered",
+		Issue: "https://github.com/apache/rocketmq-clients/issues/1321",
+	},
+	needs: engine.Consumer, setUp: (*driver).watchAcks,
+	steps: dropOne(engine.Deliveries),
+}, {
+	Claim: claims.Claim{
+		Name: "ack-lost", Concurrent: true,
+		Text: "after an acknowledgement is lost, the same consumer gets and acknowledges all messages, in order if the client is ordered",
+	},
+	needs: engine.Consumer, setUp: (*driver).watchAcks,
+	steps: dropOne(engine.Commits),
+}, {
+	Claim: claims.Claim{
+		Name: "dead-letter", Concurrent: true,
+		Text:  "a message whose handler always fails reaches the dead-letter queue within 45 s, even if the first request that moves it is lost; the same consumer gets all later messages",
+		Issue: "https://github.com/apache/rocketmq-clients/issues/1266",
+	},
+	needs: engine.Consumer, setUp: (*driver).retryOnce,
+	steps: []engine.Step{start, engine.With((*driver).deadLetter), resumes},
+}}, sharedClaims()...)
+
+// sharedClaims returns the claims that all brokers have.
+func sharedClaims() (shared []claim) {
+	quick := []string{"outage-under-load", "start-during-outage", "repeated-restarts", "handler-fails", "acks-lost-under-load"}
+	for _, c := range engine.For((*driver)(nil)) {
+		listed, callers := c.Listed(), 2
+		if c.Needs == engine.Producer || c.Name == "outage-under-load" {
+			callers = 8
+		}
+		listed.Heavy = false // bursts are small, and most of the time passes in timeouts
+		shared = append(shared, claim{
+			Claim: listed, needs: c.Needs, steps: append([]engine.Step{engine.Callers(callers)}, c.Steps...), overlapped: !slices.Contains(quick, c.Name),
+			setUp: func(d *driver) {
+				d.queues = 3
+				d.watchAcks()
+				d.withoutRenewal()
+			},
+		})
+	}
+	return shared
+}
+
+// aliases are the texts by which released KnownBad entries name the checks.
+var aliases = engine.Aliases{
+	"producer/starts":          {"messages are acknowledged before the fault"},
+	"producer/resumes":         {"the same producer sends again"},
+	"producer/returns":         {"its last call returns"},
+	"producer/uninterrupted":   {"no message fails or waits"},
+	"producer/withholds-ack":   {"no message is acknowledged meanwhile"},
+	"topic/no-loss":            {stored},
+	"topic/order":              {stored},
+	"topic/no-phantoms":        {stored},
+	"topic/as-sent":            {"they are stored as they were sent"},
+	"consumer/starts":          {"a consumer reads before the fault"},
+	"consumer/resumes":         {consumed},
+	"consumer/complete":        {consumed},
+	"consumer/order":           {consumed},
+	"consumer/no-phantoms":     {consumed},
+	"consumer/no-early-commit": {consumed},
+	"consumer/commits-all":     {"all is acknowledged"},
+}
+
+const (
+	stored   = "what was acknowledged is stored"
+	consumed = "the same consumer gets all that was acknowledged"
+)
+
+// resumes checks that the same producer and consumer make progress.
+var resumes = engine.With(func(d *driver, r *engine.Run) {
+	patience := recovery
+	if d.client.Remoting {
+		patience = 45 * time.Second // a pull whose response is lost times out after 30 s
+	}
+	r.Do(engine.ProducerResumes(recovery), engine.ConsumerResumes(patience))
+})
+
+// outage returns the steps of a claim about a node's process.
+func outage(fault func(*testenv.RocketMQ) testenv.Fault, meanwhile ...engine.Step) []engine.Step {
+	inject := engine.Inject(func(d *driver) testenv.Fault { return fault(d.broker) })
+	return []engine.Step{start, inject, engine.Repeat(1, meanwhile...), engine.Heal, resumes}
+}
+
+// dropOne returns the steps of a claim in which one frame is dropped, and its connection stays open.
+func dropOne(kind engine.Frames) []engine.Step {
+	inject := engine.Inject(func(d *driver) testenv.Fault { return d.broker.Drop(d.frames(kind).Only(1)) })
+	return []engine.Step{start, inject, engine.Heal, resumes}
+}
+
+// noAcksFromProxy checks that no send is acknowledged while the proxy is paused.
+func (d *driver) noAcksFromProxy(r *engine.Run) {
+	d.viaProxy.Store(true)
+	defer d.viaProxy.Store(false)
+	r.Do(engine.NoAcks(2 * time.Second))
+}
+
+func run(t testing.TB, env *testenv.Env, listed claims.Claim, c Client) {
+	t.Helper()
+	row := all[slices.IndexFunc(all, func(row claim) bool { return row.Name == listed.Name })]
+	set, err := settings.FromEnvironment()
+	if err != nil {
+		t.Fatal(err)
+	}
+	requested := set.Profile == "full" || slices.Contains(c.Claims, row.Name)
+	switch { // before a broker is started in vain
+	case row.about != "" && c.Remoting != (row.about == nameServer):
+		env.Unsupported("the client does not use %s", row.about)
+	case c.Produce == nil && row.needs == engine.Producer:
+		env.Unsupported("the client has no producer")
+	case c.Consume == nil && row.needs == engine.Consumer:
+		env.Unsupported("the client has no consumer")
+	case row.overlapped && c.sharesInstance() && !requested:
+		env.Unsupported("the client's claims run one at a time: set Client.Instances, or name this claim in Client.Claims")
+	case row.replicated && !c.readsReplica() && !requested:
+		env.Unsupported("the client cannot read a replica, so this claim adds little to broker-killed: name it in Client.Claims, or set BROKERFAULT_PROFILE=full")
+	}
+	c.check(t, env)
+	spec := c.spec()
+	spec.Replicated = row.replicated
+	d := newDriver(env, env.StartRocketMQ(spec), c, 1)
+	if row.setUp != nil {
+		row.setUp(d)
+	}
+	bound := d.bind(t)
+	bound.KnownBad = listed.KnownBad
+	engine.Claim{Needs: row.needs, Steps: row.steps, Aliases: aliases}.Test(t, env, d, bound)
+}

@@ -1,0 +1,57 @@
+package rocketmqtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+// poison is a message whose handler always fails. The engine counts it as handled.
+type poison struct {
+	armed atomic.Bool
+	value atomic.Pointer[string]
+}
+
+// reject returns an error for each delivery of the first value that it sees once it is armed.
+func (p *poison) reject(value string) error {
+	if !p.armed.Load() {
+		return nil
+	}
+	if p.value.CompareAndSwap(nil, &value); *p.value.Load() != value {
+		return nil
+	}
+	return fmt.Errorf("injected handler failure for message %s", value)
+}
+
+func (d *driver) retryOnce() {
+	d.retries = 1
+	d.withoutRenewal()
+}
+
+func (d *driver) deadLetter(r *conformance.Run) {
+	// For an unordered gRPC group the proxy moves the message, so the drop is not part of the proof.
+	f := d.broker.Drop(testenv.RocketMQRequests(d.request("ForwardMessageToDeadLetterQueue", "CONSUMER_SEND_MSG_BACK")).Only(1))
+	f.Name, f.Bites = "the handler always fails on one message", func(context.Context) error {
+		if d.poison.value.Load() == nil {
+			return errors.New("no message was delivered")
+		}
+		return nil
+	}
+	r.Inject(f.Then(func(context.Context) error { d.poison.armed.Store(true); return nil }))
+	value := *d.poison.value.Load()
+	r.Within("consumer/dead-letter", "the message is in the dead-letter queue", 45*time.Second, func(ctx context.Context) error {
+		dead, err := d.server().Read(ctx, "%DLQ%"+d.group, 0, 0)
+		if err == nil && !slices.ContainsFunc(dead, func(m rocketmq.Message) bool { return d.value(m) == value }) {
+			err = fmt.Errorf("message %s is not among the %d of the dead-letter queue", value, len(dead))
+		}
+		return err
+	})
+	r.Do(conformance.Heal)
+}

@@ -1,0 +1,60 @@
+package rocketmqtest
+
+import (
+	"context"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+// The test is here because it can share the broker of the claims.
+func TestFailedSendsAreStoredOnlyIfTheFaultHitsTheResponse(t *testing.T) {
+	if testing.Short() || os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("it starts a broker and is not a case")
+	}
+	env := testenv.New(t, testenv.Case{Name: "rocketmqtest/faults", Claim: "faults of requests are not applied", Client: testenv.NoClient, Shares: true, Concurrent: true})
+	r, ctx := env.StartRocketMQ(Client{}.spec()), env.Context()
+	r.Intercept()
+	d := newDriver(env, r, Client{}, 1)
+	require.NoError(t, d.CreateTopic(ctx, 1))
+	var want []string
+	for request, send := range map[string]func(body string) error{
+		"SEND_MESSAGE": func(body string) error {
+			return rocketmq.Server{Address: r.NodeAddress(1), Limit: time.Minute}.Send(ctx, d.topic, 0, "", [][]byte{[]byte(body)})
+		},
+		"SendMessage": func(body string) error {
+			p, err := rocketmq.Connect(r.Endpoint(), rocketmq.Destination{Topic: d.topic})
+			require.NoError(t, err)
+			defer p.Close()
+			return p.Send(ctx, body)
+		},
+	} {
+		try := func(f testenv.Fault, stored bool) (err error) {
+			env.Inject(f.Then(func(context.Context) error { err = send(f.Name); return nil })).Heal()
+			if stored {
+				want = append(want, f.Name)
+			}
+			return err
+		}
+		for _, frames := range []testenv.RocketMQFrames{testenv.RocketMQRequests(request), testenv.RocketMQResponses(request)} {
+			for _, code := range frames.Errors() {
+				require.ErrorContains(t, try(r.Fail(frames, code), frames.Responses), code)
+			}
+			require.Error(t, try(r.Lose(frames), frames.Responses))
+			require.NoError(t, try(r.Delay(frames, time.Millisecond), true))
+		}
+		require.Error(t, try(r.Truncate(testenv.RocketMQResponses(request)), true))
+	}
+	env.Within("the last message is stored", time.Minute, func(ctx context.Context) error {
+		_, err := d.Read(ctx, 0, want[len(want)-1])
+		return err
+	})
+	got, err := r.Messages(ctx, d.topic, 0)
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+}
