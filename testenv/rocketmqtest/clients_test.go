@@ -131,7 +131,6 @@ func TestRocketMQClientsOrdered(t *testing.T) {
 	c := official()
 	c.Name, c.Ordered, c.Produce = "rocketmq-clients-fifo", true, produceOrdered
 	c.KnownBad["receive-answer-lost"][0].Check = "consumer/resumes" // the lost messages block their queue
-	delete(c.KnownBad, "close-during-outage")                       // few requests are pending
 	rocketmqtest.Test(t, c)
 }
 
@@ -142,7 +141,6 @@ func TestRocketMQClientsSimple(t *testing.T) {
 	c := official()
 	c.Name, c.Consume = "rocketmq-clients-simple", consumeSimple
 	delete(c.KnownBad, "receive-answer-lost")
-	c.KnownBad["close-during-outage"] = []testenv.Combination{waitsForDials("producer/closes")}
 	rocketmqtest.Test(t, c)
 }
 

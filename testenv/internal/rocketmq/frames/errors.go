@@ -18,16 +18,16 @@ type errorCode struct {
 }
 
 const (
-	send     = "SEND_MESSAGE"
-	pull     = "PULL_MESSAGE"
-	sendBack = "CONSUMER_SEND_MSG_BACK"
-	route    = "GET_ROUTEINFO_BY_TOPIC"
+	send        = "SEND_MESSAGE"
+	pullMessage = "PULL_MESSAGE"
+	sendBack    = "CONSUMER_SEND_MSG_BACK"
+	route       = "GET_ROUTEINFO_BY_TOPIC"
 )
 
 // errorCodes follows the request processors of broker and name server.
 var errorCodes = []errorCode{
 	// The store fails, no member has sent a heartbeat yet, or the name server is starting.
-	{"SYSTEM_ERROR", 1, []string{send, pull, sendBack, route, "GET_CONSUMER_LIST_BY_GROUP"}, []string{send, sendBack}},
+	{"SYSTEM_ERROR", 1, []string{send, pullMessage, sendBack, route, "GET_CONSUMER_LIST_BY_GROUP"}, []string{send, sendBack}},
 	// The request's thread pool is full (NettyRemotingAbstract.java).
 	{"SYSTEM_BUSY", 2, names, nil},
 	{"FLUSH_DISK_TIMEOUT", 10, nil, []string{send}},
@@ -36,12 +36,12 @@ var errorCodes = []errorCode{
 	// The disk is full, or the store is shutting down.
 	{"SERVICE_NOT_AVAILABLE", 14, []string{send}, nil},
 	// An operator drains the broker with brokerPermission.
-	{"NO_PERMISSION", 16, []string{send, pull, sendBack}, nil},
+	{"NO_PERMISSION", 16, []string{send, pullMessage, sendBack}, nil},
 	// No broker has registered with a restarted name server yet.
 	{"TOPIC_NOT_EXIST", 17, []string{route}, nil},
 	// The broker has not received the consumer's latest heartbeat.
-	{"SUBSCRIPTION_NOT_EXIST", 24, []string{pull}, nil},
-	{"SUBSCRIPTION_NOT_LATEST", 25, []string{pull}, nil},
+	{"SUBSCRIPTION_NOT_EXIST", 24, []string{pullMessage}, nil},
+	{"SUBSCRIPTION_NOT_LATEST", 25, []string{pullMessage}, nil},
 }
 
 // Errors returns the names of the errors that a request can get, before or after it was applied.

@@ -694,6 +694,7 @@
     - title: GracefulStop blocks during an outage
       cases:
         - rocketmqtest/close-during-outage/rocketmq-clients
+        - rocketmqtest/close-during-outage/rocketmq-clients-fifo
         - rocketmqtest/close-during-outage/rocketmq-clients-simple
       impact: stall
       description: >-
