@@ -23,7 +23,7 @@ jobs:
         # The packages that are not at the top of the root module.
         include:
           - {package: kafkatest, parent: testenv/}
-          - {package: pulsartest, parent: testenv/}
+          - {package: pulsartest, parent: testenv/, flags: -profile full}
           - {package: rocketmqtest, parent: testenv/}
           - {package: kafkaclients, module: testenv/clients, flags: -own}
           - {package: rocketmqclients, module: testenv/clients, flags: -own}
@@ -53,7 +53,8 @@ jobs:
           path: ${{ runner.temp }}/trackrecord.json
           if-no-files-found: ignore
 
-  # Every claim must blame a deliberately faulty client, and no slow but correct one.
+  # Every claim must blame a deliberately faulty client, and no slow but correct one. The real clients run too,
+  # because some claims exist only in the full profile.
   faulty-clients:
     name: faulty clients (${{ matrix.suite }})
     runs-on: ubuntu-latest
@@ -71,7 +72,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      - run: go test -count=1 -timeout 80m -skip '^Test(FranzGo|PulsarClientGo|RocketMQClients)' ./testenv/${{ matrix.suite }}
+      - run: go test -count=1 -timeout 80m ./testenv/${{ matrix.suite }}
         env:
           BROKERFAULT_PROFILE: full
           BROKERFAULT_BACKEND: process

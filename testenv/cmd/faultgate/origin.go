@@ -53,6 +53,6 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 	}
 	return gate.Origin{
 		Started: began.UTC().Truncate(time.Second), Command: command, Revision: revision,
-		Machine: fmt.Sprintf("%s/%s, %d processors", runtime.GOOS, runtime.GOARCH, runtime.NumCPU()),
+		Machine: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU()),
 	}
 }

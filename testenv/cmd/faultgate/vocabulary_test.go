@@ -32,7 +32,6 @@ var unrevised = []string{
 	"docs/faults.md",
 	"docs/images.md",
 	"docs/internals.md",
-	"docs/running.md",
 	"docs/settings.md",
 	"docs/writing-cases.md",
 	"testenv/doc.go",

@@ -143,7 +143,7 @@ type Origin struct {
 	Started time.Time `json:"started"`
 	// Command is the line for a shell.
 	Command string `json:"command"`
-	// Machine is "linux/amd64, 2 processors".
+	// Machine is "linux/amd64, 2 CPUs".
 	Machine string `json:"machine"`
 	// Revision is the commit, or the version, of the cases.
 	Revision string `json:"revision"`
