@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -53,6 +54,17 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 	})
 	var running sync.WaitGroup
 	defer running.Wait()
+	running.Go(func() {
+		reported := &verdictOf{}
+		t.Run("no-retry", func(t *testing.T) {
+			reported.TB = t
+			givesUp := handlesErrors(func(err error, _ func() error) error { return err })
+			kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "faulty", Produce: givesUp}, "run.produce.not-enough-replicas.once")
+		})
+		if reported.TB != nil && !strings.Contains(reported.warnings, "producer/retries") {
+			t.Errorf("the warnings are %q", reported.warnings)
+		}
+	})
 	for trial, check := range map[string]string{
 		"run.produce.not-enough-replicas.once-one-partition":                                   "topic/no-loss",
 		"run.produce.applied-request-timed-out.once":                                           "topic/no-duplicates",
@@ -76,11 +88,14 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 
 type verdictOf struct {
 	testing.TB
-	atFault string
+	atFault, warnings string
 }
 
 func (v *verdictOf) Attr(key, value string) {
-	if key == "at_fault" {
+	switch key {
+	case "at_fault":
 		v.atFault = value
+	case "warnings":
+		v.warnings = value
 	}
 }

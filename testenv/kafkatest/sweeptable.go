@@ -56,7 +56,7 @@ var onlyOnce = []sweep.Extent{sweep.Once}
 func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase) request {
 	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
 	q := request{
-		Name: name, Of: of, Phases: phases, Polls: key == kmsg.Fetch, Recovers: key == kmsg.Metadata,
+		Name: name, Of: of, Phases: phases, Polls: key == kmsg.Fetch, Recovers: key == kmsg.Metadata, Retried: key == kmsg.Produce,
 		Count: func(d *driver) int { return d.kafka.Requests(key.Int16()) },
 		Ways: []way{
 			{Name: "response-lost", Fault: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) }},

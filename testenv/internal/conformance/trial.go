@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -113,16 +114,38 @@ func try[D Driver](t testing.TB, env *testenv.Env, points []point[D], part Part,
 		if r.Do(in.prepare...); part == Producer && (first == sweep.Start || first == sweep.Run) {
 			r.pipeline()
 		}
+		before := r.latestSendError()
 		missed = slices.IndexFunc(points, func(p point[D]) bool { return slices.Contains(p.way.Except, first) || !p.hit(r, d, in) })
 		if missed == 0 && r.load(&r.fatal) == nil {
 			env.Unsupported(notReached, points[0].Step)
 		}
 		r.Do(Idle) // a trial that waits for a timeout must not use the CPU
+		if p := points[0]; p.final && p.request.Retried && first == sweep.Run && !p.Extent.Lasts() {
+			r.hidesFailure(before)
+		}
 		r.Do(in.finish...)
 	}).Test(t, env, d, client)
 	if missed >= 0 {
 		env.Unsupported(notReached, points[missed].Step)
 	}
+}
+
+func (r *run) latestSendError() *error {
+	if r.producer == nil {
+		return nil
+	}
+	return r.producer.latest.Load()
+}
+
+// hidesFailure is a warning also for a strict client, which may be configured not to retry.
+func (r *run) hidesFailure(before *error) {
+	r.resume()
+	r.env.Named("producer/retries").Advisory().Check("no call fails because of one transient error", func(context.Context) error {
+		if latest := r.latestSendError(); latest != before {
+			return fmt.Errorf("a call of Send returned: %.300s", (*latest).Error())
+		}
+		return nil
+	})
 }
 
 // hit injects the point's fault and heals it. It reports whether the fault took effect.

@@ -41,6 +41,8 @@ type Request[D Driver] struct {
 	Every time.Duration
 	// Polls says that a correct client may repeat it without a pause.
 	Polls bool
+	// Retried says that a running producer is expected to hide a single failure from its callers.
+	Retried bool
 	// Recovers says that clients make it to recover, so sequences have it even if the fault-free run does not.
 	Recovers bool
 	Ways     []Way[D]
