@@ -89,7 +89,7 @@ var all = slices.Concat([]claim{{
 		Text: "when the receipts of a broker that deduplicates are lost with their connections for 2 s, no message is stored twice, and " + afterwards,
 	},
 	setup:  setup{deduplicates: true},
-	engine: running(conformance.Either, conformance.Inject((*driver).loseReceipts), conformance.Last(2*time.Second), conformance.Heal, resume(patience)),
+	engine: running(conformance.Either, conformance.Inject((*driver).loseReceipts), wait(2*time.Second), conformance.Heal, resume(patience)),
 }}, sharedClaims(), clusterClaims)
 
 // sharedClaims returns the claims that all brokers have.
@@ -119,6 +119,17 @@ func inject(fault func(*testenv.Broker) testenv.Fault) conformance.Step {
 
 func resume(patience time.Duration) conformance.Step {
 	return conformance.Repeat(1, conformance.ProducerResumes(patience), conformance.ConsumerResumes(patience))
+}
+
+// wait lets the active faults last, without the engine's check of the retry rate. That would measure the
+// machine where each reconnect succeeds; "storage-fails" has a check for that situation.
+func wait(duration time.Duration) conformance.Step {
+	return conformance.With(func(d *driver, _ *conformance.Run) {
+		select {
+		case <-time.After(duration):
+		case <-d.env.Context().Done():
+		}
+	})
 }
 
 func (d *driver) unload() testenv.Fault { return d.MoveLeaders(d.partitions) }

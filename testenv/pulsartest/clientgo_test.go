@@ -54,6 +54,7 @@ var clientGo = pulsartest.Client{
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
 			Evidence: "the client subscribes twice and clears its queue in between, as in pulsarconsumer/resubscribe-lost",
 		}},
+		"storage-fails": reconnectsWithoutPause,
 		"reader-queue": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
 			Fails: "the same reader reads the others", Open: "no public report was found",
@@ -66,6 +67,12 @@ var clientGo = pulsartest.Client{
 		}},
 	},
 }
+
+var reconnectsWithoutPause = []testenv.Combination{{
+	Client: "v0.21.0", Check: "retries/back-off", Symptom: testenv.Violation,
+	Open:     "https://github.com/apache/pulsar-client-go/issues/810",
+	Evidence: "each successful reconnect resets the back-off, so the client never slows down while the next command fails",
+}}
 
 func TestPulsarClientGo(t *testing.T) {
 	startsBrokers(t)

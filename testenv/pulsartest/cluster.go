@@ -26,7 +26,7 @@ var clusterClaims = []claim{{
 		Text: "after a topic has moved to another broker while a backlog quota blocked its producer, " + afterwards,
 	},
 	clustered: true,
-	engine:    running(conformance.Either, exceedQuota("producer_exception"), conformance.Inject((*driver).move), conformance.Last(time.Second), conformance.Heal, resume(patience)),
+	engine:    running(conformance.Either, exceedQuota("producer_exception"), conformance.Inject((*driver).move), wait(time.Second), conformance.Heal, resume(patience)),
 }, {
 	Claim:     claims.Claim{Name: "rolling-restart", Text: "the same producer and the same consumer resume after each step of a rolling restart"},
 	clustered: true, setup: setup{partitions: 3},
@@ -86,11 +86,13 @@ func (d *driver) freezeOwner(r *conformance.Run) {
 // fails the write, so a producer that resets its back-off on a reconnect never slows down.
 func (d *driver) failStorage(r *conformance.Run) {
 	const (
-		lasts = 10 * time.Second
+		// Writes hang until the bookie's session has expired, and fail from then on.
+		expiry, lasts = 11 * time.Second, 8 * time.Second
 		// A pause that doubles from 100 ms allows seven.
-		limit = 30
+		limit = 20
 	)
 	r.Inject(d.broker.Bookie(1).Kill())
+	r.Do(conformance.NoAcks(expiry))
 	before := d.sent("PRODUCER")
 	r.Do(conformance.NoAcks(lasts))
 	reconnects := d.sent("PRODUCER") - before

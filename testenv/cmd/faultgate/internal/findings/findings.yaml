@@ -62,6 +62,16 @@
       workaround: >-
         Acknowledge individually, not cumulatively, and recreate a consumer whose oldest unacknowledged message keeps aging.
 
+    - title: A producer reconnects without a pause while the broker cannot store messages
+      cases: [pulsartest/storage-fails/pulsar-client-go]
+      impact: delay
+      description: >-
+        While no bookie is available, the broker accepts a producer, fails its write with `PersistenceError` and disconnects
+        it. Each successful reconnect resets the client's back-off, so it reconnects and resends its whole queue many times
+        a second.
+      workaround: >-
+        Pause sending after a send has timed out. The reconnects stop when no message is pending.
+
     - title: Send ignores its timeout while the broker is down
       cases: [pulsarproducer/send-timeout]
       impact: delay
