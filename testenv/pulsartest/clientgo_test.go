@@ -35,6 +35,10 @@ var clientGo = pulsartest.Client{
 			Client: "v0.18.0", Check: "producer/resumes", Symptom: testenv.Stall,
 			Evidence: "all sends time out for the 30 s that were watched; a fresh client sends",
 		}},
+		"quota-topic-moves": {{
+			Client: "v0.18.0", Check: "producer/resumes", Symptom: testenv.Stall,
+			Evidence: "the producer stops reconnecting at the first rejection; the reference client sends",
+		}},
 		"connections-silent": {{
 			Client: "v0.21.0", Versions: ">=v0.21.0", Broker: "2.11.0", Check: "consumer/resumes", Symptom: testenv.Stall,
 			Fails: "the same consumer reads on", Open: "no public report was found",
@@ -54,7 +58,11 @@ var clientGo = pulsartest.Client{
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
 			Evidence: "the client subscribes twice and clears its queue in between, as in pulsarconsumer/resubscribe-lost",
 		}},
-		"storage-fails": reconnectsWithoutPause,
+		"storage-fails": {{
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "retries/back-off", Symptom: testenv.Violation,
+			Open:     "https://github.com/apache/pulsar-client-go/issues/810",
+			Evidence: "each successful reconnect resets the back-off, so the producer never slows down while its writes fail",
+		}},
 		"reader-queue": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
 			Fails: "the same reader reads the others", Open: "no public report was found",
@@ -67,12 +75,6 @@ var clientGo = pulsartest.Client{
 		}},
 	},
 }
-
-var reconnectsWithoutPause = []testenv.Combination{{
-	Client: "v0.21.0", Check: "retries/back-off", Symptom: testenv.Violation,
-	Open:     "https://github.com/apache/pulsar-client-go/issues/810",
-	Evidence: "each successful reconnect resets the back-off, so the client never slows down while the next command fails",
-}}
 
 func TestPulsarClientGo(t *testing.T) {
 	startsBrokers(t)

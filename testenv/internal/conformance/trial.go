@@ -208,6 +208,10 @@ func isDone(ctx context.Context) bool { return ctx.Err() != nil }
 
 // last lets the fault last, and checks that the client does not repeat the request without a pause.
 func (p point[D]) last(r *run, d D) {
+	if p.request.Unmetered {
+		r.faults[len(r.faults)-1].Last(lastingFor)
+		return
+	}
 	if p.request.Count == nil || p.request.Polls {
 		last(lastingFor)(r)
 		return

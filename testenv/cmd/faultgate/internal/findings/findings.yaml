@@ -18,6 +18,7 @@
         - pulsarquota/five-rounds
         - pulsarquota/pending-sends
         - pulsartest/quota-exception/pulsar-client-go
+        - pulsartest/quota-topic-moves/pulsar-client-go
       impact: stall
       description: >-
         The namespace's backlog quota has the policy `producer_exception`, and the backlog is full. The client logs `stop
