@@ -32,11 +32,16 @@ type subscription struct {
 	received chan string
 }
 
-// connect returns a client that logs under this name and is closed when the test ends.
-func (s subscriptions) connect(client string) (pulsar.Client, error) {
+// options returns the options of a client that logs under this name.
+func (s subscriptions) options(client string) pulsar.ClientOptions {
 	logger := logrus.New()
 	logger.SetOutput(s.env.Log(client))
-	c, err := pulsar.NewClient(pulsar.ClientOptions{URL: s.broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
+	return pulsar.ClientOptions{URL: s.broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)}
+}
+
+// connect returns a client that is closed when the test ends.
+func (s subscriptions) connect(client string) (pulsar.Client, error) {
+	c, err := pulsar.NewClient(s.options(client))
 	if err != nil {
 		return nil, err
 	}

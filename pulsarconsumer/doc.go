@@ -18,4 +18,7 @@
 //
 // A connection that is lost while its consumer resubscribes triggers a second reconnect. That one clears the
 // queue of a consumer that is connected already, and the broker has no reason to send those messages again.
+//
+// A broker announces added partitions before their subscriptions are ready. A consumer that is rejected for one
+// of them stops reading all the others (apache/pulsar-client-go#1426).
 package pulsarconsumer

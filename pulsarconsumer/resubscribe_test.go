@@ -25,6 +25,7 @@ func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
 			Evidence: "the client subscribes twice on one connection and clears its queue in between; the broker does not resend those messages",
 		}},
+		KnownGood: []testenv.Combination{{Client: "v0.18.0"}},
 	})
 	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
 	client, err := s.connect("client")

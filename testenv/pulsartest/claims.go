@@ -101,9 +101,6 @@ func sharedClaims() (shared []claim) {
 			partitions: 3, deduplicates: c.Needs == conformance.Producer, late: c.Name == "topic-created-late",
 			several: c.Name == "outage-under-load" || c.Name == "members-change",
 		}})
-		if c.Name == "partitions-added" {
-			shared = append(shared, notReady(shared[len(shared)-1]))
-		}
 	}
 	return shared
 }

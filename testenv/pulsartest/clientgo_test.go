@@ -45,11 +45,6 @@ var clientGo = pulsartest.Client{
 			Evidence: "the broker still has the old connection, and refuses the new one with ConsumerBusy; the client takes that for final and closes the consumer",
 			Helps:    "subscribe again when Receive returns ConsumerClosed, or use a broker that asks whether the old connection is alive, as 3.0.2 does",
 		}},
-		"partition-not-ready": {{
-			Client: "v0.21.0", Versions: ">=v0.14.0", Check: "metadata/discovers", Symptom: testenv.Stall,
-			Open:     "https://github.com/apache/pulsar-client-go/issues/1426",
-			Evidence: "after the rejection the client closes the consumers of the existing partitions, and then reads only the new ones",
-		}},
 		"reconnect.subscribe.consumer-busy.*": {{
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/keeps-running", Symptom: testenv.Violation, Open: "no public report was found",
 			Evidence: "the client treats ConsumerBusy on a reconnect as fatal, and closes the consumer",

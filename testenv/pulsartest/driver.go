@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -34,8 +35,6 @@ type setup struct {
 	unbatched bool
 	// late disables the automatic creation of topics.
 	late bool
-	// fences rejects the first subscription to an added partition.
-	fences bool
 	// several allows more than one consumer, and reads replaces the consumer with the client's reader.
 	several, reads bool
 }
@@ -113,6 +112,13 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 		return d.admin(ctx, http.MethodPut, "", nil, nil)
 	}
 	return d.broker.CreatePartitionedTopic(ctx, d.topic, partitions)
+}
+
+// Grow holds the client's metadata requests meanwhile. The broker announces new partitions before their
+// subscriptions are ready, so chance would decide whether the client is rejected.
+func (d *driver) Grow(ctx context.Context, partitions int) error {
+	held := d.broker.Hold(testenv.PulsarFromClients("PARTITIONED_METADATA"))
+	return errors.Join(held.Apply(ctx), d.admin(ctx, http.MethodPost, "/partitions", partitions, nil), held.Heal(ctx))
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {

@@ -29,13 +29,14 @@ func start(members int) step { return repeat(1, StartLight(members), (*run).cali
 func (r *run) calibrate() {
 	const growth, quick = 4, 4 * time.Second
 	_, largest := r.driver.Size()
-	for size := int64(3 * callers); size < int64(largest); size *= growth {
+	// A call shows no progress until it returns, so a single caller begins with a small one.
+	for size := int64(3 * max(growth, len(r.producer.callers))); size < int64(largest); size *= growth {
 		began := time.Now()
 		if !r.allow(quick, r.producer.sendBurst(size)) || len(r.members) > 0 && !r.allow(quick-time.Since(began), r.consumes()) {
 			break
 		}
 		fits := int64(float64(size) * quick.Seconds() / time.Since(began).Seconds())
-		r.burstSize.Store(min(growth*size, max(size, fits)))
+		r.burstSize.Store(min(growth*size, max(callers, size, fits)))
 		if fits < 3*size/2 {
 			break
 		}

@@ -44,14 +44,15 @@
         Create a new producer when a send fails with `ProducerClosed`.
 
     - title: A consumer stops reading its partitions when a new one cannot be added
-      cases: [pulsartest/partition-not-ready/pulsar-client-go]
+      cases: [pulsarconsumer/partition-not-ready]
       impact: stall
       description: >-
         Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
         with `Subscription is fenced`, if the client comes while the partitions are being created. The client closes the
-        consumers of all partitions, and later subscribes to the new ones only. `Receive` returns no error.
+        consumers of all partitions, and later subscribes to the new ones only. `Receive` returns no error. In v0.18.0,
+        closing that consumer panics.
       workaround: >-
-        Recreate the consumers after adding partitions.
+        Restart the consuming services after adding partitions.
 
     - title: A consumer skips its queued messages when a reconnect is interrupted
       cases: [pulsarconsumer/resubscribe-lost]

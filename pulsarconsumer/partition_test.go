@@ -1,0 +1,58 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+func TestConsumerKeepsItsPartitionsWhenANewOneIsNotReady(t *testing.T) {
+	t.Parallel()
+	const report = "https://github.com/apache/pulsar-client-go/issues/1426"
+	env := testenv.New(t, testenv.Case{
+		Name:       "pulsarconsumer/partition-not-ready",
+		Claim:      "a consumer whose first subscription to an added partition is rejected keeps reading the existing ones",
+		Issue:      report,
+		Client:     underTest,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/resumes", Symptom: testenv.Stall, Open: report,
+			Evidence: "after the rejection the client closes the consumers of the existing partitions; a fresh consumer reads them",
+		}},
+	})
+	broker, topic := env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")
+	require.NoError(t, broker.CreatePartitionedTopic(env.Context(), topic, 1))
+	first := subscriptions{env, broker, topic + "-partition-0"}
+	// This client is never closed: after the rejection, v0.18.0 panics in a goroutine of Close.
+	client, err := pulsar.NewClient(first.options("client"))
+	require.NoError(t, err)
+	billing, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing", AutoDiscoveryPeriod: time.Second})
+	require.NoError(t, err)
+	other, err := first.subscribe("witness", "witness")
+	require.NoError(t, err)
+	env.Witness("another consumer gets a message of the first partition", other.gets(1))
+	gets := func(ctx context.Context) error {
+		if err := other.gets(1)(ctx); err != nil {
+			return err
+		}
+		return receivesAll(ctx, billing, 1)
+	}
+
+	env.Within("the consumer gets a message before the fault", 10*time.Second, gets)
+	fenced := broker.FailTopic(testenv.PulsarFromClients("SUBSCRIBE").Only(1), "ServiceNotReady", topic+"-partition-1")
+	rejected := env.Inject(fenced.Then(func(ctx context.Context) error {
+		return broker.Admin(ctx, http.MethodPost, "/admin/v2/persistent/public/default/"+topic+"/partitions", 2, nil)
+	}))
+	rejected.Last(3 * time.Second)
+	rejected.Heal()
+	for len(billing.Chan()) > 0 { // left by a repeated probe
+		<-billing.Chan()
+	}
+	env.Named("consumer/resumes").Recovers("the same consumer gets a message of the first partition", 15*time.Second, gets)
+}
