@@ -81,6 +81,7 @@ func swept(name string, of conformance.Part, command, response string) request {
 		q.Ways = append(q.Ways, damage("response-lost", down, (*testenv.Pulsar).Lose, nil), damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
 	}
 	q.Count = func(d *driver) int { return d.broker.Count(counted) }
+	q.Retried = command == "SEND"
 	q.Unmetered = command == "SEND" || command == "FLOW" || command == "ACK" || response == "MESSAGE"
 	return q
 }
