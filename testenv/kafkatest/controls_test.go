@@ -155,7 +155,11 @@ func producePatiently(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 // produceImpatiently waits for less than a round trip.
 func produceImpatiently(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
+	var calls atomic.Int64
 	return func(ctx context.Context, topic string, values ...string) error {
+		if calls.Add(1) <= 32 { // so that it starts on a busy machine
+			return send(ctx, topic, values...)
+		}
 		outcome := make(chan error, 1)
 		go func() { outcome <- send(ctx, topic, values...) }()
 		select {

@@ -52,7 +52,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "members-change", Name: "idle-second", Client: client{Consume: consumeExceptSecond()}, Warns: ids("consumer/shares")},
 
 		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
-		{Full: true, Claim: "endless-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "long-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "quota-exceeded", Name: "gives-up", Client: client{Produce: produceUntilThrottled}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "long-outage", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "repeated-outages", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},

@@ -66,14 +66,18 @@ func (d *driver) Churn() testenv.Fault {
 	churning, stop := context.WithCancel(d.env.Context())
 	return testenv.Fault{
 		Name: "the group keeps rebalancing",
-		Apply: func(context.Context) error {
+		Apply: func(ctx context.Context) error {
+			n, err := d.Members(ctx)
+			if m.Stalls = true; err == nil && n == 0 {
+				err = m.Join(ctx) // the first member leads
+			}
 			go func() {
 				defer close(done)
-				for ; churning.Err() == nil; <-time.After(50 * time.Millisecond) {
+				for ; churning.Err() == nil; <-time.After(200 * time.Millisecond) {
 					_ = m.Join(churning) // the proof fails if it never joins
 				}
 			}()
-			return nil
+			return err
 		},
 		Bites: func(ctx context.Context) error {
 			n, err := d.Members(ctx)

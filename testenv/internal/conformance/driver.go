@@ -51,6 +51,7 @@ type (
 	}
 	// Churner has groups that another member can keep from finishing a rebalance.
 	Churner interface {
+		Coordinator
 		Churn() testenv.Fault
 	}
 	// Namer finds out whether the client ignores the names that it is given. Its errors have both names.

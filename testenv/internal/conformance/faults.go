@@ -125,6 +125,12 @@ func (r *run) churn() {
 	r.releaseHandler()
 }
 
+// joinDuringChurn starts a member whose rebalance cannot finish on any machine, since the churning member leads the group.
+func (r *run) joinDuringChurn() {
+	r.prepare("the reference client empties the group", r.driver.(Churner).Evict)
+	r.inject(r.driver.(Churner).Churn().Then(func(context.Context) error { r.join(); return nil }))
+}
+
 func (r *run) moveLeaders() { r.inject(r.driver.(Mover).MoveLeaders(int(r.partitions.Load()))) }
 
 // writable is the proof that all partitions exist.

@@ -212,6 +212,14 @@ func (r *run) load(field *error) error {
 	return *field
 }
 
+// take is load for an error that is to be reported only once.
+func (r *run) take(field *error) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	err, *field = *field, nil
+	return err
+}
+
 // noteFatal records an error of the client that ends the claim, and reports whether err is one.
 func (r *run) noteFatal(err error) bool {
 	fatal := errors.As(err, new(*panicking.Client)) || errors.Is(err, errors.ErrUnsupported)

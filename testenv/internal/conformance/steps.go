@@ -84,7 +84,7 @@ func ConsumerResumes(patience time.Duration) Step {
 		}
 		consumes := r.consumes()
 		r.recovers(r.require("consumer/resumes"), "the same consumer reads every partition", patience, func(ctx context.Context) (int, error) {
-			if err := r.load(&r.gaveUp); err != nil {
+			if err := r.take(&r.gaveUp); err != nil {
 				return 0, testenv.Permanent(testenv.WithSymptom(testenv.Stall, err))
 			}
 			return consumes(ctx)

@@ -132,13 +132,18 @@ var table = []Claim{{
 		(*run).burst, (*run).rebalance, (*run).leave, (*run).share,
 	},
 }, {
-	Name:  "endless-rebalance",
-	Text:  "a consumer with uncommitted records resumes after a rebalance of 10 s, and closes while its group keeps rebalancing",
+	Name:  "long-rebalance",
+	Text:  "a consumer with uncommitted records resumes after a rebalance of 10 s; stopped during another one, it returns once that ends",
 	Needs: Consumer, on: is[Churner], waits: true,
 	Steps: []step{
 		StartLight(1), (*run).churn, last(6 * time.Second), (*run).heal, (*run).resume,
-		(*run).churn, last(time.Second), (*run).leaveAll, (*run).heal, (*run).rejoin,
+		(*run).churn, (*run).cancelMembers, last(6 * time.Second), (*run).heal, (*run).leaveAll, (*run).rejoin,
 	},
+}, {
+	Name:  "endless-rebalance",
+	Text:  "a consumer closes while its group keeps rebalancing",
+	Needs: Consumer, on: is[Churner], waits: true,
+	Steps: []step{StartLight(1), (*run).leaveAll, (*run).joinDuringChurn, last(2 * time.Second), (*run).leaveAll, (*run).heal, (*run).rejoin},
 }, {
 	Name:  "partitions-added",
 	Text:  "a running consumer reads partitions that are added to its topic, from their first record",

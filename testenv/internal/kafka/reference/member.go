@@ -9,10 +9,12 @@ import (
 )
 
 // Member is a member of a classic group that acts only when it is called. The coordinator removes it
-// 6 s after its last request. It never computes an assignment, so it must not be the first to join.
+// 6 s after its last request. It never computes an assignment.
 type Member struct {
 	Client                 *Client
 	Group, Topic, Assignor string
+	// Stalls lets it stay the group's leader, so that no rebalance finishes.
+	Stalls bool
 	// ID is set by Join.
 	ID string
 
@@ -37,7 +39,7 @@ func (m *Member) Join(ctx context.Context) error {
 			m.ID = ""
 		}
 		request.MemberID = m.ID
-		if r.ErrorCode == 0 && r.LeaderID == m.ID && len(r.Members) > 1 {
+		if r.ErrorCode == 0 && r.LeaderID == m.ID && len(r.Members) > 1 && !m.Stalls {
 			// Leaving passes the leadership on.
 			if err := m.Client.Remove(ctx, m.Group, m.ID); err != nil {
 				return err
