@@ -210,6 +210,29 @@
   broker: Kafka
   recommended: v1.22.4
   findings:
+    - title: A commit that is cancelled during a rebalance never returns
+      cases: [kafkatest/long-rebalance/franz-go, kafkaclients/long-rebalance/franz-go]
+      impact: stall
+      description: >-
+        A synchronous commit waits for a rebalance, and its context ends meanwhile. The call deadlocks, and does not return
+        after the rebalance either.
+      workaround: >-
+        Give synchronous commits a context that does not end.
+      reports:
+        - https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md
+
+    - title: Close hangs while the group keeps rebalancing
+      cases: [kafkatest/endless-rebalance/franz-go, kafkaclients/endless-rebalance/franz-go]
+      impact: delay
+      fixed: v1.22.3
+      description: >-
+        Other members start each rebalance before the previous one has finished, as in a rolling deployment. A closing
+        client keeps rejoining the group, and `Close` does not return until a rebalance completes.
+      workaround: >-
+        Call `Close` in a goroutine and limit the wait.
+      reports:
+        - https://github.com/twmb/franz-go/issues/1500
+
     - title: A transaction that is reported as aborted was committed
       cases: [kafkatxn/commit-killed-after]
       impact: duplicates
