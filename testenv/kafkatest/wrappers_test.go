@@ -3,7 +3,9 @@ package kafkatest_test
 import (
 	"context"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -24,6 +26,8 @@ func TestWrappersWorkAsTheyAreOrAreRejectedWithAReason(t *testing.T) {
 		{Claim: claim, Name: "undeclared-topic", Client: client{Produce: produceTo("refunds")}, Rejected: []string{`"orders-`, `"refunds"`, "Client.Topic"}},
 		{Claim: claim, Name: "undeclared-group", Client: client{Consume: consumeIn("audit")}, Rejected: []string{`"group-`, `"audit"`, "Client.Group"}},
 		{Claim: claim, Name: "undeclared-encoding", Client: client{Produce: compressed(kgo.NoCompression()).Produce}, Rejected: []string{"Client.Encode"}},
+		{Claim: claim, Name: "connected-elsewhere", Client: client{Produce: produceNowhere}, Rejected: []string{"nothing has come to the address"}},
+		{Full: true, Claim: claim, Name: "serialized", Client: client{Produce: produceSerially}},
 		{Claim: claim, Name: "gzip", Client: compressed(kgo.GzipCompression())},
 		{Claim: claim, Name: "snappy", Client: compressed(kgo.SnappyCompression())},
 		{Claim: claim, Name: "lz4", Client: compressed(kgo.Lz4Compression())},
@@ -37,6 +41,22 @@ func produceTo(topic string) produceFunc {
 		send, stop, err := produce(at)
 		return func(ctx context.Context, _ string, values ...string) error { return send(ctx, topic, values...) }, stop, err
 	}
+}
+
+func produceNowhere(kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	return func(context.Context, string, ...string) error { return nil }, nil, nil
+}
+
+// produceSerially makes one slow call at a time.
+func produceSerially(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	var turn sync.Mutex
+	return func(ctx context.Context, topic string, values ...string) error {
+		turn.Lock()
+		defer turn.Unlock()
+		time.Sleep(time.Second)
+		return send(ctx, topic, values...)
+	}, stop, err
 }
 
 func consumeIn(group string) consumeFunc {

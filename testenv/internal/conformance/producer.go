@@ -37,6 +37,8 @@ type caller struct {
 	id int
 	// owed is how many further calls must be acknowledged, however far behind the consumer is.
 	owed atomic.Int64
+	// earlier is 1 until a call is acknowledged that may have begun before owed was set. That is progress too.
+	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
 	burst atomic.Int64
 }
@@ -158,6 +160,9 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 		defer time.AfterFunc(time.Duration(limit), cancel).Stop()
 	}
 	err := r.call(ctx, c.id, int(size), send)
+	if err == nil {
+		c.earlier.Store(0)
+	}
 	if err == nil && owed > 0 {
 		c.owed.Add(-1)
 	}
@@ -188,9 +193,10 @@ func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 // acknowledges returns the goal that each caller gets n calls acknowledged that begin from now on.
 func (p *producer) acknowledges(n int64) goal {
 	for _, c := range p.callers {
+		c.earlier.Store(1)
 		c.owed.Store(n)
 	}
-	return p.none("have no new acknowledgement", func(c *caller) int64 { return c.owed.Load() })
+	return p.none("have no new acknowledgement", func(c *caller) int64 { return c.owed.Load() + c.earlier.Load() })
 }
 
 // stopsFailing returns the goal that one round of calls has no failure. A producer that has lost one
