@@ -43,8 +43,9 @@ var kafkaClaims = []claim{{
 	Claim: dedicated("callers-give-up", "while a follower hangs, callers cancel their calls after 2 s; the same producer resumes within 30 s, and "+stored),
 	needs: producer, spec: threeBrokers,
 	// With most clients the leader responds after 10 s, with an error, although it has stored the records.
+	// One caller makes batches of equal size: only then does the broker drop a reused sequence number silently.
 	steps: steps{
-		replicas(1, 2), start, engine.GiveUpAfter(2 * time.Second), pause(2), engine.NoAcks(15 * time.Second), engine.Heal, producerResumes,
+		replicas(1, 2), engine.Callers(1), start, engine.GiveUpAfter(2 * time.Second), pause(2), engine.NoAcks(15 * time.Second), engine.Heal, producerResumes,
 		engine.CancelDuringOutage,
 	},
 }, {

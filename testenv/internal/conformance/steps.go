@@ -66,7 +66,10 @@ func CancelDuringOutage(r *Run) { r.Do((*run).cancelDuringOutage, Heal, ReplaceP
 
 // GiveUpAfter returns the step that cancels each call after this time, until [Heal].
 func GiveUpAfter(d time.Duration) Step {
-	return func(r *Run) { r.callLimit.Store(int64(d)) }
+	return func(r *Run) {
+		r.callLimit.Store(int64(d + min(r.pulse.usualCall(), d)))
+		r.allow(patience, r.producer.acknowledges(1)) // until no call without a limit is pending
+	}
 }
 
 // ProducerResumes returns the step that waits for new acknowledgements of every caller

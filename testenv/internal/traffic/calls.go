@@ -1,3 +1,4 @@
+// Package traffic guards the calls of a client under test, and encodes values as that client does.
 package traffic
 
 import (

@@ -40,7 +40,7 @@ func (f Form) Check(env *testenv.Env) {
 	stored := f.Stored(example)
 	if value := f.Value(stored); value != example {
 		env.Check("Client.Decode undoes what Client.Encode does", func(context.Context) error {
-			return fmt.Errorf("Decode(%q) returns %q, not %q: set both Encode and Decode, or neither", shortened(string(stored)), shortened(value), example)
+			return fmt.Errorf("Decode(%.100q) returns %.100q, not %q: set both Encode and Decode, or neither", stored, value, example)
 		})
 	}
 }
