@@ -28,12 +28,9 @@ var paraphrases = map[string]string{
 // unrevised are the pages that the test skips. Remove a page once it passes.
 var unrevised = []string{
 	"docs/cases.md",
-	"docs/conformance.md",
 	"docs/faults.md",
 	"docs/images.md",
 	"docs/internals.md",
-	"docs/settings.md",
-	"docs/writing-cases.md",
 	"testenv/doc.go",
 }
 
