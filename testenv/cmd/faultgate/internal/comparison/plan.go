@@ -71,15 +71,15 @@ func (p *Plan) stages() [][]job {
 			others = append(others, e)
 		}
 	}
-	sides := func(cases gate.Catalogue) []job {
-		if p.Quick {
+	sides := func(cases gate.Catalogue, headOnly bool) []job {
+		if headOnly {
 			return []job{{side: &p.Head, cases: cases}}
 		}
 		return []job{{side: &p.Head, cases: cases}, {side: &p.Base, cases: cases}}
 	}
 	return [][]job{
-		sides(suspects),
-		slices.Concat([]job{{side: &p.Head, cases: sweeps}}, sides(others), []job{{side: &p.Head, cases: p.Added, added: true}}),
+		sides(suspects, p.Quick && p.Parallel == 1), // They are expected to fail, so the base need not wait.
+		slices.Concat([]job{{side: &p.Head, cases: sweeps}}, sides(others, p.Quick), []job{{side: &p.Head, cases: p.Added, added: true}}),
 	}
 }
 

@@ -127,8 +127,8 @@ func (r *runner) baseRuns(base, head *gate.Report) []job {
 		if !c.NeedsBase() || r.onBase[c.Case] || slices.ContainsFunc(base.Cells, func(b gate.Cell) bool { return b.Case == c.Case }) {
 			continue
 		}
-		urgent := r.FailFast && !c.Accepted() && !r.startedOn(&r.Base, c.Case)
-		if r.Quick || urgent || r.Cases.Sweeps().Named(c.Case) {
+		urgent := r.Quick || r.FailFast && !c.Accepted()
+		if urgent && !r.startedOn(&r.Base, c.Case) || r.Cases.Sweeps().Named(c.Case) {
 			names, r.onBase[c.Case] = append(names, c.Case), true
 		}
 	}
