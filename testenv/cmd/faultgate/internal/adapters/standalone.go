@@ -45,6 +45,8 @@ type Standalone struct {
 	Prefix string
 	// Declared has the names that the package declares already, which the file avoids.
 	Declared map[string]bool
+	// Reserved has further names that the file must not declare, such as the imports of other files.
+	Reserved []string
 }
 
 // The parts of a file take package, imports, test, suite, library, adapter, declarations, the adapter's function,
@@ -100,6 +102,9 @@ func (s Standalone) Source() ([]byte, error) {
 	e, err := newExtractor(files, at.prefix, s.Prefix, s.Declared)
 	if err != nil {
 		return nil, err
+	}
+	for _, reserved := range s.Reserved {
+		e.identifiers[reserved] = true
 	}
 	literal := e.literal(at.declaration, suite+".Client")
 	if literal == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"go/build"
 	"go/token"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -73,7 +74,8 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		}
 	}
 	text, err := adapters.Standalone{
-		Module: module, Package: in, Test: w.Test, Name: c.Name, Trial: c.Trial, Prefix: camel(name, false), Declared: there.declared,
+		Module: module, Package: in, Test: w.Test, Name: c.Name, Trial: c.Trial, Prefix: camel(name, false),
+		Declared: there.declared, Reserved: slices.Collect(maps.Keys(there.names)),
 	}.Source()
 	if err != nil {
 		return WrittenTest{}, err
