@@ -182,7 +182,7 @@
 // has its default; the defaults are in parentheses:
 //
 //	BROKERFAULT_BACKEND (auto)
-//		auto, container or process: where brokers run; auto takes containers if an engine answers at once, else processes if Java 17 and Maven are there
+//		auto, container or process: where brokers run; auto takes containers if an engine responds immediately, else processes if Java 17 and Maven are there
 //	BROKERFAULT_PULSAR (3.0.2)
 //		a version, or an image with its tag: the Pulsar of tests that name none: a release, or the one in an image of yours
 //	BROKERFAULT_KAFKA (3.9.2)
@@ -203,6 +203,12 @@
 //		an image reference: the image with a Java runtime that broker images are built on
 //	BROKERFAULT_LIST (0)
 //		0 or 1: 1 prints each case instead of running it
+//	BROKERFAULT_TRIALS (those that the test names, else all)
+//		names of trials, or patterns with *, separated by commas: the trials that a sweep runs
+//	BROKERFAULT_SWEEP_BUDGET (0)
+//		a duration of up to 24h, such as 10m: how long a sweep keeps starting random sequences of faults, after the single faults
+//	BROKERFAULT_SWEEP_SEED (0)
+//		a non-negative integer: the seed of those sequences
 //
 // BROKERFAULT_SCALE multiplies the budgets of waits, of faults and of a broker's start, not the
 // limits of the clean-up and of a download, not the time that something has to hold, and not
