@@ -3,6 +3,7 @@ package rocketmqtest
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -42,9 +43,16 @@ func (d *driver) bind(t testing.TB) conformance.Client {
 		// Both libraries leave goroutines behind at every stop.
 		LeaksOnlyOnRestarts: true,
 		Promises: conformance.Promises{
-			Strict: c.Strict, IgnoresContext: true, OneCaller: !c.Strict, OneMember: c.sharesInstance() || !c.Strict,
+			Strict: c.Strict, IgnoresContext: true, OneCaller: !c.Strict, OneMember: c.oneMember(),
 			Repeats: true, AnyOrder: !c.Ordered, Replays: !c.Remoting,
 		},
+	}
+	if c.Ordered && c.Remoting {
+		// Unlocking a queue is optional and can be lost. The lock then expires after 60 s, and the next
+		// owner takes it at its next assignment, up to 20 s later.
+		for _, id := range []string{"consumer/starts", "consumer/resumes", "consumer/shares"} {
+			bound.Patience[id] = 100 * time.Second
+		}
 	}
 	if c.Ordered && !c.Remoting {
 		bound.Key = func(value string) string {
@@ -78,6 +86,25 @@ func (d *driver) consume(ctx context.Context, handle func(string) error) error {
 		d.handled.Store(value, true)
 		return d.poison.reject(value)
 	}))
+}
+
+// orStandIn replaces a producer that is unsupported with one of the harness, so that the consumer is tested.
+func (d *driver) orStandIn(produce func() (Send, func(), error)) func() (Send, func(), error) {
+	return func() (Send, func(), error) {
+		if send, stop, err := produce(); !errors.Is(err, errors.ErrUnsupported) {
+			return send, stop, err
+		}
+		p, err := rocketmq.Connect(d.broker.Endpoint(), rocketmq.Destination{Topic: d.topic, Ordered: d.client.Ordered, Login: d.server().Login})
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(ctx context.Context, values ...string) error {
+			for i, v := range values {
+				values[i] = string(d.client.form().Stored(v))
+			}
+			return p.Send(ctx, values...)
+		}, p.Close, nil
+	}
 }
 
 // at returns the Cluster of one new producer or consumer.

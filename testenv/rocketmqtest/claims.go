@@ -203,6 +203,8 @@ func run(t testing.TB, env *testenv.Env, listed claims.Claim, c Client) {
 		env.Unsupported("the client has no producer")
 	case c.Consume == nil && row.needs == engine.Consumer:
 		env.Unsupported("the client has no consumer")
+	case row.Name == "members-change" && c.oneMember():
+		env.Unsupported("the claim needs several members: set Client.Strict, or Client.Instances for a Remoting client")
 	case row.overlapped && c.sharesInstance() && !requested:
 		env.Unsupported("the client's claims run one at a time: set Client.Instances, or name this claim in Client.Claims")
 	case row.replicated && !c.readsReplica() && !requested:
@@ -216,6 +218,9 @@ func run(t testing.TB, env *testenv.Env, listed claims.Claim, c Client) {
 		row.setUp(d)
 	}
 	bound := d.bind(t)
+	if row.needs == engine.Either && c.Produce != nil && c.Consume != nil {
+		bound.Produce = d.orStandIn(bound.Produce)
+	}
 	bound.KnownBad = listed.KnownBad
 	engine.Claim{Needs: row.needs, Steps: row.steps, Aliases: aliases}.Test(t, env, d, bound)
 }

@@ -105,7 +105,7 @@ func waitsForDials(check string) testenv.Combination {
 
 var orphansChannels = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3 <=v5.1.4", Check: "resources/bounded", Symptom: testenv.Violation, Sometimes: true, Open: "no public report is known",
-	Evidence: "up to one gRPC channel with three goroutines is left behind by each outage: a late error of the old channel removes its successor from the table without closing it",
+	Evidence: "an outage leaves gRPC channels behind, with three goroutines each: a late error of the old channel removes its successor from the table without closing it",
 }
 
 var refusedByNewProxy = testenv.Combination{
@@ -118,6 +118,7 @@ var refusedByNewProxy = testenv.Combination{
 
 func TestRocketMQClients(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	rocketmqtest.Test(t, official())
 }
 
@@ -128,6 +129,7 @@ func TestRocketMQClientsSweep(t *testing.T) {
 
 func TestRocketMQClientsOrdered(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	c := official()
 	c.Name, c.Ordered, c.Produce = "rocketmq-clients-fifo", true, produceOrdered
 	c.KnownBad["receive-answer-lost"][0].Check = "consumer/resumes" // the lost messages block their queue
@@ -138,6 +140,7 @@ func TestRocketMQClientsOrdered(t *testing.T) {
 // time in which a message is invisible.
 func TestRocketMQClientsSimple(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	c := official()
 	c.Name, c.Consume = "rocketmq-clients-simple", consumeSimple
 	delete(c.KnownBad, "receive-answer-lost")

@@ -31,6 +31,7 @@ func expectations() []expectation {
 		{Claim: "broker-paused", Name: "slow", Client: client{Produce: producesSlowly, Consume: consumesSlowly, Encode: withVersion, Decode: withoutVersion}},
 		{Claim: "handler-fails", Name: "fixed-topic", Client: fixed("payments", ""), Rejected: []string{`"payments"`, `"orders-`}},
 		{Claim: "handler-fails", Name: "fixed-group", Client: fixed("", "ledger"), Rejected: []string{`"ledger"`, `"billing-`}},
+		{Full: true, Claim: "outage-under-load", Name: "no-producer", Client: client{Produce: unsupported, Consume: consume}},
 		{Full: true, Claim: "start-during-outage", Name: "secured", Client: client{Produce: produce, Consume: consume, Security: rocketmqtest.Security{ACL: true, TLS: true}}},
 	}
 	for _, faulty := range []struct {
@@ -47,7 +48,7 @@ func expectations() []expectation {
 		{"hangs-after-error", "consumer/resumes", client{Consume: hangsAfterError}, "receive-answer-lost ack-lost deliveries-lost-under-load start-during-outage"},
 		{"hangs-after-error", "metadata/discovers", client{Consume: hangsAfterError}, "topic-created-late"},
 		{"three-queues", "metadata/discovers", client{Consume: knowsThreeQueues}, "partitions-added"},
-		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst}, "one-record-hangs consumer-replaced members-change"},
+		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst, Strict: true}, "one-record-hangs consumer-replaced members-change"},
 	} {
 		for claim := range strings.FieldsSeq(faulty.claims) {
 			all = append(all, expectation{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: []string{faulty.check}})
@@ -68,6 +69,10 @@ func fixed(ownTopic, ownGroup string) client {
 	return client{Consume: func(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
 		return consume(ctx, at, cmp.Or(ownTopic, topic), cmp.Or(ownGroup, group), handle)
 	}}
+}
+
+func unsupported(rocketmqtest.Cluster, string) (rocketmqtest.Send, func(), error) {
+	return nil, nil, errors.ErrUnsupported
 }
 
 func dropsValues(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {

@@ -18,7 +18,7 @@ func (d *driver) createGroup(ctx context.Context) error {
 		return err
 	}
 	// The first heartbeat would create the retry topic, and the consumer would find it up to 50 s later.
-	return d.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: "%RETRY%" + d.group})
+	return d.broker.CreateTopic(ctx, d.topicSpec("%RETRY%"+d.group, 1))
 }
 
 // Members counts the running consumers for gRPC, where members do not divide the queues.

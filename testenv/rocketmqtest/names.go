@@ -16,17 +16,25 @@ func (d *driver) WrongTopic() error {
 		return t == "TBW102" || strings.HasPrefix(t, "%") || strings.HasPrefix(t, "RMQ_SYS_")
 	})
 	if len(groups) > 0 && !slices.Contains(groups, d.group) {
-		return fmt.Errorf("the client uses the group %q instead of %q: it must use the group that it is given", groups[0], d.group)
+		return d.otherGroup(groups[0])
 	}
 	const advice = "it must use the topic that it is given"
 	if len(topics) > 0 && !slices.Contains(topics, d.topic) {
 		return fmt.Errorf("the client uses the topic %q instead of %q: %s", topics[0], d.topic, advice)
 	}
 	// The error covers claims without a relay, and a consumer whose producer uses the right topic.
-	if text, _ := d.latestError.Load().(string); noRoute.MatchString(text) && !strings.Contains(text, d.topic) {
+	text, _ := d.latestError.Load().(string)
+	if _, group, unknown := strings.Cut(text, "group not found: "); unknown && !strings.Contains(group, d.group) {
+		return d.otherGroup(group)
+	}
+	if noRoute.MatchString(text) && !strings.Contains(text, d.topic) {
 		return fmt.Errorf("the client uses another topic than %q: %s: %s", d.topic, advice, text)
 	}
 	return nil
+}
+
+func (d *driver) otherGroup(name string) error {
+	return fmt.Errorf("the client uses the group %q instead of %q: it must use the group that it is given", name, d.group)
 }
 
 // noRoute matches the errors of both libraries for an unknown topic, which include its name.

@@ -34,7 +34,8 @@ import (
 //
 // A function that is nil, or returns an error that is [errors.ErrUnsupported], is something that
 // the client cannot do. Claims about that alone have the verdict "not run" then, and do not fail. In
-// claims about producer and consumer together, another client takes its part.
+// claims about producer and consumer together, another client takes the part of a missing producer.
+// To test a producer alone in them, leave Consume nil.
 // A Client without any function fails the test.
 type Client struct {
 	// Client is the library whose version the verdicts name.
@@ -158,6 +159,9 @@ func (c Client) subject() claims.Subject {
 // sharesInstance reports whether all producers and consumers of the process may share one name server
 // address and one member for each group, as those of rocketmq-client-go do by default.
 func (c Client) sharesInstance() bool { return c.Remoting && !c.Instances }
+
+// oneMember reports whether the client has not promised that Consume can run concurrently.
+func (c Client) oneMember() bool { return c.sharesInstance() || !c.Strict && !c.Instances }
 
 // check ends the test if the client's fields contradict each other.
 func (c Client) check(t testing.TB, env *testenv.Env) {

@@ -29,19 +29,24 @@ func clientGo() rocketmqtest.Client {
 	}
 }
 
-func TestRocketMQClientGo(t *testing.T) { rocketmqtest.Test(t, clientGo()) }
+func TestRocketMQClientGo(t *testing.T) {
+	t.Parallel()
+	rocketmqtest.Test(t, clientGo())
+}
 
 func TestRocketMQClientGoSweep(t *testing.T) {
 	rocketmqtest.Sweep(t, clientGo(), "run.send.applied-flush-disk-timeout.once", "run.pull.subscription-not-exist.once")
 }
 
 func TestRocketMQClientGoOrdered(t *testing.T) {
+	t.Parallel()
 	c := clientGo()
 	c.Name, c.Ordered, c.Consume = "rocketmq-client-go-fifo", true, consumeInOrder
 	rocketmqtest.Test(t, c)
 }
 
 func TestRocketMQClientGoTrial(t *testing.T) {
+	t.Parallel()
 	const loses = "redeliver.send-back.system-busy.once"
 	c := clientGo()
 	c.KnownBad = map[string][]testenv.Combination{loses: ignoresRejection}
@@ -100,7 +105,7 @@ func consumeInOrder(ctx context.Context, at rocketmqtest.Cluster, topic, group s
 
 // consumeWith returns refused to the client for a message that was not handled.
 func consumeWith(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error, refused consumer.ConsumeResult, more ...consumer.Option) error {
-	logFile() // before the first client logs
+	defer copyLog(at.Log)()
 	c, err := rocketmq.NewPushConsumer(append([]consumer.Option{
 		consumer.WithNsResolver(resolver(at)), consumer.WithGroupName(group),
 		consumer.WithInstance(at.Instance), consumer.WithCredentials(credentials(at)),

@@ -103,6 +103,9 @@ func (s Server) CreateTopic(ctx context.Context, t Topic) error {
 	for name, value := range t.Attributes {
 		attributes += ",+" + name + "=" + value
 	}
+	if strings.HasPrefix(t.Name, "%RETRY%") {
+		attributes = "" // the broker updates such a topic itself, which fails if it has any
+	}
 	_, err := s.call(ctx, command{Code: createTopic, Fields: map[string]string{
 		"topic": t.Name, "defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG",
 		"readQueueNums": queues, "writeQueueNums": queues, "perm": "6", "topicSysFlag": "0",
