@@ -27,8 +27,11 @@ func (d *driver) takeNames() {
 		return
 	}
 	d.requireVersion(1, 0)
-	fixedNames.Lock()
-	d.env.CloseAtEnd("the fixed names", fixedNames.Unlock)
+	if !d.holdsNames { // the fault-free run of a sweep has several drivers
+		fixedNames.Lock()
+		d.holdsNames = true
+		d.env.CloseAtEnd("the fixed names", fixedNames.Unlock)
+	}
 	d.require(d.Evict(d.env.Context()))
 	// This also deletes the committed offsets.
 	if err := d.kafka.DeleteTopic(d.env.Context(), d.topic); !errors.Is(err, kerr.UnknownTopicOrPartition) {

@@ -29,7 +29,11 @@ func Trial(t testing.TB, c Client, name string) {
 }
 
 func (c Client) sweep() conformance.Sweep[*driver] {
-	return conformance.Sweep[*driver]{Broker: "kafka", Requests: sweptRequests(), Events: sweptEvents, Start: c.guarded().startTrial}
+	s := conformance.Sweep[*driver]{Broker: "kafka", Requests: sweptRequests(), Events: sweptEvents, Start: c.guarded().startTrial}
+	if c.hasFixedNames() {
+		s.Limit = 1
+	}
+	return s
 }
 
 // startTrial starts one broker, or three for a trial with an event of the cluster.
@@ -42,6 +46,7 @@ func (c Client) startTrial(t testing.TB, env *testenv.Env, trial sweep.Trial) fu
 	spec.Security = c.Security
 	c.form().Check(env)
 	s := &scene{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
+	s.requireVersion(1, 0)
 	return func() (*driver, conformance.Client) {
 		d := s.newDriver(uses)
 		t.Cleanup(func() { // or a long sweep would fill the broker's heap with partitions

@@ -2,6 +2,7 @@ package kafkatest_test
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -28,6 +29,9 @@ func TestWrappersWorkAsTheyAreOrAreRejectedWithAReason(t *testing.T) {
 		{Claim: claim, Name: "undeclared-encoding", Client: client{Produce: compressed(kgo.NoCompression()).Produce}, Rejected: []string{"Client.Encode"}},
 		{Claim: claim, Name: "connected-elsewhere", Client: client{Produce: produceNowhere}, Rejected: []string{"nothing has come to the address"}},
 		{Full: true, Claim: claim, Name: "serialized", Client: client{Produce: produceSerially}},
+		{Claim: claim, Name: "unsupported-consumer", Client: client{Produce: produce, Consume: func(context.Context, kafkatest.Cluster, string, string, func(string)) error {
+			return errors.ErrUnsupported
+		}}},
 		{Claim: claim, Name: "gzip", Client: compressed(kgo.GzipCompression())},
 		{Claim: claim, Name: "snappy", Client: compressed(kgo.SnappyCompression())},
 		{Claim: claim, Name: "lz4", Client: compressed(kgo.Lz4Compression())},

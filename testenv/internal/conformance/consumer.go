@@ -33,7 +33,7 @@ var errHandler = errors.New("injected handler failure")
 
 // join starts a member, which calls Consume again whenever it returns, as a service does.
 func (r *run) join() {
-	if r.client.Consume == nil || r.client.OneMember && len(r.members) > 0 {
+	if !r.hasConsumer() || r.client.OneMember && len(r.members) > 0 {
 		return
 	}
 	ctx, cancel := context.WithCancel(r.env.Context())

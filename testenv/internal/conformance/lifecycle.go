@@ -49,7 +49,7 @@ func (r *run) burst() { r.producer.sendBurst(r.burstSize.Load()) }
 
 // backlog fills the consumer's queues, also while the client's producer is cut off.
 func (r *run) backlog() {
-	if r.client.Consume != nil {
+	if r.hasConsumer() {
 		r.prepare("the reference client appends a backlog", func(ctx context.Context) error {
 			_, err := r.appendToAll(ctx, int(r.burstSize.Load()/2/r.partitions.Load()))
 			return err
@@ -184,7 +184,7 @@ func (r *run) leaveAll() {
 
 // rejoin starts a member of the empty group, which must resume at the committed offsets.
 func (r *run) rejoin() {
-	if r.client.Consume == nil {
+	if !r.hasConsumer() {
 		return
 	}
 	next := r.joined + 1

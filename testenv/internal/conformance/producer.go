@@ -126,7 +126,7 @@ func (r *run) awaitTurn(ctx context.Context, c *caller) bool {
 	due := time.Now().Add(rand.N(time.Second))
 	for {
 		sleep(ctx, rand.N(pollInterval))
-		room := r.client.Consume == nil || int64(r.history.backlog()) < r.burstSize.Load()
+		room := !r.hasConsumer() || int64(r.history.backlog()) < r.burstSize.Load()
 		switch {
 		case ctx.Err() != nil:
 			return false

@@ -63,7 +63,7 @@ func (r *run) witness(ctx context.Context) error {
 // committed returns the group's offsets, or nil if there are none to ask for.
 func (r *run) committed(ctx context.Context) ([]int64, error) {
 	c, ok := r.driver.(Committer)
-	if !ok || r.client.Consume == nil || r.partitions.Load() == 0 {
+	if !ok || !r.hasConsumer() || r.partitions.Load() == 0 {
 		return nil, nil
 	}
 	return c.Committed(ctx, int(r.partitions.Load()))

@@ -47,6 +47,9 @@ type run struct {
 	burstSize atomic.Int64
 	// rushing takes away the callers' pauses, and impatient gives their calls short deadlines.
 	rushing, impatient atomic.Bool
+	// eitherPart says that the claim needs only one of producer and consumer.
+	eitherPart      bool
+	withoutConsumer atomic.Bool
 	// reserving holds every second caller back.
 	reserving atomic.Bool
 	// idling stops the callers, except for the calls that a check waits for.
@@ -97,6 +100,7 @@ func (c Claim) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
 	}
 	r := newRun(t, env, d, client)
 	r.aliases = c.Aliases
+	r.eitherPart = c.Needs == Either && !c.AboutConsumer
 	if c.Needs == TransactionalProducer {
 		r.useTransactions()
 	}

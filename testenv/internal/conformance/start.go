@@ -25,7 +25,10 @@ func StartLight(members int) Step {
 			}
 			return nil
 		}
-		r.startProducer()
+		if r.startProducer(); r.lacks(closed(r.producer.created, "Produce has not returned")) {
+			r.client.Produce = nil
+			r.startProducer()
+		}
 		acknowledged := r.diagnosed(r.producer.acknowledges(1))
 		r.await(r.require("producer/starts"), "every caller's records are acknowledged before the fault", producerPatience, func(ctx context.Context) (int, error) {
 			left, err := acknowledged(ctx)
@@ -44,6 +47,10 @@ func StartLight(members int) Step {
 		}
 		for range members {
 			r.join()
+		}
+		if len(r.members) > 0 && r.lacks(r.consumes()) {
+			r.members = nil
+			r.withoutConsumer.Store(true)
 		}
 		if len(r.members) > 0 {
 			r.await(r.require("consumer/starts"), "every partition is consumed before the fault", consumerPatience, r.diagnosed(r.consumes()))
@@ -83,3 +90,26 @@ func (r *run) storedAsSent(ctx context.Context) error {
 	}
 	return fmt.Errorf("nothing is stored (%v): the client must send to the topic that it is given", r.driver)
 }
+
+// lacks reports whether the part of the client that is starting returns errors.ErrUnsupported, and the
+// claim can continue with the other part.
+func (r *run) lacks(started goal) bool {
+	if !r.eitherPart || r.client.Produce == nil || !r.hasConsumer() || r.allow(2*time.Second, started) || !errors.Is(r.load(&r.fatal), errors.ErrUnsupported) {
+		return false
+	}
+	for _, m := range r.members {
+		m.cancel()
+		select {
+		case <-m.done:
+		case <-time.After(patience):
+			return false
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.env.Note("the claim continues without this part of the client: %v", r.fatal)
+	r.fatal = nil
+	return true
+}
+
+func (r *run) hasConsumer() bool { return r.client.Consume != nil && !r.withoutConsumer.Load() }

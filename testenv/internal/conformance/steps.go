@@ -19,20 +19,29 @@ type (
 // consumer, with a member. It need not heal its last faults.
 var (
 	// CreateTopic, StartProducer and Join are the parts of [Start]. They do not wait for the client.
-	CreateTopic, StartProducer, Join Step = (*run).createTopic, (*run).startProducer, (*run).join
+	CreateTopic   = (*run).createTopic
+	StartProducer = (*run).startProducer
+	Join          = (*run).join
 	// StopProducer waits for pending calls, and InterruptProducer closes with records queued.
 	// ReplaceProducer follows the latter.
-	StopProducer, InterruptProducer, ReplaceProducer Step = (*run).stopProducer, (*run).interruptProducer, (*run).replaceProducer
+	StopProducer      = (*run).stopProducer
+	InterruptProducer = (*run).interruptProducer
+	ReplaceProducer   = (*run).replaceProducer
 	// LeaveAll stops all members, and Rejoin starts one that must resume at the committed offsets.
-	LeaveAll, Rejoin Step = (*run).leaveAll, (*run).rejoin
+	LeaveAll = (*run).leaveAll
+	Rejoin   = (*run).rejoin
 	// Rush has all callers send without a pause over a slow network, until Heal.
-	Rush Step = (*run).rush
+	Rush = (*run).rush
 	// Burst fills the producer's queues, and Backlog the consumer's.
-	Burst, Backlog Step = (*run).burst, (*run).backlog
+	Burst   = (*run).burst
+	Backlog = (*run).backlog
 	// Cut, HangHandler and FailHandler are faults. The latter two hit one record.
-	Cut, HangHandler, FailHandler Step = (*run).cut, (*run).hangHandler, (*run).failHandler
+	Cut         = (*run).cut
+	HangHandler = (*run).hangHandler
+	FailHandler = (*run).failHandler
 	// Heal ends all active faults, and Resume checks that all callers and partitions make progress.
-	Heal, Resume Step = (*run).heal, (*run).resume
+	Heal   = (*run).heal
+	Resume = (*run).resume
 )
 
 // Start returns the step that creates the topic, waits until a producer and a group of this size

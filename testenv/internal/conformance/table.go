@@ -13,6 +13,8 @@ type Claim struct {
 	Name, Text string
 	// Needs is the part of the client that is tested. The reference client stands in for a producer.
 	Needs Part
+	// AboutConsumer says that a claim with both parts is pointless without the consumer.
+	AboutConsumer bool
 	// Uses is what the suite must provide or verify before the claim runs.
 	Uses  Feature
 	Steps []Step

@@ -67,7 +67,7 @@ func (r *run) pipeline() {
 func (r *run) noticeCut() { sleep(r.env.Context(), time.Second) }
 
 func (r *run) beginClose() {
-	if r.cancelMembers(); r.client.Consume == nil {
+	if r.cancelMembers(); !r.hasConsumer() {
 		p := r.producer
 		p.drain()
 		r.env.Go(func(context.Context) { <-p.idle; p.close() })
@@ -75,14 +75,14 @@ func (r *run) beginClose() {
 }
 
 func (r *run) hasClosed() goal {
-	if r.client.Consume == nil {
+	if !r.hasConsumer() {
 		return closed(r.producer.closed, "the producer is still closing")
 	}
 	return closed(r.members[0].done, "the consumer is still closing")
 }
 
 func (r *run) reopen() {
-	if r.client.Consume == nil {
+	if !r.hasConsumer() {
 		r.replaceProducer()
 		return
 	}

@@ -1,11 +1,14 @@
 package conformance
 
 import (
+	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
 // survey is the fault-free run. It takes each part of the client through its phases, and calls found
@@ -20,7 +23,7 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 	}{
 		{Consumer, phasesOf[Consumer], func(c Client) bool { return c.Consume != nil }},
 		{Producer, []sweep.Phase{sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close}, func(c Client) bool { return c.Produce != nil }},
-		{Producer, []sweep.Phase{sweep.Transact}, func(c Client) bool { return c.Transact != nil }},
+		{Producer, []sweep.Phase{sweep.Transact}, hasTransactions},
 	} {
 		d, client := bind()
 		if !tour.has(client) {
@@ -43,6 +46,27 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 				r.cut() // a case without any fault has no verdict
 			}
 		}).Test(t, env, d, client)
+	}
+}
+
+// hasTransactions asks the client, because an old release of its library may lack them.
+func hasTransactions(c Client) bool {
+	if c.Transact == nil {
+		return false
+	}
+	result := make(chan error, 1)
+	go func() {
+		t, err := c.Transact()
+		if err == nil && t.Close != nil {
+			err = traffic.Call("Close", func() error { t.Close(); return nil })
+		}
+		result <- err
+	}()
+	select {
+	case err := <-result:
+		return !errors.Is(err, errors.ErrUnsupported)
+	case <-time.After(patience): // the run reports it
+		return true
 	}
 }
 
@@ -72,6 +96,9 @@ func (s Sweep[D]) meters(d D, part Part) (meters []*meter[D]) {
 
 func surveyPhase[D Driver](r *run, name sweep.Phase, meters []*meter[D], found func(sweep.Trial)) {
 	in := phases[name]
+	if name == sweep.Start || name == sweep.Transact {
+		in = phase{begin: []step{StartLight(1)}} // it explains why a wrapper does not start
+	}
 	r.Do(in.prepare...)
 	before := make([]int, len(meters))
 	for i, m := range meters {

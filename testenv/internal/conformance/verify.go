@@ -43,7 +43,7 @@ func (r *run) verify() {
 	if r.transactional {
 		r.apply(v, transactionRules)
 	}
-	if r.client.Consume != nil {
+	if r.hasConsumer() {
 		r.verifyConsumer(v)
 	}
 	r.expect("producer/no-timeouts").Check("no call hangs until its timeout after the fault", func(context.Context) error {

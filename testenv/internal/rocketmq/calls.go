@@ -96,7 +96,7 @@ func Succeeded(c rawgrpc.Call) bool {
 func Acknowledged(c rawgrpc.Call) (ids []string) {
 	if len(c.Answers) > 0 {
 		result, _ := field(c.Answers[0], 1)
-		if code, _ := number(result, 1); code/10000 == 4 {
+		if code := number(result, 1); code/10000 == 4 {
 			return nil
 		}
 	}
@@ -110,7 +110,7 @@ func Acknowledged(c rawgrpc.Call) (ids []string) {
 // WithoutRenewal returns a ReceiveMessage request with a fixed invisible time, if it asks the proxy
 // to renew that time.
 func WithoutRenewal(request []byte, invisible time.Duration) []byte {
-	if renew, _ := number(request, 6); renew == 0 {
+	if renew := number(request, 6); renew == 0 {
 		return request
 	}
 	// The last value of a field counts.

@@ -22,14 +22,13 @@ func field(message []byte, want protowire.Number) (value []byte, found bool) {
 }
 
 // number returns the last value of a varint field.
-func number(message []byte, want protowire.Number) (value uint64, found bool) {
+func number(message []byte, want protowire.Number) (value uint64) {
 	each(message, func(number protowire.Number, kind protowire.Type, raw []byte) {
 		if number == want && kind == protowire.VarintType {
 			value, _ = protowire.ConsumeVarint(raw)
-			found = true
 		}
 	})
-	return value, found
+	return value
 }
 
 // each calls visit for each field, up to the first malformed one.

@@ -234,7 +234,7 @@ func ReceivedBody(response []byte) (body string, is bool) {
 // popStatus returns an error unless the status, the first field of every unary response, is OK.
 func popStatus(response []byte) error {
 	status, _ := field(response, 1)
-	code, _ := number(status, 1)
+	code := number(status, 1)
 	message, _ := field(status, 2)
 	if code == unauthorized {
 		return fmt.Errorf("%w: %s", ErrLogin, message)

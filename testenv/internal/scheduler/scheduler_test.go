@@ -225,7 +225,8 @@ func TestRandomLeasesKeepTheLimitsAndStopEachClusterOnce(t *testing.T) {
 				pause(2000)
 				r := Request{Test: fmt.Sprint(i), Key: fmt.Sprint(random.IntN(4)), Mode: Mode(random.IntN(3)), Nodes: 2}
 				l, err := f.Acquire(t.Context(), r)
-				if !assert.NoError(t, err) {
+				if err != nil {
+					t.Error(err)
 					return
 				}
 				if l.Cluster() == nil {

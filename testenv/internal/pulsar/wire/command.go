@@ -101,15 +101,15 @@ func Parse(frame []byte) (Command, error) {
 
 // Read reads and decodes one frame.
 func Read(r io.Reader) (Command, error) {
-	frame := make([]byte, 4)
-	if _, err := io.ReadFull(r, frame); err != nil {
+	var header [4]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return Command{}, err
 	}
-	size := binary.BigEndian.Uint32(frame)
+	size := binary.BigEndian.Uint32(header[:])
 	if size > maxFrame {
 		return Command{}, fmt.Errorf("%w: %d bytes", ErrMalformed, size)
 	}
-	frame = append(frame, make([]byte, size)...)
+	frame := append(header[:], make([]byte, size)...)
 	if _, err := io.ReadFull(r, frame[4:]); err != nil {
 		return Command{}, err
 	}

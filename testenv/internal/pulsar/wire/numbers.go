@@ -40,32 +40,50 @@ const (
 
 // Fields of single commands, prefixed with the command.
 const (
-	ConnectClient, ConnectAuthData, ConnectProtocol, ConnectAuthMethod Field = 1, 3, 4, 5
+	ConnectClient     Field = 1
+	ConnectAuthData   Field = 3
+	ConnectProtocol   Field = 4
+	ConnectAuthMethod Field = 5
 
-	SubscribeName, SubscribeType, SubscribeConsumer, SubscribeDurable, SubscribeStart Field = 2, 3, 4, 8, 9
+	SubscribeName     Field = 2
+	SubscribeType     Field = 3
+	SubscribeConsumer Field = 4
+	SubscribeDurable  Field = 8
+	SubscribeStart    Field = 9
 
 	LookupAuthoritative Field = 3
 
-	LookupResponseURL, LookupResponseTLSURL, LookupResponseKind, LookupResponseAuthoritative Field = 1, 2, 3, 5
-	LookupResponseCode, LookupResponseText, LookupResponseProxied                            Field = 6, 7, 8
+	LookupResponseURL           Field = 1
+	LookupResponseTLSURL        Field = 2
+	LookupResponseKind          Field = 3
+	LookupResponseAuthoritative Field = 5
+	LookupResponseCode          Field = 6
+	LookupResponseText          Field = 7
+	LookupResponseProxied       Field = 8
 
-	PartitionsResponseKind, PartitionsResponseCode, PartitionsResponseText Field = 3, 4, 5
+	PartitionsResponseKind Field = 3
+	PartitionsResponseCode Field = 4
+	PartitionsResponseText Field = 5
 
-	ProducerID                   Field = 2
-	ProducerSuccessName          Field = 2
-	SendCount                    Field = 3
-	SendErrorCode, SendErrorText Field = 3, 4
-	ErrorCode, ErrorText         Field = 2, 3
-	FlowPermits                  Field = 2
-	MessageID                    Field = 2
-	LastIDResponseID             Field = 1
-	IDLedger, IDEntry            Field = 1, 2
+	ProducerID          Field = 2
+	ProducerSuccessName Field = 2
+	SendCount           Field = 3
+	SendErrorCode       Field = 3
+	SendErrorText       Field = 4
+	ErrorCode           Field = 2
+	ErrorText           Field = 3
+	FlowPermits         Field = 2
+	MessageID           Field = 2
+	LastIDResponseID    Field = 1
+	IDLedger            Field = 1
+	IDEntry             Field = 2
 )
 
 // Values of LookupResponseKind and PartitionsResponseKind.
 const (
-	LookupRedirect, LookupFailed = 0, 2
-	PartitionsFailed             = 1
+	LookupRedirect   = 0
+	LookupFailed     = 2
+	PartitionsFailed = 1
 )
 
 // RequestID has the field with the request ID, by type of command.
