@@ -119,7 +119,7 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 
 	fix := strings.TrimPrefix(regexp.MustCompile(`run: \(.*\)`).FindString(out), "run: ")
 	out = shell(fix + " && touch -t 202001010000 go.mod go.sum && go test -v . && go test -v .")
-	require.Contains(t, out, "built_on "+kafkaGo+" v0.4.47\n")
+	require.Contains(t, out, "built on "+kafkaGo+" v0.4.47\n")
 	require.Contains(t, out, "(cached)")
 
 	setService("v0.4.48") // The pin keeps the binary unchanged.

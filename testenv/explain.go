@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -69,10 +70,17 @@ func (e *Env) hint(f failure) string {
 	}
 	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
 	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && len(hints) == 0
+	alone := ""
+	if e.c.Help == hooks.SuiteHelp {
+		module, version := e.library()
+		alone = libraryAlone(e.c.Name, module, version)
+	}
 	switch {
 	case f.result.atFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
 	case f.result.atFault != evidence.Client || e.c.Help == "":
+	case alone != "":
+		hints = append(hints, "the cause is in the wrapper or its settings if the library alone passes: "+alone)
 	case bug:
 		hints = append(hints, "faultgate audit lists the known bugs of the client library")
 	default:

@@ -131,7 +131,7 @@ func (b *Broker) oneWay(d link.Direction, name string) Fault {
 // later, so that a round trip takes twice that. It takes 1 ms to a minute. When it heals,
 // what is on its way arrives at once. The opening of connections is not delayed.
 func (b *Broker) Latency(d time.Duration) Fault {
-	f := b.onLinks(fmt.Sprintf("the links to %s are %v long", b.name, d), linkFault{
+	f := b.onLinks(fmt.Sprintf("the links to %s add %v of latency", b.name, d), linkFault{
 		kind: "latency",
 		check: func() error {
 			if d < time.Millisecond || d > maxLatency {

@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -68,12 +69,10 @@ func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase
 		q.Ways = append(q.Ways, errorResponse(f))
 	}
 	if key == kmsg.SyncGroup || key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
-		q.Ways = append(q.Ways, way{
-			Name: "member-evicted", Extents: onlyOnce,
-			// A session does not expire while its member waits for a SyncGroup response, which would never come.
-			Except: []sweep.Phase{sweep.Rebalance},
-			Fault:  func(d *driver, _ sweep.Extent) testenv.Fault { return d.evictBefore(requests) },
-		})
+		q.Ways = append(q.Ways, groupChange("member-evicted", "its member is evicted", requests, (*driver).Evict))
+	}
+	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
+		q.Ways = append(q.Ways, groupChange("generation-advanced", "the group has a new generation", requests, (*driver).advanceGeneration))
 	}
 	return q
 }
@@ -112,21 +111,34 @@ func errorResponse(f frames.Failure) way {
 	return w
 }
 
-// evictBefore holds a request back until the coordinator has removed the group's members, as it does
-// after a session timeout. The broker itself then responds with UNKNOWN_MEMBER_ID.
-func (d *driver) evictBefore(requests testenv.KafkaFrames) testenv.Fault {
-	f := d.kafka.Hold(requests.Only(1))
-	held, evicted := f.Bites, false
-	f.Name += " until its member is evicted"
-	f.Bites = func(ctx context.Context) error {
-		err := held(ctx)
-		if err == nil && !evicted {
-			err = d.Evict(ctx)
-			evicted = err == nil
+// groupChange holds a request back while its group changes. The broker itself then responds with
+// UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION.
+func groupChange(name, until string, requests testenv.KafkaFrames, change func(*driver, context.Context) error) way {
+	// In a rebalance, the other member would wait for a SyncGroup response that never comes.
+	return way{Name: name, Extents: onlyOnce, Except: []sweep.Phase{sweep.Rebalance}, Fault: func(d *driver, _ sweep.Extent) testenv.Fault {
+		f := d.kafka.Hold(requests.Only(1))
+		held, changed := f.Bites, false
+		f.Name += " until " + until
+		f.Bites = func(ctx context.Context) error {
+			err := held(ctx)
+			if err == nil && !changed {
+				err = change(d, ctx)
+				changed = err == nil
+			}
+			return err
 		}
-		return err
+		return f
+	}}
+}
+
+// advanceGeneration rejoins under the ID of the only member, like a delayed JoinGroup on an abandoned connection.
+func (d *driver) advanceGeneration(ctx context.Context) error {
+	g, err := d.reference.Describe(ctx, d.group)
+	if err != nil || len(g.Members) != 1 || g.Assignor == "" {
+		return errors.Join(err, errors.New("the group is not a stable classic group of one member"))
 	}
-	return f
+	m := reference.Member{Client: d.reference, Group: d.group, Topic: d.topic, ID: g.Members[0], Assignor: g.Assignor}
+	return m.Join(ctx)
 }
 
 var sweptEvents = []way{{

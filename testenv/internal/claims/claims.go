@@ -70,7 +70,7 @@ type Suite[T any] struct {
 }
 
 // Help has the settings with which each client passes the claims, and leads to what it fails all the same.
-const Help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
+const Help = hooks.SuiteHelp
 
 // Test runs every claim with a client, concurrently as far as the scheduler has brokers for them and
 // go test's -parallel allows. With InTurn, they run one at a time.

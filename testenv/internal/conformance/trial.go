@@ -57,6 +57,9 @@ func (p phase) goal(r *run) goal {
 // pipeline puts further requests in flight behind the one that fails. Callers that wait for one
 // response share the next request, so half of them are held back until the fault hits.
 func (r *run) pipeline() {
+	if !r.client.OneCaller {
+		r.burstSize.Store(4 * callers) // only calls with several records have an order to keep
+	}
 	r.reserving.Store(true)
 	time.AfterFunc(period, func() { r.reserving.Store(false) })
 	r.rushing.Store(true)

@@ -66,7 +66,7 @@ func (r *run) readTopic() (v *validator) {
 func (r *run) apply(v *validator, rules []rule) {
 	for _, rule := range rules {
 		r.require(rule.id).Check(rule.claim, func(context.Context) error {
-			err := offence("violated by records", v.list(rule.offenders))
+			err := offence("the records with these values", v.list(rule.offenders))
 			return testenv.WithSymptom(rule.symptom, r.hinted(rule.id, err))
 		})
 	}

@@ -1,0 +1,20 @@
+package testenv
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
+	const trial, client = "run.produce.response-lost.once", " -client github.com/IBM/sarama=v1.60.1"
+	for name, want := range map[string]string{
+		"orders/leader-killed/bus":                     "faultgate run -case /leader-killed/" + client,
+		"orders/sweep/bus/" + trial:                    "faultgate sweep -trial " + trial + client,
+		"orders/" + trial + "/bus":                     "faultgate sweep -trial " + trial + client,
+		"kafkaclients/leader-killed/sarama-by-default": "",
+	} {
+		require.Equal(t, want, libraryAlone(name, "github.com/IBM/sarama", "v1.60.1"))
+	}
+	require.Empty(t, libraryAlone("orders/leader-killed/bus", "example.com/kafka", "v1.0.0"))
+}
