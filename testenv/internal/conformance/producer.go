@@ -130,7 +130,7 @@ func (r *run) awaitTurn(ctx context.Context, c *caller) bool {
 		switch {
 		case ctx.Err() != nil:
 			return false
-		case c.id%2 == 1 && r.reserving.Load():
+		case c.id >= r.callers-int(r.reserved.Load()):
 		case c.owed.Load() > 0, c.burst.Load() > 0, room && !r.idling.Load() && (r.rushing.Load() || time.Now().After(due)):
 			return true
 		}

@@ -50,8 +50,8 @@ type run struct {
 	// eitherPart says that the claim needs only one of producer and consumer.
 	eitherPart      bool
 	withoutConsumer atomic.Bool
-	// reserving holds every second caller back.
-	reserving atomic.Bool
+	// reserved is how many callers are held back.
+	reserved atomic.Int64
 	// idling stops the callers, except for the calls that a check waits for.
 	idling atomic.Bool
 	// callLimit is the duration after which callers give up, or zero.

@@ -17,7 +17,7 @@ const (
 	// period is longer than the usual intervals of heartbeats, commits and metadata retries.
 	period = 6 * time.Second
 	// trialCallers is enough to have several requests in flight.
-	trialCallers = 8
+	trialCallers = 12
 )
 
 // phase makes the client do something while a fault waits for its request.
@@ -55,15 +55,22 @@ func (p phase) goal(r *run) goal {
 }
 
 // pipeline puts further requests in flight behind the one that fails. Callers that wait for one
-// response share the next request, so half of them are held back until the fault hits.
+// response share the next request, so most of them are held back until the fault hits.
 func (r *run) pipeline() {
 	if !r.client.OneCaller {
-		r.burstSize.Store(4 * callers) // only calls with several records have an order to keep
+		r.burstSize.Store(6 * callers) // only calls with several records have an order to keep
 	}
-	r.reserving.Store(true)
-	time.AfterFunc(period, func() { r.reserving.Store(false) })
+	r.reserved.Store(int64(max(0, r.callers-2)))
+	time.AfterFunc(period, r.releaseCallers)
 	r.rushing.Store(true)
 	r.inject(r.driver.Links().Latency(2 * latency))
+}
+
+// releaseCallers has new calls arrive at each stage of the client's retry.
+func (r *run) releaseCallers() {
+	for r.reserved.Add(-1) > 0 {
+		sleep(r.env.Context(), latency)
+	}
 }
 
 // noticeCut lets the client's first attempt to reconnect fail, which makes it look the brokers up again.
@@ -167,7 +174,7 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 	if r.inject(f); p.Extent.Lasts() {
 		p.last(r, d)
 	} else if r.rushing.Load() && p.final {
-		sleep(r.env.Context(), 4*latency) // healing would release the response
+		sleep(r.env.Context(), trialCallers*latency) // healing would release the response
 	}
 	r.heal()
 	return true
@@ -195,7 +202,7 @@ func (r *run) reaches(f testenv.Fault, in phase, interval time.Duration) bool {
 	// The next fault of a sequence must be active before the client retries.
 	for ; ctx.Err() == nil; sleep(ctx, 10*time.Millisecond) {
 		if f.Bites(ctx) == nil {
-			r.reserving.Store(false)
+			go r.releaseCallers()
 			return true
 		}
 	}

@@ -165,11 +165,16 @@ func (v *validator) committedAt(p placed) int {
 	return 0
 }
 
-func (v *validator) committedEarly() []string {
-	return v.where(func(p placed) bool {
-		at := v.committedAt(p)
-		return at > 0 && (p.handled == 0 || p.handled > at)
-	})
+func (v *validator) committedEarly() (found []string) {
+	for p := range v.stored() {
+		switch at := v.committedAt(p); {
+		case at > 0 && len(p.deliveries) == 0:
+			found = append(found, p.String()+" [never delivered]")
+		case at > 0 && (p.handled == 0 || p.handled > at):
+			found = append(found, p.String())
+		}
+	}
+	return found
 }
 
 // deliveredLate compares first deliveries only, since a group may go back to its committed offset.

@@ -11,7 +11,7 @@ type headline struct {
 // The first match counts.
 var headlines = []headline{
 	{Panic, "", "panic", "the code under test panicked"},
-	{"", "*/no-early-commit", "early commit", "messages were committed before they were handled"},
+	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
 	{Loss, "consumer/*", "lost", "the consumer skipped messages"},
 	{Loss, "", "lost", "acknowledged messages are missing"},
 	{Duplicates, "", "duplicated", "messages arrived more often than the client promises"},
