@@ -54,8 +54,8 @@ type KafkaSpec struct {
 type Kafka struct {
 	*Broker
 	version  string
-	topology kafka.Topology
-	other    otherAddresses
+	topology *kafka.Topology
+	other    *otherAddresses
 	wire     *framing.Rules
 	protocol kafka.Protocol // of clients
 	security *kafka.Security

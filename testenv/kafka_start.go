@@ -22,8 +22,8 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, wire: frames.New(), security: &kafka.Security{}}
-	k.topology = kafka.Topology{
+	k := &Kafka{version: spec.Version, wire: frames.New(), other: &otherAddresses{}, security: &kafka.Security{}}
+	k.topology = &kafka.Topology{
 		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || spec.Spares > 0,
 		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
 	}
@@ -39,7 +39,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill, err := kafka.Jars(spec.Version)
-	topology := k.topology
+	topology := *k.topology
 	topology.Config = spec.Config
 	if err == nil {
 		err = topology.Check(spec.Version)

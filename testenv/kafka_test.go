@@ -77,7 +77,7 @@ func TestOneOfTwoBrokersIsNoMajority(t *testing.T) {
 		"one of two with a ZooKeeper": {"2.4.1", 2, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := &Kafka{version: test.version, topology: kafka.Topology{Brokers: test.brokers}, Broker: fakeBroker(nil, "kafka", plan{})}
+			k := &Kafka{version: test.version, topology: &kafka.Topology{Brokers: test.brokers}, Broker: fakeBroker(nil, "kafka", plan{})}
 			require.Empty(t, k.lacksMajority())
 			for id := 1; id <= test.down; id++ {
 				k.state.markDown(kafka.NodeName(id))

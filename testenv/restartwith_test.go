@@ -49,7 +49,7 @@ func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, 
 // changeableBroker returns a Kafka of one node that is gone whenever it is looked for.
 func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, *changeable) {
 	t.Helper()
-	k := &Kafka{version: "3.9.2", topology: kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
+	k := &Kafka{version: "3.9.2", topology: &kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
 	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}

@@ -67,7 +67,7 @@ type RocketMQ struct {
 	// intercepted is the relay behind the link of the proxy, or nil.
 	intercepted *Relay
 	// topics and groups have the names in remoting requests as keys.
-	topics, groups sync.Map
+	topics, groups *sync.Map
 	// secret is the client's present secret key, if it has changed.
 	secret atomic.Pointer[string]
 }

@@ -13,7 +13,7 @@ import (
 // tried to consume in. It sees gRPC clients only after [RocketMQ.Intercept], and remoting clients only
 // with JSON headers, which are the default.
 func (r *RocketMQ) Requested() (topics, groups []string) {
-	return r.requested(&r.topics, "QueryRoute"), r.requested(&r.groups, rocketmq.ReceiveMessage)
+	return r.requested(r.topics, "QueryRoute"), r.requested(r.groups, rocketmq.ReceiveMessage)
 }
 
 func (r *RocketMQ) requested(remoting *sync.Map, method string) (names []string) {
@@ -40,6 +40,6 @@ func (r *RocketMQ) watchNames() {
 			return nil
 		}))
 	}
-	watch("GET_ROUTEINFO_BY_TOPIC", "topic", &r.topics)
-	watch("GET_CONSUMER_LIST_BY_GROUP", "consumerGroup", &r.groups)
+	watch("GET_ROUTEINFO_BY_TOPIC", "topic", r.topics)
+	watch("GET_CONSUMER_LIST_BY_GROUP", "consumerGroup", r.groups)
 }

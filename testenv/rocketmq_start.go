@@ -23,7 +23,7 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
 	e.pickRocketMQ(&spec)
 	spec.Brokers = cmp.Or(spec.Brokers, 1)
-	r := &RocketMQ{brokers: spec.Brokers, replicated: spec.Replicated, wire: frames.New()}
+	r := &RocketMQ{brokers: spec.Brokers, replicated: spec.Replicated, topics: new(sync.Map), groups: new(sync.Map), wire: frames.New()}
 	r.watchNames()
 	if spec.ACL {
 		r.users = newUsers()

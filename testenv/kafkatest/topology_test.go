@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
@@ -33,8 +34,9 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	kafkatest.Expect(t, franzGo, all)
 }
 
+// produceWithStaleMetadata uses requests from before KIP-951, whose errors do not name the new leader.
 func produceWithStaleMetadata(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	return produceWith(at, kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour), kgo.RetryBackoffFn(func(int) time.Duration { return time.Hour }))
+	return produceWith(at, kgo.MaxVersions(kversion.V3_4_0()), kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour), kgo.RetryBackoffFn(func(int) time.Duration { return time.Hour }))
 }
 
 // produceToFirstAddresses dials no new address once a call has been acknowledged.
