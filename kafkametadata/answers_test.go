@@ -21,7 +21,7 @@ var delayedMetadata = testenv.Case{
 
 var droppedMetadata = testenv.Case{
 	Name:       "kafkametadata/metadata-dropped",
-	Claim:      "while metadata answers are swallowed, known topics never pause, and after that a new one takes its first record within the client's own timeout",
+	Claim:      "while metadata responses are dropped, known topics never pause, and after that a new one takes its first record within the client's own timeout",
 	Client:     underTest,
 	Concurrent: true,
 }

@@ -9,7 +9,7 @@ import (
 
 var refusedLogins = testenv.Case{
 	Name:      "kafkasecurity/refused-logins",
-	Claim:     "clients whose logins were refused for a while log in again with the same password",
+	Claim:     "clients whose authentication was rejected for a while authenticate again with the same password",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,

@@ -89,7 +89,7 @@ func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/close-while-joining",
-		Claim:  "a member whose group's coordinator hangs while it joins is closed at once after leaving with a context that has ended",
+		Claim:  "a member whose group's coordinator hangs while it joins is closed immediately after leaving with a context that has ended",
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{

@@ -57,7 +57,7 @@ func TestProducerSendsWithTokenOfNewKey(t *testing.T) {
 
 var refused = testenv.Case{
 	Name:   "pulsarsecurity/refused",
-	Claim:  "a producer whose logins are refused for a while tries few, and sends again afterwards",
+	Claim:  "a producer whose authentication is rejected for a while backs off, and sends again afterwards",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{

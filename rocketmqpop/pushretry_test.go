@@ -75,7 +75,7 @@ func TestPushConsumerConsumesMessagesOfLostAnswer(t *testing.T) {
 
 var attemptKept = testenv.Case{
 	Name:       "rocketmqpop/push-lost-answer-attempt-kept",
-	Claim:      "where something on the way writes the lost attempt ID into the retry, its messages reach the push consumer at once",
+	Claim:      "where something on the way writes the lost attempt ID into the retry, its messages reach the push consumer immediately",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
 	Client:     underTest,
 	Concurrent: true,

@@ -14,7 +14,7 @@ import (
 
 var reentry = testenv.Case{
 	Name:       "rocketmqpop/re-entry",
-	Claim:      "a retry with the same attempt ID finds the same messages at once, and no other attempt finds them",
+	Claim:      "a retry with the same attempt ID finds the same messages immediately, and no other attempt finds them",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

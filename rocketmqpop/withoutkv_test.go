@@ -37,7 +37,7 @@ func TestRetriesOfOneAttemptAreNeverAnsweredEmptyWithoutPopKV(t *testing.T) {
 
 var reentryWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/re-entry-without-popkv",
-	Claim:      "a retry with the same attempt ID finds the same messages at once also without PopKv",
+	Claim:      "a retry with the same attempt ID finds the same messages immediately also without PopKv",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

@@ -60,7 +60,13 @@ func onAll(fault func(*testenv.Kafka) testenv.Fault) engine.Step {
 // disconnect ends all connections with requests in flight.
 func disconnect(fault func(*testenv.Kafka) testenv.Fault) steps {
 	const limit = 15 * time.Second
-	return steps{start, engine.Rush, onAll(fault), engine.Heal, engine.ProducerResumes(limit), engine.ConsumerResumes(limit), engine.Uninterrupted(limit)}
+	// Only a strict client has promised that no call fails with many requests in flight.
+	rush := engine.With(func(d *driver, r *engine.Run) {
+		if d.client.Strict {
+			r.Do(engine.Rush)
+		}
+	})
+	return steps{start, rush, onAll(fault), engine.Heal, engine.ProducerResumes(limit), engine.ConsumerResumes(limit), engine.Uninterrupted(limit)}
 }
 
 // keepUp checks that the clients work while a fault is active.

@@ -28,10 +28,6 @@ var paraphrases = map[string]string{
 // unrevised are the pages that the test skips. Remove a page once it passes.
 var unrevised = []string{
 	"docs/cases.md",
-	"docs/faults.md",
-	"docs/images.md",
-	"docs/internals.md",
-	"testenv/doc.go",
 }
 
 // literal matches code and link targets, which may have released names.

@@ -168,7 +168,7 @@ func (v *validator) committedAt(p placed) int {
 func (v *validator) committedEarly() (found []string) {
 	for p := range v.stored() {
 		switch at := v.committedAt(p); {
-		case at > 0 && len(p.deliveries) == 0:
+		case at > 0 && p.handled == 0 && len(p.deliveries) == 0:
 			found = append(found, p.String()+" [never delivered]")
 		case at > 0 && (p.handled == 0 || p.handled > at):
 			found = append(found, p.String())

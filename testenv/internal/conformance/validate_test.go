@@ -184,3 +184,12 @@ func TestCheckTakesTheAliasThatAnEntryNames(t *testing.T) {
 	require.Equal(t, "sends again", aliases.listed("producer/resumes", []testenv.Combination{{Fails: "sends again"}}))
 	require.Empty(t, aliases.listed("producer/resumes", []testenv.Combination{{}, {Fails: "sends"}, {Fails: "sends on", Check: "topic/order"}}))
 }
+
+func TestRecordHandledByAnotherMemberIsNotSkipped(t *testing.T) {
+	var h history
+	values := h.issue(reference, 2)
+	h.finish(values[0])
+	h.observe([]int64{2})
+	v := newValidator(&h, Promises{}, nil, [][]Record{{{Offset: 0, Value: values[0]}, {Offset: 1, Value: values[1]}}})
+	require.Equal(t, []string{"2 (partition 0, offset 1) [never delivered]"}, v.committedEarly())
+}
