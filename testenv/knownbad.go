@@ -30,9 +30,7 @@ func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
 	own := e.c.Client.Version()
 	client := own
 	if own == unversioned && len(e.c.KnownBad) > 0 {
-		if under := e.c.Client.built().Under(e.clientBroker()); len(under) == 1 {
-			client = versionOf(under[0].Source)
-		}
+		_, client = e.library()
 	}
 	onBroker := func(c Combination) bool { return c.Broker == "" || c.Broker == e.version }
 	good := slices.ContainsFunc(e.c.KnownGood, func(c Combination) bool { return c.Client == client && onBroker(c) })

@@ -24,11 +24,16 @@ func (e *Env) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) {
 			return evidence.Combination{}, false // the wrapper has a workaround
 		}
 	}
-	claim := path.Base(path.Dir(e.c.Name))
-	if _, trial, ok := sweep.SplitCase(e.c.Name); ok {
-		claim = trial.String()
-	}
+	claim, _ := splitCaseName(e.c.Name)
 	return openbugs.Find(module, version, e.version, claim, f)
+}
+
+// splitCaseName returns the claim or trial of a suite's case, and the name of its client.
+func splitCaseName(name string) (claim, subject string) {
+	if sweepCase, trial, ok := sweep.SplitCase(name); ok {
+		return trial.String(), path.Base(sweepCase)
+	}
+	return path.Base(path.Dir(name)), path.Base(name)
 }
 
 // library returns the client, or the library under it if the client is a wrapper.
@@ -44,11 +49,10 @@ func (e *Env) library() (module, version string) {
 // libraryAlone returns the command that runs a wrapper's claim or trial with the library's own adapter.
 // It is empty for that adapter itself, and for a library without one.
 func libraryAlone(caseName, module, version string) string {
-	command, subject := "run -case /"+path.Base(path.Dir(caseName))+"/", path.Base(caseName)
-	if sweepCase, trial, ok := sweep.SplitCase(caseName); ok {
-		command, subject = "sweep -trial "+trial.String(), path.Base(sweepCase)
-	} else if trial, err := sweep.Parse(path.Base(path.Dir(caseName))); err == nil {
-		command = "sweep -trial " + trial.String()
+	claim, subject := splitCaseName(caseName)
+	command := "run -case /" + claim + "/"
+	if _, err := sweep.Parse(claim); err == nil {
+		command = "sweep -trial " + claim
 	}
 	if _, supported := library.Of(module); !supported || !semver.IsValid(version) || strings.HasPrefix(subject, evidence.LibraryName(module)) {
 		return ""

@@ -18,29 +18,13 @@ type (
 // The steps without parameters. A claim must end with a running producer and, if the client has a
 // consumer, with a member. It need not heal its last faults.
 var (
-	// CreateTopic, StartProducer and Join are the parts of [Start]. They do not wait for the client.
-	CreateTopic   = (*run).createTopic
-	StartProducer = (*run).startProducer
-	Join          = (*run).join
-	// StopProducer waits for pending calls, and InterruptProducer closes with records queued.
-	// ReplaceProducer follows the latter.
-	StopProducer      = (*run).stopProducer
-	InterruptProducer = (*run).interruptProducer
-	ReplaceProducer   = (*run).replaceProducer
-	// LeaveAll stops all members, and Rejoin starts one that must resume at the committed offsets.
-	LeaveAll = (*run).leaveAll
-	Rejoin   = (*run).rejoin
 	// Rush has all callers send without a pause over a slow network, until Heal.
 	Rush = (*run).rush
-	// Burst fills the producer's queues, and Backlog the consumer's.
-	Burst   = (*run).burst
-	Backlog = (*run).backlog
-	// Cut, HangHandler and FailHandler are faults. The latter two hit one record.
-	Cut         = (*run).cut
+	// HangHandler makes the handler hang on one record.
 	HangHandler = (*run).hangHandler
-	FailHandler = (*run).failHandler
-	// Heal ends all active faults, and Resume checks that all callers and partitions make progress.
-	Heal   = (*run).heal
+	// Heal ends all active faults.
+	Heal = (*run).heal
+	// Resume checks that all callers and partitions make progress.
 	Resume = (*run).resume
 )
 
@@ -71,7 +55,7 @@ func Idle(r *Run) { r.idling.Store(true) }
 func HangAllHandlers(r *Run) { r.setTrap("the handler hangs", &trap{all: true}) }
 
 // CancelDuringOutage checks with a new producer that Send and stop return while no broker can be reached.
-func CancelDuringOutage(r *Run) { r.Do((*run).cancelDuringOutage, Heal, ReplaceProducer) }
+func CancelDuringOutage(r *Run) { r.Do((*run).cancelDuringOutage, Heal, (*run).replaceProducer) }
 
 // GiveUpAfter returns the step that cancels each call after this time, until [Heal].
 func GiveUpAfter(d time.Duration) Step {

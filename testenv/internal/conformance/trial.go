@@ -101,7 +101,7 @@ func (r *run) reopen() {
 
 // trialClaim returns a claim with a light workload for one part of the client.
 func trialClaim(part Part, first sweep.Phase, steps ...step) Claim {
-	c := Claim{Needs: part, Steps: append([]step{func(r *run) { r.callers = min(r.callers, trialCallers) }}, steps...)}
+	c := Claim{Needs: part, Steps: append([]step{Callers(trialCallers)}, steps...)}
 	if first == sweep.Transact {
 		c.Needs = TransactionalProducer
 	}

@@ -6,6 +6,7 @@ import (
 	_ "embed" // for openbugs.json
 	"encoding/json"
 	"fmt"
+	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
@@ -14,6 +15,13 @@ import (
 
 //go:embed openbugs.json
 var data []byte
+
+var all = sync.OnceValue(func() (bugs []Bug) {
+	if json.Unmarshal(data, &bugs) != nil {
+		return nil
+	}
+	return bugs
+})
 
 // Bug is a KnownBad entry of a library's adapter.
 type Bug struct {
@@ -29,11 +37,7 @@ func (b Bug) isAbout(claim string) bool {
 
 // Find returns the open bug of a library version that explains a failed check of a claim or a trial.
 func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) (evidence.Combination, bool) {
-	var bugs []Bug
-	if json.Unmarshal(data, &bugs) != nil {
-		return evidence.Combination{}, false
-	}
-	for _, b := range bugs {
+	for _, b := range all() {
 		if b.Module == library.Current(module) && b.isAbout(claim) && (b.Broker == "" || b.Broker == brokerVersion) && b.Covers(version) && b.Describes(f) {
 			b.Evidence = fmt.Sprintf("an open bug of %s, seen with %s: %s", evidence.LibraryName(b.Module), b.Client, b.Evidence)
 			return b.Combination, true
