@@ -58,13 +58,16 @@ func RecreateTopic[D Driver](limit time.Duration, replace func(ctx context.Conte
 func (r *run) settle() (longest int) {
 	Idle(r)
 	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, r.producer.acknowledges(1))
-	if v := r.readTopic(); v != nil && len(r.members) > 0 {
+	// A read appends markers, so none may follow the wait: their commit would reach the new topic.
+	v := r.readTopic()
+	if v == nil {
+		return 0
+	}
+	if len(r.members) > 0 {
 		r.awaitConsumer(v)
 	}
-	if v := r.readTopic(); v != nil {
-		for _, records := range v.log {
-			longest = max(longest, len(records))
-		}
+	for _, records := range v.log {
+		longest = max(longest, len(records))
 	}
 	return longest
 }
