@@ -106,7 +106,13 @@ func produce(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return sendWith(c), c.Close, nil
+	return func(ctx context.Context, topic string, values ...string) error {
+		err := sendWith(c)(ctx, topic, values...)
+		if errors.Is(err, kerr.UnknownTopicID) { // a recreated topic fails until it is purged
+			c.PurgeTopicsFromClient(topic)
+		}
+		return err
+	}, c.Close, nil
 }
 
 func sendWith(c *kgo.Client) kafkatest.Send {
