@@ -22,7 +22,7 @@ func TestMemberThatCommitsEachRecordReadsOnAfterItsCoordinatorMoved(t *testing.T
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaconsumer/coordinator-moved",
-		Claim:  "a member of a group that commits each record reads on after its coordinator moved, although it was slow to find",
+		Claim:  "a group member that commits each record resumes after its coordinator moves, even if FindCoordinator is slow",
 		Issue:  "https://github.com/twmb/franz-go/pull/650",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

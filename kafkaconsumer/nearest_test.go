@@ -20,7 +20,7 @@ func TestConsumerReadsOnWithoutItsNearestBroker(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaconsumer/nearest-killed",
-		Claim:  "a consumer that reads from the replica in its rack reads on elsewhere when that broker is killed",
+		Claim:  "a consumer that fetches from the replica in its rack switches to another replica when that broker is killed",
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

@@ -22,7 +22,7 @@ func TestConsumerReadsWhatRetentionHasLeft(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaconsumer/retention",
-		Claim:  "a consumer whose next records were deleted while it could not fetch reads those that are left",
+		Claim:  "a consumer whose next records were deleted while it could not fetch reads the remaining records",
 		Issue:  "https://github.com/twmb/franz-go/pull/1416",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

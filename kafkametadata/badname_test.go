@@ -55,7 +55,7 @@ var badNameAlone = testenv.Case{
 
 var badNameWithoutCreation = testenv.Case{
 	Name:      "kafkametadata/bad-name-without-auto-creation",
-	Claim:     "without auto-creation a record to an illegal topic name fails alone and promptly also on 0.8.2.1, and the client's other topics never pause",
+	Claim:     "without auto-creation a record to an illegal topic name fails alone and promptly, even on 0.8.2.1, and the client's other topics never pause",
 	Issue:     "https://issues.apache.org/jira/browse/KAFKA-1884",
 	Client:    underTest,
 	KnownGood: []testenv.Combination{{Broker: "0.8.2.1"}},

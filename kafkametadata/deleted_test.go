@@ -17,7 +17,7 @@ import (
 
 var deletedTopic = testenv.Case{
 	Name:       "kafkametadata/deleted-topic",
-	Claim:      "a client that goes on producing to and consuming from a deleted topic asks for metadata at a bounded rate, and its other topic's records are as fast as before",
+	Claim:      "a client that keeps using a deleted topic requests metadata at a bounded rate, and its other topic does not slow down",
 	Issue:      "https://github.com/twmb/franz-go/issues/434",
 	Client:     underTest,
 	Concurrent: true,

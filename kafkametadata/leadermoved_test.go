@@ -11,7 +11,7 @@ import (
 
 var leaderMoved = testenv.Case{
 	Name:   "kafkametadata/leader-moved",
-	Claim:  "when a partition's leader moves, or is killed, its records go on soon, and each is there once and in order",
+	Claim:  "when a partition leader moves or is killed, the producer resumes promptly, and each record is stored exactly once, in order",
 	Client: underTest,
 	Shares: true,
 }

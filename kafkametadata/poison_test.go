@@ -17,7 +17,7 @@ const poison = "bad topic(中)"
 
 var poisonReproduces = testenv.Case{
 	Name:       "kafkametadata/poison-reproduces",
-	Claim:      "on 0.8.2.1 with auto-creation one illegal topic name makes every record of the client's good topics fail too",
+	Claim:      "on 0.8.2.1 with auto-creation one illegal topic name makes every record of the client's valid topics fail too",
 	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
 	Client:     underTest,
 	Concurrent: true,
@@ -26,7 +26,7 @@ var poisonReproduces = testenv.Case{
 
 var purgeHeals = testenv.Case{
 	Name:       "kafkametadata/purge-heals-poison",
-	Claim:      "a poisoned client sends to its good topics again once the illegal name is purged from it",
+	Claim:      "a poisoned client sends to its valid topics again once the illegal name is purged from it",
 	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
 	Client:     underTest,
 	Concurrent: true,
@@ -35,7 +35,7 @@ var purgeHeals = testenv.Case{
 
 var secondClient = testenv.Case{
 	Name:       "kafkametadata/second-client-for-untrusted-names",
-	Claim:      "a client of its own for untrusted names keeps the poison from the one for good topics, which never pause",
+	Claim:      "a dedicated client for untrusted topic names protects the client for valid topics, which never pause",
 	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
 	Client:     underTest,
 	Concurrent: true,

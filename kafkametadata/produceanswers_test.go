@@ -18,7 +18,7 @@ import (
 
 var pipelined = testenv.Case{
 	Name:       "kafkametadata/pipelined-produces",
-	Claim:      "pipelined produces whose answers are held, delayed, dropped or lost are all stored, once and in order",
+	Claim:      "pipelined produce requests whose responses are held, delayed, dropped or lost are stored exactly once, in order",
 	Client:     underTest,
 	Concurrent: true,
 }

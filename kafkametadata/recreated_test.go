@@ -12,7 +12,7 @@ const again = 1_000_000
 
 var recreatedProducer = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-producer",
-	Claim:      "a producer's topic that is deleted and made again takes its records or fails them, its other topic never pauses, and after a purge the same client sends",
+	Claim:      "records to a recreated topic are stored or fail, the producer's other topic never pauses, and after a purge the same client sends",
 	Issue:      "https://github.com/twmb/franz-go/issues/1426",
 	Client:     underTest,
 	Concurrent: true,
@@ -35,7 +35,7 @@ var recreatedProducer = testenv.Case{
 
 var recreatedConsumer = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-consumer",
-	Claim:      "a group consumer of a topic that is deleted and made again reads the new records or says an error, reads its other topic on, and reads the new topic after purging and adding it",
+	Claim:      "a group consumer of a recreated topic reads the new records or reports an error, keeps consuming its other topic, and reads the new topic after purging and adding it",
 	Issue:      "https://github.com/twmb/franz-go/issues/1426",
 	Client:     underTest,
 	Concurrent: true,
@@ -62,7 +62,7 @@ var recreatedConsumer = testenv.Case{
 
 var recreatedOffsets = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-offsets",
-	Claim:      "a consumer that was told that its topic was made again commits no offset of the old topic to the new one",
+	Claim:      "a consumer that has learned that its topic was recreated commits no offset of the old topic to the new one",
 	Issue:      "https://github.com/twmb/franz-go/issues/908",
 	Client:     underTest,
 	Concurrent: true,
@@ -86,7 +86,7 @@ const noOldOffset = "no old offset is committed to the new topic"
 
 var pausedOffsets = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-offsets-paused",
-	Claim:      "a consumer that has paused a topic commits no offset of it to the topic that was made again under its name",
+	Claim:      "a consumer whose paused topic is recreated commits no offset of the old topic to the new one",
 	Issue:      "https://github.com/twmb/franz-go/issues/908",
 	Client:     underTest,
 	Concurrent: true,

@@ -18,7 +18,7 @@ import (
 
 var unknownTopic = testenv.Case{
 	Name:       "kafkametadata/unknown-topic-a-hundred-times",
-	Claim:      "with strict retries the error of an unknown topic never hits the real one, and after the topic's creation the same client sends to it",
+	Claim:      "with strict retries an unknown topic's error never affects an existing topic, and the same client sends to the topic once it is created",
 	Issue:      "https://github.com/twmb/franz-go/issues/675",
 	Client:     underTest,
 	Concurrent: true,

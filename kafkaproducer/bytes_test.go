@@ -23,7 +23,7 @@ func TestEverySendThatWaitedForBytesGoesOnAfterBrokerHung(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaproducer/bytes-full",
-		Claim:  "sends that waited for room in a buffer limited in bytes go on after the broker hung",
+		Claim:  "sends that blocked on a byte-limited buffer while the broker hung resume afterwards",
 		Issue:  "https://github.com/twmb/franz-go/issues/777",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

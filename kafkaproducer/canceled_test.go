@@ -19,7 +19,7 @@ func TestProducerGoesOnAfterSendsThatWaitedForRoomWereCanceled(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaproducer/canceled-while-full",
-		Claim:  "a client goes on after sends were canceled that waited for room while the broker hung",
+		Claim:  "a client resumes after sends that blocked on a full buffer were canceled while the broker hung",
 		Issue:  "https://github.com/twmb/franz-go/issues/831",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

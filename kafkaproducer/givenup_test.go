@@ -22,7 +22,7 @@ func TestRecordsAfterAGivenUpOneAreStored(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaproducer/given-up",
-		Claim:  "a record is stored if it is acknowledged, also after a caller gave up one that the killed leader had stored without an answer",
+		Claim:  "acknowledged records are stored, even after a caller canceled a record that the killed leader had stored without responding",
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

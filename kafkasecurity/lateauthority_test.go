@@ -11,7 +11,7 @@ import (
 
 var lateAuthority = testenv.Case{
 	Name:      "kafkasecurity/late-authority",
-	Claim:     "clients that do not know the authority of the brokers' certificates report it, open few connections, and go on once they know it",
+	Claim:     "clients that do not trust the brokers' CA report it, open few connections, and resume once they trust it",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,

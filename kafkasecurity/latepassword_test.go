@@ -9,7 +9,7 @@ import (
 
 var latePassword = testenv.Case{
 	Name:      "kafkasecurity/late-password",
-	Claim:     "clients with an old password report it, open few connections, and go on once they have the new one",
+	Claim:     "clients with an old password report it, open few connections, and resume once they have the new one",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,

@@ -9,7 +9,7 @@ import (
 
 var newPassword = testenv.Case{
 	Name:      "kafkasecurity/new-password",
-	Claim:     "clients that read the new password pass all orders on while their sessions end",
+	Claim:     "clients that read the new password deliver all records while their SASL sessions expire",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,

@@ -9,7 +9,7 @@ import (
 
 var renewedCertificate = testenv.Case{
 	Name:      "kafkasecurity/renewed-certificate",
-	Claim:     "clients connect again to brokers whose certificates were renewed by the same authority",
+	Claim:     "clients reconnect to brokers whose certificates were renewed by the same CA",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,

@@ -15,7 +15,7 @@ const consumerReports = "the consumer returns that its password is refused"
 
 var silentConsumer = testenv.Case{
 	Name:     "kafkasecurity/consumer-without-group",
-	Claim:    "a consumer without a group reports that its password is refused",
+	Claim:    "a consumer without a group reports that its password is rejected",
 	Client:   underTest,
 	Shares:   true,
 	KnownBad: []testenv.Combination{silent("v1.21.5"), silent("v1.22.3"), silent("v1.22.4")},

@@ -37,7 +37,7 @@ func TestCommitOutlastsKilledCoordinator(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:      "kafkatxn/commit-killed",
-		Claim:     "a commit while its coordinator is gone returns within its bound and reports what happened: all records or none, once",
+		Claim:     "a commit while its coordinator is down returns within its bound and reports what happened: all records or none, once",
 		Issue:     commitIssue,
 		Client:    underTest,
 		Shares:    true,
@@ -58,7 +58,7 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 		"and the records are committed: whoever repeats them has them twice"
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/commit-killed-after",
-		Claim:  "a commit whose coordinator is killed after it has accepted it, and before it answers, returns within its bound and reports what happened: all records or none, once",
+		Claim:  "a commit whose coordinator is killed after it has accepted it, and before it responds, returns within its bound and reports what happened: all records or none, once",
 		Issue:  commitIssue,
 		Client: underTest,
 		Shares: true,
@@ -89,7 +89,7 @@ func TestCommitReportsOutcomeWhenAnswerIsLost(t *testing.T) {
 	t.Parallel()
 	withoutAnswer(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-lost",
-		Claim:      "a commit whose answer is lost with its connection returns within its bound and reports what happened: all records or none, once",
+		Claim:      "a commit whose response is lost with its connection returns within its bound and reports what happened: all records or none, once",
 		Issue:      commitIssue,
 		Client:     underTest,
 		Concurrent: true,
@@ -101,7 +101,7 @@ func TestCommitReportsOutcomeWhenNoAnswerComes(t *testing.T) {
 	t.Parallel()
 	withoutAnswer(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-dropped",
-		Claim:      "a commit whose answer never comes on a connection that stays returns within its bound and reports what happened: all records or none, once",
+		Claim:      "a commit whose response is dropped on an open connection returns within its bound and reports what happened: all records or none, once",
 		Issue:      commitIssue,
 		Client:     underTest,
 		Concurrent: true,

@@ -16,7 +16,7 @@ func TestTopicDeletedInsideTransactionHoldsUpNothingElse(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:       "kafkatxn/topic-deleted",
-		Claim:      "a topic deleted inside a transaction: the commit returns within a bound, the other topic's records show, and the client goes on",
+		Claim:      "when a topic is deleted during a transaction, the commit returns within a bound, the other topic's records are visible, and the client resumes",
 		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},

@@ -15,7 +15,7 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	const goesOn = "records flow through the two brokers left"
 	env := testenv.New(t, testenv.Case{
 		Name:      "kafkatxn/exactly-once",
-		Claim:     "consume, transform, produce in transactions goes on under kills and pauses of brokers, each record exactly once",
+		Claim:     "a transactional consume-transform-produce loop processes each record exactly once while brokers are killed and paused",
 		Client:    underTest,
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 		KnownBad: []testenv.Combination{{

@@ -44,7 +44,7 @@ func TestHangingTransactionStarvesReadCommittedUntilMarkerReproduces(t *testing.
 	t.Parallel()
 	hang(t, testenv.Case{
 		Name:       "kafkatxn/hanging-reproduces",
-		Claim:      "on 3.5.1 a batch outside of a transaction hangs for good, and an abort marker frees its partition",
+		Claim:      "on 3.5.1 a batch outside of a transaction hangs indefinitely, and an abort marker frees its partition",
 		Issue:      kip890,
 		Client:     underTest,
 		Concurrent: true,
@@ -66,7 +66,7 @@ func TestHangingTransactionWithVerificationOffReproduces(t *testing.T) {
 
 var hanging = testenv.Case{
 	Name:       "kafkatxn/hanging",
-	Claim:      "a batch outside of a transaction is refused, or ends with the transaction's timeout: it starves nobody for good",
+	Claim:      "a batch outside of a transaction is rejected, or ends with the transaction's timeout: it blocks no consumer indefinitely",
 	Issue:      kip890,
 	Client:     underTest,
 	Concurrent: true,

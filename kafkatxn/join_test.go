@@ -69,7 +69,7 @@ func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/join-takeover",
-		Claim:  "a member that joins while its group's coordinator hangs is let in by the broker that takes over",
+		Claim:  "a member that joins while the group coordinator hangs is admitted by the next coordinator",
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
@@ -89,7 +89,7 @@ func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/close-while-joining",
-		Claim:  "a member whose group's coordinator hangs while it joins is closed immediately after leaving with a context that has ended",
+		Claim:  "a member that joins while the group coordinator hangs closes immediately after leaving with a context that is done",
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{

@@ -38,7 +38,7 @@ func TestSuccessorFreesKilledProducersTransactionAtOnce(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:       "kafkatxn/killed-successor",
-		Claim:      "a producer killed in mid-transaction is freed immediately by its successor with the same transactional ID",
+		Claim:      "a killed producer's open transaction is aborted immediately by a successor with the same transactional ID",
 		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
@@ -66,7 +66,7 @@ func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T)
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:       "kafkatxn/killed-timeout",
-		Claim:      "a producer killed in mid-transaction, without a successor, is aborted at its timeout, not earlier",
+		Claim:      "without a successor, a killed producer's open transaction is aborted at its timeout, not earlier",
 		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},

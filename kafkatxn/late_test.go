@@ -76,7 +76,7 @@ func TestLateBatchOfAbortedTransactionHangsUntilMarkerReproduces(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:       "kafkatxn/late-abort-reproduces",
-		Claim:      "on 3.5.1 a batch that arrives after its client's abort hangs for good, and an abort marker frees its partition",
+		Claim:      "on 3.5.1 a batch that arrives after its client's abort hangs indefinitely, and an abort marker frees its partition",
 		Issue:      kip890,
 		Client:     underTest,
 		Concurrent: true,
@@ -102,7 +102,7 @@ func TestLateBatchOfAbortedTransactionStarvesNobody(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			env := testenv.New(t, testenv.Case{
 				Name:       "kafkatxn/late-abort",
-				Claim:      "a batch that arrives after its client's abort is refused and starves nobody",
+				Claim:      "a batch that arrives after its client's abort is rejected and blocks no consumer",
 				Issue:      kip890,
 				Client:     underTest,
 				Concurrent: true,
@@ -128,7 +128,7 @@ func TestLateBatchOfTimedOutTransactionIsFenced(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			env := testenv.New(t, testenv.Case{
 				Name:       "kafkatxn/late-timeout",
-				Claim:      "a batch that arrives after the coordinator's own abort is fenced by its epoch, on 3.5.1 as well, and starves nobody",
+				Claim:      "a batch that arrives after the coordinator's own abort is fenced by its epoch, on 3.5.1 as well, and blocks no consumer",
 				Issue:      kip890,
 				Client:     underTest,
 				Concurrent: true,

@@ -24,7 +24,7 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/aborted-while-moved",
-		Claim:  "a session that aborts a transaction reads its records again, also if their leader has just moved",
+		Claim:  "a session that aborts a transaction reads its records again, even if their leader has just moved",
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

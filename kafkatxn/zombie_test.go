@@ -17,7 +17,7 @@ func TestZombieIsFencedAndItsRecordsNeverShow(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
 		Name:       "kafkatxn/zombie",
-		Claim:      "a zombie is fenced with a typed error; its records never show, its successor's do",
+		Claim:      "a zombie producer is fenced with a typed error; only its successor's records become visible",
 		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},

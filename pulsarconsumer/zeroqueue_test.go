@@ -20,7 +20,7 @@ import (
 func TestWaitingZeroQueueConsumerGoesOnAfterBrokerWasKilled(t *testing.T) {
 	env := testenv.New(t, testenv.Case{
 		Name:   "pulsarconsumer/zero-queue-killed",
-		Claim:  "a consumer without a queue that waits for a message gets the next one after its broker was killed",
+		Claim:  "a waiting zero-queue consumer receives the next message after its broker was killed",
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/1330",
 		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		KnownBad: []testenv.Combination{{

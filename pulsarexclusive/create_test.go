@@ -17,7 +17,7 @@ import (
 func TestExclusiveAccessIsFreeAfterACreationThatTimedOut(t *testing.T) {
 	env := testenv.New(t, testenv.Case{
 		Name:       "pulsarexclusive/creation-timed-out",
-		Claim:      "a client that timed out while it created an exclusive producer, which the broker has registered, gets access when it tries again",
+		Claim:      "a client that timed out while it created an exclusive producer, which the broker has registered, gets access when it retries",
 		Issue:      "https://github.com/apache/pulsar-client-go/pull/1061",
 		Client:     testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		Concurrent: true,

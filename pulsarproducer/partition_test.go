@@ -17,7 +17,7 @@ func TestProducerGoesOnAfterAPartitionCouldNotBeAdded(t *testing.T) {
 	const goesOn = "the same producer sends again"
 	env := testenv.New(t, testenv.Case{
 		Name:   "pulsarproducer/partition-added",
-		Claim:  "a producer goes on after the broker did not answer while the topic got one more partition",
+		Claim:  "a producer resumes after a partition was added while the broker was unresponsive",
 		Issue:  "https://github.com/apache/pulsar-client-go/pull/1437",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

@@ -20,7 +20,7 @@ func TestSendsEndWithinTheirTimeoutWhileBrokerIsGone(t *testing.T) {
 	)
 	env := testenv.New(t, testenv.Case{
 		Name:   "pulsarproducer/send-timeout",
-		Claim:  "while its broker is gone, each send of a producer ends within its SendTimeout, and the same producer sends again once the broker is back",
+		Claim:  "while its broker is down, each send of a producer ends within its SendTimeout, and the same producer sends again once the broker is back",
 		Issue:  "https://github.com/apache/pulsar-client-go/issues/515",
 		Client: underTest,
 		KnownBad: []testenv.Combination{

@@ -11,7 +11,7 @@ import (
 
 var messageAge = testenv.Case{
 	Name:   "pulsarquota/message-age",
-	Claim:  "a producer that was stopped by a quota on the age of messages sends again after the clearing",
+	Claim:  "a producer that was stopped by a quota on the age of messages sends again after the backlog is cleared",
 	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client: underTest,
 	Shares: true,

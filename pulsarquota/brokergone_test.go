@@ -14,7 +14,7 @@ import (
 
 var killedWhileBlocked = testenv.Case{
 	Name:   "pulsarquota/killed-while-blocked",
-	Claim:  "a producer that is blocked while the broker is killed and comes back sends again after the clearing",
+	Claim:  "a producer that is blocked while the broker is killed and restarted sends again after the backlog is cleared",
 	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client: underTest,
 	Shares: true,
@@ -66,7 +66,7 @@ func TestFlushAndCloseReturnWhileBlocked(t *testing.T) {
 
 var closesWhileGone = testenv.Case{
 	Name:   "pulsarquota/close-while-gone",
-	Claim:  "Flush and Close return within a bound while a blocked producer's broker is gone",
+	Claim:  "Flush and Close return within a bound while a blocked producer's broker is down",
 	Issue:  "https://github.com/apache/pulsar-client-go/issues/1190",
 	Client: underTest,
 	Shares: true,

@@ -17,7 +17,7 @@ import (
 
 var eviction = testenv.Case{
 	Name:       "pulsarquota/backlog-eviction",
-	Claim:      "with consumer_backlog_eviction the producer is never refused and the oldest of the backlog goes",
+	Claim:      "with consumer_backlog_eviction the producer is never rejected and the oldest messages are evicted",
 	Client:     underTest,
 	Concurrent: true,
 }
@@ -26,7 +26,7 @@ func TestEvictionTakesTheOldestAndNeverRefuses(t *testing.T) { evicts(t, evictio
 
 var preciseEviction = testenv.Case{
 	Name:   "pulsarquota/backlog-eviction-precise-age",
-	Claim:  "eviction holds up no send where the broker also reads the age of the oldest message",
+	Claim:  "eviction delays no send when the broker also reads the age of the oldest message",
 	Client: underTest,
 	Shares: true, // where it fails, others on the broker wait as well
 	KnownBad: []testenv.Combination{{

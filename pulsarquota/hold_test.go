@@ -14,7 +14,7 @@ import (
 
 var requestHold = testenv.Case{
 	Name:       "pulsarquota/request-hold",
-	Claim:      "with producer_request_hold no send is refused, and all of them complete once there is room",
+	Claim:      "with producer_request_hold no send is rejected, and all of them complete once there is room",
 	Client:     underTest,
 	Concurrent: true,
 }

@@ -11,7 +11,7 @@ import (
 
 var maxReconnect = testenv.Case{
 	Name:       "pulsarquota/max-reconnect",
-	Claim:      "a producer whose MaxReconnectToBroker ran out during the block sends again after the clearing, or reports immediately that it is dead",
+	Claim:      "a producer whose MaxReconnectToBroker ran out during the block sends again after the backlog is cleared, or reports immediately that it is dead",
 	Issue:      "https://github.com/apache/pulsar-client-go/issues/458",
 	Client:     underTest,
 	Concurrent: true,

@@ -16,7 +16,7 @@ import (
 
 var newProducer = testenv.Case{
 	Name:       "pulsarquota/new-producer",
-	Claim:      "a new producer on a full topic is refused promptly, for the quota, and is made after the clearing",
+	Claim:      "creating a producer on a full topic fails promptly with a quota error, and succeeds after the backlog is cleared",
 	Client:     underTest,
 	Concurrent: true,
 }
@@ -34,7 +34,7 @@ func TestNewProducerIsRefusedPromptlyAndMadeAfterClearing(t *testing.T) {
 
 var newProducerTyped = testenv.Case{
 	Name:       "pulsarquota/new-producer-typed",
-	Claim:      "the error of a new producer on a full topic is ErrProducerBlockedQuotaExceeded, as that of its sends is",
+	Claim:      "creating a producer on a full topic returns ErrProducerBlockedQuotaExceeded, as a send does",
 	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{

@@ -13,7 +13,7 @@ import (
 
 var onePartition = testenv.Case{
 	Name:       "pulsarquota/one-full-partition",
-	Claim:      "while one partition of a topic is full, sends to the others go on, and it comes back after the clearing",
+	Claim:      "while one partition is full, sends to the others continue, and the full one resumes after its backlog is cleared",
 	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client:     underTest,
 	Concurrent: true,

@@ -14,7 +14,7 @@ import (
 
 var pendingSends = testenv.Case{
 	Name:       "pulsarquota/pending-sends",
-	Claim:      "every pending send has exactly one outcome, a refused one the quota error, and what was acknowledged is there, once and in order",
+	Claim:      "every pending send has exactly one outcome, rejected sends get the quota error, and acknowledged messages are stored exactly once, in order",
 	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client:     underTest,
 	Concurrent: true,

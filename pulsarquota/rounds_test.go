@@ -18,7 +18,7 @@ import (
 
 var fiveRounds = testenv.Case{
 	Name:       "pulsarquota/five-rounds",
-	Claim:      "block, clear, recover five times over never ends dead, and costs no goroutine and no send permit",
+	Claim:      "the producer survives five quota cycles and leaks no goroutine or send permit",
 	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client:     underTest,
 	Concurrent: true,

@@ -27,7 +27,7 @@ func TestProducerTrustsRenewedCertificate(t *testing.T) {
 
 var replaced = testenv.Case{
 	Name:   "pulsarsecurity/another-authority",
-	Claim:  "the same producer sends again after the broker's certificate came from another authority, once that is in its file of trusted ones",
+	Claim:  "after the broker switches to a certificate from another CA, the same producer sends again once that CA is in its trust file",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{

@@ -15,7 +15,7 @@ import (
 
 var expired = testenv.Case{
 	Name:   "pulsarsecurity/token-expired",
-	Claim:  "a producer whose token has expired sends on with the next one of its supplier",
+	Claim:  "a producer whose token has expired resumes with the next token from its supplier",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{
@@ -40,7 +40,7 @@ func TestProducerSendsWithNextToken(t *testing.T) {
 
 var keyChanged = testenv.Case{
 	Name:   "pulsarsecurity/key-changed",
-	Claim:  "the same producer sends again after the key for tokens was changed, with a token of the new key",
+	Claim:  "after the token signing key is rotated, the same producer sends again with a token signed by the new key",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{

@@ -16,7 +16,7 @@ import (
 
 var consumer = testenv.Case{
 	Name:   "rocketmqlogin/consumer",
-	Claim:  "a push consumer with the former secret key does not flood the proxy, and consumes again once it is given the new one",
+	Claim:  "a push consumer with the old secret key does not flood the proxy, and consumes again once it is given the new one",
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{

@@ -14,7 +14,7 @@ import (
 
 var refused = testenv.Case{
 	Name:   "rocketmqlogin/former-secret",
-	Claim:  "a producer with the former secret key reports a typed error, tries a send three times at most, and sends again once its key is accepted",
+	Claim:  "a producer with the old secret key reports a typed error, tries a send three times at most, and sends again once its key is accepted",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{

@@ -9,7 +9,7 @@ import (
 
 var rotated = testenv.Case{
 	Name:   "rocketmqlogin/new-secret",
-	Claim:  "a producer that is given the new secret key sends on without a restart",
+	Claim:  "a producer that is given the new secret key resumes without a restart",
 	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{

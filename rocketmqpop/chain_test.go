@@ -12,7 +12,7 @@ import (
 
 var chain = testenv.Case{
 	Name:       "rocketmqpop/lost-answer-collides",
-	Claim:      "a queue whose pop's answer was lost is not blocked, however many retries collide",
+	Claim:      "a lost pop response does not block the queue, however many retries collide",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

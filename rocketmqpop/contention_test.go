@@ -18,7 +18,7 @@ import (
 
 var contention = testenv.Case{
 	Name:       "rocketmqpop/contention",
-	Claim:      "of many concurrent retries with one attempt ID none is answered empty, and all find the same messages",
+	Claim:      "concurrent retries with one attempt ID all get the same messages, never an empty response",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

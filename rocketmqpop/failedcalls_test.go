@@ -33,7 +33,7 @@ var internalError = &v2.Status{Code: v2.Code_INTERNAL_SERVER_ERROR, Message: "th
 
 var ackFails = testenv.Case{
 	Name:       "rocketmqpop/ack-fails",
-	Claim:      "a message whose acknowledgement failed once is acknowledged after all, and the queue goes on",
+	Claim:      "a message whose acknowledgement failed once is eventually acknowledged, and the queue resumes",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1265",
 	Client:     underTest,
 	Concurrent: true,
@@ -58,7 +58,7 @@ func TestFailedAckIsMadeAgain(t *testing.T) {
 
 var nackFails = testenv.Case{
 	Name:       "rocketmqpop/change-invisible-fails",
-	Claim:      "a message that was not consumed comes again although changing its invisible time failed once",
+	Claim:      "an unconsumed message is redelivered although changing its invisible time failed once",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1265",
 	Client:     underTest,
 	Concurrent: true,
@@ -93,7 +93,7 @@ func TestMessageComesAgainAfterFailedChangeOfInvisibleTime(t *testing.T) {
 
 var forwardFails = testenv.Case{
 	Name:       "rocketmqpop/dead-letter-fails",
-	Claim:      "a message whose way to the dead-letter queue failed once gets there, once, and the queue goes on",
+	Claim:      "a message whose forwarding to the dead-letter queue failed once arrives there exactly once, and the queue resumes",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1266",
 	Client:     underTest,
 	Concurrent: true,

@@ -14,7 +14,7 @@ import (
 
 var failFast = testenv.Case{
 	Name:       "rocketmqpop/fail-fast",
-	Claim:      "competing pops of a group without order share out the messages, none twice within its invisible time, and none of them waits",
+	Claim:      "competing pops of an unordered group share the messages without waiting, and no message is delivered twice within its invisible time",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

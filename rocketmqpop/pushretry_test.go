@@ -24,7 +24,7 @@ const (
 
 var pushRetry = testenv.Case{
 	Name:       "rocketmqpop/push-retry-attempt",
-	Claim:      "the push consumer's retry after a lost answer carries the attempt ID of the lost one",
+	Claim:      "the push consumer's retry after a lost response reuses the attempt ID",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
 	Client:     underTest,
 	Concurrent: true,
@@ -46,7 +46,7 @@ func TestPushConsumerRetriesLostReceiveWithItsAttemptID(t *testing.T) {
 
 var pushBlocked = testenv.Case{
 	Name:       "rocketmqpop/push-lost-answer",
-	Claim:      "the messages of a lost answer reach the push consumer with its next receive",
+	Claim:      "the messages of a lost response reach the push consumer with its next receive",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
 	Client:     underTest,
 	Concurrent: true,
@@ -75,7 +75,7 @@ func TestPushConsumerConsumesMessagesOfLostAnswer(t *testing.T) {
 
 var attemptKept = testenv.Case{
 	Name:       "rocketmqpop/push-lost-answer-attempt-kept",
-	Claim:      "where something on the way writes the lost attempt ID into the retry, its messages reach the push consumer immediately",
+	Claim:      "when an intermediary writes the lost attempt ID into the retry, its messages reach the push consumer immediately",
 	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
 	Client:     underTest,
 	Concurrent: true,

@@ -12,7 +12,7 @@ import (
 
 var renewal = testenv.Case{
 	Name:       "rocketmqpop/renewal-blocks",
-	Claim:      "with the proxy's automatic renewal a lost answer blocks the queue as long as its client is there, and not longer",
+	Claim:      "with the proxy's automatic renewal a lost response blocks the queue as long as its client is connected, and not longer",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,
@@ -44,7 +44,7 @@ func TestRenewalBlocksQueueAsLongAsItsClientIsThere(t *testing.T) {
 
 var withoutRenewal = testenv.Case{
 	Name:       "rocketmqpop/no-renewal",
-	Claim:      "without the renewal a lost answer blocks the queue for its invisible time, and not longer",
+	Claim:      "without the renewal a lost response blocks the queue for its invisible time, and not longer",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

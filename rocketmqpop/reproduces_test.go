@@ -14,7 +14,7 @@ const knownBadBroker = "5.5.0"
 
 var contentionReproduces = testenv.Case{
 	Name:       "rocketmqpop/contention-reproduces",
-	Claim:      "broker 5.5.0 answers some of many concurrent retries with one attempt ID empty",
+	Claim:      "broker 5.5.0 returns empty responses to some concurrent retries with one attempt ID",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,
@@ -34,7 +34,7 @@ func TestRetriesOfOneAttemptAreAnsweredEmptyReproduces(t *testing.T) {
 
 var chainReproduces = testenv.Case{
 	Name:       "rocketmqpop/lost-answer-collides-reproduces",
-	Claim:      "on broker 5.5.0 the queue is blocked until the invisible time ends, and then goes on by itself",
+	Claim:      "on broker 5.5.0 the queue is blocked until the invisible time ends, and then resumes by itself",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

@@ -24,7 +24,7 @@ const toldLate = "back after 4 min 18 s (v5.1.4; not in 15 s with v5.1.3): until
 
 var proxyRestartPush = testenv.Case{
 	Name:   "rocketmqpop/proxy-restart-push",
-	Claim:  "a push consumer goes on after the proxy was restarted, in order and with nothing acknowledged coming again",
+	Claim:  "a push consumer resumes after the proxy was restarted, in order and without redelivery of acknowledged messages",
 	Issue:  settingsReport,
 	Client: underTest,
 	Shares: true,
@@ -43,7 +43,7 @@ func TestPushConsumerGoesOnAfterProxyRestart(t *testing.T) {
 
 var proxyRestartSimple = testenv.Case{
 	Name:   "rocketmqpop/proxy-restart-simple",
-	Claim:  "a simple consumer goes on after the proxy was restarted, in order and with nothing acknowledged coming again",
+	Claim:  "a simple consumer resumes after the proxy was restarted, in order and without redelivery of acknowledged messages",
 	Issue:  settingsReport,
 	Client: underTest,
 	Shares: true,
@@ -62,7 +62,7 @@ func TestSimpleConsumerGoesOnAfterProxyRestart(t *testing.T) {
 
 var brokerRestarted = testenv.Case{
 	Name:   "rocketmqpop/broker-restart",
-	Claim:  "consumers go on after the broker was restarted, in order and with nothing acknowledged coming again",
+	Claim:  "consumers resume after the broker was restarted, in order and without redelivery of acknowledged messages",
 	Issue:  "https://github.com/apache/rocketmq/issues/9170",
 	Client: underTest,
 	Shares: true,
@@ -77,7 +77,7 @@ func TestConsumersGoOnAfterBrokerRestart(t *testing.T) {
 
 var brokerKilled = testenv.Case{
 	Name:   "rocketmqpop/broker-kill",
-	Claim:  "consumers go on after the broker was killed and started again, in order and with nothing missing",
+	Claim:  "consumers resume after the broker was killed and restarted, in order and with nothing missing",
 	Issue:  "https://github.com/apache/rocketmq/issues/9170",
 	Client: underTest,
 	Shares: true,
@@ -96,7 +96,7 @@ func TestConsumersGoOnAfterBrokerWasKilled(t *testing.T) {
 
 var brokerHung = testenv.Case{
 	Name:   "rocketmqpop/broker-pause",
-	Claim:  "consumers go on after the broker hung, in order and with nothing acknowledged coming again",
+	Claim:  "consumers resume after the broker hung, in order and without redelivery of acknowledged messages",
 	Client: underTest,
 	Shares: true,
 }

@@ -26,7 +26,7 @@ func TestVisibleMessageWakesPollOfOrderlyGroup(t *testing.T) {
 
 var wakesNormal = testenv.Case{
 	Name:       "rocketmqpop/wake-up",
-	Claim:      "a message of a group without order that becomes visible again wakes a waiting poll",
+	Claim:      "a message of an unordered group that becomes visible again wakes a waiting poll",
 	Issue:      "https://github.com/apache/rocketmq/issues/9828",
 	Client:     testenv.NoClient,
 	Concurrent: true,
@@ -46,7 +46,7 @@ func TestVisibleMessageWakesPollOfGroupWithoutOrder(t *testing.T) {
 
 var wakesWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/wake-up-without-popkv",
-	Claim:      "a message of a group without order that becomes visible again wakes a waiting poll, also without PopKv",
+	Claim:      "a message of an unordered group that becomes visible again wakes a waiting poll, even without PopKv",
 	Issue:      "https://github.com/apache/rocketmq/issues/9632",
 	Client:     testenv.NoClient,
 	Concurrent: true,

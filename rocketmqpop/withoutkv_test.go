@@ -9,7 +9,7 @@ import (
 
 var contentionWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/contention-without-popkv",
-	Claim:      "of many concurrent retries with one attempt ID none is answered empty, also without PopKv",
+	Claim:      "concurrent retries with one attempt ID never get an empty response, even without PopKv",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,
@@ -37,7 +37,7 @@ func TestRetriesOfOneAttemptAreNeverAnsweredEmptyWithoutPopKV(t *testing.T) {
 
 var reentryWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/re-entry-without-popkv",
-	Claim:      "a retry with the same attempt ID finds the same messages immediately also without PopKv",
+	Claim:      "a retry with the same attempt ID finds the same messages immediately, even without PopKv",
 	Issue:      "https://github.com/apache/rocketmq/issues/10827",
 	Client:     testenv.NoClient,
 	Concurrent: true,

@@ -58,7 +58,7 @@ const (
 
 var secondProducer = testenv.Case{
 	Name:   "rocketmqclients/new-secret",
-	Claim:  "a producer that is started with the new secret key sends while one with the former key is still there",
+	Claim:  "a producer started with the new secret key sends while a producer with the old key is still running",
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
@@ -80,7 +80,7 @@ func TestProducerWithNewSecretSendsBesideFormerOne(t *testing.T) {
 
 var formerSecret = testenv.Case{
 	Name:   "rocketmqclients/former-secret",
-	Claim:  "a producer with the former secret key returns a typed error",
+	Claim:  "a producer with the old secret key returns a typed error",
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
@@ -105,7 +105,7 @@ func TestProducerWithFormerSecretReturnsTypedError(t *testing.T) {
 
 var secretRestored = testenv.Case{
 	Name:      "rocketmqclients/secret-restored",
-	Claim:     "a producer whose secret key was refused for a while sends again",
+	Claim:     "a producer whose secret key was rejected for a while sends again",
 	Client:    underTest,
 	Shares:    true,
 	KnownGood: []testenv.Combination{{Client: "v2.1.2"}, {Client: unreleased}},

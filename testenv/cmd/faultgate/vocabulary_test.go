@@ -25,11 +25,6 @@ var paraphrases = map[string]string{
 	"immediately, or concurrently": `at once`,
 }
 
-// unrevised are the pages that the test skips. Remove a page once it passes.
-var unrevised = []string{
-	"docs/cases.md",
-}
-
 // literal matches code and link targets, which may have released names.
 var literal = regexp.MustCompile("`[^`\n]*`|\\]\\([^)]*\\)")
 
@@ -42,9 +37,6 @@ func TestDocsAndHelpUseStandardTerms(t *testing.T) {
 	}
 	for _, c := range newRoot().Commands() {
 		texts["faultgate help "+c.Name()] = c.Short + "\n" + c.Long + "\n" + c.UsageString()
-	}
-	for _, name := range unrevised {
-		delete(texts, name)
 	}
 	for term, paraphrase := range paraphrases {
 		pattern := regexp.MustCompile(`(?i)\s(` + paraphrase + `)[^\w-]`)
