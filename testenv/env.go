@@ -57,6 +57,11 @@ type Env struct {
 	began         time.Time
 	timings       map[phase]time.Duration
 
+	// recoveries has the slowest recovery of each wait, by its claim.
+	recoveries map[string]evidence.Recovery
+	// brokersInReplay is how many brokers the reported replay command names.
+	brokersInReplay int
+
 	// logsAtFault is how long each node's log was at the first fault.
 	logsAtFault map[string]int64
 	snapshot    *snapshot
@@ -72,7 +77,7 @@ func New(t testing.TB, c Case) *Env {
 	e := &Env{
 		t: t, c: c, scheduler: processScheduler, timeline: evidence.NewTimeline(),
 		logs: map[string]*Log{}, counts: map[string]int{},
-		began: time.Now(), timings: map[phase]time.Duration{},
+		began: time.Now(), timings: map[phase]time.Duration{}, recoveries: map[string]evidence.Recovery{},
 	}
 	e.dir, _ = os.Getwd()
 	e.ctx, e.cancel = context.WithCancelCause(panicking.Label(t.Name()))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -56,6 +55,15 @@ func (e *Env) describe(f *evidence.FailedCheck, err error) {
 	}
 }
 
+// suspect names the code under test. A witness cannot distinguish a wrapper from its library.
+func (e *Env) suspect() string {
+	if e.libraryCommand() == "" {
+		return "the client"
+	}
+	module, _ := e.library()
+	return fmt.Sprintf("the wrapper or its library (%s)", evidence.LibraryName(module))
+}
+
 // hint returns what to try next. Advice on settings would mislead for a known bug.
 func (e *Env) hint(f failure) string {
 	if f.Listed {
@@ -70,17 +78,13 @@ func (e *Env) hint(f failure) string {
 	}
 	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
 	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && len(hints) == 0
-	alone := ""
-	if e.c.Help == hooks.SuiteHelp {
-		module, version := e.library()
-		alone = libraryAlone(e.c.Name, module, version)
-	}
+	alone := e.libraryCommand()
 	switch {
 	case f.result.atFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
 	case f.result.atFault != evidence.Client || e.c.Help == "":
 	case alone != "":
-		hints = append(hints, "the cause is in the wrapper or its settings if the library alone passes: "+alone)
+		hints = append(hints, "test the library alone; if it passes, the cause is in the wrapper or its settings: "+alone)
 	case bug:
 		hints = append(hints, "faultgate audit lists the known bugs of the client library")
 	default:

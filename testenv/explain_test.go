@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 
@@ -38,6 +39,7 @@ func TestFailureMessages(t *testing.T) {
 		check("goroutines/released", "no goroutine is left", fails(errors.New("3 goroutines"))),
 		check("producer/closes", "Close returns", fails(context.DeadlineExceeded)),
 		check("producer/resumes", "it sends", fails(&panicking.Client{Function: "Send", At: "bus.go:34", Value: "nil map"})),
+		check("broker/no-producer", "the broker has no producer", fails(context.DeadlineExceeded)),
 		stallConsumer,
 		func(e *Env) {
 			stallConsumer(e)
@@ -93,4 +95,43 @@ func TestDetailsHaveABoundedSeriesAndTheFaults(t *testing.T) {
 		require.Equal(t, 2*n, got.Series.Acknowledged[i])
 	}
 	require.Equal(t, 1000, total)
+}
+
+func TestFaultAndReplayAreReportedBeforeAPossibleCrash(t *testing.T) {
+	t.Setenv("BROKERFAULT_SCALE", "2")
+	var faults, replay string
+	scenario(t, func(tb testing.TB) {
+		New(tb, Case{}).Inject(harmless.Then(func(context.Context) error {
+			attrs := tb.(*double).attrs
+			faults, replay = attrs["faults"], attrs["replay"]
+			return nil
+		}))
+	})
+	require.Contains(t, faults, harmless.Name)
+	require.Contains(t, replay, "BROKERFAULT_SCALE=2 ")
+}
+
+func TestSuiteWaitKeepsItsLimitBeforeTheFault(t *testing.T) {
+	t.Setenv("BROKERFAULT_SCALE", "1")
+	for help, want := range map[string]string{hooks.SuiteHelp: "budget 4m0s", "": "budget 12m0s"} {
+		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Help: help}).Within("it sends", 4*time.Minute, succeeds) })
+		require.Contains(t, d.text(), want)
+	}
+}
+
+func TestEachRecoveryIsReported(t *testing.T) {
+	t.Setenv("BROKERFAULT_SCALE", "1")
+	d, _ := afterFault(t, Case{}, func(e *Env) {
+		e.Recovers("it sends", time.Second, succeeds)
+		time.Sleep(time.Second)
+		e.RecordRecovery("it reads", time.Minute)
+	})
+	require.JSONEq(t, `{"it sends":{"ms":0,"budget_ms":1000},"it reads":{"ms":1000,"budget_ms":60000}}`, d.attrs["recoveries"])
+}
+
+func TestWrapperFailureNamesBothSuspects(t *testing.T) {
+	for _, name := range []string{"bus", "franz-go-bus"} {
+		d, _ := afterFault(t, Case{Name: "orders/leader-killed/" + name, Client: franzClient, Help: hooks.SuiteHelp}, stallConsumer)
+		require.Regexp(t, `responsible: the wrapper or its library.*\n.*hint: .*faultgate run -case /leader-killed/ -client `+franzModule, d.text())
+	}
 }

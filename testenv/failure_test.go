@@ -65,17 +65,17 @@ func TestKnownStallHidesNoLaterFailure(t *testing.T) {
 		later func(*Env)
 		red   bool
 	}{
-		"stall in consumer/complete" + after: {within("consumer/complete", hasRead(1)), false},
-		"stall in consumer/final" + after:    {within("consumer/final", NoRetry(hasRead())), false},
-		"violation in it-is-steady" + after:  {func(e *Env) { e.Check("It is steady", InARow(3, times)) }, false},
-		"violation in (scenario)" + after:    {func(e *Env) { e.Inject(noEffect) }, false},
-		"loss in consumer/complete":          {within("consumer/complete", hasRead(1, 3)), true},
-		"order in consumer/complete":         {within("consumer/complete", hasRead(1, 3, 2)), true},
-		"duplicates in consumer/resumes":     {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},
-		"loss in topic/stored":               {within("topic/stored", NoRetry(hasRead(1, 2))), true},
-		"stall in producer/resumes":          {within("producer/resumes", times), true},
-		"panic in close-it":                  {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
-		"violation in later":                 {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
+		"stall in consumer/complete" + after:  {within("consumer/complete", hasRead(1)), false},
+		"stall in consumer/final" + after:     {within("consumer/final", NoRetry(hasRead())), false},
+		"violation in it-is-steady" + after:   {func(e *Env) { e.Check("It is steady", InARow(3, times)) }, false},
+		"violation outside any check" + after: {func(e *Env) { e.Inject(noEffect) }, false},
+		"loss in consumer/complete":           {within("consumer/complete", hasRead(1, 3)), true},
+		"order in consumer/complete":          {within("consumer/complete", hasRead(1, 3, 2)), true},
+		"duplicates in consumer/resumes":      {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},
+		"loss in topic/stored":                {within("topic/stored", NoRetry(hasRead(1, 2))), true},
+		"stall in producer/resumes":           {within("producer/resumes", times), true},
+		"panic in close-it":                   {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
+		"violation in later":                  {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
 	} {
 		d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
 			stallConsumer(e)

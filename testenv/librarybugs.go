@@ -1,12 +1,14 @@
 package testenv
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
-	"golang.org/x/mod/semver"
+	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -54,8 +56,26 @@ func libraryAlone(caseName, module, version string) string {
 	if _, err := sweep.Parse(claim); err == nil {
 		command = "sweep -trial " + claim
 	}
-	if _, supported := library.Of(module); !supported || !semver.IsValid(version) || strings.HasPrefix(subject, evidence.LibraryName(module)) {
+	pkg, _, _ := strings.Cut(caseName, "/")
+	l, supported := library.Of(module)
+	adapter := (pkg == l.Broker+"test" || pkg == l.Broker+"clients") && strings.HasPrefix(subject, evidence.LibraryName(module))
+	switch {
+	case !supported || adapter:
+		return ""
+	case version == unversioned: // faultgate follows the service's replace directive.
+		return "faultgate " + command
+	}
+	return "faultgate " + command + " -client " + shellescape.Quote(module+"="+version)
+}
+
+// libraryCommand is [libraryAlone] for a suite's case, and empty for other cases.
+func (e *Env) libraryCommand() string {
+	if e.c.Help != hooks.SuiteHelp {
 		return ""
 	}
-	return "faultgate " + command + " -client " + module + "=" + version
+	module, version := e.library()
+	if version == unversioned {
+		version = cmp.Or(evidence.ChosenClients()[module], version)
+	}
+	return libraryAlone(e.c.Name, module, version)
 }

@@ -16,5 +16,6 @@ func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
 	} {
 		require.Equal(t, want, libraryAlone(name, "github.com/IBM/sarama", "v1.60.1"))
 	}
+	require.Equal(t, "faultgate run -case /leader-killed/", libraryAlone("orders/leader-killed/bus", "github.com/IBM/sarama", unversioned))
 	require.Empty(t, libraryAlone("orders/leader-killed/bus", "example.com/kafka", "v1.0.0"))
 }

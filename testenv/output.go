@@ -51,9 +51,27 @@ func (e *Env) attrChecks(key string, checks []evidence.FailedCheck) {
 
 // trace records a routine step in the timeline. It is logged only for programs.
 func (e *Env) trace(w *evidence.Wait, kind, format string, args ...any) {
+	e.prepareForCrash(w, kind)
 	if line := e.timeline.AddWait(w, kind, format, args...); !e.terse() {
 		e.t.Helper()
 		e.t.Log(line)
+	}
+}
+
+// prepareForCrash reports the replay command and the faults before a step, because a panic on a client's
+// goroutine ends the process without the clean-up.
+func (e *Env) prepareForCrash(step *evidence.Wait, kind string) {
+	if e.terse() {
+		return
+	}
+	if len(e.brokers) != e.brokersInReplay || kind == "fault" && len(e.faults) == 0 {
+		e.brokersInReplay = len(e.brokers)
+		e.attr("replay", e.replay())
+	}
+	if kind == "fault" {
+		d := e.timeline.Details()
+		d.Faults = append(d.Faults, evidence.Span{Name: step.Name})
+		e.attr("faults", d.FaultNames())
 	}
 }
 

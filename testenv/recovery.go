@@ -15,6 +15,17 @@ func (e *Env) RecordRecovery(claim string, budget time.Duration) {
 	}
 	took, budget := time.Since(e.recoveryStart), e.scaled(budget)
 	e.sayWait(evidence.Begun(claim, budget).After(took), "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.recoveryEvent)
+	e.noteRecovery(claim, took, budget)
+}
+
+// noteRecovery records a recovery time. The verdict shows the one nearest to its budget.
+func (e *Env) noteRecovery(claim string, took, budget time.Duration) {
+	if e.failures.continued() {
+		return
+	}
+	if wait := evidence.OneLine(claim); took.Milliseconds() >= e.recoveries[wait].MS {
+		e.recoveries[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
+	}
 	if e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget) {
 		e.result.took, e.result.budget = took, budget
 	}

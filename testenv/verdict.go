@@ -95,7 +95,7 @@ func (e *Env) blame(claim string, err error) result {
 	if errors.As(err, new(*panicking.Client)) {
 		return result{
 			verdict: evidence.NotRecovered, atFault: evidence.Client, kind: evidence.Panicked, wait: claim,
-			reason: reason + ": the client is at fault", responsible: "the client: the panic came from a call into it",
+			reason: reason + ": the client is at fault", responsible: e.suspect() + ": the panic came from a call into it",
 		}
 	}
 	panicked := e.logStack(err)
@@ -125,7 +125,7 @@ func (e *Env) blame(claim string, err error) result {
 		responsible = fmt.Sprintf("the %s: %s", at, why)
 	}
 	if at == evidence.Client {
-		responsible = "the client: on the same broker, " + why
+		responsible = e.suspect() + ": on the same broker, " + why
 	}
 	counts := e.logCounts()
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
@@ -228,6 +228,7 @@ func (e *Env) report() {
 	}
 	if e.result.budget > 0 {
 		if e.result.verdict == evidence.Recovered {
+			e.attrJSON("recoveries", e.recoveries)
 			e.attr("recovery_ms", strconv.FormatInt(e.result.took.Milliseconds(), 10))
 		}
 		e.attr("budget_ms", strconv.FormatInt(e.result.budget.Milliseconds(), 10))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -64,14 +65,10 @@ func (c NamedCheck) Within(claim string, budget time.Duration, probe Probe) bool
 	e.t.Helper()
 	e.requireWait(claim, budget, probe)
 	e.healAfterStall()
-	more := ""
-	if e.injected == 0 {
-		more = fmt.Sprintf(" (%d times %v until the first fault)", beforeFault, budget)
-	}
 	budget = c.budget(claim, budget)
 	wait := evidence.Begun(claim, budget)
 	defer e.announce(claim)()
-	e.trace(wait, "within", "%s, budget %v%s", claim, budget, more)
+	e.trace(wait, "within", "%s, budget %v", claim, budget)
 	c.probe, c.began = probe, time.Now()
 	r, err := c.until(budget, probe)
 	if err != nil {
@@ -197,11 +194,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	}
 	e.judged = e.injected
 	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
-	// Of several recoveries, the one nearest to its budget is reported.
-	nearest := e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget)
-	if nearest && !e.failures.continued() {
-		e.result.took, e.result.budget = took, budget
-	}
+	e.noteRecovery(claim, took, budget)
 	return true
 }
 
@@ -259,7 +252,11 @@ func (c NamedCheck) budget(claim string, d time.Duration) time.Duration {
 	}) {
 		return d
 	}
-	if e.injected == 0 {
+	switch {
+	case e.injected > 0:
+	case e.c.Help == hooks.SuiteHelp:
+		d = max(d, min(d*beforeFault, hooks.SuiteWaitLimit))
+	default:
 		d *= beforeFault
 	}
 	return e.scaled(d)

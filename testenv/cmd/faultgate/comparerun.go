@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -19,7 +19,7 @@ func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.
 	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, p.parallel, p.quick, p.failFast
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
-		_, _ = fmt.Fprintln(s.Stderr, escape.Terminal(fmt.Sprintf("regression confirmed: %s\n  %s\n  %s", ch.Case, ch.Decisive(), ch.Reason())))
+		_, _ = fmt.Fprint(s.Stderr, render.ConfirmedText(ch))
 	}
 	if p.reuse {
 		in, err := settings.FromEnvironment()

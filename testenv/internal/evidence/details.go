@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,8 @@ type Details struct {
 	Faults []Span  `json:"faults,omitempty"`
 	// EndMS is when the last wait ended.
 	EndMS int64 `json:"end_ms,omitempty"`
+	// FaultsAtCrash replaces Faults if the test process crashed.
+	FaultsAtCrash string `json:"faults_at_crash,omitempty"`
 }
 
 // Span is the time from the injection of a fault until it was healed, or until it took effect if it
@@ -41,7 +44,7 @@ func (d Details) FaultNames() string {
 	if earlier := len(names) - maxNames; earlier > 1 {
 		names = append([]string{fmt.Sprintf("%d earlier faults", earlier)}, names[earlier:]...)
 	}
-	return strings.Join(names, "; then ")
+	return cmp.Or(strings.Join(names, "; then "), d.FaultsAtCrash)
 }
 
 // Details returns the series and the faults so far.

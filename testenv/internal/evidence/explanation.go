@@ -113,7 +113,7 @@ func (r Result) Explain() Explanation {
 		case f.Follows != "" && f.Check != ScenarioCheck:
 			consequences = append(consequences, f.Check)
 		default:
-			x.Add("also", fmt.Sprintf("%s: %s [check %s]", f.qualified(), cmp.Or(f.Observed, f.Reason), f.Check))
+			x.Add("also", fmt.Sprintf("%s: %s%s", f.qualified(), cmp.Or(f.Observed, f.Reason), f.tag()))
 		}
 		seen[f.String()] = true
 	}
@@ -123,6 +123,14 @@ func (r Result) Explain() Explanation {
 	x.Add("replay", r.Replay)
 	x.Add("evidence", r.Evidence)
 	return x
+}
+
+// tag returns the suffix that names the check, if the failure occurred in one.
+func (f FailedCheck) tag() string {
+	if f.Check == ScenarioCheck {
+		return ""
+	}
+	return " [check " + f.Check + "]"
 }
 
 func (f FailedCheck) qualified() string {
@@ -136,7 +144,7 @@ func (f FailedCheck) qualified() string {
 }
 
 func (f FailedCheck) explain(atFault Blame) Explanation {
-	x := Explanation{Headline: fmt.Sprintf("%s: %s [check %s]", f.qualified(), f.headline().meaning, f.Check)}
+	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.headline().meaning, f.tag())}
 	x.Add("fault", f.Fault)
 	x.Add("expected", cmp.Or(f.Expected, f.Claim))
 	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))

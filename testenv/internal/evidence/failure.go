@@ -60,6 +60,9 @@ func (f FailedCheck) String() string {
 	if f.Symptom == "" {
 		return f.Check
 	}
+	if f.Check == ScenarioCheck {
+		return string(f.Symptom) + " outside any check"
+	}
 	return fmt.Sprintf("%s in %s", f.Symptom, f.Check)
 }
 

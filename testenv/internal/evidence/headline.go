@@ -19,6 +19,7 @@ var headlines = []headline{
 	{Phantom, "", "phantom", "messages arrived that were aborted or never sent"},
 	{"", "retries/*", "retry storm", "the client retries without backing off"},
 	{"", "*/released", "leak", "the closed client did not release its resources"},
+	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
 	{"", "resources/*", "leak", "the client's resources grow with every fault"},
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},

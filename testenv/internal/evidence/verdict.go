@@ -70,3 +70,9 @@ const (
 func FailsAt(fails, wait, reason string) bool {
 	return wait != "" && wait == fails || strings.HasPrefix(reason, fails+": ")
 }
+
+// Recovery is the time that a wait took after a fault, and its limit.
+type Recovery struct {
+	MS       int64 `json:"ms"`
+	BudgetMS int64 `json:"budget_ms"`
+}

@@ -36,9 +36,6 @@ const (
 // labels has those that need a reader first.
 var labels = []Kind{Regressed, Unconfirmed, Environment, flaky, Slower, Fixed, failingOnBoth, KnownFailure, Unchanged, Holds, NotRun}
 
-// A recovery is slower if it takes twice as long and this much longer, in ms.
-const slowerBy = 1000
-
 // Change is one test of a case under both sets.
 type Change struct {
 	Kind Kind   `json:"kind"`
@@ -187,8 +184,7 @@ func (ch *Change) kind() Kind {
 		return Environment
 	case base.Fails() && head.holds() && !all(ch.Checks, ch.expectedToVary):
 		return Fixed
-	case base.holds() && head.holds() && base.RecoveryMS != nil && head.RecoveryMS != nil &&
-		*head.RecoveryMS > 2**base.RecoveryMS && *head.RecoveryMS-*base.RecoveryMS > slowerBy:
+	case base.holds() && head.holds() && ch.Slowdown() != nil:
 		return Slower
 	}
 	return Unchanged

@@ -92,7 +92,10 @@ func (cr *crash) judge(cell *Cell, output string) {
 		cell.Reason = "a bug in testenv crashed the test process: " + what
 	case cr.inClient(cell):
 		cell.AtFault, cell.Reason = evidence.Client, "the client crashed the test process: "+what
-		cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Reason: cell.Reason})
+		cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{
+			Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Reason: cell.Reason, Fault: cell.Details.FaultNames(),
+			Responsible: "the client: the stack below shows whether the library or the code around it panicked",
+		})
 	default:
 		cell.Reason = "the test process crashed: " + what
 	}
@@ -100,6 +103,15 @@ func (cr *crash) judge(cell *Cell, output string) {
 
 // Crashed reports whether the case crashed its process, so that it could not write its evidence.
 func (c Cell) Crashed() bool { return c.crashed }
+
+// Excerpt returns the part of Output that explains the failure: for a crash, the stack without the log before it.
+func (c Cell) Excerpt() string {
+	if c.ReasonKind != evidence.Panicked {
+		return c.Output
+	}
+	lines := strings.Split(c.Output, "\n")
+	return strings.Join(lines[max(0, slices.IndexFunc(lines, crashLine.MatchString)):], "\n")
+}
 
 // unattributed returns the crashes whose culprit no rerun found, one for each site.
 func (c *Collector) unattributed() []Failure {

@@ -35,6 +35,8 @@ type Cell struct {
 	RecoveryMS *int64 `json:"recovery_ms"`
 	// BudgetMS is nil if the case never came to its wait for recovery.
 	BudgetMS *int64 `json:"budget_ms"`
+	// Recoveries has the recovery time of each wait, by its claim. Reports of earlier versions have none.
+	Recoveries map[string]evidence.Recovery `json:"recoveries,omitempty"`
 	// KnownBad is the evidence for which this combination is listed as failing.
 	KnownBad string `json:"known_bad,omitempty"`
 	// Helps is what a service can do about a listed failure, and Reported where one that no release

@@ -140,6 +140,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	}
 	decode("failed_checks", &cell.FailedChecks)
 	decode("warnings", &cell.Warnings)
+	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
@@ -182,6 +183,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
 	}
 	if t.crash != nil {
+		cell.Details.FaultsAtCrash = t.attrs["faults"]
 		t.crash.judge(&cell, t.tail())
 	}
 	return cell, bad

@@ -67,7 +67,7 @@ func change(ch gate.Change) junit.Testcase {
 	}
 	t.SystemOut = &junit.Output{Data: legal(details.String())}
 	f := render.ExplainChange(ch)
-	f.Add("output", f.Cell.Output)
+	f.Add("output", f.Cell.Excerpt())
 	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Label(), f.Headline), Type: string(ch.Kind), Data: legal(f.String())}
 	switch {
 	case ch.Kind == gate.Regressed:

@@ -119,7 +119,7 @@ func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsui
 func testcase(c gate.Cell) junit.Testcase {
 	t := junit.Testcase{Name: c.Case, Classname: c.Package, Time: seconds(c.ElapsedMS), SystemOut: &junit.Output{Data: legal(details(c))}}
 	x := render.Explain(c)
-	x.Add("output", c.Output)
+	x.Add("output", c.Excerpt())
 	result := &junit.Result{Message: x.Headline, Type: string(c.Verdict), Data: legal(x.String())}
 	switch c.Outcome() {
 	case gate.Failed:

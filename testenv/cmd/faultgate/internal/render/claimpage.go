@@ -133,7 +133,7 @@ func failures(r *gate.Report, g ClaimGrid) string {
 // account returns the explanation of a run.
 func account(c gate.Cell) string {
 	x := Explain(c)
-	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Output)
+	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Excerpt())
 }
 
 // notRun lists the claims that did not run, with the reasons.

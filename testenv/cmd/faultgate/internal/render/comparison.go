@@ -1,13 +1,16 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -25,6 +28,13 @@ func ComparisonText(c *gate.Comparison) string {
 	b.WriteString(list("no verdict", c.Other))
 	b.WriteString(line("%s", c.Closing()))
 	return b.String()
+}
+
+// ConfirmedText announces a regression while the comparison is still running.
+func ConfirmedText(ch gate.Change) string {
+	f := ExplainChange(ch)
+	f.Name = "regression confirmed: " + ch.Case
+	return failuresText([]Failure{f})
 }
 
 // ComparisonMarkdown is the comparison for a pull request.
@@ -52,6 +62,9 @@ func Notes(c *gate.Comparison) []string {
 		if name, _, is := sweep.SplitCase(ch.Case); is {
 			labels[name] = append(labels[name], string(ch.Label()))
 		} else if !ch.Notable() {
+			if s := ch.Slowdown(); s != nil && s.Wait != "" && ch.Kind == gate.Slower {
+				notes = append(notes, fmt.Sprintf("%s: slower: %q took %s on base and %s on head", ch.Case, s.Wait, milliseconds(s.Base.MS), milliseconds(s.Head.MS)))
+			}
 			for _, n := range ch.Checks {
 				notes = append(notes, fmt.Sprintf("%s: %v", ch.Case, n))
 			}
@@ -61,13 +74,35 @@ func Notes(c *gate.Comparison) []string {
 }
 
 func comparisonTable(c *gate.Comparison, shown func(string) string) table.Writer {
-	var rows [][]string
+	base, head, worst := trialTotals{}, trialTotals{}, map[string]gate.Kind{}
 	for _, ch := range c.Changes {
-		if !IsTrial(ch.Case) {
-			rows = append(rows, each(shown, string(ch.Label()), ch.Case, brokerOf(ch), verdictOf(ch.Base, ch.BaseRuns), verdictOf(ch.Head, ch.HeadRuns)))
+		base.add(path.Dir(ch.Case), ch.Base)
+		head.add(path.Dir(ch.Case), ch.Head)
+		if name, _, is := sweep.SplitCase(ch.Case); is && ch.Notable() {
+			worst[name] = cmp.Or(worst[name], ch.Label()) // The changes are sorted, the worst first.
 		}
 	}
+	var rows [][]string
+	for _, ch := range c.Changes {
+		if IsTrial(ch.Case) {
+			continue
+		}
+		label := ch.Label()
+		if !ch.Notable() || worst[ch.Case] == gate.Regressed {
+			label = cmp.Or(worst[ch.Case], label)
+		}
+		if s := ch.Slowdown(); s != nil && ch.Kind == gate.Slower {
+			ch.Base, ch.Head = withRecovery(*ch.Base, s.Base), withRecovery(*ch.Head, s.Head)
+		}
+		rows = append(rows, each(shown, string(label), ch.Case, brokerOf(ch),
+			cmp.Or(base.verdict(ch.Case, ch.Base), verdictOf(ch.Base, ch.BaseRuns)), cmp.Or(head.verdict(ch.Case, ch.Head), verdictOf(ch.Head, ch.HeadRuns))))
+	}
 	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
+}
+
+func withRecovery(c gate.Cell, r evidence.Recovery) *gate.Cell {
+	c.RecoveryMS, c.BudgetMS = &r.MS, &r.BudgetMS
+	return &c
 }
 
 func brokerOf(ch gate.Change) string {

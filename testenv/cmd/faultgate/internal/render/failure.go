@@ -113,7 +113,7 @@ func failuresText(all []Failure) string {
 	var b strings.Builder
 	for _, f := range all {
 		f.Headline = f.Name + ": " + f.Headline
-		b.WriteString(escape.Terminal(f.String()) + "\n" + indented(f.Cell.Output))
+		b.WriteString(escape.Terminal(f.String()) + "\n" + indented(f.Cell.Excerpt()))
 		if len(f.Lines) > 0 {
 			b.WriteByte('\n')
 		}
@@ -124,7 +124,7 @@ func failuresText(all []Failure) string {
 func failuresMarkdown(all []Failure) string {
 	var b strings.Builder
 	for _, f := range all {
-		fmt.Fprintf(&b, "#### %s\n\n%s\n", escape.Markdown(f.Name+": "+f.Headline), linesMarkdown(f.Lines, f.Cell.Output))
+		fmt.Fprintf(&b, "#### %s\n\n%s\n", escape.Markdown(f.Name+": "+f.Headline), linesMarkdown(f.Lines, f.Cell.Excerpt()))
 	}
 	return b.String()
 }

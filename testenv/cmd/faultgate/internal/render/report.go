@@ -57,11 +57,23 @@ func ReportMarkdown(r *gate.Report) string {
 }
 
 func reportTable(r *gate.Report, shown func(string) string) table.Writer {
+	sweepOf := func(c gate.Cell) string {
+		return strings.Join([]string{c.SweepCase(), c.With, c.Version(), c.BrokerVersion, c.Runtime}, "\n")
+	}
+	trials := trialTotals{}
+	for i, c := range r.Cells {
+		trials.add(sweepOf(c), &r.Cells[i])
+	}
 	var rows [][]string
-	for _, c := range r.Cells {
-		if !IsTrial(c.Case) {
-			rows = append(rows, each(shown, c.Case, clientOf(c), version(c.Broker, c.BrokerVersion), c.Runtime, Verdict(c), recovery(c)))
+	for i, c := range r.Cells {
+		if IsTrial(c.Case) {
+			continue
 		}
+		verdict, took := trials.verdict(sweepOf(c), &r.Cells[i]), ""
+		if verdict == "" {
+			verdict, took = Verdict(c), recovery(c)
+		}
+		rows = append(rows, each(shown, c.Case, clientOf(c), version(c.Broker, c.BrokerVersion), c.Runtime, verdict, took))
 	}
 	return tableOf([]string{"case", "client", "broker", "runtime", "verdict", "recovery of budget"}, rows)
 }

@@ -129,3 +129,29 @@ func tally(words []string, separator string) string {
 func IsPassedBaseline(c gate.Cell) bool {
 	return c.Outcome() == gate.Held && strings.HasSuffix(path.Dir(c.Case), "/"+sweep.Claim)
 }
+
+// trialTotals counts the outcomes of trials, by sweep.
+type trialTotals map[string]map[gate.Outcome]int
+
+// add counts a run if it is a trial.
+func (t trialTotals) add(name string, c *gate.Cell) {
+	if c == nil || !IsTrial(c.Case) {
+		return
+	}
+	if t[name] == nil {
+		t[name] = map[gate.Outcome]int{}
+	}
+	t[name][c.Outcome()]++
+}
+
+// verdict returns the worst outcome of a sweep's trials, or "" if no trial ran or the baseline did not pass.
+func (t trialTotals) verdict(name string, baseline *gate.Cell) string {
+	n := t[name]
+	total := n[gate.Failed] + n[gate.Untold] + n[gate.FailsAsListed] + n[gate.Held]
+	if total == 0 || baseline != nil && !IsPassedBaseline(*baseline) {
+		return ""
+	}
+	worst := outcomes[slices.IndexFunc(outcomes, func(o gate.Outcome) bool { return n[o] > 0 })]
+	words := map[gate.Outcome]string{gate.Untold: "have no verdict", gate.FailsAsListed: "failed as listed"}
+	return fmt.Sprintf("%d of %d trials %s", n[worst], total, cmp.Or(words[worst], string(worst)))
+}

@@ -56,3 +56,13 @@ func TestLossIsNotShownAsATimeout(t *testing.T) {
 	c.Case, c.BudgetMS = "p/one", new(int64(15_000))
 	require.NotRegexp(t, "15s|not recovered", ReportText(&gate.Report{Cells: []gate.Cell{c}})+ProgressLine(gate.Progress{Cell: &c}))
 }
+
+func TestRowOfASweepShowsItsTrials(t *testing.T) {
+	good, bad := swept(false), swept(true)
+	for _, r := range []*gate.Report{good, bad} {
+		r.Cells = append(r.Cells, gate.Cell{Case: "p/sweep/bus", Verdict: evidence.Recovered, Result: passed})
+	}
+	require.Regexp(t, `p/sweep/bus .* 21 of 299 trials failed`, ReportText(bad))
+	require.Regexp(t, `p/sweep/bus .* 299 of 299 trials recovered`, ReportMarkdown(good))
+	require.Regexp(t, `unconfirmed .* p/sweep/bus .* 299 trials recovered .* 21 of 299 trials failed`, ComparisonText(gate.Compare("old", "new", good, bad)))
+}

@@ -1,0 +1,68 @@
+package render
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+// streamed returns the report of one case with these attributes. With output, its process crashes.
+func streamed(t *testing.T, attrs map[string]string, output ...string) *gate.Report {
+	t.Helper()
+	type event struct{ Action, Package, Test, Key, Value, Output string }
+	var c gate.Collector
+	emit := func(e event) {
+		e.Package = "p"
+		require.NoError(t, json.NewEncoder(&c).Encode(e))
+	}
+	emit(event{Action: "start"})
+	for key, value := range attrs {
+		emit(event{Action: "attr", Test: "T", Key: key, Value: value})
+	}
+	for _, line := range output {
+		emit(event{Action: "output", Test: "T", Output: line})
+	}
+	if len(output) > 0 {
+		emit(event{Action: failed})
+	} else {
+		emit(event{Action: passed, Test: "T"})
+		emit(event{Action: "output", Output: "PASS"})
+		emit(event{Action: passed})
+	}
+	return c.Report(false)
+}
+
+func TestCrashIsExplainedLikeOtherFailures(t *testing.T) {
+	for _, client := range []string{"example.com/bus", "example.com/other"} {
+		r := streamed(t, map[string]string{"case": "p/c", "client": client, "faults": "the links are cut", "replay": "BROKERFAULT_KAFKA=4.4.0 go test"},
+			"a routine step", "panic: boom", "", "goroutine 7 [running]:", "example.com/bus.consume()", "\t/src/bus.go:115 +0x25")
+		require.Contains(t, r.Cells[0].Output, "a routine step")
+		for _, text := range []string{ReportText(r), ReportMarkdown(r)} {
+			assert.Regexp(t, `(?s)fault:.*the links are cut.*BROKERFAULT_KAFKA=4.4.0.*goroutine 7`, text)
+			assert.NotRegexp(t, `scenario|a routine step`, text)
+		}
+	}
+}
+
+func TestSlowerComparesTheSameWait(t *testing.T) {
+	run := func(took, budget, recoveries string) *gate.Report {
+		return streamed(t, map[string]string{"case": "p/c", "verdict": "recovered", "recovery_ms": took, "budget_ms": budget, "recoveries": recoveries})
+	}
+	const waits = `{"it sends":{"ms":700,"budget_ms":2000},"it reads":{"ms":9000,"budget_ms":45000}}`
+	base := run("700", "2000", waits)
+	for _, recoveries := range []string{"", strings.Replace(waits, "700", "100", 1)} {
+		assert.Equal(t, gate.Unchanged, gate.Compare("a", "b", base, run("9000", "45000", recoveries)).Changes[0].Kind)
+	}
+	c := gate.Compare("a", "b", base, run("20000", "45000", strings.Replace(waits, "9000", "20000", 1)))
+	assert.Regexp(t, `(?s)slower .* 9s of 45s .* 20s of 45s.*it reads`, ComparisonText(c))
+}
+
+func TestConfirmedRegressionHasTheLabelledForm(t *testing.T) {
+	ch := gate.Compare("old", "new", swept(false), swept(true)).Changes[0]
+	require.Regexp(t, `(?s)^regression confirmed: `+ch.Case+`: stalled: .*\n  observed: .*\n  replay: .*\n  runs: `, ConfirmedText(ch))
+}
