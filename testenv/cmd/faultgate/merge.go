@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"math"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,7 @@ func newMerge() *cobra.Command {
 		Args: arguments(1, math.MaxInt, "files that run -json has printed"),
 		RunE: func(c *cobra.Command, files []string) error {
 			defer endAtSignal(c)()
+			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))
 			o.json = len(o.onStdout()) == 0
 			if err := o.check(files...); err != nil {
 				return err
@@ -32,8 +34,7 @@ func newMerge() *cobra.Command {
 					complain(c.ErrOrStderr(), errors.New(f.Output))
 				}
 			}
-			s := ofReport(r)
-			return o.print(c, s, r.ExitCode())
+			return o.print(c, withoutText(r), r.ExitCode())
 		},
 	}
 	o.addFiles(c)

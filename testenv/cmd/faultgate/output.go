@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -132,8 +131,15 @@ type shown struct {
 
 // ofReport returns a run's report in every format.
 func ofReport(r *gate.Report) shown {
+	s := withoutText(r)
+	s.text = render.ReportText(r)
+	return s
+}
+
+// withoutText omits the terminal's table, which is costly for a large report.
+func withoutText(r *gate.Report) shown {
 	return shown{
-		result: r, text: render.ReportText(r), page: &htmlreport.Page{Report: r},
+		result: r, page: &htmlreport.Page{Report: r},
 		markdown: func() string { return render.ReportMarkdown(r) },
 		junit:    func(w io.Writer) error { return junitxml.Write(w, r) },
 	}
@@ -159,9 +165,7 @@ func complain(stderr io.Writer, err error) {
 func (o *output) write(c *cobra.Command, s shown) error {
 	var errs []error
 	if o.json {
-		e := json.NewEncoder(c.OutOrStdout())
-		e.SetIndent("", "  ")
-		if err := e.Encode(s.result); err != nil {
+		if err := printJSON(c.OutOrStdout(), s.result); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	} else if len(o.onStdout()) == 0 {
@@ -187,6 +191,15 @@ func (o *output) write(c *cobra.Command, s shown) error {
 	return errors.Join(errs...)
 }
 
+func printJSON(w io.Writer, result any) error {
+	if r, is := result.(*gate.Report); is {
+		return outfile.Buffered(w, r.WriteJSON)
+	}
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	return e.Encode(result)
+}
+
 // writePage writes the page of a report, whose links are relative to it.
 func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 	p.Dir, p.Made = filepath.Dir(path), time.Now()
@@ -195,14 +208,11 @@ func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 
 // written leaves no half of a file, also where the disk is full.
 func written(c *cobra.Command, what, path string, write func(io.Writer) error) error {
-	var b bytes.Buffer
-	err := write(&b)
-	switch {
-	case err != nil:
-	case path == toStdout:
-		_, err = b.WriteTo(c.OutOrStdout())
-	default:
-		err = outfile.Write(path, b.Bytes())
+	var err error
+	if path == toStdout {
+		err = outfile.Buffered(c.OutOrStdout(), write)
+	} else {
+		err = outfile.Stream(path, write)
 	}
 	if err != nil {
 		return fmt.Errorf("write the %s: %w", what, err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +12,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
+
+// reportGCPercent keeps the largest report within 3 GB of address space, of which the runtime reserves half.
+const reportGCPercent = 20
 
 // report makes pages of recorded results.
 type report struct {
@@ -29,6 +33,7 @@ func newReport() *cobra.Command {
 		Args: arguments(1, 1, "a file that run -json has printed, or a directory of such files"),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endAtSignal(c)()
+			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))
 			if p.markdown != "" && !c.Flags().Changed("output") {
 				p.html = ""
 			}

@@ -64,16 +64,14 @@ func find(text []byte) File {
 // parse reads the document with which the text begins, and returns its length: 0 if there is
 // none.
 func parse(text []byte, line int) (Document, int) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	var value json.RawMessage
-	err := d.Decode(&value)
+	value, err := firstValue(text)
 	if err == nil {
 		kind, _ := kindOf(value)
 		found := Document{Kind: kind, Line: line, JSON: value}
 		if at := notUTF8(value); kind != "" && at >= 0 {
 			found.Err = fmt.Errorf("line %d is neither UTF-8 nor UTF-16", line-1+lineAt(value, at))
 		}
-		return found, int(d.InputOffset())
+		return found, len(value)
 	}
 	kind, begun := kindOf(text)
 	cut := errors.Is(err, io.ErrUnexpectedEOF)
@@ -89,6 +87,15 @@ func parse(text []byte, line int) (Document, int) {
 		err = fmt.Errorf("line %d: %w", line-1+lineAt(text, max(at-1, 0)), err)
 	}
 	return Document{Kind: kind, Line: line, JSON: text, Err: err}, len(text)
+}
+
+// firstValue returns the JSON value with which the text begins. It does not copy a value that ends the text.
+func firstValue(text []byte) (value json.RawMessage, err error) {
+	if json.Valid(text) {
+		return bytes.TrimSpace(text), nil
+	}
+	err = json.NewDecoder(bytes.NewReader(text)).Decode(&value)
+	return value, err
 }
 
 // skipBlanks skips byte-order marks as well, which occur in the middle of concatenated files.

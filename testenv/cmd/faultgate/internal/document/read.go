@@ -12,9 +12,12 @@ import (
 )
 
 // largest is the maximum size of a file in bytes.
-const largest = 128 << 20
+const largest = 256 << 20
 
-var errTooLarge = fmt.Errorf("it has more than %d MB, which is the limit", largest>>20)
+// ErrTooLarge is the error of input that exceeds a limit.
+var ErrTooLarge = errors.New("the input is too large")
+
+var errFileSize = fmt.Errorf("%w: the file has more than %d MB, which is the limit", ErrTooLarge, largest>>20)
 
 // ErrEmpty is the error of a file with nothing but blanks.
 var ErrEmpty = errors.New("it is empty")
@@ -33,20 +36,28 @@ func Read(path string) (File, error) {
 		}
 		defer f.Close()
 	}
-	if info, err := f.Stat(); err != nil {
+	info, err := f.Stat()
+	switch {
+	case err != nil:
 		return File{}, err
-	} else if info.IsDir() {
+	case info.IsDir():
 		return File{}, errors.New("it is a directory: name the files in it")
-	} else if info.Size() > largest {
-		return File{}, errTooLarge
+	case info.Size() > largest:
+		return File{}, errFileSize
 	}
-	raw, err := io.ReadAll(io.LimitReader(f, largest+1))
+	raw := make([]byte, info.Size())
+	n, err := io.ReadFull(f, raw)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return File{}, err
+	}
+	rest, err := io.ReadAll(io.LimitReader(f, int64(largest+1-n))) // A pipe has no size.
 	if err != nil {
 		return File{}, err
 	}
-	if len(raw) > largest {
-		return File{}, errTooLarge
+	if n+len(rest) > largest {
+		return File{}, errFileSize
 	}
+	raw = append(raw[:n], rest...)
 	text, err := decoded(raw)
 	if err != nil {
 		return File{}, err
@@ -54,7 +65,31 @@ func Read(path string) (File, error) {
 	if len(skipBlanks(text)) == 0 {
 		return File{}, ErrEmpty
 	}
+	if countObjects(text) > maxObjects {
+		return File{}, fmt.Errorf("%w: the file has more than %d JSON objects, which is the limit", ErrTooLarge, maxObjects)
+	}
 	return find(text), nil
+}
+
+// maxObjects bounds the memory for decoding, in which an empty object grows a hundredfold.
+const maxObjects = 2_500_000
+
+// countObjects counts the opening braces outside strings.
+func countObjects(text []byte) (n int) {
+	quoted := false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"':
+			quoted = !quoted
+		case c == '\n':
+			quoted = false
+		case c == '\\':
+			i++
+		case c == '{' && !quoted:
+			n++
+		}
+	}
+	return n
 }
 
 // decoded returns the text in UTF-8. UTF-16 without a byte-order mark is recognized by the first

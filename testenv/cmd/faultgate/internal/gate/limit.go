@@ -7,22 +7,24 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
 )
 
-// maxResults is how many results a command reads, in all its files together.
-const maxResults = 50_000
+// These limit all files of a command together. A real report reaches the size limit of a file at about maxResults.
+const (
+	maxResults = 250_000
+	maxBytes   = 512 << 20
+)
 
-// quota counts the results that have been read.
-type quota int
+// quota counts the input that has been read.
+type quota struct{ results, bytes int }
 
-// take counts the results of a file without allocating them, and rejects too many.
-func (q *quota) take(f document.File) error {
-	for _, d := range f.Documents {
-		var lists struct{ Cells, Failures, Environment []struct{} }
-		if d.Kind == document.Report && json.Unmarshal(d.JSON, &lists) == nil {
-			*q += quota(len(lists.Cells) + len(lists.Failures) + len(lists.Environment))
-		}
+// take counts the results of a report without allocating them, rejects too many, and returns the number of cells.
+func (q *quota) take(report []byte) (int, error) {
+	if q.bytes += len(report); q.bytes > maxBytes {
+		return 0, fmt.Errorf("%w: the reports exceed the limit of %d MB in all", document.ErrTooLarge, maxBytes>>20)
 	}
-	if *q > maxResults {
-		return fmt.Errorf("%d results exceed the limit of %d; split the input", *q, maxResults)
+	var lists struct{ Cells, Failures, Environment []struct{} }
+	_ = json.Unmarshal(report, &lists) // parse reports the error, with the real types.
+	if q.results += len(lists.Cells) + len(lists.Failures) + len(lists.Environment); q.results > maxResults {
+		return 0, fmt.Errorf("%w: %d results exceed the limit of %d", document.ErrTooLarge, q.results, maxResults)
 	}
-	return nil
+	return len(lists.Cells), nil
 }

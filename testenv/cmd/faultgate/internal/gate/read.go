@@ -65,15 +65,15 @@ func readFile(path string, q *quota) ([]source, error) {
 	if errors.As(err, &missing) {
 		return nil, fmt.Errorf("read a report: %w", err)
 	}
-	if err := q.take(f); err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
-	}
 	var reports []source
 	switch {
 	case errors.Is(err, document.ErrEmpty):
 		err = fmt.Errorf("%w; was the run stopped before it printed? Run it again", err)
 	case err == nil:
-		reports, err = reportsOf(f)
+		reports, err = reportsOf(f, q)
+	}
+	if errors.Is(err, document.ErrTooLarge) {
+		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is no report of faultgate run -json: %w", path, err)
@@ -96,7 +96,7 @@ func readFile(path string, q *quota) ([]source, error) {
 
 // reportsOf refuses a file where something of faultgate's would be left out: a comparison
 // beside the report, half a report behind a whole one.
-func reportsOf(f document.File) ([]source, error) {
+func reportsOf(f document.File, q *quota) ([]source, error) {
 	var reports []source
 	var other *document.Document
 	for _, d := range f.Documents {
@@ -106,7 +106,7 @@ func reportsOf(f document.File) ([]source, error) {
 		case d.Err != nil:
 			return nil, fmt.Errorf("%w; copy it again as run has printed it, in UTF-8", d.Err)
 		case d.Kind == document.Report:
-			r, err := parse(d.JSON)
+			r, err := parse(d.JSON, q)
 			if err != nil {
 				return nil, err
 			}
@@ -129,8 +129,13 @@ func reportsOf(f document.File) ([]source, error) {
 }
 
 // parse refuses verdicts that it does not know: none may count as good for that.
-func parse(text []byte) (*Report, error) {
+func parse(text []byte, q *quota) (*Report, error) {
+	cells, err := q.take(text)
+	if err != nil {
+		return nil, err
+	}
 	r := NewReport()
+	r.Cells = make([]Cell, 0, cells)
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, err
 	}

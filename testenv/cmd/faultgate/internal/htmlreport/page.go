@@ -49,15 +49,17 @@ func Write(w io.Writer, p Page) error {
 	if err != nil {
 		return fmt.Errorf("find the directory of the page: %w", err)
 	}
-	var page strings.Builder
-	if err := layout.Execute(&page, viewOf(p, dir)); err != nil {
-		return fmt.Errorf("make the page: %w", err)
+	return layout.Execute(visibleWriter{w}, viewOf(p, dir))
+}
+
+// visibleWriter replaces the control characters of logs and messages. A template writes each value whole.
+type visibleWriter struct{ io.Writer }
+
+func (w visibleWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.Writer, escape.Visible(string(p))); err != nil {
+		return 0, err
 	}
-	// Logs and messages may have control characters, and characters that change the direction of text.
-	if _, err := io.WriteString(w, escape.Visible(page.String())); err != nil {
-		return fmt.Errorf("write the page: %w", err)
-	}
-	return nil
+	return len(p), nil
 }
 
 // view is what the template is given.

@@ -1,7 +1,10 @@
 package outfile
 
 import (
+	"bufio"
+	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,22 +17,42 @@ import (
 // after a full disk or a kill. Permissions and symbolic links stay. It writes directly to a
 // device or a pipe, and through stdout or stderr to the file that they write to.
 func Write(path string, text []byte) error {
+	return Stream(path, func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	})
+}
+
+// Buffered calls write with a buffer in front of w.
+func Buffered(w io.Writer, write func(io.Writer) error) error {
+	b := bufio.NewWriterSize(w, 64<<10)
+	if err := write(b); err != nil {
+		return err
+	}
+	return b.Flush()
+}
+
+// Stream is [Write] for a text that need not fit in memory. It may call write twice.
+func Stream(path string, write func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err == nil {
 		if f := standard(info); f != nil {
-			_, err := f.Write(text)
-			return err
+			return Buffered(f, write)
 		}
 		if !info.Mode().IsRegular() {
-			return through(path, text)
+			return through(path, write)
 		}
 	}
 	if path, err = Target(path); err != nil {
 		return err
 	}
-	err = replace(path, text, info)
+	err = replace(path, write, info)
 	if needsItsPlace(err) {
-		return inPlace(path, text)
+		var b bytes.Buffer
+		if err := write(&b); err != nil {
+			return err
+		}
+		return inPlace(path, b.Bytes())
 	}
 	return err
 }
@@ -45,16 +68,15 @@ func standard(info fs.FileInfo) *os.File {
 	return nil
 }
 
-func through(path string, text []byte) error {
+func through(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(text)
-	return errors.Join(err, f.Close())
+	return errors.Join(Buffered(f, write), f.Close())
 }
 
-func replace(path string, text []byte, before fs.FileInfo) error {
+func replace(path string, write func(io.Writer) error, before fs.FileInfo) error {
 	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)),
 		renameio.WithPermissions(0o644), renameio.WithExistingPermissions())
 	if err != nil {
@@ -67,7 +89,7 @@ func replace(path string, text []byte, before fs.FileInfo) error {
 			_ = f.Chown(int(was.Uid), int(was.Gid))
 		}
 	}
-	if _, err := f.Write(text); err != nil {
+	if err := Buffered(f, write); err != nil {
 		return err
 	}
 	return f.CloseAtomicallyReplace()
