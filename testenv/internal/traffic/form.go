@@ -36,11 +36,24 @@ func (f Form) Value(stored []byte) string {
 
 // Check ends the test if what is stored could not be read back.
 func (f Form) Check(env *testenv.Env) {
+	if err := f.roundTrip(); err != nil {
+		env.Check("Client.Decode undoes what Client.Encode does", func(context.Context) error { return err })
+	}
+}
+
+func (f Form) roundTrip() error {
 	const example = "17"
 	stored := f.Stored(example)
-	if value := f.Value(stored); value != example {
-		env.Check("Client.Decode undoes what Client.Encode does", func(context.Context) error {
-			return fmt.Errorf("Decode(%.100q) returns %.100q, not %q: set both Encode and Decode, or neither", stored, value, example)
-		})
+	value := f.Value(stored)
+	if value == example {
+		return nil
 	}
+	advice := "set both Encode and Decode, or neither"
+	if f.Encode != nil && f.Decode != nil {
+		advice = "Decode must be the inverse of Encode"
+		if _, err := f.Decode(stored); err != nil {
+			return fmt.Errorf("Decode(%.100q): %w; %s", stored, err, advice)
+		}
+	}
+	return fmt.Errorf("Decode(%.100q) returns %.100q, not %q: %s", stored, value, example, advice)
 }

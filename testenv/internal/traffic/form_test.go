@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 
@@ -24,4 +25,15 @@ func TestFormIsThatOfTheClient(t *testing.T) {
 	require.Equal(t, "of another sender", form.Value([]byte("of another sender")))
 	require.Equal(t, "17", string(Form{}.Stored("17")))
 	require.Equal(t, "v1|17", Form{}.Value([]byte("v1|17")))
+}
+
+func TestMismatchedEncodingIsExplained(t *testing.T) {
+	f := Form{Encode: func(value string) []byte { return []byte("#" + value) }}
+	require.ErrorContains(t, f.roundTrip(), "set both")
+	f.Decode = func([]byte) (string, error) { return "18", nil }
+	require.ErrorContains(t, f.roundTrip(), "inverse")
+	f.Decode = func([]byte) (string, error) { return "", io.ErrUnexpectedEOF }
+	require.ErrorIs(t, f.roundTrip(), io.ErrUnexpectedEOF)
+	f.Decode = func(stored []byte) (string, error) { return string(stored[1:]), nil }
+	require.NoError(t, f.roundTrip())
 }
