@@ -71,7 +71,7 @@ func TestNeitherDockerNorJavaNamesBothWays(t *testing.T) {
 	out := badInput(t, 10*time.Second, nil, "BROKERFAULT_BACKEND=auto", "PATH=", noEngine(t))
 	for _, want := range []string{
 		"nowhere to run a broker; a container engine or Java 17 with Maven is needed",
-		"container: no container engine answers at DOCKER_HOST=", "start Docker",
+		"container: no container engine responds at DOCKER_HOST=", "start Docker",
 		"process: no java that runs the brokers: java is not in PATH", "install Java 17",
 	} {
 		require.Contains(t, out, want)
@@ -116,7 +116,7 @@ func TestCacheThatCannotBeWrittenIsNamed(t *testing.T) {
 
 func TestBadSettingIsNamedWithWhatItTakes(t *testing.T) {
 	for entry, want := range map[string]string{
-		"BROKERFAULT_BACKED=process": "BROKERFAULT_BACKED is no setting; there are BROKERFAULT_BACKEND",
+		"BROKERFAULT_BACKED=process": "BROKERFAULT_BACKED is not a setting; there are BROKERFAULT_BACKEND",
 		"BROKERFAULT_SCALE=fast":     `BROKERFAULT_SCALE="fast": it takes a number from 1 to 100`,
 		"BROKERFAULT_BACKEND=podman": `BROKERFAULT_BACKEND="podman": it takes auto, container or process`,
 		"BROKERFAULT_PULSAR=latest":  `BROKERFAULT_PULSAR="latest": it takes a version`,

@@ -13,7 +13,7 @@ type Case struct {
 	Name string
 	// Claim is a sentence: what must hold.
 	Claim string
-	// Issue is the address of the public report, or empty.
+	// Issue is the URL of the public report, or empty.
 	Issue string
 	// Broker is the broker that the case is about, "kafka", "pulsar" or "rocketmq", for faultgate run
 	// -broker and for broker versions in KnownBad and KnownGood. Empty is the one that the name of the
@@ -78,8 +78,8 @@ type Combination struct {
 	Fails string `json:"fails,omitempty"`
 	// Open says that no release fixes this, or that go.mod does not select the one that does, and
 	// where it is reported. The test runs and its verdict is recorded, but a claim that fails as
-	// listed is reported as skipped, so that a suite does not stay red for what nobody can change.
-	// A claim that holds although it is listed fails, for the entry is wrong.
+	// listed is reported as skipped, so that an unfixed bug does not keep a suite red.
+	// A claim that holds although it is listed fails, because the entry is wrong.
 	Open string `json:"open,omitempty"`
 	// Sometimes marks a flaky failure: the claim may fail or hold.
 	// It needs Check or Fails.

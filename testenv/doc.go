@@ -58,7 +58,7 @@
 // A [Fault] describes a failure to inject: how to apply it (Apply), how to prove that it took
 // effect (Bites), and how to undo it (Heal). [Env.Inject] returns once the proof has succeeded. A
 // fault without a proof is rejected, and a fault that did not take effect ends the test with the
-// verdict environment, for such a run proves nothing. The same goes for a test that injects no
+// verdict environment, because such a run proves nothing. The same goes for a test that injects no
 // fault, and for one that waits for nothing after its latest fault.
 //
 // Faults of the processes of any broker:
@@ -78,7 +78,7 @@
 //     stay open.
 //   - [Broker.RefuseConnections]: new connections are reset, open ones keep working.
 //   - [Broker.ResetConnections]: open connections are reset once; new ones pass.
-//   - [Broker.CloseConnections]: the same, in an orderly way, as a load balancer does.
+//   - [Broker.CloseConnections]: the same, gracefully, as a load balancer does.
 //   - [Broker.SilenceConnections]: nothing arrives on open connections any more; new ones pass.
 //   - [Broker.Latency]: each direction takes that much longer.
 //   - [Broker.Throttle]: each direction of a connection passes so many bytes a second.
@@ -91,7 +91,7 @@
 //   - [Kafka.Node] is one broker of a cluster, for all of the faults above. [Kafka.Hold],
 //     [Kafka.Delay], [Kafka.Drop] and [Kafka.Lose] pick requests ([KafkaRequests]) or responses
 //     ([KafkaResponses]) by API key.
-//   - [Pulsar.Unload] closes a topic, as balancing the load does. [Pulsar.Hold], [Pulsar.Delay],
+//   - [Pulsar.Unload] closes a topic, as load balancing does. [Pulsar.Hold], [Pulsar.Delay],
 //     [Pulsar.Drop] and [Pulsar.Lose] pick commands by type and sender ([PulsarFromClients],
 //     [PulsarFromBroker]).
 //   - [RocketMQ.Proxy] and [RocketMQ.BrokerNode] are parts of a RocketMQ, for all of the faults
@@ -125,7 +125,7 @@
 //     a wait that failed before any fault, a test that go test's -timeout is about to end (it is
 //     given up 20 s before, or when a tenth of its time is left, so that its evidence can be written).
 //   - not run: the test skipped itself, or said why not with [Env.NotRun]. BROKERFAULT_REQUIRE=1
-//     makes the latter a failure. [Env.Unsupported] is for what no machine changes, and never
+//     makes the latter a failure. [Env.Unsupported] is for missing features, and never
 //     fails.
 //
 // A verdict of not recovered or environment fails the test. The message names the symptom, then the
@@ -142,7 +142,7 @@
 // combination makes the test red, with the listed evidence in its message. If the claim holds
 // although the combination is listed, the test is red as well: either the entry or the check is
 // wrong. With Open set, for what no upgrade fixes yet, a claim that fails as listed is skipped with
-// the verdict not recovered, so that a suite does not stay red for what nobody can change.
+// the verdict not recovered, so that an unfixed bug does not keep a suite red.
 //
 // An entry identifies its failure by a check ID ([Env.Named]) and a [Symptom], and may cover a range
 // of client versions. The scenario then runs its remaining checks. Another symptom, or a later
@@ -182,13 +182,13 @@
 // has its default; the defaults are in parentheses:
 //
 //	BROKERFAULT_BACKEND (auto)
-//		auto, container or process: where brokers run; auto takes containers if an engine responds immediately, else processes if Java 17 and Maven are there
+//		auto, container or process: where brokers run; auto uses containers if an engine responds immediately, else processes if Java 17 and Maven are installed
 //	BROKERFAULT_PULSAR (3.0.2)
-//		a version, or an image with its tag: the Pulsar of tests that name none: a release, or the one in an image of yours
+//		a version, or an image with its tag: the Pulsar release or image for tests that specify none
 //	BROKERFAULT_KAFKA (3.9.2)
-//		a version, or an image with its tag: the Kafka of tests that name none: a release, or the one in an image of yours
+//		a version, or an image with its tag: the Kafka release or image for tests that specify none
 //	BROKERFAULT_ROCKETMQ (5.5.1)
-//		a version, or an image with its tag: the same for RocketMQ. Name server, proxy and broker have this version, but 5.5.1 runs with name server and proxy 5.5.0; 5.4.0-broker-5.5.1 sets the version of the broker apart
+//		a version, or an image with its tag: the same for RocketMQ. Name server, proxy and broker have this version, but 5.5.1 runs with name server and proxy 5.5.0; 5.4.0-broker-5.5.1 sets the broker's version separately
 //	BROKERFAULT_PROFILE (fast)
 //		fast or full: full runs with the timings of the original experiments
 //	BROKERFAULT_SCALE (1)

@@ -19,7 +19,7 @@ type PulsarSpec struct {
 	// Version is any that Maven Central has; empty is BROKERFAULT_PULSAR, else 3.0.2.
 	Version string
 	// Image is an image of yours that the broker runs from, laid out as apachepulsar/pulsar: see docs/images.md.
-	// Version may then be empty. It needs containers; in processes the start is refused.
+	// Version may then be empty. It requires containers.
 	Image string
 	// Brokers is the number of brokers in a cluster, which also has a ZooKeeper and bookies, each in its own
 	// JVM. Zero is standalone, with everything in one JVM. A dead broker keeps its topics for 10 s.
@@ -31,12 +31,11 @@ type PulsarSpec struct {
 	// on top of the test's own; a
 	// setting with an empty value is left out.
 	Config map[string]string
-	// Security is what the broker asks of clients. The zero value asks for nothing.
+	// Security configures TLS and authentication. The zero value disables both.
 	Security PulsarSecurity
-	// DataLimit gives the directory of bookie and metadata a file system of its own, of so many
-	// bytes, in memory: what [Broker.FillDisk] needs. The data outlive Kill and Restart: a second
-	// container, NAME-disk, keeps them. Zero means none. It needs containers; in processes the
-	// start is refused. 256 MiB (256 << 20) is what the tests take.
+	// DataLimit is the size in bytes of a dedicated tmpfs for the bookie and the metadata store, such as
+	// 256 << 20. [Broker.FillDisk] needs it. The data survives Kill and Restart, because a second
+	// container, NAME-disk, keeps it. Zero means no limit. It requires containers.
 	DataLimit int64
 }
 
@@ -82,7 +81,7 @@ func (p *Pulsar) probes() pulsar.Cluster {
 // adminLimit bounds one administrative call.
 const adminLimit = 20 * time.Second
 
-// Admin calls the broker's admin interface, past the link. body and response may be nil;
+// Admin calls the broker's admin interface, bypassing the link. body and response may be nil;
 // both are JSON. A status other than 2xx is an error with the broker's message. In a cluster,
 // the call goes to a running broker and follows its redirects.
 func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
@@ -91,7 +90,7 @@ func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response 
 	return p.probes().Admin(ctx, method, path, body, response)
 }
 
-// PulsarQuota is a backlog quota of a namespace. A limit that is zero does not hold.
+// PulsarQuota is a backlog quota of a namespace. Zero means no limit.
 type PulsarQuota struct {
 	// LimitSize is in bytes.
 	LimitSize int64
@@ -118,7 +117,7 @@ func (p *Pulsar) SetBacklogQuota(ctx context.Context, namespace string, q Pulsar
 	return p.Admin(ctx, http.MethodPost, "/admin/v2/namespaces/"+namespace+"/backlogQuota?backlogQuotaType="+q.Type, limits, nil)
 }
 
-// CreateNamespace makes a namespace in the tenant "public" that keeps what has been acknowledged, and returns
+// CreateNamespace creates a namespace in the tenant "public" that retains acknowledged messages, and returns
 // "public/name".
 func (p *Pulsar) CreateNamespace(ctx context.Context, name string) (string, error) {
 	namespace := "public/" + name
@@ -129,13 +128,13 @@ func (p *Pulsar) CreateNamespace(ctx context.Context, name string) (string, erro
 	return namespace, p.Admin(ctx, http.MethodPost, "/admin/v2/namespaces/"+namespace+"/retention", keep, nil)
 }
 
-// CreateSubscription makes a subscription at the topic's beginning, and the topic with it.
+// CreateSubscription creates a subscription at the topic's beginning, and the topic with it.
 func (p *Pulsar) CreateSubscription(ctx context.Context, topic, subscription string) error {
 	earliest := map[string]any{"ledgerId": -1, "entryId": -1, "partitionIndex": -1}
 	return p.Admin(ctx, http.MethodPut, topicPath(topic)+"/subscription/"+url.PathEscape(subscription), earliest, nil)
 }
 
-// CreatePartitionedTopic makes a topic of that many partitions.
+// CreatePartitionedTopic creates a topic of that many partitions.
 func (p *Pulsar) CreatePartitionedTopic(ctx context.Context, topic string, partitions int) error {
 	return p.Admin(ctx, http.MethodPut, topicPath(topic)+"/partitions", partitions, nil)
 }
@@ -162,7 +161,7 @@ type PulsarTopicStats struct {
 	} `json:"subscriptions"`
 }
 
-// TopicStats asks for a topic's statistics, with the precise backlog.
+// TopicStats returns a topic's statistics, with the precise backlog.
 func (p *Pulsar) TopicStats(ctx context.Context, topic string) (PulsarTopicStats, error) {
 	var s PulsarTopicStats
 	return s, p.Admin(ctx, http.MethodGet, topicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
@@ -185,7 +184,7 @@ func topicPath(topic string) string {
 
 // Unload is a one-shot fault: the broker closes a topic without partitions, and disconnects its
 // clients, as it does where load is balanced between brokers. It is open again once a client has
-// asked for it, which is the proof: a topic that nobody uses is refused.
+// asked for it, which is the proof: a topic that nobody uses is rejected.
 func (p *Pulsar) Unload(topic string) Fault {
 	var before string
 	return Fault{

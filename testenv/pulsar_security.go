@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// PulsarSecurity is what a broker requires of clients. All certificates and keys are made for the run;
-// [Pulsar.TLSConfig], [Pulsar.Authority] and [Pulsar.Token] have a client's part of them. The
+// PulsarSecurity is what a broker requires of clients. All certificates and keys are generated for the run;
+// [Pulsar.TLSConfig], [Pulsar.Authority] and [Pulsar.Token] return the client's part. The
 // harness authenticates by itself.
 type PulsarSecurity struct {
 	// TLS has clients connect with TLS: [Pulsar.ServiceURL] begins with pulsar+ssl then.
 	TLS bool
-	// Tokens has clients authenticate with a JSON Web Token. Whoever is authenticated may do everything.
+	// Tokens has clients authenticate with a JSON Web Token. There is no authorization.
 	Tokens bool
 }
 
@@ -23,6 +23,6 @@ func (p *Pulsar) TLSConfig() *tls.Config { return p.security.TLSConfig() }
 // It is empty without TLS.
 func (p *Pulsar) Authority() string { return p.security.Authority() }
 
-// Token returns a new token with which a client authenticates. It is valid for so long, in whole seconds,
-// unless a fault changes the key. It is empty if the broker asks for none.
+// Token returns a new token with which a client authenticates. It is valid for the given duration, in whole seconds,
+// unless a fault changes the key. It is empty if tokens are disabled.
 func (p *Pulsar) Token(valid time.Duration) string { return p.security.Token(valid) }

@@ -16,8 +16,7 @@ import (
 // RocketMQSpec says which RocketMQ to start. Its zero value is a name server, a
 // broker and a gRPC proxy of the versions in BROKERFAULT_ROCKETMQ, tuned for tests.
 type RocketMQSpec struct {
-	// Brokers is how many there are, 1 to 9; zero is one. Each is the master of queues of its own: a
-	// topic has them on every broker.
+	// Brokers is the number of masters, 1 to 9; zero is one. A topic has queues on each.
 	Brokers int
 	// Replicated gives each broker an asynchronous replica (a slave), which serves reads while its
 	// master is down. A replica is never promoted. See [RocketMQ.Replica].
@@ -26,7 +25,7 @@ type RocketMQSpec struct {
 	// 5.5.1. Of 5.5.1 the broker alone is taken, over name server and proxy 5.5.0.
 	Version string
 	// Image is an image of yours that all nodes run from, laid out as apache/rocketmq: see docs/images.md.
-	// Version may then be empty. It needs containers; in processes the start is refused.
+	// Version may then be empty. It requires containers.
 	Image string
 	// BrokerVersion is that of the broker alone, as half-way through a rolling
 	// upgrade: name server and proxy are then of exactly Version. Empty is Version.
@@ -34,26 +33,25 @@ type RocketMQSpec struct {
 	// Config are settings of each broker's broker.conf, on top of the test's own; a setting
 	// with an empty value is left out. The evidence has the file as it was used.
 	//
-	// Where no message is delayed, timerFlushIntervalMs=600000 spares a third of a
-	// processor: each second the broker compares the 19 MB of its timers. A killed broker
-	// delivers again what was delayed and delivered since it last did.
+	// Where no message is delayed, timerFlushIntervalMs=600000 saves a third of a
+	// CPU: each second the broker compares the 19 MB of its timers. A killed broker
+	// redelivers the delayed messages that it delivered since the last flush.
 	Config map[string]string
 	// ProxyConfig are settings of rmq-proxy.json in the same way. Numbers and
 	// booleans are written as such.
 	ProxyConfig map[string]string
-	// ACL has every client log in, at proxy and brokers, with an access key and a secret key that are
-	// made for the run: see [RocketMQ.Credentials]. Whoever is logged in may do everything. It needs 5.3.
+	// ACL requires clients to authenticate, at proxy and brokers, with an access key and a secret key that are
+	// generated for the run: see [RocketMQ.Credentials]. All operations are permitted. It needs 5.3.
 	ACL bool
-	// DataLimit gives each broker's store a file system of its own, of so many bytes, in memory:
-	// what [Broker.FillDisk] needs. The data outlive Kill and Restart: a second container,
-	// NAME-disk, keeps them. Zero means none. It needs containers; in processes the start is
-	// refused. 256 MiB (256 << 20) is what the tests take.
+	// DataLimit is the size in bytes of a dedicated tmpfs for each broker's store, such as
+	// 256 << 20. [Broker.FillDisk] needs it. The data survives Kill and Restart, because a second
+	// container, NAME-disk, keeps it. Zero means no limit. It requires containers.
 	DataLimit int64
 }
 
 // RocketMQ is a running RocketMQ: a name server, a broker or several, and a gRPC proxy in
 // cluster mode, so that clients stay on the link and broker and proxy can be
-// hurt apart.
+// faulted separately.
 //
 // Clients of either protocol can use it: those of the proxy connect to Endpoint, and those of the
 // remoting protocol, as github.com/apache/rocketmq-client-go, ask NameServerAddress for the brokers.
@@ -80,7 +78,7 @@ func (r *RocketMQ) Endpoint() string { return r.link(rocketmq.Proxy, rocketmq.GR
 // front of the name server. The routes that they get there lead to the links in front of the
 // brokers. All these addresses stay the same over restarts.
 //
-// Two things lead past the links: the broker's address inside a message ID, and the broker's second
+// Two addresses bypass the links: the broker's address inside a message ID, and the broker's second
 // port for clients that are set to use it (VIP channel).
 func (r *RocketMQ) NameServerAddress() string { return r.link(rocketmq.NameServer, rocketmq.NamesPort) }
 
@@ -121,7 +119,7 @@ func (r *RocketMQ) ReplicaAddress(id int) string {
 // runningBrokers returns the IDs of the brokers that no fault has taken down.
 func (r *RocketMQ) runningBrokers() []int { return r.running(r.brokers, rocketmq.NodeName) }
 
-// RocketMQTopic is a topic to be made.
+// RocketMQTopic is a topic to create.
 type RocketMQTopic struct {
 	Name string
 	// Queues is the number of its queues on each broker; zero is 1.
@@ -134,7 +132,7 @@ type RocketMQTopic struct {
 	Attributes map[string]string
 }
 
-// CreateTopic makes a topic, or changes it, and returns once the name server
+// CreateTopic creates a topic, or changes it, and returns once the name server
 // has its route.
 func (r *RocketMQ) CreateTopic(ctx context.Context, t RocketMQTopic) error {
 	err := r.onBrokers(func(s rocketmq.Server) error { return s.CreateTopic(ctx, rocketmq.Topic(t)) })
@@ -147,7 +145,7 @@ func (r *RocketMQ) CreateTopic(ctx context.Context, t RocketMQTopic) error {
 	return err
 }
 
-// RocketMQGroup is a subscription group to be made.
+// RocketMQGroup is a subscription group to create.
 type RocketMQGroup struct {
 	Name string
 	// Orderly groups get the messages of a queue in order, a batch at a time.
@@ -162,7 +160,7 @@ type RocketMQGroup struct {
 	Attributes map[string]string
 }
 
-// CreateGroup makes a subscription group, or changes it.
+// CreateGroup creates a subscription group, or changes it.
 func (r *RocketMQ) CreateGroup(ctx context.Context, g RocketMQGroup) error {
 	return r.onBrokers(func(s rocketmq.Server) error { return s.CreateGroup(ctx, rocketmq.Group(g)) })
 }

@@ -32,8 +32,8 @@ func (r *RocketMQ) login() rocketmq.Login {
 	return login
 }
 
-// ChangeSecret returns the fault of a secret key that was changed: brokers and proxy refuse the
-// former one, and [RocketMQ.Credentials] returns the new one. It heals by changing the key back. For a
+// ChangeSecret returns the fault of a secret key that was changed: brokers and proxy reject the
+// old one, and [RocketMQ.Credentials] returns the new one. It heals by changing the key back. For a
 // client that is given the new key, it is [Fault.Lasting].
 func (r *RocketMQ) ChangeSecret() Fault {
 	var former, next rocketmq.Login

@@ -27,23 +27,23 @@ type RelayCall struct {
 	Method string
 	// Request is the client's first message.
 	Request []byte
-	// Answers are the server's, the first hundred.
+	// Answers are the server's first hundred responses.
 	Answers [][]byte
 	// Err is how the server ended the call; nil is OK, or not yet.
 	Err error
-	// Began is when the call came, and Ended when the server's last answer was there. Ended
+	// Began is when the call arrived, and Ended when the server's last response did. Ended
 	// is zero before.
 	Began, Ended time.Time
 }
 
 // RelayRule is what a relay does to calls of a method instead of forwarding them. It is for
-// methods with one request. The first of Swallow, Fail and Answer that is set is done; with
-// none of them the answer comes after Delay.
+// methods with one request. The first of Swallow, Fail and Answer that is set applies; with
+// none of them the response is forwarded after Delay.
 type RelayRule struct {
 	// Method is the last part of its name.
 	Method string
 	// Matches says which calls; nil is every one. Unless the rule is Unmade, the call has its
-	// answers by then.
+	// responses by then.
 	Matches func(RelayCall) bool
 	// Skip is how many matching calls are forwarded before the rule begins.
 	Skip int
@@ -52,16 +52,16 @@ type RelayRule struct {
 	// Unmade keeps the call from the server.
 	Unmade bool
 	// Rewrite changes the request on its way to the server. It is applied to each matching
-	// call, besides one of the rules for its answer, and Matches sees it without answers.
+	// call, besides one of the rules for its response, and Matches sees it without responses.
 	Rewrite func(request []byte) []byte
 
-	// Swallow never answers: the client waits until its deadline.
+	// Swallow drops the response: the client waits until its deadline.
 	Swallow bool
 	// Fail ends the call with this error, a gRPC status.
 	Fail error
-	// Answer is given in place of the server's answers.
+	// Answer replaces the server's responses.
 	Answer []byte
-	// Delay comes before whatever is answered.
+	// Delay postpones the response.
 	Delay time.Duration
 
 	added *rawgrpc.Rule
@@ -130,7 +130,7 @@ func (r *Relay) Address() string { return r.relay.Address() }
 // Close ends every call and stops listening. The end of the test does so as well.
 func (r *Relay) Close() error { return r.relay.Close() }
 
-// Add applies a rule from now on, to calls that have no answer yet.
+// Add applies a rule from now on, to calls that have no response yet.
 func (r *Relay) Add(rule *RelayRule) {
 	added := &rawgrpc.Rule{
 		Method: rule.Method, Skip: rule.Skip, Times: rule.Times, Unmade: rule.Unmade, Rewrite: rule.Rewrite,

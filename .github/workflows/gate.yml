@@ -29,7 +29,7 @@ on:
         type: string
         default: container
       broker:
-        description: "the version that you run of a broker, as kafka=4.4.0; several have blanks between"
+        description: "your broker's version, as kafka=4.4.0; several have blanks between"
         type: string
       ignore:
         description: modules whose changes need no verdict, separated by commas, as in GOPRIVATE

@@ -23,7 +23,7 @@ func newBisect() *cobra.Command {
 	var b bisect
 	c := &cobra.Command{
 		Use:   "bisect --case CASE --client MODULE --good V --bad V [flags] [-- go test flags]",
-		Short: "find the first release of a client that breaks or heals a case, by running it",
+		Short: "find the first release of a client that breaks or fixes a case",
 		Args:  noArguments,
 		RunE:  b.run,
 	}
@@ -31,8 +31,8 @@ func newBisect() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&b.module, "client", "", "the client's module")
 	f.StringVar(&b.good, "good", "", "a version with which the case recovers")
-	f.StringVar(&b.bad, "bad", "", "a version with which it does not")
-	f.StringSliceVar(&b.versions, "versions", nil, "the releases to look among; the go command's list by default")
+	f.StringVar(&b.bad, "bad", "", "a version with which the case fails")
+	f.StringSliceVar(&b.versions, "versions", nil, "the releases to search; the go command's list by default")
 	return c
 }
 

@@ -53,7 +53,7 @@ func (o *options) matching(ctx context.Context, s *suite.Suite) (gate.Catalogue,
 	all, err := s.List(ctx)
 	switch none := errors.Is(err, suite.ErrNoCase); {
 	case none && o.own:
-		return nil, fmt.Errorf("%w; if the tests have a module of their own, run the command in its directory", err)
+		return nil, fmt.Errorf("%w; if the tests are in a separate module, run the command in its directory", err)
 	case none && of != "":
 		return nil, noMatch{fmt.Errorf("--case and --packages select no case%s; %s names the cases", of, o.listing())}
 	case err != nil:

@@ -37,7 +37,7 @@ func newCompare() *cobra.Command {
 		Short: "test the clients that differ between two go.mod files, and allow or block",
 		Long: "compare takes the versions of the clients under test that two go.mod files, or the go.mod of two git\n" +
 			"revisions, are built with, in their workspace if they are in one. It runs the cases of those that differ\n" +
-			"under both, and says for each what changed.\n" +
+			"on both sides, and reports what changed.\n" +
 			"Forks, commits and directories are compared like releases; with --own, so is your own code.\n" +
 			"It also runs the sweep of each changed client. Cases and trials whose results differ are repeated on\n" +
 			"both sides, and a regression is printed as soon as it is confirmed.\n" +
@@ -48,8 +48,8 @@ func newCompare() *cobra.Command {
 	p.add(c)
 	p.addFiles(c)
 	f := c.Flags()
-	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; of a branch, the commit at which the change left it")
-	f.StringArrayVar(&p.brokers, "broker", nil, "the version that you run of a broker: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
+	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; for a branch, its merge base")
+	f.StringArrayVar(&p.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
 	f.IntVar(&p.parallel, "parallel", 0, "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
 	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head; fixes and slowdowns are not reported")

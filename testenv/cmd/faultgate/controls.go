@@ -21,7 +21,7 @@ func newControls() *cobra.Command {
 	var record string
 	c := &cobra.Command{
 		Use:   "controls [flags] [-- go test flags]",
-		Short: "run every combination that a case lists as known-bad or known-good, and report which do not behave so",
+		Short: "verify that each case fails with its known-bad versions and passes with its known-good ones",
 		Args:  noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			// Check now whether the record can be read and written, not after an hour of runs.
@@ -70,7 +70,7 @@ func newControls() *cobra.Command {
 	}
 	o.add(c)
 	o.addFiles(c)
-	c.Flags().StringVar(&record, "record", "", "note in this file what was seen red, and keep what else is in it: "+
+	c.Flags().StringVar(&record, "record", "", "add the observed failures to this track record; "+
 		"testenv/testdata/trackrecord.json is the repository's")
 	return c
 }

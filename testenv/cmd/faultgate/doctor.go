@@ -14,8 +14,8 @@ func newDoctor() *cobra.Command {
 	var o options
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "say whether a run could work on this machine, and what is missing",
-		Long: "doctor looks at engine, Java, Maven, memory, cache, ports, images, sessions and settings, and writes and\n" +
+		Short: "check that this machine can run the cases",
+		Long: "doctor checks the container engine, Java, Maven, memory, cache, ports, images, sessions and settings, and writes and\n" +
 			"executes a file in the directories that a run works in. It leaves nothing behind. It exits with 0 if a run\n" +
 			"could work and 3 if not.",
 		Args: arguments(0, 0, "no arguments"),

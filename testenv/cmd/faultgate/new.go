@@ -75,7 +75,7 @@ func newNew() *cobra.Command {
 	f.StringVar(&trial, "trial", "", "the name of a trial, as sweep prints it")
 	f.StringVar(&k.Package, "package", "", "the scenario package; with --client or --trial the directory of any package, by default this one")
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
-	f.StringVar(&k.Issue, "issue", "", "the address of the public report, if there is one")
+	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")
 	return c
 }

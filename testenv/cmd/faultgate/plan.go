@@ -27,15 +27,15 @@ func newPlan() *cobra.Command {
 		Use:   "plan --shards N [flags] [-- go test flags]",
 		Short: "split a run into shards for the matrix of a CI job",
 		Long: "plan splits what run would run with the same flags into shards of about the same length, and prints a\n" +
-			"matrix: each \"args\" is what faultgate run is to be given in a shell, and behind them the same go test flags.\n" +
-			"Tests that are no case are in no shard.",
+			"matrix: each \"args\" has the shell-quoted arguments of faultgate run; append the same go test flags.\n" +
+			"Tests that are not cases are left out.",
 		Args: noArguments,
 		RunE: p.split,
 	}
 	p.addCases(c)
 	p.addVersions(c)
 	f := c.Flags()
-	f.IntVar(&p.shards, "shards", 0, "how many")
+	f.IntVar(&p.shards, "shards", 0, "the number of shards")
 	f.StringVar(&p.from, "from", "", "balance by how long the cases took in this report, or in those below this directory")
 	return c
 }

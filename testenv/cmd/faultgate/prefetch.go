@@ -26,16 +26,16 @@ func newPrefetch() *cobra.Command {
 	var p fetch
 	c := &cobra.Command{
 		Use:   "prefetch [flags] [-- go test flags]",
-		Short: "download now what runs would download, for runs without a network",
+		Short: "download modules and brokers for offline runs",
 		Long: "prefetch gets the Go modules, builds the tests, and gets the jars, or makes the images, of the broker versions\n" +
 			"of the settings and of those that the cases list. With --broker it is those versions only. It exits with 3 if\n" +
-			"something could not be had.",
+			"a download or a build fails.",
 		Args: noArguments,
 		RunE: p.run,
 	}
 	p.addOwn(c)
 	f := c.Flags()
-	f.StringSliceVar(&p.packages, "packages", []string{"./..."}, "the packages whose tests are built and whose cases are looked at")
+	f.StringSliceVar(&p.packages, "packages", []string{"./..."}, "the packages to build and to read cases from")
 	f.StringArrayVar(&p.clients, "client", nil, "also with this client: MODULE=VERSION[,VERSION...], once for each module")
 	f.StringArrayVar(&p.brokers, "broker", nil, "these brokers only: pulsar, kafka or rocketmq=VERSION[,VERSION...]; an image can stand for a version")
 	f.BoolVar(&p.all, "all", false, "also the client versions that the cases list: all that controls runs with")

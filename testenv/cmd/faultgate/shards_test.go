@@ -158,7 +158,7 @@ func TestMergeExitsAsTheWholeAndWritesWhatRunDoes(t *testing.T) {
 	_, words := says(t, exitUsage, "merge", "1.json", "1.json")
 	assert.Contains(t, words, "both have the cell a/one")
 	_, words = says(t, exitUsage, "merge", "1.json", "all.md")
-	assert.Contains(t, words, "all.md is no report of faultgate run -json")
+	assert.Contains(t, words, "all.md is not a report of faultgate run -json")
 }
 
 // onlyLists wants no word beside the progress of a listing.

@@ -18,6 +18,7 @@ var paraphrases = map[string]string{
 	"fix":                          `mend(s|ed)?`,
 	"flaky, or sometimes":          `at times`,
 	"authentication":               `logins?`,
+	"permanently":                  `for good`,
 	"quorum":                       `majority of controllers`,
 	"is active":                    `(lies?|lay) on (a|the) broker`,
 	"dedicated broker":             `brokers? of (its|their) own`,

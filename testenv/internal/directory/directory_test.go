@@ -49,7 +49,7 @@ func TestRelativeDirectoryForTemporaryFilesIsRefused(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("temp", 0o700))
 	t.Setenv("TMPDIR", "temp")
-	require.ErrorContains(t, Temp().CheckWrite(), "temp, is relative, and go test runs each package in a directory of its own: set TMPDIR to an absolute path")
+	require.ErrorContains(t, Temp().CheckWrite(), "temp, is relative, and go test runs each package in the package's directory: set TMPDIR to an absolute path")
 }
 
 func TestFullDiskAndQuotaAreFull(t *testing.T) {

@@ -18,7 +18,7 @@ const piece = 1 << 20
 func (d Directory) CheckWrite() error {
 	if !d.Created && !filepath.IsAbs(d.Path) {
 		return &Problem{
-			Finding: fmt.Sprintf("%s, %s, is relative, and go test runs each package in a directory of its own", d.What, d.Path),
+			Finding: fmt.Sprintf("%s, %s, is relative, and go test runs each package in the package's directory", d.What, d.Path),
 			Remedy:  "set " + d.Setting + " to an absolute path",
 		}
 	}

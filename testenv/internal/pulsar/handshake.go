@@ -15,7 +15,7 @@ import (
 )
 
 // ErrLogin is the reason of a handshake that the broker has refused.
-var ErrLogin = errors.New("the broker refuses the login")
+var ErrLogin = errors.New("the broker rejects the credentials")
 
 // Handshake connects as the harness does, with TLS and a token where the broker asks for them.
 func (s *Security) Handshake(conn net.Conn) error { return s.Login(s.OwnToken())(conn) }

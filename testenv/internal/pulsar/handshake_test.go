@@ -13,7 +13,7 @@ func TestHandshakeNeedsCONNECTED(t *testing.T) {
 		want     string
 	}{
 		"connected":    {[]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, 3}, ""},
-		"refused":      {[]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, 14}, "refuses the login"},
+		"refused":      {[]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, 14}, "rejects the credentials"},
 		"another type": {[]byte{0, 0, 0, 6, 0, 0, 0, 2, 0x08, 9}, "not CONNECTED"},
 		"no response":  {nil, "await the response to CONNECT"},
 	} {

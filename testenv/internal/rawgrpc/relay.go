@@ -251,7 +251,7 @@ func (r *Rule) apply(client grpc.ServerStream, call *Call, proceed func() error)
 	case r.Answer != nil:
 		return client.SendMsg(&r.Answer)
 	case r.Unmade:
-		return status.Error(codes.Internal, "the relay has nothing to answer")
+		return status.Error(codes.Internal, "the relay has no response to send")
 	}
 	return call.answer(client)
 }

@@ -21,7 +21,7 @@ import (
 type Login struct{ AccessKey, SecretKey string }
 
 // ErrLogin is the reason of a request that was refused because of its login.
-var ErrLogin = errors.New("the login is refused")
+var ErrLogin = errors.New("the credentials are rejected")
 
 // Codes of a refused login.
 const (

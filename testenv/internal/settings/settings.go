@@ -67,13 +67,13 @@ type Setting struct {
 // Table lists every setting in the order of the documentation.
 var Table = []Setting{
 	{"BROKERFAULT_BACKEND", "auto", "auto, container or process",
-		"where brokers run; auto takes containers if an engine responds immediately, else processes if Java 17 and Maven are there",
+		"where brokers run; auto uses containers if an engine responds immediately, else processes if Java 17 and Maven are installed",
 		oneOf(func(s *Settings) *string { return &s.Runtime }, "auto", "container", "process")},
-	{"BROKERFAULT_PULSAR", "3.0.2", "a version, or an image with its tag", "the Pulsar of tests that name none: a release, or the one in an image of yours",
+	{"BROKERFAULT_PULSAR", "3.0.2", "a version, or an image with its tag", "the Pulsar release or image for tests that specify none",
 		release(func(s *Settings) *string { return &s.Pulsar })},
-	{"BROKERFAULT_KAFKA", "3.9.2", "a version, or an image with its tag", "the Kafka of tests that name none: a release, or the one in an image of yours",
+	{"BROKERFAULT_KAFKA", "3.9.2", "a version, or an image with its tag", "the Kafka release or image for tests that specify none",
 		release(func(s *Settings) *string { return &s.Kafka })},
-	{"BROKERFAULT_ROCKETMQ", "5.5.1", "a version, or an image with its tag", "the same for RocketMQ. Name server, proxy and broker have this version, but 5.5.1 runs with name server and proxy 5.5.0; 5.4.0-broker-5.5.1 sets the version of the broker apart",
+	{"BROKERFAULT_ROCKETMQ", "5.5.1", "a version, or an image with its tag", "the same for RocketMQ. Name server, proxy and broker have this version, but 5.5.1 runs with name server and proxy 5.5.0; 5.4.0-broker-5.5.1 sets the broker's version separately",
 		release(func(s *Settings) *string { return &s.RocketMQ })},
 	{"BROKERFAULT_PROFILE", "fast", "fast or full", "full runs with the timings of the original experiments",
 		oneOf(func(s *Settings) *string { return &s.Profile }, "fast", "full")},
@@ -104,7 +104,7 @@ func Parse(environment []string) (Settings, error) {
 		}
 		i := slices.IndexFunc(Table, func(t Setting) bool { return t.Name == name })
 		if i < 0 {
-			wrong = append(wrong, fmt.Errorf("%s is no setting; there are %s", name, strings.Join(names(), ", ")))
+			wrong = append(wrong, fmt.Errorf("%s is not a setting; there are %s", name, strings.Join(names(), ", ")))
 			continue
 		}
 		if value == "" {

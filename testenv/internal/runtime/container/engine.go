@@ -30,7 +30,7 @@ const (
 )
 
 // ErrNoEngine is returned if no container engine of this machine answers.
-var ErrNoEngine = errors.New("no container engine answers")
+var ErrNoEngine = errors.New("no container engine responds")
 
 const remedy = "start Docker, set DOCKER_HOST to the socket of an engine on this machine, or run brokers as processes (BROKERFAULT_BACKEND=process)"
 
@@ -172,7 +172,7 @@ func discover(ctx context.Context) (client.APIClient, error) {
 		}
 		return f.provider.Client(), nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%w: not at once: %w: %s", ErrNoEngine, context.Cause(ctx), remedy)
+		return nil, fmt.Errorf("%w: timed out: %w: %s", ErrNoEngine, context.Cause(ctx), remedy)
 	}
 }
 

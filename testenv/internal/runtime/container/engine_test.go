@@ -51,9 +51,9 @@ func stuck(t *testing.T) string {
 // testcontainers-go looks for the engine once a process, so each case runs in its own process.
 func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
 	for name, c := range map[string]struct{ host, want string }{
-		"stuck":   {stuck(t), "no container engine answers: not at once: context deadline exceeded"},
-		"absent":  {"unix:///nowhere", "no container engine answers"},
-		"refused": {"tcp://127.0.0.1:0", "no container engine answers"},
+		"stuck":   {stuck(t), "no container engine responds: timed out: context deadline exceeded"},
+		"absent":  {"unix:///nowhere", "no container engine responds"},
+		"refused": {"tcp://127.0.0.1:0", "no container engine responds"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), os.Args[0])

@@ -102,7 +102,7 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 		if incomplete == nil {
 			// Without -e the go command prints the reason.
 			if _, incomplete = m.list(ctx, in, work, nowhere); incomplete == nil {
-				incomplete = errors.New("the go command gave no answer")
+				incomplete = errors.New("the go command printed no result")
 			}
 		}
 	}

@@ -119,9 +119,9 @@ func TestAutoTakesProcessesWhereNoEngineAnswers(t *testing.T) {
 	r, all := newBench(t).examine()
 	require.True(t, r.Fit, "%+v", r)
 	require.Equal(t, "process", r.Runtime)
-	require.Contains(t, all["runtime"].Finding, "auto takes processes")
+	require.Contains(t, all["runtime"].Finding, "auto uses processes")
 	require.Equal(t, Warn, all["engine"].Status)
-	require.Contains(t, all["engine"].Finding, "no container engine answers at DOCKER_HOST=unix:///nowhere.sock")
+	require.Contains(t, all["engine"].Finding, "no container engine responds at DOCKER_HOST=unix:///nowhere.sock")
 	require.Contains(t, all["java"].Finding, "17.0.15, /")
 	require.Contains(t, all["maven"].Finding, "Apache Maven 3.9.9, /")
 	require.Contains(t, all["go"].Finding, "go1.26.0")
@@ -158,7 +158,7 @@ func TestEngineThatHangsIsToldAndNotWaitedFor(t *testing.T) {
 	r, all := b.examine()
 	require.False(t, r.Fit)
 	require.Equal(t, Missing, all["engine"].Status)
-	require.Contains(t, all["engine"].Finding, "not at once")
+	require.Contains(t, all["engine"].Finding, "timed out")
 	require.Contains(t, all["runtime"].Finding, "container, by BROKERFAULT_BACKEND")
 }
 
@@ -228,7 +228,7 @@ func TestBadSettingsAreAllNamed(t *testing.T) {
 	require.False(t, r.Fit)
 	require.Equal(t, Missing, all["settings"].Status)
 	require.Contains(t, all["settings"].Finding, `BROKERFAULT_SCALE="fast": it takes a number`)
-	require.Contains(t, all["settings"].Finding, "BROKERFAULT_KAKFA is no setting")
+	require.Contains(t, all["settings"].Finding, "BROKERFAULT_KAKFA is not a setting")
 
 	b.env = []string{"BROKERFAULT_KAFKA=4.4.0"}
 	_, all = b.examine()

@@ -39,7 +39,7 @@ func Examine(ctx context.Context) *Report {
 
 func (m *machine) judgeSettings(r *Report) {
 	if m.wrong != nil {
-		r.add("settings", Missing, m.wrong.Error(), "unset or mend what is named; docs/settings.md has the table of settings")
+		r.add("settings", Missing, m.wrong.Error(), "unset or correct these variables; docs/settings.md has the table of settings")
 		return
 	}
 	finding := "none set"
@@ -83,9 +83,9 @@ func (m *machine) ofAuto() string {
 	case err != nil:
 		return "auto finds nowhere to run a broker: no engine, and not both of Java 17 and Maven"
 	case chosen == auto.Container:
-		return "auto takes containers, for an engine answers at once"
+		return "auto uses containers: an engine responds"
 	}
-	return "auto takes processes, for no engine answers, and Java and Maven are there"
+	return "auto uses processes: no engine responds, and Java and Maven are installed"
 }
 
 func (m *machine) noProcesses() error {
@@ -128,7 +128,7 @@ func (m *machine) judgeJava(r *Report) {
 func (m *machine) judgeMaven(r *Report) {
 	remedy := "install Maven 3.6 or newer (Debian: maven)"
 	if !errors.Is(m.maven.err, dist.ErrNoMaven) {
-		remedy = "mvn is there and does not run: mend what it says"
+		remedy = "mvn was found but fails: fix the error that it reports"
 	}
 	switch {
 	case m.maven.err == nil:

@@ -76,7 +76,7 @@ func readFile(path string, q *quota) ([]source, error) {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is no report of faultgate run -json: %w", path, err)
+		return nil, fmt.Errorf("%s is not a report of faultgate run -json: %w", path, err)
 	}
 	here, err := filepath.Abs(filepath.Dir(path))
 	if err != nil {
@@ -117,7 +117,7 @@ func reportsOf(f document.File, q *quota) ([]source, error) {
 	}
 	switch {
 	case other != nil && other.Kind != "" && other.Kind != document.Stream && len(reports) > 0:
-		return nil, fmt.Errorf("%s is in it as well, in line %d; put them into files of their own", other.Kind, other.Line)
+		return nil, fmt.Errorf("%s is in it as well, in line %d; put them into separate files", other.Kind, other.Line)
 	case len(reports) > 0:
 		return reports, nil
 	case other == nil:

@@ -74,7 +74,7 @@ func TestWhatIsNoReportIsRefusedWithTheReason(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "run.json")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		_, err := Read(path)
-		require.ErrorContains(t, err, path+" is no report of faultgate run -json: "+want, text)
+		require.ErrorContains(t, err, path+" is not a report of faultgate run -json: "+want, text)
 	}
 	_, err = Read(filepath.Join(t.TempDir(), "none.json"))
 	require.ErrorContains(t, err, "none.json: no such file")

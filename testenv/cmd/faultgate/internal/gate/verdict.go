@@ -151,7 +151,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	number := func(name, value string) *int64 {
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {
-			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute %s is %q, which is no whole number", name, value)})
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute %s is %q, which is not an integer", name, value)})
 			return nil
 		}
 		return &n
@@ -179,7 +179,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	case "":
 		c.without(&cell, t)
 	default:
-		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is no verdict", cell.Verdict)})
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
 	}
 	if t.crash != nil {

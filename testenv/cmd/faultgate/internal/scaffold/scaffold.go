@@ -41,7 +41,7 @@ type Case struct {
 	Package string
 	// Name is the case's name within its package: "unconfirmed-commit".
 	Name string
-	// Issue is the address of the public report; empty where there is none.
+	// Issue is the URL of the public report; empty where there is none.
 	Issue string
 	// Claim is what must hold; empty leaves it to be done.
 	Claim string
