@@ -27,6 +27,8 @@ type driver struct {
 	// consumerSeed is the broker whose address the consumer gets first. With oneSeed, the producer gets only that of broker 1.
 	consumerSeed int
 	oneSeed      bool
+	// backdated gives new records timestamps of the past.
+	backdated atomic.Bool
 	// assignor is the latest one that the group was seen to use.
 	assignor string
 	// send is that of the client's latest producer.
@@ -40,7 +42,7 @@ func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
 
 func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.topic, d.group) }
 
-// Size has bursts that exceed the default queues of most clients, such as franz-go's 10,000 records.
+// Size has bursts that exceed the default queues of most clients. The claim "buffers-full" is for the others.
 func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
 
 // placement returns the replicas of a partition, its leader first.
@@ -65,6 +67,9 @@ func (d *driver) records(values []string) []reference.Record {
 	for i, v := range values {
 		if records[i].Value = d.client.form().Stored(v); d.client.Key != nil {
 			records[i].Key = []byte(d.client.Key(v))
+		}
+		if d.backdated.Load() {
+			records[i].Age = time.Hour
 		}
 	}
 	return records

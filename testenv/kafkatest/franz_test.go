@@ -100,9 +100,9 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 	return append(append(all, extraOptions...), more...)
 }
 
-// produce keeps the defaults: the producer is idempotent, waits for the whole ISR, and retries without a deadline.
+// produce returns a producer that, as by default, is idempotent, waits for the whole ISR, and retries without a deadline.
 func produce(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	c, err := kgo.NewClient(options(at, kgo.AllowAutoTopicCreation())...)
+	c, err := kgo.NewClient(options(at, kgo.AllowAutoTopicCreation(), kgo.MaxBufferedRecords(at.BufferLimit(10_000)))...)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -2,7 +2,6 @@ package kafkatest
 
 import (
 	"context"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,8 +59,8 @@ func (d *driver) sendTo(ctx context.Context, topic string) error {
 
 // bind returns the client under test for the driver's topic and group.
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
-	c, refreshes := d.client, new(atomic.Bool)
-	bound := conformance.Client{Refreshes: refreshes.Load, Promises: conformance.Promises{
+	c, tuning := d.client, &conformance.Tuning{Uses: uses}
+	bound := conformance.Client{Tuning: tuning, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11), AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
 	}}
 	if c.Transact != nil {
@@ -73,7 +72,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	if c.Produce != nil {
 		bound.Produce = func() (conformance.Send, func(), error) {
 			at := d.at("producer", 1)
-			if d.oneSeed {
+			if at.tuning = tuning; d.oneSeed {
 				at.Addresses = at.Addresses[:1]
 			}
 			send, stop, err := c.Produce(at)
@@ -84,11 +83,8 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	if c.Consume != nil && !d.kafka.Before(0, 9) || uses == conformance.HandlerErrors {
 		bound.Consume = func(ctx context.Context, handle func(string) error) error {
 			at := d.at("consumer", d.consumerSeed)
-			switch uses {
-			case conformance.HandlerErrors:
+			if at.tuning = tuning; uses == conformance.HandlerErrors {
 				return c.TryConsume(ctx, at, d.group, d.topic, handle)
-			case conformance.MetadataRefresh:
-				at.refreshes = refreshes
 			}
 			return c.Consume(ctx, at, d.group, d.topic, func(value string) { _ = handle(value) })
 		}
@@ -100,9 +96,9 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 // in the claims that add topics and partitions. The claim "partitions-added" is run only if Consume
 // calls it, because the usual intervals are minutes.
 func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
-	if c.refreshes == nil {
-		return usual
-	}
-	c.refreshes.Store(true)
-	return conformance.RefreshInterval
+	return c.tuning.MetadataRefresh(usual)
 }
+
+// BufferLimit returns how many records a queue of a producer or consumer should hold: usual, or 16 in
+// the claims about full queues. Those are run only if the client calls it.
+func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }

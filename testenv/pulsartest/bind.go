@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
@@ -66,10 +65,8 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
 	}}
 	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
-	if uses == conformance.MetadataRefresh {
-		at.refreshes = new(atomic.Bool)
-		bound.Refreshes = at.refreshes.Load
-	}
+	at.tuning = &conformance.Tuning{Uses: uses}
+	bound.Tuning = at.tuning
 	if c.Produce != nil {
 		bound.Produce = func() (Send, func(), error) { return c.Produce(at, d.topic) }
 	}

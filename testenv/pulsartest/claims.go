@@ -90,7 +90,7 @@ var all = slices.Concat([]claim{{
 	},
 	setup:  setup{deduplicates: true},
 	engine: running(conformance.Either, conformance.Inject((*driver).loseReceipts), wait(2*time.Second), conformance.Heal, resume(patience)),
-}}, sharedClaims(), clusterClaims)
+}}, timerClaims, sharedClaims(), clusterClaims)
 
 // sharedClaims returns the claims that all brokers have.
 func sharedClaims() (shared []claim) {
@@ -99,7 +99,8 @@ func sharedClaims() (shared []claim) {
 		listed.Heavy = false // they mostly wait for back-offs and timers, so they overlap with the others
 		shared = append(shared, claim{Claim: listed, engine: c, setup: setup{
 			partitions: 3, deduplicates: c.Needs == conformance.Producer, late: c.Name == "topic-created-late",
-			several: c.Name == "outage-under-load" || c.Name == "members-change",
+			unbatched: c.Uses == conformance.SmallBuffers,
+			several:   c.Name == "outage-under-load" || c.Name == "members-change",
 		}})
 	}
 	return shared

@@ -99,6 +99,7 @@ func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 	logger := logrus.New()
 	logger.SetOutput(at.Log)
 	options := pulsar.ClientOptions{URL: at.URL, TLSTrustCertsFilePath: at.CAFile, KeepAliveInterval: keepAlive, Logger: log.NewLoggerWithLogrus(logger)}
+	options.OperationTimeout = at.Timeout(30 * time.Second)
 	if at.Token != "" {
 		options.Authentication = pulsar.NewAuthenticationToken(at.Token)
 	}
@@ -110,7 +111,10 @@ func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 }
 
 func produce(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
-	return produceWith(at, pulsar.ProducerOptions{Topic: topic})
+	return produceWith(at, pulsar.ProducerOptions{ // the usual values are the defaults
+		Topic: topic, MaxPendingMessages: at.BufferLimit(1000), SendTimeout: at.Timeout(30 * time.Second),
+		PartitionsAutoDiscoveryInterval: at.MetadataRefresh(time.Minute),
+	})
 }
 
 func produceWith(at pulsartest.Cluster, options pulsar.ProducerOptions) (pulsartest.Send, func(), error) {
@@ -148,6 +152,7 @@ func tryConsume(ctx context.Context, at pulsartest.Cluster, topic, subscription 
 	options := pulsar.ConsumerOptions{
 		Topic: topic, SubscriptionName: subscription, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
 		NackRedeliveryDelay: time.Second, // the default is a minute
+		ReceiverQueueSize:   at.BufferLimit(1000),
 		AutoDiscoveryPeriod: at.MetadataRefresh(time.Minute),
 	}
 	if at.Shared {

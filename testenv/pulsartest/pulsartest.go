@@ -18,7 +18,6 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,18 +113,23 @@ type Cluster struct {
 	// Shared says that this claim may run several consumers at a time. It is set only with Client.Shared.
 	Shared bool
 
-	refreshes *atomic.Bool
+	tuning *conformance.Tuning
 }
 
-// MetadataRefresh returns the interval at which a consumer should look for new partitions: usual, or 5 s in
-// the claims that add topics and partitions. The claim "partitions-added" is run only if Consume calls it.
+// MetadataRefresh returns the interval at which a client should look for new partitions: usual, or 5 s in
+// the claims that add topics and partitions. The claim "partitions-added" is run only if Consume calls it,
+// and "partition-not-ready" only if Produce does.
 func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
-	if c.refreshes == nil {
-		return usual
-	}
-	c.refreshes.Store(true)
-	return conformance.RefreshInterval
+	return c.tuning.MetadataRefresh(usual)
 }
+
+// BufferLimit returns how many records a queue of a producer or consumer should hold: usual, or 16 in
+// the claims about full queues. Those are run only if the client calls it.
+func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }
+
+// Timeout returns the time after which a send or another request should fail: usual, or 5 s in the claims
+// about timeouts. Those are run only if the client calls it.
+func (c Cluster) Timeout(usual time.Duration) time.Duration { return c.tuning.Timeout(usual) }
 
 // Test runs every claim with a client. Claims whose faults hit only the client's connections and topics
 // run concurrently on one broker; the others have a dedicated broker.

@@ -38,8 +38,7 @@ func (d *driver) bind(t testing.TB) conformance.Client {
 	c := d.client
 	bound := conformance.Client{
 		// No client has a setting for it: routes are refreshed every 30 s, and queues assigned every 20 s.
-		Refreshes: func() bool { return true },
-		Patience:  map[string]time.Duration{"metadata/discovers": 75 * time.Second},
+		Patience: map[string]time.Duration{"metadata/discovers": 75 * time.Second},
 		// Both libraries leave goroutines behind at every stop.
 		LeaksOnlyOnRestarts: true,
 		Promises: conformance.Promises{

@@ -118,6 +118,9 @@ var all = append([]claim{{
 func sharedClaims() (shared []claim) {
 	quick := []string{"outage-under-load", "start-during-outage", "repeated-restarts", "handler-fails", "acks-lost-under-load"}
 	for _, c := range engine.For((*driver)(nil)) {
+		if c.Uses == engine.SmallBuffers { // producers have no queue
+			continue
+		}
 		listed, callers := c.Listed(), 2
 		if c.Needs == engine.Producer || c.Name == "outage-under-load" {
 			callers = 8

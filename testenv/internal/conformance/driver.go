@@ -111,8 +111,8 @@ type Client struct {
 	Transact func() (Transactions, error)
 	// Release closes what outlives producers and consumers. It may be nil.
 	Release func()
-	// Refreshes reports whether the client has adopted the claim's short metadata refresh interval.
-	Refreshes func() bool
+	// Tuning is the one that the client is offered. Nil says that its usual settings suit all claims.
+	Tuning *Tuning
 	// Patience raises the time limits of checks, by ID, for a library with fixed timers.
 	Patience map[string]time.Duration
 	// LeaksOnlyOnRestarts confines the goroutine check to the claim "repeated-restarts".

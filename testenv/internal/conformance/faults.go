@@ -140,14 +140,16 @@ func (r *run) writable(ctx context.Context) error {
 }
 
 func (r *run) addPartitions() {
+	r.inject(testenv.Fault{Name: "partitions are added", Apply: r.grow, Bites: r.writable})
+}
+
+func (r *run) grow(ctx context.Context) error {
 	partitions := r.partitions.Load() + 2
-	r.inject(testenv.Fault{Name: "partitions are added", Bites: r.writable, Apply: func(ctx context.Context) error {
-		err := r.driver.(Grower).Grow(ctx, int(partitions))
-		if err == nil {
-			r.partitions.Store(partitions)
-		}
-		return err
-	}})
+	err := r.driver.(Grower).Grow(ctx, int(partitions))
+	if err == nil {
+		r.partitions.Store(partitions)
+	}
+	return err
 }
 
 // joinWithoutTopic starts a member before its topic exists.

@@ -16,6 +16,7 @@ const (
 	acknowledged
 	aborted
 	abandoned // its send failed in a transaction, which was then aborted
+	revoked   // its commit failed, and the client then reported a successful abort
 )
 
 // entry is the history of one record. Its value is its position in the history, counted from 1.

@@ -89,12 +89,6 @@ func (r *run) discover() {
 	}
 }
 
-func (r *run) requireRefresh() {
-	if !r.client.Refreshes() {
-		r.env.Unsupported("the client does not take its refresh interval from Cluster.MetadataRefresh")
-	}
-}
-
 func (r *run) awaitCalls(p *producer) bool {
 	return r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, closed(p.idle, "a call is pending"))
 }

@@ -41,6 +41,8 @@ type caller struct {
 	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
 	burst atomic.Int64
+	// failed counts the calls that returned an error.
+	failed atomic.Int64
 }
 
 // newProducer creates a producer in the background, retrying as a service does, and then runs work.
@@ -147,6 +149,10 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 	if r.transactional {
 		size = max(size, 3) // so that a transaction can be torn
 	}
+	if shared := r.round.Load(); shared != nil && shared.ctx.Err() == nil {
+		ctx = shared.ctx
+		defer shared.cancel()
+	}
 	if r.impatient.Load() && rand.N(2) == 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, rand.N(4*latency))
@@ -162,6 +168,8 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 	err := r.call(ctx, c.id, int(size), send)
 	if err == nil {
 		c.earlier.Store(0)
+	} else {
+		c.failed.Add(1)
 	}
 	if err == nil && owed > 0 {
 		c.owed.Add(-1)

@@ -21,6 +21,8 @@ type pulse struct {
 	longestGap            time.Duration
 	failed                int
 	firstError            error
+	// rejection is the error of a call that failed immediately.
+	rejection error
 }
 
 func (p *pulse) begin() {
@@ -38,6 +40,9 @@ func (p *pulse) record(began time.Time, err error) {
 	case err != nil:
 		if p.failed++; p.firstError == nil {
 			p.firstError = err
+		}
+		if time.Since(began) < atOnce {
+			p.rejection = err
 		}
 	default:
 		p.longestGap = max(p.longestGap, min(time.Since(began), time.Since(p.latestAck)))

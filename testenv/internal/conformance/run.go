@@ -40,7 +40,10 @@ type run struct {
 	callers int
 	// transactional says that the producer is Client.Transact.
 	transactional bool
-	pulse         pulse
+	// commitsOnly spares all transactions the deliberate abort, and commitFailed says that one commit returned an error.
+	commitsOnly  bool
+	commitFailed atomic.Bool
+	pulse        pulse
 
 	partitions atomic.Int64 // zero until the topic exists
 	// burstSize is how many records the client sends and handles in a few seconds.
@@ -60,6 +63,7 @@ type run struct {
 	awaitsCommits atomic.Bool
 	calls         atomic.Int64
 	trap          atomic.Pointer[trap]
+	round         atomic.Pointer[round]
 
 	producer    *producer
 	members     []*member // the oldest first
@@ -155,7 +159,7 @@ func (r *run) await(c check, claim string, patience time.Duration, g goal) bool 
 			least, since = left, time.Now()
 		case time.Since(since) > patience:
 			// The deadline error makes it a stall, unless the goal has set another symptom.
-			return testenv.Permanent(fmt.Errorf("%w: %w", noProgress(patience), err))
+			return testenv.Permanent(fmt.Errorf("%w (%w)", err, noProgress(patience)))
 		}
 		sleep(ctx, pollInterval)
 		return err

@@ -22,6 +22,8 @@ var (
 	Rush = (*run).rush
 	// HangHandler makes the handler hang on one record.
 	HangHandler = (*run).hangHandler
+	// Backlog has the reference client append records to every partition.
+	Backlog = (*run).backlog
 	// Heal ends all active faults.
 	Heal = (*run).heal
 	// Resume checks that all callers and partitions make progress.
@@ -46,6 +48,27 @@ func With[D Driver](step func(D, *Run)) Step {
 // Inject returns the step that injects a fault of the suite.
 func Inject[D Driver](fault func(D) testenv.Fault) Step {
 	return func(r *Run) { r.inject(fault(r.driver.(D))) }
+}
+
+// RestartUnder returns the step that closes the clients, and starts their successors under a fault.
+func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
+	return func(r *Run) {
+		r.Do((*run).stopProducer, (*run).leaveAll)
+		r.inject(fault(r.driver.(D)).Then(func(context.Context) error {
+			r.Do((*run).startProducer, (*run).join)
+			return nil
+		}))
+	}
+}
+
+// WithoutProducer returns the step that closes the producer, runs a step and starts a new producer.
+func WithoutProducer(step Step) Step {
+	return repeat(1, (*run).stopProducer, step, (*run).startProducer)
+}
+
+// AddPartitionsUnder returns the step that adds partitions while a fault is active.
+func AddPartitionsUnder[D Driver](fault func(D) testenv.Fault) Step {
+	return func(r *Run) { r.inject(fault(r.driver.(D)).Then(r.grow)) }
 }
 
 // Idle stops the callers, except for the calls that checks wait for.

@@ -50,10 +50,9 @@ const (
 	ReadCommitted
 	MetadataRefresh
 	LeaderMoves
+	SmallBuffers
+	Timeouts
 )
-
-// RefreshInterval is the metadata refresh interval for claims that use [MetadataRefresh].
-const RefreshInterval = 5 * time.Second
 
 var table = []Claim{{
 	Name:  "long-outage",
@@ -83,6 +82,21 @@ var table = []Claim{{
 	Text: "clients resume when every partition loses its leader twice during a burst",
 	Uses: LeaderMoves, on: is[Mover],
 	Steps: []step{start(1), repeat(2, (*run).rush, (*run).burst, (*run).moveLeaders, last(time.Second), (*run).heal, (*run).resume)},
+}, {
+	Name: "buffers-full",
+	Text: "clients with queues of 16 records resume after outages, and after calls are cancelled that wait for room",
+	Uses: SmallBuffers,
+	Steps: []step{StartLight(1), RequireTuning, (*run).overflow, (*run).jostle, repeat(2,
+		(*run).shortenDeadlines, (*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume,
+	)},
+}, {
+	Name:  "window-redelivered",
+	Text:  "a consumer with a queue of 16 records resumes when it has handled all of them during an outage, and gets them again",
+	Needs: Consumer, Uses: SmallBuffers,
+	Steps: []step{
+		StartLight(1), RequireTuning, (*run).overflow, HangAllHandlers, (*run).backlog, last(time.Second),
+		(*run).cut, (*run).releaseHandler, last(time.Second),
+	},
 }, {
 	Name:  "start-during-outage",
 	Text:  "clients that start during an outage either return an error or work once it ends",
@@ -150,7 +164,7 @@ var table = []Claim{{
 	Name:  "partitions-added",
 	Text:  "a running consumer reads partitions that are added to its topic, from their first record",
 	Needs: Consumer, Uses: MetadataRefresh, on: is[Grower],
-	Steps: []step{StartLight(1), (*run).requireRefresh, (*run).addPartitions, (*run).discover},
+	Steps: []step{StartLight(1), RequireTuning, (*run).addPartitions, (*run).discover},
 }, {
 	Name:  "topic-created-late",
 	Text:  "a consumer that starts before its topic exists either returns an error or reads the topic once it is created",

@@ -27,7 +27,10 @@ const (
 	abortLimit       = 10 * time.Second
 )
 
-var errAborted = errors.New("the transaction was aborted on purpose")
+var (
+	errAborted = errors.New("the transaction was aborted on purpose")
+	errCommit  = errors.New("commit a transaction")
+)
 
 var transactionRules = []rule{
 	{"topic/no-aborted", "no record of an aborted transaction is visible", testenv.Phantom, (*validator).visibleThoughAborted},
@@ -46,6 +49,28 @@ func (r *run) useTransactions() {
 	r.client.Produce = func() (Send, func(), error) {
 		p := &transactor{run: r}
 		return p.send, p.close, p.open()
+	}
+}
+
+// LeaveCommitUnconfirmed returns the steps of a claim in which a fault drops the response to a commit, and an
+// outage lasts until the client gives that commit up. The abort that follows must not claim to have undone it.
+func LeaveCommitUnconfirmed[D Driver](dropResponse func(D) testenv.Fault) Step {
+	return func(r *Run) {
+		r.commitsOnly = true
+		r.Do(StartLight(1), Inject(dropResponse), (*run).cut)
+		r.allow(r.scaled(transactionLimit), func(context.Context) (int, error) {
+			if !r.commitFailed.Load() {
+				return 1, errors.New("the commit is pending")
+			}
+			return 0, nil
+		})
+		r.Do(Heal, Resume)
+		if v := r.readTopic(); v != nil {
+			r.expect("topic/abort-holds").Check("no transaction is visible whose abort was reported as successful", func(context.Context) error {
+				visible := v.list(func(v *validator) []string { return v.where(func(p placed) bool { return p.outcome == revoked }) })
+				return testenv.WithSymptom(testenv.Phantom, offence("the commit failed and the abort succeeded, but these records are committed", visible))
+			})
+		}
 	}
 }
 
@@ -85,13 +110,15 @@ func (p *transactor) send(ctx context.Context, values ...string) error {
 		return fmt.Errorf("begin a transaction: %w", err)
 	}
 	p.begun++
-	commit := p.begun%abortEvery != 2
+	commit := p.run.commitsOnly || p.begun%abortEvery != 2
 	err := p.attempt(ctx, commit, values)
 	if err != nil {
 		ctx, cancel := context.WithTimeout(ctx, p.run.scaled(abortLimit))
 		defer cancel()
 		if p.current.End(ctx, false) != nil {
 			p.close()
+		} else if errors.Is(err, errCommit) {
+			p.run.history.resolve(values, revoked)
 		}
 	} else if !commit {
 		return errAborted
@@ -110,8 +137,11 @@ func (p *transactor) attempt(ctx context.Context, commit bool, values []string) 
 	if !commit {
 		p.run.history.resolve(values, aborted)
 	}
-	if err := p.current.End(ctx, commit); err != nil {
-		return fmt.Errorf("end a transaction (commit: %v): %w", commit, err)
+	if err := p.current.End(ctx, commit); err != nil && commit {
+		p.run.commitFailed.Store(true)
+		return fmt.Errorf("%w: %w", errCommit, err)
+	} else if err != nil {
+		return fmt.Errorf("abort a transaction: %w", err)
 	}
 	return nil
 }
@@ -133,7 +163,7 @@ func (v *validator) torn() (found []string) {
 		visible[p.call] = p.caller != reference
 	}
 	for i, e := range v.entries {
-		if value := strconv.Itoa(i + 1); e.outcome == unknown && visible[e.call] && v.copies[value] == 0 {
+		if value := strconv.Itoa(i + 1); (e.outcome == unknown || e.outcome == revoked) && visible[e.call] && v.copies[value] == 0 {
 			found = append(found, value)
 		}
 	}

@@ -31,17 +31,10 @@ func TruncateLog[D Driver](limit time.Duration, fault func(d D, write testenv.Pr
 		if r.Do(ProducerResumes(limit), ConsumerResumes(limit)); v == nil || len(r.members) == 0 {
 			return
 		}
-		skipped := func(v *validator) []string { return v.where(func(p placed) bool { return p.handled == 0 }) }
 		r.await(r.expect("consumer/detects-truncation", "consumer/resumes"), "the records that replace the truncated ones are handled", 5*time.Second, func(context.Context) (int, error) {
-			left := v.list(skipped)
+			left := v.list((*validator).unhandledRecords)
 			return len(left), testenv.WithSymptom(testenv.Loss, offence("skipped records", left))
 		})
-		// The other checks must neither report them again, nor judge by commits of truncated offsets.
-		for _, records := range v.log {
-			for _, record := range records {
-				r.history.finish(record.Value)
-			}
-		}
-		r.history.forgetCommits()
+		r.excuse(v)
 	}
 }

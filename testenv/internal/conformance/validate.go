@@ -121,22 +121,36 @@ func (v *validator) duplicated() []string {
 
 // storedLate ignores duplicates and failed calls: an abandoned attempt may arrive at any time.
 func (v *validator) storedLate() []string {
+	return v.inversions("stored after", func(p placed) (caller, rank int) {
+		if p.caller == reference || p.outcome != acknowledged {
+			return 0, 0
+		}
+		if rank = p.call; !v.Repeats {
+			rank, _ = strconv.Atoi(p.Value)
+		}
+		return p.caller, rank
+	})
+}
+
+// inversions returns the records that rank lower than an earlier one of the same partition, key and caller,
+// and names that one. It skips duplicates, and records of rank zero.
+func (v *validator) inversions(relation string, rankOf func(placed) (caller, rank int)) (found []string) {
 	type lane struct {
 		partition, caller int
 		key               string
 	}
-	latest := map[lane]int{}
-	return v.where(func(p placed) bool {
-		if p.caller == reference || p.outcome != acknowledged || v.copies[p.Value] > 1 {
-			return false
+	highest, holder := map[lane]int{}, map[lane]string{}
+	for p := range v.stored() {
+		caller, rank := rankOf(p)
+		switch l := (lane{p.partition, caller, v.key(p.Value)}); {
+		case rank == 0 || v.copies[p.Value] > 1:
+		case rank < highest[l]:
+			found = append(found, fmt.Sprintf("%v [%s %s]", p, relation, holder[l]))
+		default:
+			highest[l], holder[l] = rank, p.Value
 		}
-		l, rank := lane{p.partition, p.caller, v.key(p.Value)}, p.call
-		if !v.Repeats {
-			rank, _ = strconv.Atoi(p.Value)
-		}
-		latest[l] = max(latest[l], rank)
-		return rank < latest[l]
-	})
+	}
+	return found
 }
 
 func (v *validator) key(value string) string {
@@ -179,18 +193,11 @@ func (v *validator) committedEarly() (found []string) {
 
 // deliveredLate compares first deliveries only, since a group may go back to its committed offset.
 func (v *validator) deliveredLate() []string {
-	type lane struct {
-		partition int
-		key       string
-	}
-	latest := map[lane]int{}
-	return v.where(func(p placed) bool {
-		if v.AnyOrder || len(p.deliveries) == 0 || v.copies[p.Value] > 1 {
-			return false
+	return v.inversions("delivered before", func(p placed) (caller, rank int) {
+		if v.AnyOrder || len(p.deliveries) == 0 {
+			return 0, 0
 		}
-		l, at := lane{p.partition, v.key(p.Value)}, p.deliveries[0].at
-		latest[l] = max(latest[l], at)
-		return at < latest[l]
+		return 0, p.deliveries[0].at
 	})
 }
 
@@ -217,6 +224,10 @@ func (v *validator) replayed() []string {
 // outstanding leaves out committed records, which will not come any more: committedEarly reports those.
 func (v *validator) outstanding() []string {
 	return v.where(func(p placed) bool { return p.handled == 0 && v.committedAt(p) == 0 })
+}
+
+func (v *validator) unhandledRecords() []string {
+	return v.where(func(p placed) bool { return p.handled == 0 })
 }
 
 func (v *validator) uncommitted() []string {

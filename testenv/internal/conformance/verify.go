@@ -72,19 +72,29 @@ func (r *run) apply(v *validator, rules []rule) {
 	}
 }
 
+// none returns the goal that a list of records is empty.
+func (v *validator) none(what string, records func(*validator) []string) goal {
+	return func(context.Context) (int, error) {
+		left := v.list(records)
+		return len(left), offence(what, left)
+	}
+}
+
+// excuse keeps later checks from reporting the stored records again, and from judging by the commits so far.
+func (r *run) excuse(v *validator) {
+	for _, record := range slices.Concat(v.log...) {
+		r.history.finish(record.Value)
+	}
+	r.history.forgetCommits()
+}
+
 // awaitConsumer waits until the stored records are handled and committed, and reports whether they are.
 func (r *run) awaitConsumer(v *validator) bool {
 	r.awaitsCommits.Store(true)
 	defer r.awaitsCommits.Store(false)
-	none := func(what string, records func(*validator) []string) goal {
-		return func(context.Context) (int, error) {
-			left := v.list(records)
-			return len(left), offence(what, left)
-		}
-	}
-	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, none("not handled", (*validator).outstanding))
+	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, v.none("not handled", (*validator).outstanding))
 	if offsets, err := r.committed(r.env.Context()); (offsets != nil || err != nil) && settled {
-		settled = r.await(r.require("consumer/commits-all"), "every handled record is committed", consumerPatience, r.withTrickle(none("not committed", (*validator).uncommitted)))
+		settled = r.await(r.require("consumer/commits-all"), "every handled record is committed", consumerPatience, r.withTrickle(v.none("not committed", (*validator).uncommitted)))
 	}
 	return settled
 }

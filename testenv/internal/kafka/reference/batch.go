@@ -13,6 +13,8 @@ import (
 type Record struct {
 	Offset     int64
 	Key, Value []byte
+	// Age is how far Append dates a batch back that begins with this record.
+	Age time.Duration
 }
 
 // batch is a record batch (KIP-98), or one entry of an older message set.
@@ -41,7 +43,7 @@ func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
 		body := (&kmsg.Record{OffsetDelta: int32(i), Key: r.Key, Value: r.Value}).AppendTo(nil)[1:] // without its length
 		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
 	}
-	now := time.Now().UnixMilli()
+	now := time.Now().Add(-first(records).Age).UnixMilli()
 	b.Magic, b.PartitionLeaderEpoch, b.FirstTimestamp, b.MaxTimestamp = 2, -1, now, now
 	b.NumRecords, b.LastOffsetDelta = int32(len(records)), int32(len(records)-1)
 	return seal(b.AppendTo(nil), magicAt+1, crc32.Castagnoli)
@@ -98,7 +100,7 @@ func decodeBatch(data []byte) (batch, error) {
 		}
 		var r kmsg.Record
 		err, data = r.ReadFrom(data[:n+int(size)]), data[n+int(size):]
-		b.records = append(b.records, Record{raw.FirstOffset + int64(r.OffsetDelta), r.Key, r.Value})
+		b.records = append(b.records, Record{Offset: raw.FirstOffset + int64(r.OffsetDelta), Key: r.Key, Value: r.Value})
 	}
 	return b, err
 }
@@ -116,7 +118,7 @@ func decodeMessage(data []byte, magic byte, nested bool) (b batch, err error) {
 	codec := int(m.Attributes & codecMask)
 	switch {
 	case err != nil || codec == uncompressed:
-		b.records = []Record{{m.Offset, m.Key, m.Value}}
+		b.records = []Record{{Offset: m.Offset, Key: m.Key, Value: m.Value}}
 		return b, err
 	case nested:
 		return b, errMalformed

@@ -43,6 +43,9 @@ func (l *log) add(b batch) {
 // fetch, it reads past a transaction that the client under test has left open.
 func (c *Client) Read(ctx context.Context, topic string, partition int, markerWait time.Duration) ([]Record, error) {
 	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
+	if start, ok := c.starts.Load(target{leader, topic, partition}); ok {
+		l.next = start.(int64)
+	}
 	isOpen := func() bool {
 		for _, records := range l.open {
 			if first(records).Offset < end {

@@ -32,6 +32,8 @@ type Plan struct {
 	Quick bool
 	// FailFast stops at the first confirmed regression.
 	FailFast bool
+	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.
+	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
 }
@@ -65,22 +67,27 @@ func (p *Plan) stages() [][]job {
 		switch {
 		case e.IsSweep():
 			sweeps = append(sweeps, e)
-		case p.Base.Cache == nil && listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set):
+		case slices.Contains(p.Suspects, e.ClaimID), p.Suspects == nil && p.Base.Cache == nil && listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set):
 			suspects = append(suspects, e)
 		default:
 			others = append(others, e)
 		}
 	}
-	sides := func(cases gate.Catalogue, headOnly bool) []job {
-		if headOnly {
-			return []job{{side: &p.Head, cases: cases}}
+	sides := func(j job, headOnly bool) []job {
+		head, base := j, j
+		if head.side, base.side = &p.Head, &p.Base; headOnly {
+			return []job{head}
 		}
-		return []job{{side: &p.Head, cases: cases}, {side: &p.Base, cases: cases}}
+		return []job{head, base}
 	}
-	return [][]job{
-		sides(suspects, p.Quick && p.Parallel == 1), // They are expected to fail, so the base need not wait.
-		slices.Concat([]job{{side: &p.Head, cases: sweeps}}, sides(others, p.Quick), []job{{side: &p.Head, cases: p.Added, added: true}}),
+	// The suspects are expected to fail, so the base need not wait.
+	first := sides(job{cases: suspects, small: true}, p.Quick && p.Parallel == 1)
+	rest := slices.Concat(
+		sides(job{cases: sweeps, small: true}, true), sides(job{cases: others}, p.Quick), sides(job{cases: p.Added, added: true}, true))
+	if p.FailFast {
+		return [][]job{first, rest}
 	}
+	return [][]job{slices.Concat(first, rest)}
 }
 
 // listedAsBad reports whether a case is known to fail with one of the set's clients.

@@ -23,6 +23,8 @@ type job struct {
 	// added means that the base lacks the cases, followUp that a result called for the job, and once that it
 	// ignores -count.
 	added, followUp, once bool
+	// small means that it needs few brokers, so it starts without waiting for room.
+	small bool
 	// report has the results so far.
 	report *gate.Report
 }
@@ -175,16 +177,20 @@ func (r *runner) trialRepeats(result *gate.Comparison) []job {
 
 // runAll starts the jobs in order, and reports whether any has results.
 func (r *runner) runAll(ctx context.Context, jobs []job, parallel int) bool {
-	var g errgroup.Group
-	g.SetLimit(parallel)
+	var limited, small errgroup.Group
+	limited.SetLimit(parallel)
 	results := make([]bool, len(jobs))
 	for i, j := range jobs {
+		g := &limited
+		if j.small {
+			g = &small
+		}
 		g.Go(func() error {
 			results[i] = r.run(ctx, j)
 			return nil
 		})
 	}
-	_ = g.Wait()
+	_, _ = limited.Wait(), small.Wait()
 	return slices.Contains(results, true)
 }
 

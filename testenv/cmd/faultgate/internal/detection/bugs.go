@@ -18,6 +18,8 @@ type Bug struct {
 	ID, Module, Bad, Fixed, Summary string
 	// Source is the address of a public report, or the name of a case.
 	Source string
+	// First has claims that are compared before the others. It only changes the order.
+	First []string
 }
 
 // Bugs returns the benchmark's list.

@@ -1,8 +1,9 @@
 # The released bugs of the detection benchmark. Add a bug before you run it, and never remove a miss.
 # A pair of versions has one entry, because a comparison cannot tell two bugs of the pair apart.
-# source is a public report, or the case that reproduces the bug.
+# source is a public report, or the case that reproduces the bug. first has claims to run before the others.
 
 - id: pulsar-creation-timeout
+  first: [creation-times-out]
   module: github.com/apache/pulsar-client-go
   bad: v0.11.0
   fixed: v0.11.1
@@ -17,6 +18,7 @@
   source: https://github.com/apache/pulsar-client-go/issues/1128
 
 - id: pulsar-acks-lost
+  first: [window-redelivered]
   module: github.com/apache/pulsar-client-go
   bad: v0.12.0
   fixed: v0.13.0
@@ -31,6 +33,7 @@
   source: https://github.com/apache/pulsar-client-go/issues/1272
 
 - id: pulsar-send-timeout
+  first: [sends-time-out]
   module: github.com/apache/pulsar-client-go
   bad: v0.16.0
   fixed: v0.17.0
@@ -38,6 +41,7 @@
   source: pulsarproducer/send-timeout
 
 - id: pulsar-partition-added
+  first: [partition-not-ready]
   module: github.com/apache/pulsar-client-go
   bad: v0.17.0
   fixed: v0.18.0
@@ -59,6 +63,7 @@
   source: kafkaconsumer/coordinator-moved
 
 - id: franz-commit-canceled
+  first: [long-rebalance]
   module: github.com/twmb/franz-go
   bad: v1.16.0
   fixed: v1.16.1
@@ -73,6 +78,7 @@
   source: kafkaproducer/bytes-full
 
 - id: franz-canceled-while-full
+  first: [buffers-full]
   module: github.com/twmb/franz-go
   bad: v1.17.1
   fixed: v1.18.0
@@ -80,6 +86,7 @@
   source: kafkaproducer/canceled-while-full
 
 - id: franz-sends-canceled
+  first: [callers-give-up]
   module: github.com/twmb/franz-go
   bad: v1.20.6
   fixed: v1.20.7
@@ -87,6 +94,7 @@
   source: https://github.com/twmb/franz-go/issues/1217
 
 - id: franz-leaderless
+  first: [leaders-missing]
   module: github.com/twmb/franz-go
   bad: v1.21.2
   fixed: v1.21.3
@@ -101,6 +109,7 @@
   source: kafkatxn/aborted-while-moved
 
 - id: franz-topic-recreated
+  first: [topic-recreated]
   module: github.com/twmb/franz-go
   bad: v1.21.5
   fixed: v1.22.3
@@ -108,6 +117,7 @@
   source: kafkametadata/recreated-topic-consumer
 
 - id: franz-retention
+  first: [records-expire]
   module: github.com/twmb/franz-go
   bad: v1.21.6
   fixed: v1.21.7
@@ -115,6 +125,7 @@
   source: kafkaconsumer/retention
 
 - id: franz-leader-change-loss
+  first: [retries-rejected]
   module: github.com/twmb/franz-go
   bad: v1.22.1
   fixed: v1.22.2
@@ -122,6 +133,7 @@
   source: kafkaproducer/given-up
 
 - id: franz-close-hangs
+  first: [endless-rebalance]
   module: github.com/twmb/franz-go
   bad: v1.22.2
   fixed: v1.22.3
@@ -129,6 +141,7 @@
   source: https://github.com/twmb/franz-go/issues/1500
 
 - id: franz-abort-committed
+  first: [commit-unconfirmed]
   module: github.com/twmb/franz-go
   bad: v1.22.3
   fixed: v1.22.4
@@ -150,6 +163,7 @@
   source: https://github.com/IBM/sarama/issues/2150
 
 - id: sarama-partitions-added
+  first: [partitions-added]
   module: github.com/IBM/sarama
   bad: v1.40.1
   fixed: v1.41.0
@@ -171,6 +185,7 @@
   source: https://github.com/IBM/sarama/issues/3354
 
 - id: sarama-idempotent-loss
+  first: [repeated-outages, acks-lost-under-load, calls-cancelled]
   module: github.com/IBM/sarama
   bad: v1.46.3
   fixed: v1.48.0
@@ -185,6 +200,7 @@
   source: kafkaclients/leaderless-refresh
 
 - id: sarama-stalled-batch
+  first: [connections-closed, connections-reset]
   module: github.com/IBM/sarama
   bad: v1.60.0
   fixed: v1.60.1
@@ -199,6 +215,7 @@
   source: https://github.com/segmentio/kafka-go/issues/451
 
 - id: confluent-epoch-loop
+  first: [leader-isolated, partitions-move]
   module: github.com/confluentinc/confluent-kafka-go/v2
   bad: v2.2.0
   fixed: v2.3.0
@@ -206,6 +223,7 @@
   source: https://github.com/confluentinc/librdkafka/issues/4425
 
 - id: rocketmq-dead-letter
+  first: [dead-letter]
   module: github.com/apache/rocketmq-clients/golang/v5
   bad: v5.1.3
   fixed: v5.1.4

@@ -44,7 +44,7 @@ func (m *Meter) Measure(ctx context.Context, bug Bug) (*gate.Comparison, error) 
 		return comparison.Side{Name: version, Set: suite.Set{Clients: []suite.Client{{Module: bug.Module, Version: version}}}}
 	}
 	plan.Base, plan.Head = side(bug.Fixed), side(bug.Bad)
-	plan.Head.Cache = m.Cache
+	plan.Head.Cache, plan.Suspects = m.Cache, bug.First
 	result, _, err := plan.Run(ctx)
 	return result, err
 }

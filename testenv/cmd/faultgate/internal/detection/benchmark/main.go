@@ -68,9 +68,14 @@ func run() error {
 		if was := results[bug.ID].Outcome; *table || was != "" && was != detection.NotRun && !*again {
 			continue
 		}
-		if results[bug.ID], err = measure(ctx, meter, bug); err != nil {
+		result, err := measure(ctx, meter, bug)
+		if err != nil {
 			return fmt.Errorf("%s: %w", bug.ID, err)
 		}
+		if results, err = detection.Load(root); err != nil { // another process may have measured other bugs meanwhile
+			return err
+		}
+		results[bug.ID] = result
 		if err := results.Save(root, bugs); err != nil {
 			return err
 		}

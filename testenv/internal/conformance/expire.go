@@ -1,0 +1,38 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// ExpireRecords returns the step in which retention deletes unread records during an outage. It checks that
+// the consumer gets all that remain ("consumer/reads-retained"). expire empties the partitions.
+func ExpireRecords[D Driver](expire func(D, context.Context) error) Step {
+	return func(r *Run) {
+		r.settle()
+		r.Do((*run).cut, (*run).backlog)
+		deleted := r.history.retire()
+		r.inject(testenv.Fault{
+			Name:  "retention deletes unread records",
+			Apply: func(ctx context.Context) error { return expire(r.driver.(D), ctx) },
+			Bites: func(ctx context.Context) error {
+				v, err := r.readBack(ctx)
+				if err == nil && v.copies[fmt.Sprint(deleted)] > 0 {
+					err = fmt.Errorf("record %d is still stored", deleted)
+				}
+				return err
+			},
+		})
+		v := r.readTopic()
+		if r.heal(); v == nil {
+			return
+		}
+		if !r.await(r.expect("consumer/reads-retained"), "the records that retention has left are handled", producerPatience, v.none("not handled", (*validator).unhandledRecords)) {
+			r.excuse(v)
+			r.Do((*run).leaveAll, (*run).rejoin)
+		}
+		_ = r.take(&r.gaveUp) // a consumer may report the gap by returning
+	}
+}

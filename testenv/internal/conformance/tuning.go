@@ -1,0 +1,94 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+)
+
+// The values that claims ask a client to use. With the usual ones, a test would not reach the limits.
+const (
+	refreshInterval = 5 * time.Second
+	smallBuffer     = callers
+	shortTimeout    = 5 * time.Second
+)
+
+// Tuning changes the settings of a client for the claims that use a feature. A nil Tuning changes none.
+type Tuning struct {
+	Uses    Feature
+	adopted atomic.Bool
+}
+
+func tuned[T any](t *Tuning, f Feature, usual, changed T) T {
+	if t == nil || t.Uses != f {
+		return usual
+	}
+	t.adopted.Store(true)
+	return changed
+}
+
+// MetadataRefresh returns the interval of metadata refreshes.
+func (t *Tuning) MetadataRefresh(usual time.Duration) time.Duration {
+	return tuned(t, MetadataRefresh, usual, refreshInterval)
+}
+
+// BufferLimit returns the size of a queue in records.
+func (t *Tuning) BufferLimit(usual int) int {
+	if t != nil && t.Uses == Timeouts { // a timeout that keeps its place in the queue soon fills it
+		return smallBuffer
+	}
+	return tuned(t, SmallBuffers, usual, smallBuffer)
+}
+
+// Timeout returns the time limit of sends and requests.
+func (t *Tuning) Timeout(usual time.Duration) time.Duration {
+	return tuned(t, Timeouts, usual, shortTimeout)
+}
+
+// RequireTuning ends the claim as not run unless the started client has adopted the claim's setting.
+func RequireTuning(r *Run) {
+	if t := r.client.Tuning; t != nil && !t.adopted.Load() {
+		r.env.Unsupported("the client does not take its %s", map[Feature]string{
+			MetadataRefresh: "refresh interval from Cluster.MetadataRefresh",
+			SmallBuffers:    "queue sizes from Cluster.BufferLimit",
+			Timeouts:        "timeouts from Cluster.Timeout",
+		}[t.Uses])
+	}
+}
+
+// overflow sizes calls and bursts so that they exceed small buffers several times.
+func (r *run) overflow() { r.burstSize.Store(12 * smallBuffer) }
+
+// jostle has all callers send at once, and cancels the others when the first call returns. Their
+// cancellation then races with the room that this call has freed.
+func (r *run) jostle() {
+	if r.client.Produce == nil || r.client.IgnoresContext {
+		return
+	}
+	r.inject(r.driver.Links().Latency(latency / 8))
+	defer r.heal()
+	defer r.round.Store(nil)
+	for end := time.Now().Add(5 * time.Second); time.Now().Before(end) && r.env.Context().Err() == nil; {
+		ctx, cancel := context.WithCancel(r.env.Context())
+		r.round.Store(&round{ctx, cancel})
+		r.allow(time.Until(end), r.producer.sendBurst(r.burstSize.Load()))
+		cancel()
+	}
+}
+
+// round is a context that concurrent calls share, and that the first of them to return ends.
+type round struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+}
+
+// SendsTimeOut checks that, during an outage, each caller has two calls fail without their context ending.
+func SendsTimeOut(r *Run) {
+	r.cut()
+	for _, c := range r.producer.callers {
+		c.failed.Store(0)
+	}
+	r.await(r.expect("send/times-out"), "Send returns after its timeout during an outage", 4*shortTimeout,
+		r.producer.none(fmt.Sprintf("have a call pending, although the timeout is %v", shortTimeout), func(c *caller) int64 { return 2 - c.failed.Load() }))
+}

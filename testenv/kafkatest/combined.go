@@ -1,0 +1,82 @@
+package kafkatest
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+)
+
+// combinedClaims need two things to coincide, so no single fault of the sweep covers them.
+var combinedClaims = []claim{{
+	Claim: concurrent("leader-isolated", "a consumer that lags skips nothing when its partitions twice move away from a leader that it cannot reach"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(2, 4), oneLeader, start, engine.Repeat(2, engine.With((*driver).isolateLeader), consumerResumes, engine.Heal)},
+}, {
+	Claim: concurrent("leaders-missing", "while no partition has a leader for 4 s, new calls wait; afterwards the producer resumes, and "+stored),
+	needs: producer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, engine.CallsWait(4*time.Second,
+		engine.Inject(reject(kmsg.Produce, kerr.NotLeaderForPartition)), engine.Inject(reject(kmsg.Metadata, kerr.LeaderNotAvailable)),
+	)},
+}, {
+	Claim: concurrent("retries-rejected", "when a response is lost, the retries are rejected and the caller gives up, "+stored),
+	needs: producer, spec: threeBrokers,
+	// As in callers-give-up, batches of equal size expose a reused sequence number.
+	steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, engine.Repeat(2,
+		engine.GiveUpAfter(500*time.Millisecond), engine.Inject(dropResponse(kmsg.Produce)),
+		engine.Inject(func(d *driver) testenv.Fault {
+			return reject(kmsg.Produce, kerr.NotLeaderForPartition)(d).Then(d.kafka.ResetConnections().Apply)
+		}),
+		engine.Last(2*time.Second), engine.Heal, engine.Resume,
+	)},
+}, {
+	Claim: concurrent("commits-rejected", "a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, engine.RetriesCommit(reject(kmsg.OffsetCommit, kerr.NotCoordinator))},
+}, {
+	Claim: concurrent("records-expire", "when retention deletes unread records during an outage, the consumer reads all that remain, whatever their timestamps"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, engine.ExpireRecords((*driver).expire)},
+}, {
+	Claim: concurrent("commit-unconfirmed", "when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
+	needs: transactions, spec: threeBrokers,
+	steps: steps{since(1, 0), engine.LeaveCommitUnconfirmed(dropResponse(kmsg.EndTxn))},
+}}
+
+func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
+	return func(d *driver) testenv.Fault { return d.kafka.Fail(testenv.KafkaRequests(key.Int16()), code.Code) }
+}
+
+func dropResponse(key kmsg.Key) func(*driver) testenv.Fault {
+	return func(d *driver) testenv.Fault { return d.kafka.Drop(testenv.KafkaResponses(key.Int16()).Only(1)) }
+}
+
+// isolateLeader moves the partitions between the two brokers that do not coordinate the group. The client
+// has to find the new leader in the metadata, since the old one cannot name it (KIP-951).
+func (d *driver) isolateLeader(r *engine.Run) {
+	r.Inject(d.kafka.Node(d.pinned[0]).Cut().Lasting())
+	r.Do(engine.Backlog)
+	next := d.next(d.pinned[0])
+	if next == d.coordinator() {
+		next = d.next(next)
+	}
+	d.pinned = d.replicas(next)
+	partitions, _ := d.Size()
+	r.Inject(d.MoveLeaders(partitions))
+}
+
+// expire deletes all records. Later ones look older, like those of a replay or of a host whose clock is behind.
+func (d *driver) expire(ctx context.Context) error {
+	d.backdated.Store(true)
+	partitions, _ := d.Size()
+	for p := range partitions {
+		if err := d.reference.Expire(ctx, d.topic, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
