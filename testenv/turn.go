@@ -59,6 +59,6 @@ func (b *Broker) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leav
 			e.attr("waits_for", who)
 			e.say("broker", "waits for another test on this machine (%s)", who)
 		},
-		Stalled: func() { e.timeline.Add("broker", "%s uses little CPU, so other clusters may start", b.name) },
+		Stalled: func() { e.timeline.Add("broker", "%s is slow to start, so other clusters may start", b.name) },
 	})
 }

@@ -34,6 +34,13 @@ var combinedClaims = []claim{{
 		engine.Last(2*time.Second), engine.Heal, engine.Resume,
 	)},
 }, {
+	Claim: concurrent("idle-disconnects", "after its connections were closed while it was idle, the producer completes a call of several records that no other call follows"),
+	needs: producer, spec: threeBrokers,
+	// Further calls would hide a missed wake-up. The delay lets records queue behind the retry.
+	steps: steps{engine.Callers(1), start, engine.Inject(func(d *driver) testenv.Fault {
+		return d.kafka.Delay(testenv.KafkaRequests(kmsg.Produce.Int16()), 300*time.Millisecond).Lasting()
+	}), engine.Idle, engine.Repeat(6, engine.SendAloneAfter(onAll((*testenv.Kafka).CloseConnections)))},
+}, {
 	Claim: concurrent("commits-rejected", "a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
 	needs: consumer, spec: threeBrokers,
 	steps: steps{since(1, 0), start, engine.RetriesCommit(reject(kmsg.OffsetCommit, kerr.NotCoordinator))},

@@ -2,6 +2,7 @@ package pulsartest_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -52,6 +53,10 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "handler-fails", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Claim: "acks-lost-under-load", Name: "drops-a-call", Client: client{Produce: produceWithGap}, Fails: ids("topic/no-loss")},
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
+		{Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
+		{Full: true, Claim: "creation-times-out", Name: "leaks", Client: leaks, Warns: ids("broker/no-producer")},
+		{Full: true, Claim: "subscribe-times-out", Name: "keeps-error", Client: client{Consume: consumeKeepingError()}, Fails: ids("consumer/resumes")},
+		{Full: true, Claim: "partition-not-ready", Name: "gives-up", Client: client{Produce: produceUntilRejected}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "outage-under-load", Name: "slow", Client: slow},
 		{Full: true, Claim: "one-record-hangs", Name: "pool", Client: severalAtATime},
 		{Full: true, Claim: "receipts-lost", Name: "secured", Client: secured},
@@ -68,7 +73,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		check, claims string
 	}{
 		{"deaf", deaf, "consumer/resumes", `killed idle-restart connections-silent unloaded long-outage outage-under-load repeated-outages
-			deliveries-lost-under-load partitions-move topic-moves rolling-restart owner-killed owner-hangs`},
+			deliveries-lost-under-load partitions-move buffers-full window-redelivered topic-moves rolling-restart owner-killed owner-hangs`},
 		{"mute", mute, "producer/resumes", "quota-exception quota-hold quota-topic-moves"},
 		{"assumes-success", impatient(false), "producer/withholds-ack", "hangs storage-fails"},
 		{"acks-first", acksFirst, "consumer/no-early-commit", "one-record-hangs consumer-replaced members-change"},
@@ -91,6 +96,30 @@ func produceWithGap(at pulsartest.Cluster, topic string) (pulsartest.Send, func(
 	return func(ctx context.Context, values ...string) error {
 		if calls.Add(1) == 3 {
 			return nil
+		}
+		return send(ctx, values...)
+	}, stop, err
+}
+
+// consumeKeepingError never subscribes again after a failure, as behind a sync.Once.
+func consumeKeepingError() func(context.Context, pulsartest.Cluster, string, string, func(string)) error {
+	var failed error
+	return func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
+		if failed == nil || errors.Is(failed, context.Canceled) {
+			failed = consume(ctx, at, topic, subscription, handle)
+		}
+		return failed
+	}
+}
+
+// produceUntilRejected sends nothing more once its library has logged a rejection.
+func produceUntilRejected(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+	logged := new(testenv.Log)
+	at.Log = logged
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error {
+		if logged.Count("ServiceNotReady") > 0 {
+			return errors.New("the producer has failed")
 		}
 		return send(ctx, values...)
 	}, stop, err

@@ -130,7 +130,7 @@ func consumer(acksFirst bool, change func(*pulsar.ConsumerOptions)) pulsartest.C
 			}
 			options := pulsar.ConsumerOptions{
 				Topic: topic, SubscriptionName: subscription, Type: pulsar.Failover, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
-				AutoDiscoveryPeriod: at.MetadataRefresh(time.Minute),
+				AutoDiscoveryPeriod: at.MetadataRefresh(time.Minute), ReceiverQueueSize: at.BufferLimit(1000),
 			}
 			change(&options)
 			consumer, err := c.Subscribe(options)

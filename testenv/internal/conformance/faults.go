@@ -110,7 +110,7 @@ func lose(kind Frames) step {
 	return func(r *run) {
 		f := r.driver.(Interceptor).Lose(kind)
 		f.BitesWithin = consumerPatience
-		r.inject(f.Then(func(context.Context) error { r.burst(); return nil }))
+		r.inject(f.Then(func(context.Context) error { r.burst(); r.releaseHandler(); return nil }))
 		r.faults[len(r.faults)-1].Last(time.Second)
 	}
 }

@@ -61,6 +61,17 @@ func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
 	}
 }
 
+// SendAloneAfter returns the step that waits until the idle callers have no call pending, injects a fault, and
+// checks that one call of several records returns. It does nothing once the producer has hung.
+func SendAloneAfter(fault Step) Step {
+	return func(r *Run) {
+		if r.producer.callers[0].burst.Load() == 0 && r.allow(patience, r.producer.sendBurst(1)) {
+			fault(r)
+			r.await(r.require("producer/returns"), "every call of Send returns", producerPatience, r.producer.sendBurst(callers))
+		}
+	}
+}
+
 // WithoutProducer returns the step that closes the producer, runs a step and starts a new producer.
 func WithoutProducer(step Step) Step {
 	return repeat(1, (*run).stopProducer, step, (*run).startProducer)

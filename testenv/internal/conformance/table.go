@@ -91,12 +91,9 @@ var table = []Claim{{
 	)},
 }, {
 	Name:  "window-redelivered",
-	Text:  "a consumer with a queue of 16 records resumes when it has handled all of them during an outage, and gets them again",
-	Needs: Consumer, Uses: SmallBuffers,
-	Steps: []step{
-		StartLight(1), RequireTuning, (*run).overflow, HangAllHandlers, (*run).backlog, last(time.Second),
-		(*run).cut, (*run).releaseHandler, last(time.Second),
-	},
+	Text:  "a consumer with a queue of 16 records resumes when its commits of a full queue are lost with their connection",
+	Needs: Consumer, Uses: SmallBuffers, on: is[Interceptor],
+	Steps: []step{StartLight(1), RequireTuning, (*run).overflow, HangAllHandlers, (*run).backlog, last(time.Second), lose(Commits)},
 }, {
 	Name:  "start-during-outage",
 	Text:  "clients that start during an outage either return an error or work once it ends",

@@ -15,7 +15,9 @@ const (
 	// unmeasuredLimit replaces stallLimit where demand cannot be measured: on macOS, with a container
 	// engine in a virtual machine, and while a node is being set up.
 	unmeasuredLimit = 30 * time.Second
-	measureEvery    = time.Second
+	// turnLimit ends the turn of a start that keeps the CPU busy and never becomes ready.
+	turnLimit    = time.Minute
+	measureEvery = time.Second
 )
 
 // Start is the start of a cluster, which needs a turn.
@@ -31,8 +33,8 @@ type Start struct {
 	Stalled func()
 }
 
-// Admit is [Turnstile.Enter] for a start. The turn also ends when the start stops using the CPU, so
-// a start that hangs blocks no other.
+// Admit is [Turnstile.Enter] for a start. The turn also ends when the start stops using the CPU, or
+// after a minute, so a start that hangs blocks no other.
 func (s Turnstile) Admit(ctx context.Context, start Start) (leave func(), err error) {
 	end, err := s.Enter(ctx, start.Who, start.Blocked)
 	if err != nil {
@@ -54,7 +56,7 @@ func (s Turnstile) Admit(ctx context.Context, start Start) (leave func(), err er
 
 // stalls reports whether the start stalls before ctx ends.
 func (s Start) stalls(ctx context.Context) bool {
-	busyAt, measured := time.Now(), false
+	began, busyAt, measured := time.Now(), time.Now(), false
 	ticker := time.NewTicker(measureEvery)
 	defer ticker.Stop()
 	for {
@@ -66,7 +68,7 @@ func (s Start) stalls(ctx context.Context) bool {
 		if cpus, known := s.Demand(); cpus >= busyCPUs || known != measured {
 			busyAt, measured = time.Now(), known
 		}
-		if idle := time.Since(busyAt); idle > unmeasuredLimit || measured && idle > stallLimit {
+		if idle := time.Since(busyAt); idle > unmeasuredLimit || measured && idle > stallLimit || time.Since(began) > turnLimit {
 			return true
 		}
 	}

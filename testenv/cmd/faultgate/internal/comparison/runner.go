@@ -20,9 +20,10 @@ type job struct {
 	side  *Side
 	cases gate.Catalogue
 	sweep suite.Sweep
-	// added means that the base lacks the cases, followUp that a result called for the job, and once that it
-	// ignores -count.
-	added, followUp, once bool
+	// added means that the base lacks the cases, and followUp that a result called for the job.
+	added, followUp bool
+	// times replaces -count, unless it is zero.
+	times int
 	// small means that it needs few brokers, so it starts without waiting for room.
 	small bool
 	// report has the results so far.
@@ -143,18 +144,23 @@ func (r *runner) startedOn(side *Side, name string) bool {
 
 func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	var names []string
+	// A confirmation takes three runs, so the second and third share a build and a cluster.
+	times := max(1, 3-r.Suite.Runs())
 	for _, name := range result.Unsettled() {
-		if r.repeats[name]++; r.repeats[name] <= maxRepeats {
+		if r.repeats[name]++; r.repeats[name] > 1 {
+			times = 1
+		}
+		if r.repeats[name] <= maxRepeats {
 			names = append(names, name)
 		}
 	}
 	cases, faultFree := r.Cases.Among(names...), suite.Sweep{FaultFree: true}
-	jobs := []job{{side: &r.Base, cases: cases, sweep: faultFree, once: true}, {side: &r.Head, cases: cases, sweep: faultFree, once: true}}
+	jobs := []job{{side: &r.Base, cases: cases, sweep: faultFree, times: times}, {side: &r.Head, cases: cases, sweep: faultFree, times: times}}
 	// A sweep whose fault-free run failed by accident has not run its trials.
 	for _, e := range r.Cases.Sweeps() {
 		if key := e.Case + "/*"; r.repeats[e.Case] > 0 && r.repeats[key] < 2 && result.LacksTrials(e.Case) {
 			r.repeats[key]++
-			jobs = append(jobs, job{side: &r.Head, cases: gate.Catalogue{e}, once: true})
+			jobs = append(jobs, job{side: &r.Head, cases: gate.Catalogue{e}, times: 1})
 		}
 	}
 	return jobs
@@ -166,7 +172,7 @@ func (r *runner) trialRepeats(result *gate.Comparison) []job {
 		base, head := result.TrialRepeats(e.Case)
 		add := func(side *Side, trials []string) {
 			if len(trials) > 0 {
-				jobs = append(jobs, job{side: side, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, once: true})
+				jobs = append(jobs, job{side: side, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 			}
 		}
 		add(&r.Base, base)
@@ -200,8 +206,8 @@ func (r *runner) run(ctx context.Context, j job) bool {
 		return false
 	}
 	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
-	if j.once {
-		s = s.Once()
+	if j.times > 0 {
+		s = s.Times(j.times)
 	}
 	j.report = gate.NewReport()
 	r.update(func() { r.started = append(r.started, &j) })

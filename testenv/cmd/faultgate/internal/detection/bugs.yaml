@@ -200,7 +200,7 @@
   source: kafkaclients/leaderless-refresh
 
 - id: sarama-stalled-batch
-  first: [connections-closed, connections-reset]
+  first: [idle-disconnects]
   module: github.com/IBM/sarama
   bad: v1.60.0
   fixed: v1.60.1

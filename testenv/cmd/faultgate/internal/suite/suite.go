@@ -147,10 +147,10 @@ func (s *Suite) in(set Set) *Suite {
 	return &one
 }
 
-// Once returns the suite with each test run once, whatever -count says.
-func (s *Suite) Once() *Suite {
+// Times returns the suite with each test run n times, whatever -count says.
+func (s *Suite) Times(n int) *Suite {
 	one := *s
-	one.Flags = withFlags(s.Flags, "-count=1")
+	one.Flags = withFlags(s.Flags, "-count="+strconv.Itoa(n))
 	return &one
 }
 

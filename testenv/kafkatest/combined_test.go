@@ -1,0 +1,129 @@
+package kafkatest_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
+	"github.com/brokerfault/brokerfault/testenv/kafkatest"
+)
+
+func TestCombinedFaultsFindFaultyClients(t *testing.T) {
+	startsBrokers(t)
+	type client = kafkatest.Client
+	ids := strings.Fields
+	givesUp := client{Produce: produceUntilError, Repeats: true}
+	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
+		{Claim: "leaders-missing", Name: "circuit-breaker", Client: client{Produce: produceWithBreaker}, Warns: ids("producer/waits")},
+		{Claim: "commits-rejected", Name: "commits-once", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/retries-commit")},
+		{Claim: "records-expire", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
+		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Warns: ids("topic/abort-holds")},
+		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
+		{Full: true, Claim: "idle-disconnects", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "buffers-full", Name: "leaks-permits", Client: client{Produce: produceLeakingPermits}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "window-redelivered", Name: "ends", Client: client{Consume: consumeSmallUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits")},
+		{Full: true, Claim: "endless-rebalance", Name: "waits-for-assignment", Client: client{Consume: consumeUntilAssigned}, Warns: ids("consumer/closes")},
+	})
+}
+
+// produceWithBreaker rejects calls while eight are pending.
+func produceWithBreaker(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	var pending atomic.Int64
+	return func(ctx context.Context, topic string, values ...string) error {
+		defer pending.Add(-1)
+		if pending.Add(1) > 8 {
+			return errors.New("too many calls are pending")
+		}
+		return send(ctx, topic, values...)
+	}, stop, err
+}
+
+// produceLeakingPermits limits its pending calls, and keeps the permit of one that is cancelled.
+func produceLeakingPermits(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	permits := make(chan struct{}, at.BufferLimit(10_000))
+	return func(ctx context.Context, topic string, values ...string) error {
+		select {
+		case permits <- struct{}{}:
+		default:
+			return errors.New("the queue is full")
+		}
+		err := send(ctx, topic, values...)
+		if ctx.Err() == nil {
+			<-permits
+		}
+		return err
+	}, stop, err
+}
+
+// transactHastily waits three seconds for a transaction to end, and reports every abort as successful.
+func transactHastily(at kafkatest.Cluster, id string) (kafkatest.Transactions, error) {
+	t, err := transact(at, id)
+	end := t.End
+	t.End = func(ctx context.Context, commit bool) error {
+		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+		if err := end(ctx, commit); commit {
+			return err
+		}
+		return nil
+	}
+	return t, err
+}
+
+func consumeCommittingOnce(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
+		handleAll(batch, handle)
+		_ = commit()
+		return nil
+	}, kgo.RequestRetries(0))
+}
+
+func afterGap(previous, r *kgo.Record) bool    { return r.Offset > previous.Offset+1 }
+func atNewLeader(previous, r *kgo.Record) bool { return r.LeaderEpoch > previous.LeaderEpoch }
+
+// consumeSkipping leaves out records, depending on their predecessor in the partition.
+func consumeSkipping(skips func(previous, r *kgo.Record) bool) consumeFunc {
+	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+		latest := map[int32]*kgo.Record{}
+		return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
+			for _, r := range batch {
+				if previous := latest[r.Partition]; previous == nil || !skips(previous, r) {
+					handle(string(r.Value))
+				}
+				latest[r.Partition] = r
+			}
+			_ = commit()
+			return nil
+		})
+	}
+}
+
+func consumeSmallUntilDisconnect(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	at.BufferLimit(0)
+	return consumeUntilDisconnect(ctx, at, group, topic, handle)
+}
+
+// consumePatiently waits ten minutes for a response.
+func consumePatiently(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	return consumeWith(ctx, at, group, topic, func(value string) error { handle(value); return nil }, kgo.RequestTimeoutOverhead(10*time.Minute))
+}
+
+// consumeUntilAssigned ignores its context until it has handled a record.
+func consumeUntilAssigned(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	running, stop := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
+	defer stop()
+	return consume(running, at, group, topic, func(value string) {
+		handle(value)
+		context.AfterFunc(ctx, stop)
+	})
+}
