@@ -18,7 +18,6 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 	startsBrokers(t)
 	type client = kafkatest.Client
 	ids := strings.Fields
-	givesUp := client{Produce: produceUntilError, Repeats: true}
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
 		{Claim: "leaders-missing", Name: "circuit-breaker", Client: client{Produce: produceWithBreaker}, Warns: ids("producer/waits")},
 		{Claim: "commits-rejected", Name: "commits-once", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/retries-commit")},
@@ -26,7 +25,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Warns: ids("topic/abort-holds")},
 		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
-		{Full: true, Claim: "idle-disconnects", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "idle-disconnects", Name: "misses-wake-up", Client: client{Produce: produceMissingWakeUp}, Fails: ids("producer/returns")},
 		{Full: true, Claim: "buffers-full", Name: "leaks-permits", Client: client{Produce: produceLeakingPermits}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "window-redelivered", Name: "ends", Client: client{Consume: consumeSmallUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits")},
@@ -60,6 +59,20 @@ func produceLeakingPermits(at kafkatest.Cluster) (kafkatest.Send, func(), error)
 		err := send(ctx, topic, values...)
 		if ctx.Err() == nil {
 			<-permits
+		}
+		return err
+	}, stop, err
+}
+
+// produceMissingWakeUp returns from a call that has lost a connection only when another call begins.
+func produceMissingWakeUp(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var calls, disconnects atomic.Int64
+	send, stop, err := produceWith(at, kgo.WithHooks(onDisconnect(func() { disconnects.Add(1) })))
+	return func(ctx context.Context, topic string, values ...string) error {
+		call, before := calls.Add(1), disconnects.Load()
+		err := send(ctx, topic, values...)
+		for disconnects.Load() > before && calls.Load() == call && ctx.Err() == nil {
+			time.Sleep(100 * time.Millisecond)
 		}
 		return err
 	}, stop, err

@@ -49,7 +49,7 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 	})
 	r.Do(conformance.Heal)
 	none := d.hasNoProducer(topics...)
-	d.env.Witness("the broker has no producer while the client is cut off", func(ctx context.Context) error {
+	d.env.Witness("the producer disappears once the client's connections are cut", func(ctx context.Context) error {
 		cut := d.broker.Cut()
 		return errors.Join(cut.Apply(ctx), cut.Bites(ctx), none(ctx), cut.Heal(ctx))
 	})

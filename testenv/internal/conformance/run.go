@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -24,7 +25,7 @@ const (
 	// lingerLimit lets a request that was pending at Close time out (30 s by default), and its back-off end.
 	lingerLimit = 75 * time.Second
 	// waitLimit ends a wait whatever the progress.
-	waitLimit = 4 * time.Minute
+	waitLimit = hooks.SuiteWaitLimit
 )
 
 // run is one test of a claim. Its steps run on the test's goroutine.
