@@ -65,7 +65,8 @@ func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
 // checks that one call of several records returns. It does nothing once the producer has hung.
 func SendAloneAfter(fault Step) Step {
 	return func(r *Run) {
-		if r.producer.callers[0].burst.Load() == 0 && r.allow(patience, r.producer.sendBurst(1)) {
+		if r.producer.callers[0].burst.Load() == 0 &&
+			r.await(r.require("producer/resumes"), "every caller's records are acknowledged", producerPatience, r.producer.acknowledges(1)) {
 			fault(r)
 			r.await(r.require("producer/returns"), "every call of Send returns", producerPatience, r.producer.sendBurst(callers))
 		}

@@ -109,3 +109,11 @@ func (c *Comparison) Closing() string {
 	}
 	return strings.Join(parts, "; ")
 }
+
+// Decisive returns the failure that a regression rests on, with its counts.
+func (ch Change) Decisive() string {
+	if n := ch.heaviest(); n.Head > 0 {
+		return n.String()
+	}
+	return "head fails before any fault"
+}
