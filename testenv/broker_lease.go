@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -173,10 +174,28 @@ func (e *Env) stopBrokers() {
 		b.closeLinks(e.harmed || e.result.verdict == evidence.NotRecovered)
 		e.bounded("keep the head start of "+b.name, cleanupLimit, b.keep)
 		// Whatever happened to a Concurrent case, it happened to its own topics and links.
-		for _, c := range b.grant.Release(b.shared || e.leavesIntact()) {
+		for _, c := range b.grant.Release(b.shared || e.leavesIntact() && !b.keepsClients()) {
 			e.bounded("stop "+b.name, cleanupLimit, c.Stop)
 		}
 	}
+}
+
+// keepsClients reports whether the test has left clients connected. They would absorb the faults of the next test
+// at the same addresses, and satisfy their proofs.
+func (b *Broker) keepsClients() bool {
+	if b.plan.usesLinks || !b.env.c.Shares && !b.env.c.Concurrent {
+		return false
+	}
+	_, err := poll.Until(context.Background(), poll.Options{Budget: b.env.scaled(2 * time.Second)}, func(context.Context) error {
+		if _, open := b.ConnectionCounts(); open > 0 {
+			return fmt.Errorf("%d connections are still open", open)
+		}
+		return nil
+	})
+	if err != nil {
+		b.env.say("cleanup", "%s is not reused, because a client was not closed: %v", b.name, err)
+	}
+	return err != nil
 }
 
 // leavesIntact reports whether a later test can use the clusters that this test had to itself.

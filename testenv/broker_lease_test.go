@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"context"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -27,6 +28,14 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 		"left killed":                    {func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, shares, "", false},
 		"unresponsive":                   {func(e *Env, b *Broker) { _ = b.nodes[0].Kill(e.ctx) }, shares, "", false},
 		"possibly at fault":              {func(e *Env, _ *Broker) { e.t.FailNow() }, shares, "", false},
+		"with a client left connected": {func(e *Env, b *Broker) {
+			for _, l := range b.links {
+				conn, err := new(net.Dialer).DialContext(e.ctx, "tcp", l.Address())
+				require.NoError(e.t, err)
+				t.Cleanup(func() { _ = conn.Close() })
+			}
+			e.Within("the link has accepted it", time.Minute, responds(b))
+		}, shares, "", false},
 		"reconfigured": {func(e *Env, b *Broker) {
 			f := b.RestartWith(Change{})
 			f.Apply, f.Bites = succeeds, succeeds

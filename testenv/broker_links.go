@@ -21,8 +21,8 @@ func (b *Broker) Bypass(address string) (string, error) {
 	return "", fmt.Errorf("%q is not a client address of %s", address, b.name)
 }
 
-// ConnectionCounts returns how many connections were made to the broker's client addresses, refused
-// ones and the proofs of faults included, and how many are open now.
+// ConnectionCounts returns how many connections were made to the broker's client addresses, the proofs
+// of faults included, and how many are open now. Dials to a killed or unreachable broker are not seen.
 func (b *Broker) ConnectionCounts() (made, open int) {
 	for _, l := range b.links {
 		made += int(l.Counts().Accepted)

@@ -54,6 +54,8 @@ type plan struct {
 	spec any
 	// concurrent says that several tests can use the broker at the same time.
 	concurrent bool
+	// usesLinks means that the nodes themselves keep connections to the client addresses.
+	usesLinks bool
 	// secured means that clients use TLS or authentication. A Concurrent case may change the secrets, so it
 	// has such a cluster to itself, unless hooks.ShareSecured was called for it.
 	secured bool

@@ -22,6 +22,7 @@ type otherAddresses struct {
 
 // Bootstrap returns an address that stays valid when brokers move or are rotated, like a Kubernetes
 // service. It forwards each connection to the next running broker, whose network faults apply.
+// A dial to the address itself always succeeds, as one to a load balancer does.
 func (k *Kafka) Bootstrap() string {
 	k.env.t.Helper()
 	k.other.mu.Lock()

@@ -34,6 +34,9 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
 	}
 	e.start(p)
+	if e.c.Shares && !k.shared {
+		k.inherited, _ = k.partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
+	}
 	return k
 }
 
@@ -63,6 +66,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		image:      spec.Image,
 		secured:    k.security.Any(),
 		concurrent: !custom && !kafka.HasOneAddress(spec.Version),
+		usesLinks:  kafka.HasOneAddress(spec.Version),
 		setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
 		nodes:      nodes,
 		fits: func(runtime string) error {

@@ -49,6 +49,7 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 		return plan{}, err
 	}
 	return plan{
+		usesLinks:  spec.Brokers > 0,
 		name:       "pulsar",
 		concurrent: true,
 		secured:    spec.Security.TLS || spec.Security.Tokens,

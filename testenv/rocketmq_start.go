@@ -81,7 +81,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 			err = fmt.Errorf("ACL with RocketMQ %s: it needs 5.3, where a broker has users that can be changed while it runs", version)
 		}
 	}
-	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config)); err != nil {
+	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers)); err != nil {
 		return plan{}, err
 	}
 	bill.Image = rocketmq.Layout.In(spec.Image)
@@ -91,6 +91,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		return plan{}, err
 	}
 	return plan{
+		usesLinks:  true,
 		name:       "rocketmq",
 		concurrent: true,
 		secured:    spec.ACL,

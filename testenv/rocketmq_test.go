@@ -41,10 +41,11 @@ func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
 
 func TestRocketMQRejectsAMasterThatIsConfiguredAsAReplica(t *testing.T) {
 	planWith := func(key, value string) error {
-		_, err := new(RocketMQ).plan(RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 1, Config: map[string]string{key: value}})
+		_, err := new(RocketMQ).plan(RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 2, Config: map[string]string{key: value}})
 		return err
 	}
 	require.ErrorContains(t, planWith("brokerRole", "SLAVE"), "RocketMQSpec.Replicated")
 	require.ErrorContains(t, planWith("brokerId", "1"), "RocketMQSpec.Replicated")
+	require.ErrorContains(t, planWith("brokerName", "a"), "same name")
 	require.NoError(t, planWith("brokerRole", "SYNC_MASTER"))
 }

@@ -55,7 +55,7 @@ var kafkaClaims = []claim{{
 }, {
 	Claim: dedicated("all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
 	spec:  threeBrokers,
-	steps: steps{start, onAll((*testenv.Kafka).Kill), engine.NoAcks(10 * time.Second), engine.Heal, producerResumes, consumerResumes},
+	steps: steps{start, onAll((*testenv.Kafka).Kill), engine.NoAcks(10 * time.Second), engine.Heal, bothResume},
 }, {
 	Claim: concurrent("connections-closed", "when all connections are closed gracefully, as by a load balancer that restarts, no record fails or waits for more than 15 s, and the same consumer resumes"),
 	spec:  threeBrokers,

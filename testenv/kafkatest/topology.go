@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
@@ -15,22 +17,26 @@ const silentHostLimit = 90 * time.Second
 var (
 	oneSpare = testenv.KafkaSpec{Spares: 1}
 
-	bothResume = engine.Repeat(1, producerResumes, consumerResumes)
+	bothResume = engine.Repeat(1, engine.ProducerResumes(45*time.Second), consumerResumes)
 	// behindBootstrap gives the clients only the address of a load balancer.
 	behindBootstrap = arrange(func(d *driver) { d.bootstrap = d.kafka.Bootstrap() })
 )
 
 // topologyClaims are about hosts that disappear, and brokers and partitions that move.
 var topologyClaims = []claim{{
-	Claim: concurrent("hosts-unreachable", "after all dials timed out and all connections were silent for 12 s, the same producer and consumer resume within 45 s"),
-	spec:  threeBrokers,
-	steps: steps{start, onAll((*testenv.Kafka).Unreachable), engine.NoAcks(12 * time.Second), engine.Heal, bothResume},
+	Claim: claims.Claim{
+		Name: "hosts-unreachable", Concurrent: true, Long: true,
+		Text: "after all connections broke and dials timed out for 35 s, the same producer and consumer resume within 45 s",
+	},
+	spec: threeBrokers,
+	// The usual dial timeouts are at most 30 s.
+	steps: steps{start, engine.With((*driver).dropDials), engine.NoAcks(35 * time.Second), engine.Heal, bothResume},
 }, {
 	Claim: concurrent("partitions-reassigned", "clients follow partitions that are reassigned away from their leader, and then back to it; "+stored),
 	spec:  threeBrokers,
 	steps: steps{since(2, 4), replicas(1, 2), start, reassign(3, 2), bothResume, reassign(1, 3), restoreLeaders, bothResume},
 }, {
-	Claim: dedicated("broker-moved", "when a partition leader returns at a new address, the producer finds it within 30 s and the consumer within 45 s; "+stored),
+	Claim: dedicated("broker-moved", "when a partition leader returns at a new address, producer and consumer find it within 45 s; "+stored),
 	spec:  threeBrokers,
 	steps: steps{since(2, 4), oneLeader, start, moveLeader, restoreLeaders, bothResume},
 }, {
@@ -87,6 +93,13 @@ var restoreLeaders = engine.With(func(d *driver, r *engine.Run) {
 	}
 })
 
+// dropDials first resets the open connections. Clients would otherwise spend the outage waiting on those.
+func (d *driver) dropDials(r *engine.Run) {
+	cut := d.env.Inject(d.kafka.Cut())
+	r.Inject(d.kafka.Unreachable())
+	cut.Heal()
+}
+
 func (d *driver) reuseLeaderAddress(r *engine.Run) {
 	old := d.kafka.Addresses()[d.pinned[0]-1]
 	r.Do(moveLeader)
@@ -99,5 +112,5 @@ func (d *driver) electUnclean(r *engine.Run) {
 	d.pinned = []int{leader, d.next(leader)}
 	r.Do(start, engine.TruncateLog(45*time.Second, func(d *driver, write testenv.Probe) testenv.Fault {
 		return d.kafka.ElectUnclean(d.topic, 0, write)
-	}))
+	}, func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())) }))
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,7 +24,7 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	givesUp, cachesAddresses := client{Produce: produceUntilError, Repeats: true}, client{Produce: produceToFirstAddresses}
 	all := []claimstest.Expectation[client]{
 		{Claim: "partitions-reassigned", Name: "stale-metadata", Client: client{Produce: produceWithStaleMetadata}, Fails: stalls},
-		{Full: true, Claim: "hosts-unreachable", Name: "gives-up", Client: givesUp, Fails: stalls},
+		{Full: true, Claim: "hosts-unreachable", Name: "never-redials", Client: client{Produce: produceUntilDialTimeout}, Fails: stalls},
 		{Full: true, Claim: "broker-replaced", Name: "gives-up", Client: givesUp, Fails: stalls},
 		{Full: true, Claim: "leader-powered-off", Name: "waits-forever", Client: client{Produce: producePatiently}, Fails: stalls},
 		{Full: true, Claim: "unclean-election", Name: "filters-offsets", Client: client{Consume: consumeRisingOffsets, Strict: true}, Fails: []string{"consumer/detects-truncation"}},
@@ -59,6 +60,19 @@ func produceToFirstAddresses(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 		frozen = frozen || err == nil
 		return err
 	}, stop, err
+}
+
+// produceUntilDialTimeout never dials again once a dial has taken 30 s.
+func produceUntilDialTimeout(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var gaveUp atomic.Bool
+	return produceWith(at, kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		defer time.AfterFunc(30*time.Second, func() { gaveUp.Store(true) }).Stop()
+		conn, err := new(net.Dialer).DialContext(context.WithoutCancel(ctx), network, address)
+		if err == nil && gaveUp.Load() {
+			return nil, errors.Join(errors.New("the host is blocked"), conn.Close())
+		}
+		return conn, err
+	}))
 }
 
 // consumeRisingOffsets takes an offset that it has seen for a duplicate.

@@ -54,7 +54,7 @@ var clientGo = pulsartest.Client{
 			Evidence: "the client subscribes twice and clears its queue in between, as in pulsarconsumer/resubscribe-lost",
 		}},
 		"storage-fails": {{
-			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "retries/back-off", Symptom: testenv.Violation,
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "retries/slow-down", Symptom: testenv.Violation,
 			Open:     "https://github.com/apache/pulsar-client-go/issues/810",
 			Evidence: "each successful reconnect resets the back-off, so the producer never slows down while its writes fail",
 		}},

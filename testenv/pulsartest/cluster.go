@@ -66,8 +66,13 @@ func (d *driver) roll(r *conformance.Run) {
 }
 
 // killOwner injects its fault past the engine, which would restart the broker for the final checks.
+// The owner is the first host of the URL, which exposes a client that ignores the others.
 func (d *driver) killOwner(r *conformance.Run) {
-	d.env.Inject(d.broker.Node(d.owner(r)).Kill().Lasting())
+	if d.owner(r) != 1 {
+		r.Inject(d.move())
+		r.Do(conformance.Heal, resume(patience))
+	}
+	d.env.Inject(d.broker.Node(1).Kill().Lasting())
 	r.Do(resume(failoverPatience))
 }
 
@@ -90,6 +95,8 @@ func (d *driver) failStorage(r *conformance.Run) {
 		expiry, lasts = 11 * time.Second, 8 * time.Second
 		// A pause that doubles from 100 ms allows seven.
 		limit = 20
+		// A constant pause of 100 ms allows 80. This limit has its own check, so that a known failure of the other hides no storm.
+		stormLimit = 200
 	)
 	r.Inject(d.broker.Bookie(1).Kill())
 	r.Do(conformance.NoAcks(expiry))
@@ -97,12 +104,16 @@ func (d *driver) failStorage(r *conformance.Run) {
 	r.Do(conformance.NoAcks(lasts))
 	reconnects := d.sent("PRODUCER") - before
 	d.env.RecordCount("reconnects", reconnects)
-	d.whileUnwritable(r, func(r *conformance.Run) {
-		r.Expect("retries/back-off", "the producer backs off while its writes fail", time.Second, func(context.Context) error {
+	atMost := func(limit int) testenv.Probe {
+		return func(context.Context) error {
 			if reconnects > limit {
 				return testenv.Permanent(testenv.WithSymptom(testenv.Violation, fmt.Errorf("%d reconnects in %v; the limit is %d", reconnects, lasts, limit)))
 			}
 			return nil
-		})
+		}
+	}
+	d.whileUnwritable(r, func(r *conformance.Run) {
+		r.Expect("retries/back-off", "the producer pauses between reconnects", time.Second, atMost(stormLimit))
+		r.Expect("retries/slow-down", "the producer backs off while its writes fail", time.Second, atMost(limit), "retries/back-off")
 	})
 }

@@ -15,7 +15,10 @@ import (
 func ReplicaName(id int) string { return NodeName(id) + "-replica" }
 
 // CheckRoles rejects settings that would take a master away from its queues. Such a cluster never becomes ready.
-func CheckRoles(config map[string]string) error {
+func CheckRoles(config map[string]string, brokers int) error {
+	if name := config["brokerName"]; name != "" && brokers > 1 {
+		return fmt.Errorf("brokerName=%s would give %d masters the same name: remove the setting", name, brokers)
+	}
 	for _, key := range []string{"brokerId", "brokerRole"} {
 		if value := config[key]; value != "" && value != "0" && !strings.HasSuffix(value, "_MASTER") {
 			return fmt.Errorf("%s=%s would leave the broker's queues without a master: set RocketMQSpec.Replicated for replicas", key, value)

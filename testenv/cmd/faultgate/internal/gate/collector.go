@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,7 @@ type test struct {
 	ended       bool   // a package's tests came to their end: its binary printed PASS or FAIL
 	failedBuild string
 	paused      bool
+	announced   bool // Finished has its result
 	// crash is the crash that a test caused. For a package it is what may be the report of one.
 	crash *crash
 	// lastFailed is a package's latest test to fail, not counting its parents.
@@ -170,6 +172,7 @@ func (c *Collector) event(t *test, e event) {
 		}
 		c.watch(t, line)
 		t.say(line)
+		c.finishEarly(t, line)
 	case "pause", "cont":
 		t.paused = e.Action == "pause"
 	case passed, failed, skipped:
@@ -185,8 +188,22 @@ func (c *Collector) event(t *test, e event) {
 	}
 }
 
+var resultLine = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
+
+// finishEarly announces a case at the line with its result. test2json holds the event back until the package
+// prints something else, which can take minutes.
+func (c *Collector) finishEarly(t *test, line string) {
+	if m := resultLine.FindStringSubmatch(line); m != nil && m[2] == t.name && t.attrs["case"] != "" && t.attrs["verdict"] != "" {
+		ended := *t
+		ended.result = strings.ToLower(m[1])
+		ended.elapsed, _ = strconv.ParseFloat(m[3], 64)
+		c.finish(&ended)
+		t.announced = true
+	}
+}
+
 func (c *Collector) finish(t *test) {
-	if c.Finished == nil || c.isAroundCases(t) {
+	if c.Finished == nil || t.announced || c.isAroundCases(t) {
 		return
 	}
 	p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}

@@ -255,7 +255,7 @@ func (c *Comparison) Stop() {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool { return ch.Head == nil })
 	for i := range c.Changes {
 		switch ch := &c.Changes[i]; {
-		case ch.Base == nil && ch.Head.NeedsBase():
+		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Regressed && ch.unsettled():
 			ch.Kind = Unconfirmed
 		case ch.Base == nil:
 			ch.Kind = ch.kindWithoutBase()

@@ -119,6 +119,12 @@ func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
 	}
 }
 
+func TestStoppedComparisonDoesNotCountAStallWhoseRepeatsWereCutShort(t *testing.T) {
+	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.')}}, &Report{Cells: []Cell{runOfLetter('s')}})
+	c.Stop()
+	require.Equal(t, Unconfirmed, c.Changes[0].Kind)
+}
+
 func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
 	b, h := NewReport(), &Report{Cells: []Cell{runOfLetter('b')}}
 	require.Equal(t, []string{"orders/one"}, CompareFailures("old", "new", b, h).Unsettled())
