@@ -17,6 +17,14 @@ var combinedClaims = []claim{{
 	needs: consumer, spec: threeBrokers,
 	steps: steps{since(2, 4), oneLeader, start, engine.Repeat(2, engine.With((*driver).isolateLeader), consumerResumes, engine.Heal)},
 }, {
+	Claim: concurrent("leaders-move-again", "a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(2, 4), start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
+}, {
+	Claim: concurrent("grown-in-rebalance", "a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
+	needs: consumer, spec: threeBrokers, uses: engine.MetadataRefresh,
+	steps: steps{since(1, 0), start, engine.RequireTuning, engine.With((*driver).growDuringSync)},
+}, {
 	Claim: concurrent("leaders-missing", "while no partition has a leader for 4 s, new calls wait; afterwards the producer resumes, and "+stored),
 	needs: producer, spec: threeBrokers,
 	steps: steps{since(1, 0), start, engine.CallsWait(4*time.Second,
@@ -72,8 +80,29 @@ func (d *driver) isolateLeader(r *engine.Run) {
 		next = d.next(next)
 	}
 	d.pinned = d.replicas(next)
+	r.Inject(d.moveAll())
+}
+
+func (d *driver) moveAll() testenv.Fault {
 	partitions, _ := d.Size()
-	r.Inject(d.MoveLeaders(partitions))
+	return d.MoveLeaders(partitions)
+}
+
+// moveToLaggingLeaders has the new leaders reject validations (KIP-320). Its proof is the move, since not every client validates.
+func (d *driver) moveToLaggingLeaders() testenv.Fault {
+	move := d.moveAll()
+	f := reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d).Then(move.Apply)
+	f.Name, f.Bites = move.Name+", and "+f.Name, move.Bites
+	return f
+}
+
+// growDuringSync holds the assignment back for longer than the client's metadata refresh interval.
+func (d *driver) growDuringSync(r *engine.Run) {
+	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
+		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
+	}
+	hold := func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaResponses(kmsg.SyncGroup.Int16())) }
+	r.Do(engine.RestartUnder(hold), engine.AddPartitions, engine.Last(5500*time.Millisecond), engine.Heal, engine.Discover)
 }
 
 // expire deletes all records. Later ones look older, like those of a replay or of a host whose clock is behind.

@@ -143,10 +143,7 @@ func (d *driver) advanceGeneration(ctx context.Context) error {
 
 var sweptEvents = []way{{
 	Name: "leaders-move", Extents: onlyOnce,
-	Fault: func(d *driver, _ sweep.Extent) testenv.Fault {
-		partitions, _ := d.Size()
-		return d.MoveLeaders(partitions)
-	},
+	Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.moveAll() },
 }, {
 	Name: "leader-killed", Extents: []sweep.Extent{sweep.Lasting}, Exclusive: true,
 	Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Node(d.placement(0)[0]).Kill() },

@@ -24,6 +24,8 @@ var (
 	HangHandler = (*run).hangHandler
 	// Backlog has the reference client append records to every partition.
 	Backlog = (*run).backlog
+	// AddPartitions adds two partitions, and Discover checks that the group reads them.
+	AddPartitions, Discover = (*run).addPartitions, (*run).discover
 	// Heal ends all active faults.
 	Heal = (*run).heal
 	// Resume checks that all callers and partitions make progress.
@@ -54,6 +56,9 @@ func Inject[D Driver](fault func(D) testenv.Fault) Step {
 func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
 	return func(r *Run) {
 		r.Do((*run).stopProducer, (*run).leaveAll)
+		if c, ok := r.driver.(Coordinator); ok {
+			r.prepare("the reference client empties the group", c.Evict)
+		}
 		r.inject(fault(r.driver.(D)).Then(func(context.Context) error {
 			r.Do((*run).startProducer, (*run).join)
 			return nil

@@ -109,7 +109,6 @@
   source: kafkatxn/aborted-while-moved
 
 - id: franz-topic-recreated
-  first: [topic-recreated]
   module: github.com/twmb/franz-go
   bad: v1.21.5
   fixed: v1.22.3
@@ -163,7 +162,7 @@
   source: https://github.com/IBM/sarama/issues/2150
 
 - id: sarama-partitions-added
-  first: [partitions-added]
+  first: [grown-in-rebalance]
   module: github.com/IBM/sarama
   bad: v1.40.1
   fixed: v1.41.0
@@ -185,7 +184,6 @@
   source: https://github.com/IBM/sarama/issues/3354
 
 - id: sarama-idempotent-loss
-  first: [repeated-outages, acks-lost-under-load, calls-cancelled]
   module: github.com/IBM/sarama
   bad: v1.46.3
   fixed: v1.48.0
@@ -215,7 +213,7 @@
   source: https://github.com/segmentio/kafka-go/issues/451
 
 - id: confluent-epoch-loop
-  first: [leader-isolated, partitions-move]
+  first: [leaders-move-again]
   module: github.com/confluentinc/confluent-kafka-go/v2
   bad: v2.2.0
   fixed: v2.3.0
