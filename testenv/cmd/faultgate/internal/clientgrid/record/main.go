@@ -44,8 +44,7 @@ func main() {
 func record(ctx context.Context) error {
 	claims, errClaims := regexp.Compile(*claimPattern)
 	columns, errColumns := regexp.Compile(*columnPattern)
-	r, err := clientgrid.Read(root)
-	if err := errors.Join(errClaims, errColumns, err); err != nil {
+	if err := errors.Join(errClaims, errColumns); err != nil {
 		return err
 	}
 	cases, err := list(ctx)
@@ -61,7 +60,7 @@ func record(ctx context.Context) error {
 			}
 		}
 		if len(ids) > 0 && columns.MatchString(col.Name) && ctx.Err() == nil {
-			errs = append(errs, run(ctx, r, col, ids), r.Write(root), r.Section(cases).Write(root))
+			errs = append(errs, run(ctx, cases, col, ids))
 		}
 	}
 	if len(errs) == 0 {
@@ -83,7 +82,7 @@ func list(ctx context.Context) (gate.Catalogue, error) {
 }
 
 // run records one column, in a separate process: some settings are variables of the test's package.
-func run(ctx context.Context, r *clientgrid.Record, col clientgrid.Column, claims []string) error {
+func run(ctx context.Context, cases gate.Catalogue, col clientgrid.Column, claims []string) error {
 	log.Printf("%s: %s", col.Name, strings.Join(claims, ", "))
 	artifacts, err := os.MkdirTemp("", "brokerfault-grid-")
 	if err != nil {
@@ -99,6 +98,10 @@ func run(ctx context.Context, r *clientgrid.Record, col clientgrid.Column, claim
 	if err != nil {
 		return fmt.Errorf("%s: %w", col.Name, err)
 	}
+	r, err := clientgrid.Read(root) // only now, since another process may be recording other columns
+	if err != nil {
+		return err
+	}
 	var errs []error
 	for _, c := range report.Cells {
 		log.Print(render.ProgressLine(gate.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
@@ -108,7 +111,7 @@ func run(ctx context.Context, r *clientgrid.Record, col clientgrid.Column, claim
 		}
 		errs = append(errs, r.Add(col, c, fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, r.Write(root), r.Section(cases).Write(root))...)
 }
 
 func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }
