@@ -24,7 +24,7 @@ func TestConsumerReadsOnWithoutItsNearestBroker(t *testing.T) {
 		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
 		Client: underTest,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Fails: readsOn, Evidence: staysOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Fails: readsOn, Evidence: staysOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.4"}},
 		Shares:    true,

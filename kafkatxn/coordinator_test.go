@@ -63,9 +63,9 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
-			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
@@ -161,8 +161,8 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.3 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})

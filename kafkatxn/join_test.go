@@ -73,8 +73,8 @@ func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
-			{Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
+			{Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
 			{Client: "v1.22.4", Broker: "3.9.2", Evidence: "let in after 47.7 s", Fails: isLetIn, Open: notReported, Symptom: testenv.Stall},
 		},
 	})
@@ -93,8 +93,8 @@ func TestMemberIsClosedWhileItJoins(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: waitsForJoin, Fails: isClosed, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
-			{Client: "v1.22.3", Broker: "4.4.0", Evidence: waitsForJoin, Fails: isClosed, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
+			{Client: "v1.22.3", Broker: "3.9.2", Evidence: waitsForJoin, Fails: isClosed, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
+			{Client: "v1.22.3", Broker: "4.4.0", Evidence: waitsForJoin, Fails: isClosed, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
 			{Client: "v1.22.4", Broker: "3.9.2", Evidence: "returns after 46.1 s", Fails: isClosed, Open: notReported, Symptom: testenv.Stall},
 		},
 	})

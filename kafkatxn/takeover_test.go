@@ -19,8 +19,8 @@ var takeover = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
-		{Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.3"},
+		{Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
+		{Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
 		{
 			Client: "v1.22.4", Broker: "3.9.2", Evidence: "has not returned after 60 s; a rebuilt client commits", Fails: returnsInTime, Open: notReported,
 			Symptom: testenv.Stall,

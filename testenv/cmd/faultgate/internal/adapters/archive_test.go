@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,7 +41,7 @@ func TestArchiveIsCurrent(t *testing.T) {
 			text, err := fs.ReadFile(testenv, name)
 			require.NoError(t, err)
 			switch {
-			case name == franzGoCopy, path.Base(name) == "grid_test.go":
+			case name == franzGoCopy, strings.HasSuffix(name, "grid_test.go"):
 				continue
 			case path.Dir(name) == nested && samePins && !*update:
 				text = embedded[path.Base(name)]

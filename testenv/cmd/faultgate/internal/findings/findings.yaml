@@ -427,6 +427,16 @@
         The records fail with `UNKNOWN_TOPIC_ID`. Call `PurgeTopicsFromClient` for the topic, and the same client can
         produce again.
 
+    - title: A producer rejects a recreated topic until it is purged
+      cases: [kafkatest/topic-recreated/franz-go, kafkaclients/topic-recreated/franz-go]
+      impact: stall
+      design: true
+      description: >-
+        A topic is deleted and recreated. Once the producer has refreshed its metadata, each record for that topic fails
+        with `UNKNOWN_TOPIC_ID`.
+      workaround: >-
+        Call `PurgeTopicsFromClient` for the topic after that error.
+
     - title: A consumer group skips records of a recreated topic
       cases: [kafkametadata/recreated-topic-offsets]
       impact: loss
@@ -515,6 +525,15 @@
         Start consumers once all partitions have leaders. With v1.45.1 to v1.48.0, lower `Metadata.RefreshFrequency`: at 20
         s the group consumed the partition once it had a leader.
 
+    - title: A consumer skips records after an unclean election
+      cases: [kafkaclients/unclean-election/sarama]
+      impact: loss
+      description: >-
+        An unclean election truncates a partition, and the log grows past the consumer's position before it fetches again.
+        The client does not validate that position (KIP-320), so it silently skips the new records below it.
+      workaround: >-
+        Keep `unclean.leader.election.enable=false`, the default.
+
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
       impact: diagnostics
@@ -570,6 +589,24 @@
         Watch the group's lag, and replace a `Reader` that makes no progress.
       reports:
         - https://github.com/segmentio/kafka-go/issues/800
+
+    - title: A consumer skips records after an unclean election
+      cases: [kafkaclients/unclean-election/kafka-go]
+      impact: loss
+      description: >-
+        An unclean election truncates a partition, and the log grows past the consumer's position before it fetches again.
+        The client does not validate that position (KIP-320), so it silently skips the new records below it.
+      workaround: >-
+        Keep `unclean.leader.election.enable=false`, the default.
+
+    - title: A group misses partitions that are added during a rebalance
+      cases: [kafkaclients/grown-in-rebalance/kafka-go]
+      impact: stall
+      description: >-
+        With `WatchPartitionChanges`, the watcher first counts the partitions after the rebalance. Partitions that were
+        added after the assignment was computed stay unassigned until the next rebalance.
+      workaround: >-
+        Restart a member after adding partitions.
 
     - title: Writer.Close blocks during an outage
       cases: [kafkaclients/close-during-outage/kafka-go]
@@ -647,6 +684,25 @@
         Set `max.in.flight` to 1.
       reports:
         - https://github.com/confluentinc/confluent-kafka-go/issues/921
+
+    - title: An unclean election is fatal for an idempotent producer
+      cases: [kafkaclients/unclean-election/confluent-kafka-go]
+      impact: stall
+      design: true
+      description: >-
+        The new leader lacks the latest batches, and responds with `OUT_OF_ORDER_SEQUENCE_NUMBER`. The producer raises a
+        fatal error, and every later record fails.
+      workaround: >-
+        Keep `unclean.leader.election.enable=false`, the default.
+
+    - title: A consumer keeps dialing the old address after all brokers moved
+      cases: [kafkaclients/all-brokers-moved/confluent-kafka-go]
+      impact: stall
+      description: >-
+        The only broker returns at a new address behind the same bootstrap address. The producer resumes, but the consumer
+        keeps dialing the old address for its coordinator, and had read nothing after 166 s.
+      workaround: >-
+        None has been tested.
 
     - title: Consumer.Close can hang during an outage
       cases: [kafkaclients/close-during-outage/confluent-kafka-go]

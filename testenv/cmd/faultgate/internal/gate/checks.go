@@ -98,6 +98,9 @@ func countChecks(base, head []*Cell) []CheckCount {
 	for _, f := range distinct {
 		same := func(c *Cell) bool { return c.has(func(g evidence.FailedCheck) bool { return sameFailure(f, g) }) }
 		worse := func(g evidence.FailedCheck) bool {
+			if f.Symptom == evidence.Panic && g.Symptom == evidence.Panic {
+				return true // it ends whichever check happens to be waiting
+			}
 			return g.Check == f.Check && !f.Symptom.Conclusive() && (g.Symptom.Conclusive() || f.Follows != "")
 		}
 		counts = append(counts, CheckCount{
