@@ -24,8 +24,10 @@ var (
 	HangHandler = (*run).hangHandler
 	// Backlog has the reference client append records to every partition.
 	Backlog = (*run).backlog
-	// AddPartitions adds two partitions, and Discover checks that the group reads them.
-	AddPartitions, Discover = (*run).addPartitions, (*run).discover
+	// AddPartitions adds two partitions.
+	AddPartitions = (*run).addPartitions
+	// Discover checks that the group reads new partitions.
+	Discover = (*run).discover
 	// Heal ends all active faults.
 	Heal = (*run).heal
 	// Resume checks that all callers and partitions make progress.
