@@ -116,7 +116,7 @@ func surveyPhase[D Driver](r *run, name sweep.Phase, meters []*meter[D], found f
 	for i, m := range meters {
 		seen := m.count() > before[i] || name == sweep.Run && m.request.Every > 0
 		m.steady = m.steady || seen && name == sweep.Run
-		if seen || m.steady && name != sweep.Close {
+		if seen || m.steady {
 			for _, trial := range m.request.trials(name, m.way) {
 				found(trial)
 			}
