@@ -90,6 +90,21 @@ func (p *Plan) stages() [][]job {
 	return [][]job{slices.Concat(first, rest)}
 }
 
+// sharedBugs returns the intermittent data bugs that the claims list for both sides. It is empty if the sides
+// also differ in their own code, which may be what loses the data.
+func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
+	for _, e := range p.Cases {
+		for _, bad := range e.KnownBad {
+			one := gate.Entry{Client: e.Client, KnownBad: []gate.Combination{bad}}
+			intermittent := e.ClaimID != "" && bad.Sometimes && bad.Symptom.Conclusive() && bad.Check != ""
+			if intermittent && p.Base.Code == p.Head.Code && listedAsBad(one, p.Base.Set) && listedAsBad(one, p.Head.Set) {
+				bugs = append(bugs, gate.SharedBug{Client: e.Client, Check: bad.Check})
+			}
+		}
+	}
+	return bugs
+}
+
 // listedAsBad reports whether a case is known to fail with one of the set's clients.
 func listedAsBad(e gate.Entry, set suite.Set) bool {
 	return slices.ContainsFunc(set.Clients, func(c suite.Client) bool {

@@ -270,7 +270,7 @@ func (r *runner) reports() (base, head *gate.Report) {
 
 func (r *runner) judge(base, head *gate.Report) *gate.Comparison {
 	if r.Quick {
-		return gate.CompareFailures(r.Base.Name, r.Head.Name, base, head)
+		return gate.CompareFailures(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
 	}
-	return gate.Compare(r.Base.Name, r.Head.Name, base, head)
+	return gate.Compare(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
 }

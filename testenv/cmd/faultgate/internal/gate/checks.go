@@ -25,6 +25,8 @@ type CheckCount struct {
 	baseAsBad int
 	// sometimes says that base is listed as failing this check in some runs.
 	sometimes bool
+	// shared says that a [SharedBug] can explain the failure.
+	shared bool
 }
 
 func (n CheckCount) String() string {

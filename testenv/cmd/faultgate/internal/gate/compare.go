@@ -88,8 +88,8 @@ func (u Untested) String() string {
 
 // CompareFailures is [Compare] with a base that ran only the cases for which [Cell.NeedsBase] holds on head.
 // The others hold.
-func CompareFailures(base, head string, b, h *Report) *Comparison {
-	return compare(base, head, b, h, (*Change).kindWithoutBase)
+func CompareFailures(base, head string, b, h *Report, shared ...SharedBug) *Comparison {
+	return compare(base, head, b, h, shared, (*Change).kindWithoutBase)
 }
 
 // kindWithoutBase judges a case that the base runs only if it fails on head.
@@ -104,11 +104,11 @@ func (ch *Change) kindWithoutBase() Kind {
 }
 
 // Compare judges head against base. What the two are is said in words.
-func Compare(base, head string, b, h *Report) *Comparison {
-	return compare(base, head, b, h, (*Change).kind)
+func Compare(base, head string, b, h *Report, shared ...SharedBug) *Comparison {
+	return compare(base, head, b, h, shared, (*Change).kind)
 }
 
-func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Comparison {
+func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Change) Kind) *Comparison {
 	c := &Comparison{Base: base, Head: head, Changes: []Change{}, Other: []Failure{}}
 	at := map[key]*Change{}
 	var order []*Change
@@ -130,6 +130,7 @@ func compare(base, head string, b, h *Report, judge func(*Change) Kind) *Compari
 	for _, ch := range order {
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
+		ch.markShared(shared)
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()

@@ -34,6 +34,8 @@ func (n CheckCount) weight() weight {
 		return confirmed
 	case n.example.Follows != "":
 		return tolerated // how far a stalled client gets varies from run to run
+	case n.shared:
+		return tolerated
 	case onlyHead && n.Symptom.Conclusive() && n.sometimes:
 		return suspected // only the same failure on base clears it
 	case n.sometimes:

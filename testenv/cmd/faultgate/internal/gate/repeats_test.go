@@ -42,11 +42,11 @@ func runOfLetter(letter byte) Cell {
 }
 
 // settle repeats as the gate does, with one letter for each run.
-func settle(base, head string) (c *Comparison, runs int) {
+func settle(base, head string, shared ...SharedBug) (c *Comparison, runs int) {
 	b, h := NewReport(), NewReport()
 	for ; c == nil || len(c.Unsettled()) > 0; runs++ {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter(base[runs])), append(h.Cells, runOfLetter(head[runs]))
-		c = Compare("old", "new", b, h)
+		c = Compare("old", "new", b, h, shared...)
 	}
 	return c, runs
 }
@@ -89,6 +89,21 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 			require.Equal(t, test.decision, c.Decision())
 			require.Equal(t, test.closing, c.Closing())
 		})
+	}
+}
+
+func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.T) {
+	for _, test := range []struct {
+		bug            SharedBug
+		head, decision string
+	}{
+		{SharedBug{Check: "topic/no-loss"}, "l....", "allow"},
+		{SharedBug{Check: "topic/no-loss"}, "lllll", "block"},
+		{SharedBug{Check: "consumer/complete"}, "l....", "block"},
+		{SharedBug{Check: "topic/no-loss", Client: "another"}, "l....", "block"},
+	} {
+		c, _ := settle(".....", test.head, test.bug)
+		require.Equal(t, test.decision, c.Decision(), test)
 	}
 }
 
