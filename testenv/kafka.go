@@ -59,8 +59,8 @@ type Kafka struct {
 	wire     *framing.Rules
 	protocol kafka.Protocol // of clients
 	security *kafka.Security
-	// inherited are the partitions that earlier tests have left on a reused cluster.
-	inherited []kafka.Partition
+	// inherited are the partitions that earlier tests have left on a reused cluster. The pointer keeps Kafka comparable.
+	inherited *[]kafka.Partition
 	// terminatesTLS means that the links decrypt what they forward.
 	terminatesTLS bool
 	// refusesLogins says that a fault has removed that user.

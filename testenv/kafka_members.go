@@ -180,7 +180,7 @@ func (k *Kafka) checkReplaceable(ctx context.Context, id int) error {
 	}
 	all, err := k.partitions(ctx, "")
 	for _, p := range all {
-		_, errNew := findPartition(k.inherited, p)
+		_, errNew := findPartition(*k.inherited, p)
 		if needed := errNew != nil || strings.HasPrefix(p.Topic, "__"); needed && slices.Equal(p.Replicas, []int{id}) {
 			return fmt.Errorf("broker %d has the only replica of %v", id, p)
 		}

@@ -22,7 +22,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, wire: frames.New(), other: &otherAddresses{}, security: &kafka.Security{}}
+	k := &Kafka{version: spec.Version, wire: frames.New(), other: &otherAddresses{}, security: &kafka.Security{}, inherited: new([]kafka.Partition)}
 	k.topology = &kafka.Topology{
 		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || spec.Spares > 0,
 		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
@@ -35,7 +35,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	}
 	e.start(p)
 	if e.c.Shares && !k.shared {
-		k.inherited, _ = k.partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
+		*k.inherited, _ = k.partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
 	}
 	return k
 }
