@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -17,13 +16,7 @@ func ExpireRecords[D Driver](expire func(D, context.Context) error) Step {
 		r.inject(testenv.Fault{
 			Name:  "retention deletes unread records",
 			Apply: func(ctx context.Context) error { return expire(r.driver.(D), ctx) },
-			Bites: func(ctx context.Context) error {
-				v, err := r.readBack(ctx)
-				if err == nil && v.copies[fmt.Sprint(deleted)] > 0 {
-					err = fmt.Errorf("record %d is still stored", deleted)
-				}
-				return err
-			},
+			Bites: func(ctx context.Context) error { return r.verifyDeleted(ctx, deleted) },
 		})
 		v := r.readTopic()
 		if r.heal(); v == nil {

@@ -23,13 +23,7 @@ func RecreateTopic[D Driver](limit time.Duration, replace func(ctx context.Conte
 					return r.Append(ctx, longest+20)
 				})
 			},
-			Bites: func(ctx context.Context) error {
-				v, err := r.readBack(ctx)
-				if err == nil && v.copies[strconv.Itoa(deleted)] > 0 {
-					err = errors.New("the topic still has its old records")
-				}
-				return err
-			},
+			Bites: func(ctx context.Context) error { return r.verifyDeleted(ctx, deleted) },
 		})
 		r.idling.Store(false)
 		if r.Do(ProducerResumes(limit), ConsumerResumes(limit)); len(r.members) == 0 {
@@ -52,6 +46,15 @@ func RecreateTopic[D Driver](limit time.Duration, replace func(ctx context.Conte
 		}
 		r.history.forgetCommits()
 	}
+}
+
+// verifyDeleted returns an error while the topic has the last record that retire has counted.
+func (r *run) verifyDeleted(ctx context.Context, last int) error {
+	v, err := r.readBack(ctx)
+	if err == nil && v.copies[strconv.Itoa(last)] > 0 {
+		err = errors.New("the topic still has its old records")
+	}
+	return err
 }
 
 // settle stops the callers and waits until everything is committed. It returns the length of the longest partition.
