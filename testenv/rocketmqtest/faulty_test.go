@@ -28,6 +28,7 @@ func expectations() []expectation {
 		{Claim: "broker-killed", Name: "ignores-errors", Client: client{Produce: ignoresErrors}, Fails: []string{"topic/no-loss"}},
 		{Claim: "dead-letter", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/dead-letter"}},
 		{Claim: "handler-fails", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/no-early-commit"}},
+		{Claim: "handler-fails", Name: "retries-in-memory", Client: client{Consume: retriesInMemory}, Fails: []string{"consumer/no-early-commit"}},
 		{Claim: "broker-paused", Name: "slow", Client: client{Produce: producesSlowly, Consume: consumesSlowly, Encode: withVersion, Decode: withoutVersion}},
 		{Claim: "handler-fails", Name: "fixed-topic", Client: fixed("payments", ""), Rejected: []string{`"payments"`, `"orders-`}},
 		{Claim: "handler-fails", Name: "fixed-group", Client: fixed("", "ledger"), Rejected: []string{`"ledger"`, `"billing-`}},
@@ -135,6 +136,17 @@ func acknowledgesFirst(ctx context.Context, at rocketmqtest.Cluster, topic, grou
 	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
 		_ = c.Ack(ctx, m) // a late response must not lose the message
 		_ = handle(string(m.GetBody()))
+	})
+}
+
+// retriesInMemory leaves an acknowledged message unhandled only for an instant. So does a slow broker,
+// which delivers a message again if its acknowledgement comes late.
+func retriesInMemory(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	return acknowledgesFirst(ctx, at, topic, group, func(value string) error {
+		if handle(value) != nil {
+			return handle(value)
+		}
+		return nil
 	})
 }
 

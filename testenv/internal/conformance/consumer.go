@@ -70,11 +70,15 @@ func (r *run) handle(m *member, value string) error {
 	}
 	if t := r.trap.Load(); t != nil {
 		if first && t.victim.CompareAndSwap(nil, &value) && t.fails {
+			r.rejected.Store(&value)
 			return errHandler
 		}
 		if victim := t.victim.Load(); victim != nil && (*victim == value || t.all) && !t.fails {
 			<-t.release
 		}
+	}
+	if rejected := r.rejected.Load(); rejected != nil && *rejected == value {
+		r.awaitObservation() // a quick redelivery must not hide that the record was committed
 	}
 	r.history.finish(value)
 	return nil

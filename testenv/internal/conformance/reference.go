@@ -71,13 +71,35 @@ func (r *run) committed(ctx context.Context) ([]int64, error) {
 
 // watchCommits polls often only while a commit would decide a check.
 func (r *run) watchCommits(ctx context.Context) {
-	for tick := 1; ctx.Err() == nil; tick++ {
-		if sleep(ctx, 300*time.Millisecond); tick%7 != 0 && r.trap.Load() == nil && !r.awaitsCommits.Load() {
-			continue
+	for tick := 1; ; tick++ {
+		select {
+		case <-ctx.Done():
+			return
+		case done := <-r.observations:
+			r.observeCommits(ctx)
+			close(done)
+		case <-time.After(300 * time.Millisecond):
+			if tick%7 == 0 || r.trap.Load() != nil || r.awaitsCommits.Load() {
+				r.observeCommits(ctx)
+			}
 		}
-		if offsets, err := r.committed(ctx); err == nil && offsets != nil {
-			r.history.observe(offsets)
-		}
+	}
+}
+
+func (r *run) observeCommits(ctx context.Context) {
+	if offsets, err := r.committed(ctx); err == nil && offsets != nil {
+		r.history.observe(offsets)
+	}
+}
+
+// awaitObservation has watchCommits read the committed offsets. If a goroutine of the client read them,
+// the reference client's goroutines would count as the client's.
+func (r *run) awaitObservation() {
+	done := make(chan struct{})
+	select {
+	case r.observations <- done:
+		<-done
+	case <-r.env.Context().Done():
 	}
 }
 

@@ -65,6 +65,10 @@ type run struct {
 	calls         atomic.Int64
 	trap          atomic.Pointer[trap]
 	round         atomic.Pointer[round]
+	// rejected is the record for which the handler has returned an error.
+	rejected atomic.Pointer[string]
+	// observations has the requests of awaitObservation.
+	observations chan chan struct{}
 
 	producer    *producer
 	members     []*member // the oldest first
@@ -119,7 +123,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client) *run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), callers: callers}
+	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), callers: callers, observations: make(chan chan struct{})}
 	r.burstSize.Store(callers)
 	r.ResetWitness()
 	return r
