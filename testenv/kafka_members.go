@@ -153,7 +153,11 @@ func (k *Kafka) ReplaceBroker(id int) Fault {
 			log = b.nodes[0].LogFile()
 			logFrom = size(log)
 			inSync := func(ctx context.Context) error { return k.await(ctx, k.InSync) }
-			return inOrder(inSync, b.Kill().Apply, b.nodes[0].Wipe, b.startUp)(ctx)
+			// A controller without data exits if the others still take it for their leader. Once it is fenced, they do not.
+			fenced := func(ctx context.Context) error {
+				return k.await(ctx, func(ctx context.Context) error { return k.probes().Omits(ctx, []int{id}) })
+			}
+			return inOrder(inSync, b.Kill().Apply, fenced, b.nodes[0].Wipe, b.startUp)(ctx)
 		},
 		Bites: func(ctx context.Context) error {
 			text, err := readFrom(log, logFrom)

@@ -139,3 +139,16 @@ func TestUncleanElectionLosesRecordsAndAnEmptyDiskDoesNot(t *testing.T) {
 	requireNextOffset(t, k, 2)
 	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
 }
+
+// Broker 1 wins the first election. A voter that returns empty while the others still take it for their leader exits.
+func TestControllerLeaderCanBeReplaced(t *testing.T) {
+	startsBrokers(t)
+	fullProfile(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient})
+	k := e.StartKafka(KafkaSpec{Brokers: 3})
+	for _, id := range k.IDs() {
+		injectProven(t, e, k.ReplaceBroker(id))
+	}
+	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
+}
