@@ -2,6 +2,7 @@ package kafkatest
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -20,6 +21,23 @@ var combinedClaims = []claim{{
 	Claim: concurrent("leaders-move-again", "a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
 	needs: consumer, spec: threeBrokers,
 	steps: steps{since(2, 4), start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
+}, {
+	Claim: concurrent("handler-fails-in-move", "a record whose handler fails while the consumer validates its offsets at new leaders is delivered again"),
+	needs: handlerErrors, spec: threeBrokers, uses: engine.HandlerErrors,
+	steps: steps{
+		since(2, 4), start, engine.Idle,
+		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault { return meanwhile(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll()) }), engine.Last(2*time.Second)),
+		engine.Last(time.Second),
+	},
+}, {
+	Claim: concurrent("coordinator-lookup-slow", "a busy consumer reads and commits again after it has lost its coordinator and a lookup has taken 5 s"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{
+		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
+			return meanwhile(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(kmsg.OffsetCommit.Int16()).Only(1), kerr.NotCoordinator.Code))
+		}),
+		engine.Last(5 * time.Second), engine.Heal, engine.Resume, engine.CommitsResume(45 * time.Second),
+	},
 }, {
 	Claim: concurrent("grown-in-rebalance", "a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
 	needs: consumer, spec: threeBrokers, uses: engine.MetadataRefresh,
@@ -70,6 +88,21 @@ func dropResponse(key kmsg.Key) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Drop(testenv.KafkaResponses(key.Int16()).Only(1)) }
 }
 
+func hold(key kmsg.Key) func(*driver) testenv.Fault {
+	return func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaResponses(key.Int16())) }
+}
+
+// meanwhile adds to a fault an obstacle for the recovery from it. Not every client meets the obstacle, so only
+// the fault is proven.
+func meanwhile(obstacle, f testenv.Fault) testenv.Fault {
+	both := obstacle.Then(f.Apply)
+	both.Name, both.Bites = f.Name+", and "+obstacle.Name, f.Bites
+	if f.Heal != nil {
+		both.Heal = func(ctx context.Context) error { return errors.Join(f.Heal(ctx), obstacle.Heal(ctx)) }
+	}
+	return both
+}
+
 // isolateLeader moves the partitions between the two brokers that do not coordinate the group. The client
 // has to find the new leader in the metadata, since the old one cannot name it (KIP-951).
 func (d *driver) isolateLeader(r *engine.Run) {
@@ -88,12 +121,9 @@ func (d *driver) moveAll() testenv.Fault {
 	return d.MoveLeaders(partitions)
 }
 
-// moveToLaggingLeaders has the new leaders reject validations (KIP-320). Its proof is the move, since not every client validates.
+// moveToLaggingLeaders has the new leaders reject validations (KIP-320).
 func (d *driver) moveToLaggingLeaders() testenv.Fault {
-	move := d.moveAll()
-	f := reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d).Then(move.Apply)
-	f.Name, f.Bites = move.Name+", and "+f.Name, move.Bites
-	return f
+	return meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d), d.moveAll())
 }
 
 // growDuringSync holds the assignment back for longer than the client's metadata refresh interval.
@@ -101,8 +131,7 @@ func (d *driver) growDuringSync(r *engine.Run) {
 	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
 		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
 	}
-	hold := func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaResponses(kmsg.SyncGroup.Int16())) }
-	r.Do(engine.RestartUnder(hold), engine.AddPartitions, engine.Last(5500*time.Millisecond), engine.Heal, engine.Discover)
+	r.Do(engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions, engine.Last(5500*time.Millisecond), engine.Heal, engine.Discover)
 }
 
 // expire deletes all records. Later ones look older, like those of a replay or of a host whose clock is behind.

@@ -25,6 +25,8 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Warns: ids("topic/abort-holds")},
 		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "leaders-move-again", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "handler-fails-in-move", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "coordinator-lookup-slow", Name: "impatient", Client: client{Consume: consumeWithQuickCommits, Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "grown-in-rebalance", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh}, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
 		{Full: true, Claim: "idle-disconnects", Name: "misses-wake-up", Client: client{Produce: produceMissingWakeUp}, Fails: ids("producer/returns")},
@@ -101,6 +103,17 @@ func consumeCommittingOnce(ctx context.Context, at kafkatest.Cluster, group, top
 		_ = commit()
 		return nil
 	}, kgo.RequestRetries(0))
+}
+
+// consumeWithQuickCommits returns when a commit has taken three seconds.
+func consumeWithQuickCommits(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
+		handleAll(batch, handle)
+		defer time.AfterFunc(3*time.Second, cancel).Stop()
+		return commit()
+	})
 }
 
 func afterGap(previous, r *kgo.Record) bool    { return r.Offset > previous.Offset+1 }

@@ -92,11 +92,11 @@ func (d *driver) Read(ctx context.Context, partition int, last string) (records 
 	}
 	all, err := d.reference.Read(ctx, d.topic, partition, markerWait)
 	for _, r := range all {
-		records = append(records, conformance.Record{Offset: r.Offset, Value: d.client.form().Value(r.Value)})
+		records = append(records, conformance.Record{Offset: r.Offset, Value: d.client.form().Value(r.Value), Key: string(r.Key)})
 	}
 	// The high watermark of a new leader may lag.
 	if err == nil && !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
-		err = fmt.Errorf("record %s is not readable", last)
+		err = fmt.Errorf("record %.20s is not readable", last)
 	}
 	return records, err
 }
@@ -120,6 +120,8 @@ func (d *driver) Lookups() int {
 	}
 	return n
 }
+
+func (d *driver) Ping(ctx context.Context) { d.reference.Ping(ctx) }
 
 // MoveLeaders reorders the replicas (KIP-455) and elects the preferred leaders.
 func (d *driver) MoveLeaders(partitions int) testenv.Fault {

@@ -2,6 +2,7 @@ package kafkatest_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
@@ -38,6 +40,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "outage-under-load", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Claim: "start-during-outage", Name: "hangs-once", Client: client{Produce: produceHangingOnce(time.Hour)}, Fails: ids("producer/resumes producer/returns")},
 		{Claim: "start-during-outage", Name: "spins", Client: client{Produce: produceAfterSpinning}, Warns: ids("retries/back-off")},
+		{Claim: "leaders-missing", Name: "spins", Client: client{Produce: produceWithLookupLoop}, Warns: ids("retries/back-off")},
 		{Claim: "start-during-outage", Name: "times-out", Client: client{Produce: produceHangingOnce(30 * time.Second)}, Warns: ids("producer/no-timeouts")},
 		{Claim: "start-during-outage", Name: "keeps-failing", Client: client{Produce: produceWithRejections}, Warns: ids("producer/stops-failing")},
 		{Claim: "calls-cancelled", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("send/cancels producer/closes")},
@@ -50,6 +53,11 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "partitions-added", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh}, Warns: ids("metadata/discovers")},
 		{Claim: "close-during-outage", Name: "waits-for-broker", Client: client{Consume: consumeThenPing}, Warns: ids("consumer/closes")},
 		{Claim: "members-change", Name: "idle-second", Client: client{Consume: consumeExceptSecond()}, Warns: ids("consumer/shares")},
+		{Claim: "connections-reset", Name: "rewinds", Client: client{Consume: consumeRewinding}, Warns: ids("consumer/no-rewind")},
+		{Claim: "connections-reset", Name: "busy-loop", Client: client{Produce: produceWithBusyLoop}, Warns: ids("goroutines/no-busy-loop")},
+		{Claim: "responses-lost", Name: "ignores-keys", Client: client{Produce: produceKeyed(kgo.RecordPartitioner(kgo.RoundRobinPartitioner())), Key: lastDigit}, Warns: ids("topic/key-affinity")},
+		{Claim: "repeated-restarts", Name: "stays-in-group", Client: client{Consume: consumeAsStaticMember, Strict: true}, Warns: ids("consumer/leaves")},
+		{Claim: "large-records", Name: "drops-oversized", Client: client{Produce: produceDroppingOversized}, Fails: ids("topic/no-loss")},
 
 		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
 		{Full: true, Claim: "long-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
@@ -108,6 +116,52 @@ func produceWithRejections(at kafkatest.Cluster) (kafkatest.Send, func(), error)
 	}, stop, err
 }
 
+// produceWithBusyLoop has a goroutine that keeps selecting a channel, which is closed when a connection is lost.
+func produceWithBusyLoop(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	lost, closed := make(chan struct{}), make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-lost:
+			case <-closed:
+				return
+			}
+		}
+	}()
+	send, stop, err := produceWith(at, kgo.WithHooks(onDisconnect(sync.OnceFunc(func() { close(lost) }))))
+	return send, func() { close(closed); stop() }, err
+}
+
+// produceDroppingOversized leaves out the records that exceed its limit.
+func produceDroppingOversized(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	return func(ctx context.Context, topic string, values ...string) error {
+		return send(ctx, topic, slices.DeleteFunc(values, func(v string) bool { return len(v) > at.ByteLimit(1<<20) })...)
+	}, stop, err
+}
+
+// consumeRewinding seeks to the first record after it has lost a connection.
+func consumeRewinding(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	var lost atomic.Bool
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
+		kgo.WithHooks(onDisconnect(func() { lost.Store(true) })))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		if handleAll(c.PollFetches(ctx).Records(), handle); lost.Swap(false) {
+			c.SetOffsets(map[string]map[int32]kgo.EpochOffset{topic: {0: {Epoch: -1}}})
+		}
+	}
+	return ctx.Err()
+}
+
+// consumeAsStaticMember does not leave its group, and has a new instance ID each time.
+func consumeAsStaticMember(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	return consumeBatches(ctx, at, group, topic, handleThenCommit(handle), kgo.InstanceID(rand.Text()))
+}
+
 // produceWithPileUp starts a goroutine for each lost connection. They end when the producer is closed.
 func produceWithPileUp(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	closed := make(chan struct{})
@@ -150,6 +204,21 @@ func produceAfterSpinning(at kafkatest.Cluster) (kafkatest.Send, func(), error) 
 		}
 	}
 	return produce(at)
+}
+
+// produceWithLookupLoop repeats a lookup without a pause while a partition has no leader.
+func produceWithLookupLoop(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	c, err := kgo.NewClient(options(at)...)
+	var lookup sync.Mutex
+	return func(ctx context.Context, topic string, values ...string) error {
+		lookup.Lock()
+		for leaderless := true; leaderless && ctx.Err() == nil; {
+			r, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(ctx, c)
+			leaderless = err != nil || len(r.Topics[0].Partitions) == 0 || r.Topics[0].Partitions[0].Leader < 0
+		}
+		lookup.Unlock()
+		return sendWith(c)(ctx, topic, values...)
+	}, c.Close, err
 }
 
 // produceWithoutContext drops the caller's context, and flushes without a limit.

@@ -17,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetParallel(2)
+	testenv.SetParallel(8)
 	os.Exit(m.Run())
 }
 
@@ -108,7 +108,8 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 
 // produce returns a producer that, as by default, is idempotent, waits for the whole ISR, and retries without a deadline.
 func produce(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	c, err := kgo.NewClient(options(at, kgo.AllowAutoTopicCreation(), kgo.MaxBufferedRecords(at.BufferLimit(10_000)))...)
+	c, err := kgo.NewClient(options(at, kgo.AllowAutoTopicCreation(),
+		kgo.MaxBufferedRecords(at.BufferLimit(10_000)), kgo.ProducerBatchMaxBytes(int32(at.ByteLimit(1_000_012))))...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -160,7 +161,8 @@ func tryConsume(ctx context.Context, at kafkatest.Cluster, group, topic string, 
 
 func consumeWith(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error, more ...kgo.Opt) error {
 	c, err := kgo.NewClient(options(at, append(more, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitInterval(time.Second),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)...)
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)),
+		kgo.FetchMaxPartitionBytes(int32(at.ByteLimit(1<<20))))...)...)
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,10 @@ func (s *scene) newDriver(uses conformance.Feature) *driver {
 	if uses == conformance.LeaderMoves {
 		s.requireVersion(2, 4)
 	}
-	d := &driver{scene: s, consumerSeed: 1, reference: &reference.Client{Brokers: s.kafka.AdminAddresses, Legacy: s.kafka.Before(0, 10)}}
+	// A duplicate of the reference client would hide that a consumer has skipped the other copy.
+	d := &driver{scene: s, consumerSeed: 1, reference: &reference.Client{
+		Brokers: s.kafka.AdminAddresses, Legacy: s.kafka.Before(0, 10), Idempotent: !s.kafka.Before(0, 11),
+	}}
 	s.env.CloseAtEnd("the reference client", d.reference.Close)
 	d.takeNames()
 	return d
@@ -60,7 +63,7 @@ func (d *driver) sendTo(ctx context.Context, topic string) error {
 // bind returns the client under test for the driver's topic and group.
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, tuning := d.client, &conformance.Tuning{Uses: uses}
-	bound := conformance.Client{Tuning: tuning, Promises: conformance.Promises{
+	bound := conformance.Client{Tuning: tuning, DurableCommits: true, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11), AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
 	}}
 	if c.Transact != nil {
@@ -102,3 +105,8 @@ func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
 // BufferLimit returns how many records a queue of a producer or consumer should hold: usual, or 16 in
 // the claims about full queues. Those are run only if the client calls it.
 func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }
+
+// ByteLimit returns how many bytes a buffer, a batch or a fetch should hold: usual, or 64 KiB in the claim
+// "large-records". That claim is run only if the client calls it. Its values are not numbers, and some
+// exceed the limit: Send may fail for those, but a consumer must still deliver them.
+func (c Cluster) ByteLimit(usual int) int { return c.tuning.ByteLimit(usual) }

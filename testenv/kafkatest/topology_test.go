@@ -25,6 +25,7 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	all := []claimstest.Expectation[client]{
 		{Claim: "partitions-reassigned", Name: "stale-metadata", Client: client{Produce: produceWithStaleMetadata}, Fails: stalls},
 		{Full: true, Claim: "hosts-unreachable", Name: "never-redials", Client: client{Produce: produceUntilDialTimeout}, Fails: stalls},
+		{Containers: true, Claim: "disk-full", Name: "gives-up", Client: givesUp, Fails: stalls},
 		{Full: true, Claim: "broker-replaced", Name: "gives-up", Client: givesUp, Fails: stalls},
 		{Full: true, Claim: "leader-powered-off", Name: "waits-forever", Client: client{Produce: producePatiently}, Fails: stalls},
 		{Full: true, Claim: "unclean-election", Name: "filters-offsets", Client: client{Consume: consumeRisingOffsets, Strict: true}, Fails: []string{"consumer/detects-truncation"}},

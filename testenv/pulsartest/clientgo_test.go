@@ -16,7 +16,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetParallel(2)
+	testenv.SetParallel(8)
 	os.Exit(m.Run())
 }
 
@@ -94,8 +94,7 @@ func startsBrokers(t *testing.T) {
 // keepAlive detects a silent connection after 10 s; the default takes a minute.
 var keepAlive = 5 * time.Second
 
-// connect makes a client that outlives its producers and consumers, as in a service.
-func connect(at pulsartest.Cluster) (pulsar.Client, error) {
+func clientOptions(at pulsartest.Cluster) pulsar.ClientOptions {
 	logger := logrus.New()
 	logger.SetOutput(at.Log)
 	options := pulsar.ClientOptions{URL: at.URL, TLSTrustCertsFilePath: at.CAFile, KeepAliveInterval: keepAlive, Logger: log.NewLoggerWithLogrus(logger)}
@@ -103,7 +102,12 @@ func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 	if at.Token != "" {
 		options.Authentication = pulsar.NewAuthenticationToken(at.Token)
 	}
-	c, err := pulsar.NewClient(options)
+	return options
+}
+
+// connect makes a client that outlives its producers and consumers, as in a service.
+func connect(at pulsartest.Cluster) (pulsar.Client, error) {
+	c, err := pulsar.NewClient(clientOptions(at))
 	if err == nil {
 		at.CloseAtEnd("the client", c.Close)
 	}
@@ -113,7 +117,7 @@ func connect(at pulsartest.Cluster) (pulsar.Client, error) {
 func produce(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
 	return produceWith(at, pulsar.ProducerOptions{ // the usual values are the defaults
 		Topic: topic, MaxPendingMessages: at.BufferLimit(1000), SendTimeout: at.Timeout(30 * time.Second),
-		PartitionsAutoDiscoveryInterval: at.MetadataRefresh(time.Minute),
+		PartitionsAutoDiscoveryInterval: at.MetadataRefresh(time.Minute), BatchingMaxSize: uint(at.ByteLimit(128 << 10)),
 	})
 }
 
@@ -126,7 +130,11 @@ func produceWith(at pulsartest.Cluster, options pulsar.ProducerOptions) (pulsart
 	if err != nil {
 		return nil, nil, err
 	}
-	send := func(ctx context.Context, values ...string) error {
+	return sendWith(p), p.Close, nil
+}
+
+func sendWith(p pulsar.Producer) pulsartest.Send {
+	return func(ctx context.Context, values ...string) error {
 		outcomes := make(chan error, len(values))
 		for _, v := range values {
 			p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: []byte(v)}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { outcomes <- err })
@@ -137,7 +145,6 @@ func produceWith(at pulsartest.Cluster, options pulsar.ProducerOptions) (pulsart
 		}
 		return errs
 	}
-	return send, p.Close, nil
 }
 
 func consume(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {

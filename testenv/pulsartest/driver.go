@@ -188,6 +188,8 @@ func (d *driver) Lookups() int {
 	return d.sent("PARTITIONED_METADATA") + d.sent("LOOKUP") + d.sent("PRODUCER") + d.sent("SUBSCRIBE")
 }
 
+func (d *driver) Ping(ctx context.Context) { d.reference.Ping(ctx) }
+
 func (d *driver) sent(command string) int { return d.broker.Count(testenv.PulsarFromClients(command)) }
 
 func (d *driver) Lose(kind conformance.Frames) testenv.Fault {

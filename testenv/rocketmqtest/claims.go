@@ -118,7 +118,7 @@ var all = append([]claim{{
 func sharedClaims() (shared []claim) {
 	quick := []string{"outage-under-load", "start-during-outage", "repeated-restarts", "handler-fails", "acks-lost-under-load"}
 	for _, c := range engine.For((*driver)(nil)) {
-		if c.Uses == engine.SmallBuffers { // producers have no queue
+		if c.Uses == engine.SmallBuffers || c.Uses == engine.ByteLimits { // producers have no queue
 			continue
 		}
 		listed, callers := c.Listed(), 2

@@ -149,6 +149,10 @@ func (d *driver) Lookups() (n int) {
 	return n
 }
 
+func (d *driver) Ping(ctx context.Context) {
+	_, _ = d.server().ConsumerOffset(ctx, d.group, d.topic, 0)
+}
+
 // withoutRenewal makes the proxy redeliver a message that is not acknowledged within the invisible time.
 //
 // For a push consumer, the proxy would renew that time for three hours. It also renews messages whose

@@ -21,10 +21,11 @@ type member struct {
 // trap makes the handler misbehave for the next new record.
 type trap struct {
 	victim atomic.Pointer[string]
-	// fails makes the handler return an error once: more could send the record to a dead-letter queue.
-	// Otherwise every delivery of the record blocks until release is closed.
-	fails   bool
+	// hangs blocks every delivery of the record until release is closed.
+	hangs   bool
 	release chan struct{}
+	// fails makes the handler return an error once: more could send the record to a dead-letter queue.
+	fails bool
 	// all blocks the later records too.
 	all bool
 }
@@ -46,8 +47,8 @@ func (r *run) join() {
 		for ; ctx.Err() == nil; sleep(ctx, restartPause) {
 			var failed atomic.Bool
 			before := m.delivered.Load()
-			err := r.client.Consume(ctx, func(value string) error {
-				err := r.handle(m, value)
+			err := r.client.Consume(ctx, func(text string) error {
+				err := r.handle(m, r.history.value(text))
 				failed.CompareAndSwap(false, err != nil)
 				return err
 			})
@@ -69,12 +70,13 @@ func (r *run) handle(m *member, value string) error {
 		r.env.CountConsumed(1)
 	}
 	if t := r.trap.Load(); t != nil {
-		if first && t.victim.CompareAndSwap(nil, &value) && t.fails {
+		caught := first && t.victim.CompareAndSwap(nil, &value)
+		if victim := t.victim.Load(); victim != nil && (*victim == value || t.all) && t.hangs {
+			<-t.release
+		}
+		if caught && t.fails {
 			r.rejected.Store(&value)
 			return errHandler
-		}
-		if victim := t.victim.Load(); victim != nil && (*victim == value || t.all) && !t.fails {
-			<-t.release
 		}
 	}
 	if rejected := r.rejected.Load(); rejected != nil && *rejected == value {

@@ -31,6 +31,8 @@ type Driver interface {
 type Record struct {
 	Offset int64
 	Value  string
+	// Key is empty if the record has none, or if keys do not choose partitions.
+	Key string
 }
 
 // A driver implements those of the following interfaces that apply to its broker. They decide which
@@ -74,6 +76,8 @@ type (
 	Counter interface {
 		// Lookups counts the requests that neither send, fetch nor commit records.
 		Lookups() int
+		// Ping returns when the broker has responded to a cheap request, or when that has failed.
+		Ping(ctx context.Context)
 	}
 	// Mover can take partitions away from their leaders.
 	Mover interface {
@@ -119,6 +123,8 @@ type Client struct {
 	LeaksOnlyOnRestarts bool
 	// Lingers does the same for one entry function, by the end of its name, that ends with a timer. It may be empty.
 	Lingers string
+	// DurableCommits says that no fault makes the broker forget a commit.
+	DurableCommits bool
 	// LossHint names the setting with which a producer acknowledges too early. It may be empty.
 	LossHint string
 	// KnownBad has the client's entries for this claim.

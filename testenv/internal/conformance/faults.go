@@ -12,13 +12,6 @@ import (
 // latency keeps several requests in flight when the next fault hits.
 const latency = 40 * time.Millisecond
 
-// A client that backs off stays below these rates on any machine, since load only slows it down. A
-// loop without a pause exceeds them many times.
-const (
-	attemptsPerSecond = 100 // for each producer and consumer
-	attemptsPerCall   = 5
-)
-
 func (r *run) inject(f testenv.Fault) {
 	r.setHealthy(time.Time{})
 	r.pulse.begin()
@@ -76,33 +69,7 @@ func (r *run) cut() { r.inject(r.driver.Links().Cut()) }
 
 // last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
 func last(d time.Duration) step {
-	return func(r *run) {
-		r.backsOff("connections and lookups", r.attempts, func(r *run) { r.faults[len(r.faults)-1].Last(d) })
-	}
-}
-
-// backsOff checks the rate at which a count grows during a step.
-func (r *run) backsOff(what string, count func() int, during step) {
-	began, calls, before := time.Now(), r.calls.Load(), count()
-	during(r)
-	attempts, took := count()-before, time.Since(began)
-	// The extra second allows for immediate first retries.
-	limit := int((took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + int(r.calls.Load()-calls)*attemptsPerCall
-	r.env.Note("%d %s; the limit is %d", attempts, what, limit)
-	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
-		if attempts > limit {
-			return fmt.Errorf("%d %s in %v; the limit is %d", attempts, what, took.Round(time.Millisecond), limit)
-		}
-		return nil
-	})
-}
-
-func (r *run) attempts() int {
-	n, _ := r.driver.Links().ConnectionCounts()
-	if c, ok := r.driver.(Counter); ok {
-		n += c.Lookups()
-	}
-	return n
+	return func(r *run) { r.backsOff(d, nil) }
 }
 
 // lose returns the step that drops a kind of frame for a second.

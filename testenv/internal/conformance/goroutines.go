@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime"
 	"runtime/pprof"
 	"slices"
 	"strconv"
@@ -54,26 +55,66 @@ func sharedProfile() string {
 	return shared.profile
 }
 
-// census reads a goroutine profile in text form. For each entry function it returns the number of the
-// owner's goroutines, and the instances that they belong to.
-func (o owner) census(profile string) (counts map[string]int, instances map[string]map[string]bool) {
-	counts, instances = map[string]int{}, map[string]map[string]bool{}
+// stack is a group of goroutines of one instance with the same calls.
+type stack struct {
+	// function is the entry function.
+	function, instance string
+	count              int
+	// addresses are the program counters in hexadecimal, the innermost first.
+	addresses []string
+}
+
+// stacks reads the owner's goroutines from a profile in text form.
+func (o owner) stacks(profile string) (all []stack) {
 	_, profile, _ = strings.Cut(profile, "\n")
-	for stack := range strings.SplitSeq(strings.TrimSpace(profile), "\n\n") {
-		_, label, owned := strings.Cut(stack, strconv.Quote(string(o))+`:"`)
-		root := strings.Fields(stack[strings.LastIndexByte(stack, '\n')+1:]) // "#", address, function+offset, file
-		if !owned || len(root) < 3 {
+	key := strconv.Quote(string(o)) + `:"`
+	for text := range strings.SplitSeq(strings.TrimSpace(profile), "\n\n") {
+		_, label, owned := strings.Cut(text, key)
+		if !owned {
 			continue
 		}
-		instance, _, _ := strings.Cut(label, `"`)
-		function, _, _ := strings.Cut(root[2], "+")
-		count, _, _ := strings.Cut(stack, " ")
-		n, _ := strconv.Atoi(count)
-		if instances[function] == nil {
-			instances[function] = map[string]bool{}
+		first, _, _ := strings.Cut(text, "\n")
+		head := strings.Fields(first)                                      // count, "@", addresses
+		root := strings.Fields(text[strings.LastIndexByte(text, '\n')+1:]) // "#", address, function+offset, file
+		if len(head) < 3 || len(root) < 3 {
+			continue
 		}
-		counts[function] += n
-		instances[function][instance] = true
+		s := stack{addresses: head[2:]}
+		s.instance, _, _ = strings.Cut(label, `"`)
+		s.function, _, _ = strings.Cut(root[2], "+")
+		s.count, _ = strconv.Atoi(head[0])
+		all = append(all, s)
+	}
+	return all
+}
+
+// runs reports whether the goroutines were interrupted in Go code. Those that have not started have two frames.
+func (s stack) runs() bool {
+	address, _ := strconv.ParseUint(s.addresses[0], 0, 64)
+	innermost := runtime.FuncForPC(uintptr(address)).Name()
+	waits := func(prefix string) bool { return strings.HasPrefix(innermost, prefix) }
+	return len(s.addresses) > 2 && !slices.ContainsFunc([]string{"runtime.gopark", "runtime.cgocall", "runtime.notetsleep", "syscall.", "golang.org/x/sys/"}, waits)
+}
+
+// runningIn returns the entry functions of the owner's goroutines that do not wait.
+func (o owner) runningIn(profile string) (functions []string) {
+	for _, s := range o.stacks(profile) {
+		if s.runs() && !slices.Contains(functions, s.function) {
+			functions = append(functions, s.function)
+		}
+	}
+	return functions
+}
+
+// census returns, for each entry function, the number of the owner's goroutines and the instances that they belong to.
+func (o owner) census(profile string) (counts map[string]int, instances map[string]map[string]bool) {
+	counts, instances = map[string]int{}, map[string]map[string]bool{}
+	for _, s := range o.stacks(profile) {
+		if instances[s.function] == nil {
+			instances[s.function] = map[string]bool{}
+		}
+		counts[s.function] += s.count
+		instances[s.function][s.instance] = true
 	}
 	return counts, instances
 }

@@ -33,7 +33,7 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 func FuzzGoroutineProfile(f *testing.F) {
 	f.Add("total 2\n1 @ 0x1\n# labels: {\"o\":\"1\"}\n#\t0x1\tf+0x1\tf.go:1\n\n1 @ 0x1\n# labels: {\"o\":\"2\"}\n#\t0x1\tf+0x1\tf.go:1\n")
 	f.Fuzz(func(t *testing.T, profile string) {
-		if len(owner("o").leakedIn(profile)) > 0 {
+		if len(owner("o").leakedIn(profile))+len(owner("o").runningIn(profile)) > 0 {
 			require.Contains(t, profile, `"o":`)
 		}
 	})

@@ -23,6 +23,7 @@ const (
 // Times are ticks of the history's logical clock; zero is never.
 type entry struct {
 	caller, call int
+	length       int // of its payload, in bytes
 	outcome      outcome
 	deliveries   []delivery
 	handled      int // when a handler first returned nil
@@ -50,6 +51,10 @@ type history struct {
 	foreign []string
 	// waiting counts the acknowledged records that are not handled.
 	waiting int
+	// nextLength returns the length of a new record's payload. Nil is none.
+	nextLength func() int
+	// floor is a commit that the group must never go back behind. It has no offsets if there is none.
+	floor commit
 }
 
 func (h *history) tick() int {
@@ -72,7 +77,11 @@ func (h *history) issue(caller, n int) []string {
 	defer h.mu.Unlock()
 	call, values := h.tick(), make([]string, n)
 	for i := range values {
-		h.entries = append(h.entries, &entry{caller: caller, call: call})
+		e := &entry{caller: caller, call: call}
+		if h.nextLength != nil {
+			e.length = h.nextLength()
+		}
+		h.entries = append(h.entries, e)
 		values[i] = strconv.Itoa(len(h.entries))
 	}
 	return values
@@ -120,6 +129,12 @@ func (h *history) observe(offsets []int64) {
 	}
 }
 
+func (h *history) setFloor(offsets []int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.floor = commit{h.tick(), offsets}
+}
+
 func (h *history) resume(member int, offsets []int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,6 +148,12 @@ func (h *history) backlog() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.waiting
+}
+
+func (h *history) now() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.clock
 }
 
 func (h *history) size() int {
@@ -152,6 +173,12 @@ func (h *history) unhandled(n int) int {
 		}
 	}
 	return left
+}
+
+func (h *history) isKnown(value string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.find(value) != nil
 }
 
 func (h *history) isHandled(value string) bool {

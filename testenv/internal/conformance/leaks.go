@@ -16,9 +16,12 @@ import (
 // Connections that stay open without adding up belong to a pool of the process, or to an earlier test.
 func (r *run) restartRepeatedly() {
 	const restarts = 4
+	stayed := 0
 	for i := range restarts {
 		r.stopProducer()
-		r.leaveAll()
+		if r.leaveAll(); stayed == i && !r.allow(2*time.Second, r.groupIsEmpty) {
+			stayed++
+		}
 		if i == 0 {
 			r.allow(2*time.Second, r.fewerConnections(1))
 			_, open := r.driver.Links().ConnectionCounts()
@@ -28,6 +31,25 @@ func (r *run) restartRepeatedly() {
 		r.rejoin()
 		r.resume()
 	}
+	// One request may get lost. Static members stay on purpose, so this is a warning also for a strict client.
+	r.env.Named("consumer/leaves", "consumer/closes").Advisory().Check("a closed consumer leaves its group", func(context.Context) error {
+		if stayed == restarts {
+			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("it was still a member after each of %d stops, so its successor has to wait until it expires", restarts))
+		}
+		return nil
+	})
+}
+
+func (r *run) groupIsEmpty(ctx context.Context) (int, error) {
+	c, ok := r.driver.(Coordinator)
+	if !ok || !r.hasConsumer() {
+		return 0, nil
+	}
+	n, err := c.Members(ctx)
+	if err == nil && n > 0 {
+		err = fmt.Errorf("the group has %d members", n)
+	}
+	return n, err
 }
 
 func (r *run) fewerConnections(limit int) goal {

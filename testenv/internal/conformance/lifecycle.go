@@ -207,7 +207,7 @@ func (r *run) rebalance() {
 	})
 }
 
-func (r *run) hangHandler() { r.setTrap("the handler hangs on one record", &trap{}) }
+func (r *run) hangHandler() { r.setTrap("the handler hangs on one record", &trap{hangs: true}) }
 func (r *run) failHandler() { r.setTrap("the handler fails on one record", &trap{fails: true}) }
 
 func (r *run) setTrap(name string, t *trap) {

@@ -181,8 +181,7 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 	r.calls.Add(1)
 	values, began := r.history.issue(caller, size), time.Now()
-	// The client gets a copy, which it may change.
-	err := traffic.Call("Send", func() error { return send(ctx, append([]string(nil), values...)...) })
+	err := traffic.Call("Send", func() error { return send(ctx, r.history.texts(values)...) })
 	if errors.Is(err, errAborted) {
 		return r.call(ctx, caller, size, send)
 	}

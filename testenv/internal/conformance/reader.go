@@ -16,17 +16,17 @@ func ReadsOnce(r *Run) {
 	}) {
 		return
 	}
-	v.AnyOrder, v.Key = false, nil
+	v.AnyOrder, v.keys = false, nil
 	skipped := func(v *validator) []string { return v.where(func(p placed) bool { return len(p.deliveries) == 0 }) }
 	repeated := func(v *validator) []string {
 		return v.where(func(p placed) bool { return len(p.deliveries) > v.copies[p.Value] })
 	}
 	ConsumerResumes(patience)(r)
-	r.apply(v, []rule{
+	r.apply(v, r.require, []rule{
 		{"consumer/complete", "the reader skips no record", testenv.Loss, skipped},
 		{"consumer/no-replay", "the reader gets no record twice", testenv.Duplicates, repeated},
 		{"consumer/order", "the reader gets the records in order", testenv.Order, (*validator).deliveredLate},
-	})
+	}...)
 	r.leaveAll()
 	r.client.Consume = nil
 }

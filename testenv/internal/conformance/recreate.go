@@ -82,7 +82,7 @@ func (h *history) retire() int {
 	for _, e := range h.entries {
 		e.outcome = unknown
 	}
-	h.waiting = 0
+	h.waiting, h.floor = 0, commit{}
 	return len(h.entries)
 }
 

@@ -18,7 +18,7 @@ func (r *run) appendToAll(ctx context.Context, n int) ([]string, error) {
 		group.Go(func() error {
 			values := r.history.issue(reference, n)
 			last[p] = values[n-1]
-			if err := r.driver.Append(ctx, p, values); err != nil {
+			if err := r.driver.Append(ctx, p, r.history.texts(values)); err != nil {
 				return fmt.Errorf("append to partition %d: %w", p, err)
 			}
 			r.history.resolve(values, acknowledged)
@@ -37,8 +37,11 @@ func (r *run) readBack(ctx context.Context) (*validator, error) {
 	}
 	log := make([][]Record, len(last))
 	for p := range log {
-		if log[p], err = r.driver.Read(ctx, p, last[p]); err != nil {
+		if log[p], err = r.driver.Read(ctx, p, r.history.text(last[p])); err != nil {
 			return nil, fmt.Errorf("read partition %d: %w", p, err)
+		}
+		for i, record := range log[p] {
+			log[p][i].Value = r.history.value(record.Value)
 		}
 	}
 	return newValidator(&r.history, r.client.Promises, due, log), nil
@@ -76,20 +79,22 @@ func (r *run) watchCommits(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case done := <-r.observations:
-			r.observeCommits(ctx)
+			r.allow(patience, goalOf(r.observeCommits))
 			close(done)
 		case <-time.After(300 * time.Millisecond):
 			if tick%7 == 0 || r.trap.Load() != nil || r.awaitsCommits.Load() {
-				r.observeCommits(ctx)
+				_ = r.observeCommits(ctx) // the next tick repeats it
 			}
 		}
 	}
 }
 
-func (r *run) observeCommits(ctx context.Context) {
-	if offsets, err := r.committed(ctx); err == nil && offsets != nil {
+func (r *run) observeCommits(ctx context.Context) error {
+	offsets, err := r.committed(ctx)
+	if err == nil && offsets != nil {
 		r.history.observe(offsets)
 	}
+	return err
 }
 
 // awaitObservation has watchCommits read the committed offsets. If a goroutine of the client read them,
@@ -101,6 +106,25 @@ func (r *run) awaitObservation() {
 		<-done
 	case <-r.env.Context().Done():
 	}
+}
+
+// markFloor gives a single member time to commit every partition, and notes these offsets as the floor. With
+// several members, a rebalance may still make one of them start from older offsets.
+func (r *run) markFloor() {
+	if !r.client.DurableCommits || len(r.members) > 1 {
+		return
+	}
+	r.allow(period, func(ctx context.Context) (int, error) {
+		offsets, err := r.committed(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if r.history.setFloor(offsets); slices.Min(offsets) <= 0 {
+			sleep(ctx, 200*time.Millisecond)
+			err = errors.New("a partition is not committed")
+		}
+		return 0, err
+	})
 }
 
 // awaitCommit gives the group time to commit something that a successor could replay.

@@ -45,6 +45,7 @@ type run struct {
 	commitsOnly  bool
 	commitFailed atomic.Bool
 	pulse        pulse
+	busy         busyLoops
 
 	partitions atomic.Int64 // zero until the topic exists
 	// burstSize is how many records the client sends and handles in a few seconds.
@@ -126,6 +127,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client) *run {
 	r := &run{t: t, env: env, driver: d, client: client, scale: s.Scale, owner: newOwner(), callers: callers, observations: make(chan chan struct{})}
 	r.burstSize.Store(callers)
 	r.ResetWitness()
+	go r.watchBusyLoops(env.Context()) // the clean-up need not wait for its last profile
 	return r
 }
 

@@ -58,6 +58,7 @@ func StartLight(members int) Step {
 				r.require("consumer/starts").Check("the consumer is in its group", n.WrongGroup)
 			}
 			r.allow(patience, r.shares())
+			r.markFloor()
 		}
 	}
 }

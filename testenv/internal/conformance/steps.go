@@ -94,7 +94,16 @@ func AddPartitionsUnder[D Driver](fault func(D) testenv.Fault) Step {
 func Idle(r *Run) { r.idling.Store(true) }
 
 // HangAllHandlers is the fault that every call of the handler blocks.
-func HangAllHandlers(r *Run) { r.setTrap("the handler hangs", &trap{all: true}) }
+func HangAllHandlers(r *Run) { r.setTrap("the handler hangs", &trap{hangs: true, all: true}) }
+
+// FailHandlerAfter returns the step in which the handler hangs on one record during other steps, and then fails.
+func FailHandlerAfter(steps ...Step) Step {
+	return func(r *Run) {
+		r.setTrap("the handler hangs on one record, and then fails", &trap{hangs: true, fails: true})
+		r.Do(steps...)
+		r.releaseHandler()
+	}
+}
 
 // CancelDuringOutage checks with a new producer that Send and stop return while no broker can be reached.
 func CancelDuringOutage(r *Run) { r.Do((*run).cancelDuringOutage, Heal, (*run).replaceProducer) }

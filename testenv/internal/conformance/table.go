@@ -52,6 +52,7 @@ const (
 	LeaderMoves
 	SmallBuffers
 	Timeouts
+	ByteLimits
 )
 
 var table = []Claim{{
@@ -89,6 +90,14 @@ var table = []Claim{{
 	Steps: []step{StartLight(1), RequireTuning, (*run).overflow, (*run).jostle, repeat(2,
 		(*run).shortenDeadlines, (*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume,
 	)},
+}, {
+	Name: "large-records",
+	Text: "clients with limits of 64 KiB get past records that exceed them, and resume after an outage with records of mixed sizes",
+	Uses: ByteLimits,
+	Steps: []step{
+		StartLight(1), RequireTuning, (*run).queueBehindLarge, (*run).exceedLimit, (*run).enlarge, (*run).overflow,
+		(*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume, (*run).shrink,
+	},
 }, {
 	Name:  "window-redelivered",
 	Text:  "a consumer with a queue of 16 records resumes when its commits of a full queue are lost with their connection",

@@ -226,5 +226,5 @@ func (p point[D]) last(r *run, d D) {
 		last(lastingFor)(r)
 		return
 	}
-	r.backsOff(p.Request+" requests", func() int { return p.request.Count(d) }, last(lastingFor))
+	r.backsOff(lastingFor, func() int { return p.request.Count(d) })
 }

@@ -11,6 +11,7 @@ import (
 const (
 	refreshInterval = 5 * time.Second
 	smallBuffer     = callers
+	smallBytes      = 64 << 10
 	shortTimeout    = 5 * time.Second
 )
 
@@ -41,6 +42,9 @@ func (t *Tuning) BufferLimit(usual int) int {
 	return tuned(t, SmallBuffers, usual, smallBuffer)
 }
 
+// ByteLimit returns the size of a buffer, a batch or a fetch in bytes.
+func (t *Tuning) ByteLimit(usual int) int { return tuned(t, ByteLimits, usual, smallBytes) }
+
 // Timeout returns the time limit of sends and requests.
 func (t *Tuning) Timeout(usual time.Duration) time.Duration {
 	return tuned(t, Timeouts, usual, shortTimeout)
@@ -52,6 +56,7 @@ func RequireTuning(r *Run) {
 		r.env.Unsupported("the client does not take its %s", map[Feature]string{
 			MetadataRefresh: "refresh interval from Cluster.MetadataRefresh",
 			SmallBuffers:    "queue sizes from Cluster.BufferLimit",
+			ByteLimits:      "limits in bytes from Cluster.ByteLimit",
 			Timeouts:        "timeouts from Cluster.Timeout",
 		}[t.Uses])
 	}

@@ -18,12 +18,15 @@ type validator struct {
 	due    []string
 	log    [][]Record
 	copies map[string]int
+	keys   map[string]string // by value, if the client has keys
 }
 
 func newValidator(h *history, p Promises, due []string, log [][]Record) *validator {
-	v := &validator{history: h, Promises: p, due: due, log: log, copies: map[string]int{}}
+	v := &validator{history: h, Promises: p, due: due, log: log, copies: map[string]int{}, keys: map[string]string{}}
 	for _, r := range slices.Concat(log...) {
-		v.copies[r.Value]++
+		if v.copies[r.Value]++; p.Key != nil && h.isKnown(r.Value) {
+			v.keys[r.Value] = p.Key(h.text(r.Value))
+		}
 	}
 	return v
 }
@@ -48,6 +51,12 @@ var consumerRules = []rule{
 	{"consumer/no-phantoms", "no aborted or unknown record is delivered", testenv.Phantom, (*validator).phantoms},
 	{"consumer/no-replay", "a restarted consumer gets no committed record", testenv.Duplicates, (*validator).replayed},
 }
+
+// These rules go beyond the basic contract of a client.
+var (
+	keyRule    = rule{"topic/key-affinity", "records with the same key are stored in one partition", testenv.Order, (*validator).strayed}
+	rewindRule = rule{"consumer/no-rewind", "the group never goes back to records that it had committed before the fault", testenv.Duplicates, (*validator).rewound}
+)
 
 func (v *validator) list(offenders func(*validator) []string) []string {
 	v.mu.Lock()
@@ -142,7 +151,7 @@ func (v *validator) inversions(relation string, rankOf func(placed) (caller, ran
 	highest, holder := map[lane]int{}, map[lane]string{}
 	for p := range v.stored() {
 		caller, rank := rankOf(p)
-		switch l := (lane{p.partition, caller, v.key(p.Value)}); {
+		switch l := (lane{p.partition, caller, v.keys[p.Value]}); {
 		case rank == 0 || v.copies[p.Value] > 1:
 		case rank < highest[l]:
 			found = append(found, fmt.Sprintf("%v [%s %s]", p, relation, holder[l]))
@@ -153,11 +162,18 @@ func (v *validator) inversions(relation string, rankOf func(placed) (caller, ran
 	return found
 }
 
-func (v *validator) key(value string) string {
-	if v.Key == nil {
-		return ""
-	}
-	return v.Key(value)
+// strayed returns the client's records that are in another partition than one with the same key.
+func (v *validator) strayed() []string {
+	home := map[string]int{}
+	return v.where(func(p placed) bool {
+		if v.Promises.Key == nil || p.Key == "" || p.caller == reference {
+			return false
+		}
+		if _, seen := home[p.Key]; !seen {
+			home[p.Key] = p.partition
+		}
+		return home[p.Key] != p.partition
+	})
 }
 
 func (v *validator) neverSent() (found []string) {
@@ -218,6 +234,15 @@ func (v *validator) phantoms() (found []string) {
 func (v *validator) replayed() []string {
 	return v.where(func(p placed) bool {
 		return !v.Replays && v.copies[p.Value] == 1 && slices.ContainsFunc(p.deliveries, func(d delivery) bool { return p.elsewhere || p.below(v.resumed[d.member]) })
+	})
+}
+
+// rewound returns the records below the floor that were later delivered again, or seen to be uncommitted.
+func (v *validator) rewound() []string {
+	return v.where(func(p placed) bool {
+		again := len(p.deliveries) > 1 && p.deliveries[len(p.deliveries)-1].at > v.floor.at
+		return p.below(v.floor.offsets) && v.copies[p.Value] == 1 &&
+			(again || slices.ContainsFunc(v.commits, func(c commit) bool { return c.at > v.floor.at && !p.below(c.offsets) }))
 	})
 }
 

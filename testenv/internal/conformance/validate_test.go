@@ -20,7 +20,7 @@ type simulation struct {
 
 func (s *simulation) store(partition int, values ...string) {
 	for _, v := range values {
-		s.log[partition] = append(s.log[partition], Record{int64(len(s.log[partition])), v})
+		s.log[partition] = append(s.log[partition], Record{Offset: int64(len(s.log[partition])), Value: v})
 	}
 }
 
@@ -84,6 +84,12 @@ func TestEachBugBreaksExactlyItsRule(t *testing.T) {
 	parity := Promises{Key: func(v string) string { return string('0' + v[len(v)-1]%2) }}
 	twice := func(s *simulation) { v := s.send(1); s.store(0, v...); s.store(1, v...) }
 	swapped := func(s *simulation) { v := s.send(2); s.store(0, v[1], v[0]) }
+	strays := func(s *simulation) {
+		for p, value := range s.send(2) {
+			s.store(p, value)
+			s.log[p][len(s.log[p])-1].Key = "key"
+		}
+	}
 	overtakes := func(by int) func(*simulation) {
 		return func(s *simulation) { v := s.send(3); s.store(0, v...); s.handle(0, v[by], v[0]) }
 	}
@@ -118,14 +124,25 @@ func TestEachBugBreaksExactlyItsRule(t *testing.T) {
 			s.resolve(v, aborted)
 			s.handle(0, v...)
 		}, Promises{}, "consumer/no-phantoms"},
-		"replayed": {func(s *simulation) { s.resume(0, s.ends()); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-replay"},
+		"replayed":                    {func(s *simulation) { s.resume(0, s.ends()); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-replay"},
+		"redelivered without a floor": {func(s *simulation) { s.handle(0, s.acknowledged()[0]) }, Promises{}, ""},
+		"rewound":                     {func(s *simulation) { s.setFloor(s.ends()); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-rewind"},
+		"commit rewound":              {func(s *simulation) { s.setFloor(s.ends()); s.observe([]int64{0, 0}) }, Promises{}, "consumer/no-rewind"},
+		"redelivered above the floor": {func(s *simulation) {
+			s.setFloor(s.ends())
+			v := s.send(1)
+			s.store(0, v...)
+			s.handle(0, v[0], v[0])
+		}, Promises{}, ""},
+		"key in two partitions":           {strays, parity, "topic/key-affinity"},
+		"key in two partitions, no order": {strays, Promises{}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(20) {
 				s, broken := simulate(seed), ""
 				test.bug(s)
 				v := s.validator(test.promises)
-				for _, rule := range slices.Concat(topicRules, consumerRules) {
+				for _, rule := range slices.Concat(topicRules, consumerRules, []rule{keyRule, rewindRule}) {
 					if len(v.list(rule.offenders)) > 0 {
 						broken += rule.id
 					}

@@ -12,6 +12,7 @@ import (
 // hints name the setting that may explain a failed rule.
 var hints = map[string]string{
 	"topic/no-duplicates":  "if the producer is not meant to be idempotent, set Client.Repeats",
+	"topic/key-affinity":   "choose a partitioner that hashes the key over all partitions, including unavailable ones",
 	"consumer/order":       "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
 	"consumer/no-phantoms": "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 }
@@ -33,15 +34,19 @@ func (r *run) verify() {
 	r.heal()
 	r.resume()
 	r.await(r.expect("producer/stops-failing"), "no call fails any more", producerPatience, r.producer.stopsFailing())
+	r.awaitBusyLoops()
 	r.stopProducer()
 	v := r.readTopic()
 	if v == nil {
 		return
 	}
 	r.env.RecordCount("acknowledged", len(v.due))
-	r.apply(v, topicRules)
+	r.apply(v, r.require, topicRules...)
+	if partitions, _ := r.driver.Size(); partitions == len(v.log) { // further partitions move keys
+		r.apply(v, r.expect, keyRule)
+	}
 	if r.transactional {
-		r.apply(v, transactionRules)
+		r.apply(v, r.require, transactionRules...)
 	}
 	if r.hasConsumer() {
 		r.verifyConsumer(v)
@@ -49,6 +54,7 @@ func (r *run) verify() {
 	r.expect("producer/no-timeouts").Check("no call hangs until its timeout after the fault", func(context.Context) error {
 		return testenv.WithSymptom(testenv.Stall, r.load(&r.timedOut))
 	})
+	r.expect("goroutines/no-busy-loop").Check("no goroutine runs in a busy loop", r.busy.none)
 	r.verifyReleased()
 }
 
@@ -63,9 +69,10 @@ func (r *run) readTopic() (v *validator) {
 	return v
 }
 
-func (r *run) apply(v *validator, rules []rule) {
+// apply checks rules at a level, which is require or expect.
+func (r *run) apply(v *validator, level func(id string, needs ...string) check, rules ...rule) {
 	for _, rule := range rules {
-		r.require(rule.id).Check(rule.claim, func(context.Context) error {
+		level(rule.id).Check(rule.claim, func(context.Context) error {
 			err := offence("the records with these values", v.list(rule.offenders))
 			return testenv.WithSymptom(rule.symptom, r.hinted(rule.id, err))
 		})
@@ -101,7 +108,10 @@ func (r *run) awaitConsumer(v *validator) bool {
 
 func (r *run) verifyConsumer(v *validator) {
 	settled := r.awaitConsumer(v)
-	r.apply(v, consumerRules)
+	r.apply(v, r.require, consumerRules...)
+	if len(v.list((*validator).replayed)) == 0 { // a replay is also a rewind
+		r.apply(v, r.expect, rewindRule)
+	}
 	if settled {
 		r.await(r.expect("consumer/delivers-once"), "a settled group gets each record once", patience, r.deliversOnce())
 	}

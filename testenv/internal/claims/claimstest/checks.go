@@ -26,6 +26,8 @@ type Expectation[T any] struct {
 	Rejected []string
 	// Full leaves it to the profile "full".
 	Full bool
+	// Containers says that the claim does not run with brokers as processes.
+	Containers bool
 }
 
 func full() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
@@ -65,6 +67,9 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 
 func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 	t.Helper()
+	if e.Containers && reported["verdict"] == "not run" {
+		t.Skip(reported["reason"])
+	}
 	ids := func(attribute string) (ids []string) {
 		var checks []evidence.FailedCheck
 		require.NoError(t, json.Unmarshal([]byte(cmp.Or(reported[attribute], "[]")), &checks))

@@ -29,6 +29,8 @@ type Client struct {
 	Brokers func() map[int]string
 	// Legacy says that the brokers are older than 0.10, and lack ApiVersions.
 	Legacy bool
+	// Idempotent makes Append store records once. It needs the message format of Kafka 0.11.
+	Idempotent bool
 	// ID is the client ID. Empty is [ID].
 	ID string
 
@@ -37,6 +39,8 @@ type Client struct {
 	closed bool
 	routes sync.Map // from target to broker ID
 	starts sync.Map // from a partition's target to its first offset, after Expire
+	// producers has the batch headers of idle producer IDs.
+	producers sync.Pool
 }
 
 // target is what a request is routed by. The zero value is any broker.
@@ -146,6 +150,9 @@ func (c *Client) lookUp(ctx context.Context, to target) (id int, err error) {
 	}
 	return id, err
 }
+
+// Ping sends one metadata request, and ignores the outcome.
+func (c *Client) Ping(ctx context.Context) { _, _ = c.lookUp(ctx, target{role: controller}) }
 
 // Admin repeats a request to the controller until its response passes the check.
 func Admin[R kmsg.Response](ctx context.Context, c *Client, request kmsg.Request, check func(R) error) error {

@@ -3,6 +3,7 @@ package reference
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -27,9 +28,34 @@ func (r *produceRequest) SetVersion(version int16) {
 	}
 }
 
-// Append stores records with acks=all, and returns the broker's throttle time. A retry may store them twice.
+// Append stores records with acks=all, and returns the broker's throttle time. Unless the client is
+// idempotent, a retry may store them twice.
 func (c *Client) Append(ctx context.Context, topic string, partition int, records []Record) (throttle time.Duration, err error) {
-	return c.produce(ctx, topic, partition, nil, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}, records)
+	if !c.Idempotent {
+		return c.produce(ctx, topic, partition, nil, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}, records)
+	}
+	header, err := c.nextEpoch(ctx, target{leader, topic, partition})
+	if err != nil {
+		return 0, err
+	}
+	if header.ProducerEpoch < math.MaxInt16 {
+		defer c.producers.Put(&header)
+	}
+	return c.produce(ctx, topic, partition, nil, header, records)
+}
+
+// nextEpoch returns a producer that no other call uses. A new epoch starts at sequence number zero, so a
+// partition that was truncated or recreated accepts it too.
+func (c *Client) nextEpoch(ctx context.Context, at target) (header kmsg.RecordBatch, err error) {
+	if idle, ok := c.producers.Get().(*kmsg.RecordBatch); ok {
+		idle.ProducerEpoch++
+		return *idle, nil
+	}
+	err = retry(ctx, c, at, kmsg.NewPtrInitProducerIDRequest(), func(r *kmsg.InitProducerIDResponse) error {
+		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	return header, err
 }
 
 func (c *Client) produce(ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record) (throttle time.Duration, err error) {

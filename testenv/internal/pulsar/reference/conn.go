@@ -50,6 +50,13 @@ func (c *Client) dial(ctx context.Context, broker string) (*conn, error) {
 	return to, nil
 }
 
+// Ping makes one handshake, and ignores the outcome.
+func (c *Client) Ping(ctx context.Context) {
+	if to, err := c.dial(ctx, c.Brokers[rand.N(len(c.Brokers))]); err == nil {
+		to.Close()
+	}
+}
+
 // dialOwner connects to the broker that serves a topic.
 func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
 	broker, authoritative := c.Brokers[rand.N(len(c.Brokers))], uint64(0)

@@ -56,6 +56,7 @@
   source: pulsarquota/self-heal
 
 - id: franz-coordinator-moved
+  first: [coordinator-lookup-slow]
   module: github.com/twmb/franz-go
   bad: v1.15.3
   fixed: v1.15.4
@@ -71,6 +72,7 @@
   source: https://github.com/twmb/franz-go/issues/668
 
 - id: franz-bytes-full
+  first: [large-records]
   module: github.com/twmb/franz-go
   bad: v1.17.0
   fixed: v1.17.1
@@ -102,6 +104,7 @@
   source: kafkaproducer/leaderless
 
 - id: franz-aborted-skipped
+  first: [handler-fails-in-move]
   module: github.com/twmb/franz-go
   bad: v1.21.3
   fixed: v1.21.4

@@ -1,0 +1,77 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// A goroutine that waits for work is parked, however long the machine then keeps it waiting for a CPU.
+// Only one that has used up its time slice is seen in the middle of its code. So this check counts
+// goroutine profiles, not CPU time, and load does not change its verdict.
+const (
+	// busySamples is how many profiles, a second apart, must show a function running.
+	busySamples = 8
+	// maxQuietTicks is the most events between two profiles that leave a client with nothing much to do.
+	maxQuietTicks = 500
+)
+
+// busyLoops scores the client's goroutines by entry function.
+type busyLoops struct {
+	mu     sync.Mutex
+	scores map[string]int
+	found  map[string]bool
+}
+
+// sample raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
+func (b *busyLoops) sample(running []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.scores == nil {
+		b.scores, b.found = map[string]int{}, map[string]bool{}
+	}
+	for function := range b.scores {
+		if !slices.Contains(running, function) {
+			b.scores[function] = max(0, b.scores[function]-2)
+		}
+	}
+	for _, function := range running {
+		if b.scores[function]++; b.scores[function] >= busySamples {
+			b.found[function] = true
+		}
+	}
+}
+
+// decided is the goal that no function is a suspect.
+func (b *busyLoops) decided(context.Context) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for function, score := range b.scores {
+		if score > 1 && len(b.found) == 0 {
+			return 1, fmt.Errorf("%s may be in a busy loop", function)
+		}
+	}
+	return 0, nil
+}
+
+func (b *busyLoops) none(context.Context) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return testenv.WithSymptom(testenv.Violation, offence("goroutines that keep running without work", slices.Sorted(maps.Keys(b.found))))
+}
+
+func (r *run) watchBusyLoops(ctx context.Context) {
+	for ctx.Err() == nil {
+		before := r.history.now()
+		if running := r.owner.runningIn(sharedProfile()); r.history.now()-before <= maxQuietTicks {
+			r.busy.sample(running)
+		}
+	}
+}
+
+// awaitBusyLoops keeps everything as it is until a suspicion is confirmed or cleared.
+func (r *run) awaitBusyLoops() { r.allow(patience, r.busy.decided) }

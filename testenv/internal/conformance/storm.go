@@ -1,0 +1,97 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// A client that backs off stays below these rates on any machine, since load only slows it down.
+const (
+	attemptsPerSecond = 100 // for each producer and consumer
+	attemptsPerCall   = 5
+)
+
+// Load also slows down a loop that waits for the broker. While that could hide one, the fault is extended.
+const (
+	extension     = 2 * time.Second
+	maxExtensions = 15
+	// minLoop is the fewest requests that look like a loop.
+	minLoop = 16
+)
+
+// window is what a client did during a part of a fault.
+type window struct {
+	took time.Duration
+	// attempts are requests and connections, and limit is how many of them are allowed.
+	requests, attempts, limit int
+	// roundTrip is the mean response time of the broker, or zero if that was not measured.
+	roundTrip time.Duration
+}
+
+func (w window) isStorm() bool { return w.attempts > w.limit }
+
+// mayHideStorm reports whether the client kept up with a broker that was too slow for a loop to exceed the limit.
+// The client's round trips pass a link, so they may take some times longer than the measured ones.
+func (w window) mayHideStorm() bool {
+	const detour = 4
+	return !w.isStorm() && w.requests >= minLoop && time.Duration(w.requests)*detour*w.roundTrip >= w.took
+}
+
+// backsOff lets the latest fault last, and checks the rate of connections and lookups. failing counts the
+// requests that the fault hits, if those are metered too. It may be nil.
+func (r *run) backsOff(d time.Duration, failing func() int) {
+	w := r.meter(d, failing)
+	for i := 0; i < maxExtensions && w.mayHideStorm(); i++ {
+		r.env.Note("the broker needs %v for a response, which could hide a retry loop", w.roundTrip.Round(time.Millisecond))
+		w = r.meter(extension, failing)
+	}
+	r.env.Note("%d connections and requests; the limit is %d", w.attempts, w.limit)
+	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
+		if w.isStorm() {
+			return fmt.Errorf("%d connections and requests in %v; the limit is %d", w.attempts, w.took.Round(time.Millisecond), w.limit)
+		}
+		return nil
+	})
+	r.awaitBusyLoops()
+}
+
+func (r *run) meter(d time.Duration, failing func() int) (w window) {
+	counter, counts := r.driver.(Counter)
+	lookups, failed := growth(nil), growth(failing)
+	if counts {
+		lookups = growth(counter.Lookups)
+	}
+	dials := growth(func() int { made, _ := r.driver.Links().ConnectionCounts(); return made })
+	calls := growth(func() int { return int(r.calls.Load()) })
+	requests := func() int { return max(lookups(), failed()) }
+
+	began, roundTrip := time.Now(), make(chan time.Duration, 1)
+	ctx, cancel := context.WithTimeout(r.env.Context(), d)
+	defer cancel()
+	go func() {
+		var total, pings time.Duration
+		for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
+			if sent := time.Now(); counts && requests() >= minLoop/4 {
+				counter.Ping(ctx)
+				total, pings = total+time.Since(sent), pings+1
+			}
+		}
+		roundTrip <- total / max(1, pings)
+	}()
+	r.faults[len(r.faults)-1].Last(d)
+	w.requests, w.attempts, w.took = requests(), max(dials()+lookups(), failed()), time.Since(began)
+	// The extra second allows for immediate first retries.
+	w.limit = int((w.took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + calls()*attemptsPerCall
+	w.roundTrip = <-roundTrip
+	return w
+}
+
+// growth returns a function that reports how much a count has grown. A nil count stays zero.
+func growth(count func() int) func() int {
+	if count == nil {
+		return func() int { return 0 }
+	}
+	before := count()
+	return func() int { return count() - before }
+}

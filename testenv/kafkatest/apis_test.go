@@ -1,0 +1,138 @@
+package kafkatest_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/kafkatest"
+)
+
+// These adapters use parts of franz-go that the main one does not reach. Each runs the claims about that part.
+
+func TestFranzGoManualCommits(t *testing.T) {
+	testAPI(t, "manual-commits", kafkatest.Client{Consume: consumeCommittingEachPoll},
+		"coordinator-lookup-slow", "deliveries-lost-under-load", "members-change", "topic-created-late")
+}
+
+func TestFranzGoTransactSession(t *testing.T) {
+	testAPI(t, "transact-session", kafkatest.Client{
+		TryConsume: consumeInTransactions,
+		Consume: func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+			return consumeInTransactions(ctx, at, group, topic, func(value string) error { handle(value); return nil })
+		},
+	}, "handler-fails-in-move", "members-change", "connections-reset")
+}
+
+func TestFranzGoKeyed(t *testing.T) {
+	testAPI(t, "keyed", keyedAdapter(), "large-records", "acks-lost-under-load", "leaders-missing")
+}
+
+func TestFranzGoKeyedTrial(t *testing.T) {
+	startsBrokers(t)
+	t.Parallel()
+	c := keyedAdapter()
+	c.Client, c.Name, c.Strict = franzGo, "franz-go-keyed", true
+	kafkatest.Trial(t, c, "start.producer-metadata.leader-not-available.lasting-one-partition")
+}
+
+func keyedAdapter() kafkatest.Client {
+	return kafkatest.Client{Produce: produceKeyed(), Key: lastDigit}
+}
+
+func testAPI(t *testing.T, name string, c kafkatest.Client, claims ...string) {
+	t.Helper()
+	startsBrokers(t)
+	t.Parallel()
+	c.Client, c.Name, c.Strict, c.Claims = franzGo, "franz-go-"+name, true, claims
+	kafkatest.Test(t, c)
+}
+
+// produceKeyed gives records keys, lingers, and limits its buffer in bytes.
+func produceKeyed(more ...kgo.Opt) produceFunc {
+	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+		limit, _ := newerOption("maxBufferedBytes", int64(at.ByteLimit(1<<20)))
+		c, err := kgo.NewClient(options(at, append([]kgo.Opt{limit, kgo.ProducerLinger(20 * time.Millisecond)}, more...)...)...)
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(ctx context.Context, topic string, values ...string) error {
+			results := make(chan error, len(values))
+			for _, v := range values {
+				c.Produce(ctx, &kgo.Record{Topic: topic, Key: []byte(lastDigit(v)), Value: []byte(v)}, func(_ *kgo.Record, err error) { results <- err })
+			}
+			var errs error
+			for range values {
+				errs = errors.Join(errs, <-results)
+			}
+			return errs
+		}, c.Close, nil
+	}
+}
+
+// consumeCommittingEachPoll subscribes by pattern, rebalances eagerly and only between polls, and does not wait for its commits.
+func consumeCommittingEachPoll(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics("^"+topic+"$"), kgo.ConsumeRegex(), kgo.DisableAutoCommit(),
+		kgo.Balancers(kgo.RangeBalancer()), kgo.BlockRebalanceOnPoll(), kgo.MetadataMaxAge(at.MetadataRefresh(5*time.Minute)))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		handleAll(c.PollRecords(ctx, 100).Records(), handle)
+		c.CommitOffsets(ctx, c.UncommittedOffsets(), nil)
+		c.AllowRebalance()
+	}
+	return ctx.Err()
+}
+
+// consumeInTransactions commits the offsets of each poll in a transaction, which a handler's error aborts.
+func consumeInTransactions(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
+	s, err := kgo.NewGroupTransactSession(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.TransactionalID(rand.Text()), kgo.TransactionTimeout(10*time.Second))...)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	for ctx.Err() == nil {
+		records := s.PollFetches(ctx).Records()
+		if err := s.Begin(); err != nil {
+			return err
+		}
+		end := kgo.TryCommit
+		for _, r := range records {
+			if handle(string(r.Value)) != nil {
+				end = kgo.TryAbort
+				break
+			}
+		}
+		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
+		_, err := s.End(ending, end)
+		if cancel(); err != nil {
+			return errors.Join(ctx.Err(), fmt.Errorf("end a transaction: %w", err))
+		}
+	}
+	return ctx.Err()
+}
+
+// newerOption builds an option by reflection, because this package must compile with releases that lack it. An
+// option is a struct with one function that changes the configuration. It does nothing unless the field exists.
+func newerOption(field string, value any) (option kgo.Opt, exists bool) {
+	settable := func(v reflect.Value) reflect.Value { return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() }
+	built := reflect.New(reflect.TypeOf(kgo.ConsumerGroup(""))).Elem()
+	apply := settable(built.Field(0))
+	_, exists = apply.Type().In(0).Elem().FieldByName(field)
+	apply.Set(reflect.MakeFunc(apply.Type(), func(config []reflect.Value) []reflect.Value {
+		if exists {
+			settable(config[0].Elem().FieldByName(field)).Set(reflect.ValueOf(value))
+		}
+		return nil
+	}))
+	return built.Interface().(kgo.Opt), exists
+}
