@@ -32,6 +32,11 @@ func TestPulsarClientGoUnbatched(t *testing.T) {
 	testAPI(t, "unbatched", pulsartest.Client{Produce: produceUnbatched}, "large-records", "buffers-full", "repeated-outages")
 }
 
+// Only a cluster redirects lookups, and gives a topic another owner.
+func TestPulsarClientGoRedirected(t *testing.T) {
+	testAPI(t, "redirected", pulsartest.Client{Produce: produce, Consume: consume}, "topic-moves")
+}
+
 func testAPI(t *testing.T, name string, c pulsartest.Client, claims ...string) {
 	t.Helper()
 	startsBrokers(t)
