@@ -126,12 +126,16 @@ func (d *driver) moveToLaggingLeaders() testenv.Fault {
 	return meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d), d.moveAll())
 }
 
-// growDuringSync holds the assignment back for longer than the client's metadata refresh interval.
+// growDuringSync holds the assignment back until the client has refreshed its metadata, and no longer: a
+// SyncGroup that times out leads to a new assignment.
 func (d *driver) growDuringSync(r *engine.Run) {
 	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
 		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
 	}
-	r.Do(engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions, engine.Last(5500*time.Millisecond), engine.Heal, engine.Discover)
+	r.Do(engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions)
+	before := d.kafka.Answers(kmsg.Metadata.Int16())
+	r.Allow(5500*time.Millisecond, func() bool { return d.kafka.Answers(kmsg.Metadata.Int16()) > before })
+	r.Do(engine.Last(300*time.Millisecond), engine.Heal, engine.Discover)
 }
 
 // expire deletes all records. Later ones look older, like those of a replay or of a host whose clock is behind.

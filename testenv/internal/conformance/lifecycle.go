@@ -144,7 +144,10 @@ func (r *run) cancelDuringOutage() {
 	r.await(r.require("producer/starts"), "a new producer is created", producerPatience, closed(p.created, "Produce has not succeeded"))
 	r.cut()
 	begin()
-	const pending = "the call is pending; if the library takes no context, set Client.IgnoresContext"
+	pending := "the call is pending; if the library takes no context, set Client.IgnoresContext"
+	if !r.client.Strict {
+		pending = "the call is pending, so a shutdown would hang (Client.Strict also tests stop); if the library takes no context, set Client.IgnoresContext"
+	}
 	if r.await(r.expect("send/cancels"), "Send returns when its context ends", 10*time.Second, closed(p.idle, pending)) || r.mayInterrupt() {
 		r.closeProducer(p)
 	}

@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -188,6 +189,16 @@ func (r *run) Within(id, claim string, limit time.Duration, probe testenv.Probe,
 func (r *run) Expect(id, claim string, limit time.Duration, probe testenv.Probe, needs ...string) bool {
 	r.t.Helper()
 	return r.await(r.expect(id, needs...), claim, limit, goalOf(probe))
+}
+
+// Allow gives the client some time for something that it is not held to.
+func (r *run) Allow(limit time.Duration, done func() bool) {
+	r.allow(limit, func(context.Context) (int, error) {
+		if !done() {
+			return 1, errors.New("not yet")
+		}
+		return 0, nil
+	})
 }
 
 // Holds is a check of the suite that must succeed for a duration.

@@ -58,12 +58,7 @@ func LeaveCommitUnconfirmed[D Driver](dropResponse func(D) testenv.Fault) Step {
 	return func(r *Run) {
 		r.commitsOnly = true
 		r.Do(StartLight(1), Inject(dropResponse), (*run).cut)
-		r.allow(r.scaled(transactionLimit), func(context.Context) (int, error) {
-			if !r.commitFailed.Load() {
-				return 1, errors.New("the commit is pending")
-			}
-			return 0, nil
-		})
+		r.Allow(r.scaled(transactionLimit), r.commitFailed.Load)
 		r.Do(Heal, Resume)
 		if v := r.readTopic(); v != nil {
 			r.expect("topic/abort-holds").Check("no transaction is visible whose abort was reported as successful", func(context.Context) error {
