@@ -172,6 +172,10 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 	})
 }
 
+func (d *driver) FailRefreshes() testenv.Fault {
+	return d.kafka.Lose(testenv.KafkaRequests(kmsg.Metadata.Int16()))
+}
+
 func (d *driver) Transact(ctx context.Context, byPartition [][]string, commit bool) error {
 	records := make([][]reference.Record, len(byPartition))
 	for p, values := range byPartition {

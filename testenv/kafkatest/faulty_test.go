@@ -58,6 +58,10 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "responses-lost", Name: "ignores-keys", Client: client{Produce: produceKeyed(kgo.RecordPartitioner(kgo.RoundRobinPartitioner())), Key: lastDigit}, Warns: ids("topic/key-affinity")},
 		{Claim: "repeated-restarts", Name: "stays-in-group", Client: client{Consume: consumeAsStaticMember, Strict: true}, Warns: ids("consumer/leaves")},
 		{Claim: "large-records", Name: "drops-oversized", Client: client{Produce: produceDroppingOversized}, Fails: ids("topic/no-loss")},
+		{Claim: "handler-keeps-failing", Name: "three-attempts", Client: client{TryConsume: consumeWithAttempts(3)}, Warns: ids("consumer/keeps-failed-record")},
+		{Claim: "handler-fails-at-close", Name: "commits-at-close", Client: client{TryConsume: consumeWithAttempts(100)}, Fails: ids("consumer/no-early-commit")},
+		{Claim: "consumer-replaced", Name: "detached-worker", Client: client{Consume: consumeDetached}, Warns: ids("consumer/stops-handling")},
+		{Claim: "close-during-outage", Name: "acks-at-close", Client: client{Produce: produceAckingAtClose, Strict: true}, Fails: ids("topic/no-loss")},
 
 		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
 		{Full: true, Claim: "long-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
@@ -67,6 +71,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "partitions-move", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "deliveries-lost-under-load", Name: "ends", Client: client{Consume: consumeUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "handler-fails", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "refresh-fails", Name: "stops-refreshing", Client: client{Consume: consumeRefreshingUntilError}, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "topic-created-late", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh, Strict: true}, Fails: ids("metadata/discovers")},
 		{Full: true, Claim: "outage-under-load", Name: "slow", Client: slow},
 		{Full: true, Claim: "members-change", Name: "slow", Client: slow},
@@ -155,6 +160,69 @@ func consumeRewinding(ctx context.Context, at kafkatest.Cluster, group, topic st
 		}
 	}
 	return ctx.Err()
+}
+
+// consumeWithAttempts commits a record after this many errors, or after one if it is told to stop.
+func consumeWithAttempts(attempts int) func(context.Context, kafkatest.Cluster, string, string, func(string) error) error {
+	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
+		return consume(ctx, at, group, topic, func(value string) {
+			for n := 1; handle(value) != nil && n < attempts && ctx.Err() == nil; n++ {
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+	}
+}
+
+// consumeDetached does not wait for its worker.
+func consumeDetached(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	queue := make(chan *kgo.Record, 100_000)
+	defer close(queue)
+	go func() {
+		for r := range queue {
+			handle(string(r.Value))
+			c.MarkCommitRecords(r)
+		}
+	}()
+	for ctx.Err() == nil {
+		c.PollFetches(ctx).EachRecord(func(r *kgo.Record) { queue <- r })
+	}
+	return ctx.Err()
+}
+
+// consumeRefreshingUntilError has a timer for metadata refreshes, which ends when a connection is lost.
+func consumeRefreshingUntilError(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	ticker := time.NewTicker(at.MetadataRefresh(time.Minute))
+	defer ticker.Stop()
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.WithHooks(onDisconnect(ticker.Stop)))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		handleAll(c.PollFetches(ctx).Records(), handle)
+		select {
+		case <-ticker.C:
+			c.ForceMetadataRefresh()
+		default:
+		}
+	}
+	return ctx.Err()
+}
+
+// produceAckingAtClose reports the calls that its stop function ends as successful.
+func produceAckingAtClose(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	return func(ctx context.Context, topic string, values ...string) error {
+		if err := send(ctx, topic, values...); ctx.Err() != nil || !errors.Is(err, kgo.ErrClientClosed) {
+			return err
+		}
+		return nil
+	}, stop, err
 }
 
 // consumeAsStaticMember does not leave its group, and has a new instance ID each time.

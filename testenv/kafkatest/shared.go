@@ -21,7 +21,7 @@ func sharedClaims() (shared []claim) {
 		case conformance.ReadCommitted:
 			needs = readCommitted
 		}
-		shared = append(shared, claim{Claim: c.Listed(), needs: needs, uses: c.Uses, spec: threeBrokers, steps: append(steps{since(1, 0)}, c.Steps...)})
+		shared = append(shared, claim{Claim: c.Listed(), needs: needs, uses: c.Uses, retries: c.Retries, spec: threeBrokers, steps: append(steps{since(1, 0)}, c.Steps...)})
 	}
 	return shared
 }
@@ -65,6 +65,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, tuning := d.client, &conformance.Tuning{Uses: uses}
 	bound := conformance.Client{Tuning: tuning, DurableCommits: true, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11), AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
+		DeadLetters: c.DeadLetters,
 	}}
 	if c.Transact != nil {
 		bound.Transact = func() (conformance.Transactions, error) {

@@ -58,7 +58,9 @@ func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase
 	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
 	q := request{
 		Name: name, Of: of, Phases: phases, Polls: key == kmsg.Fetch, Recovers: key == kmsg.Metadata, Retried: key == kmsg.Produce,
-		Count: func(d *driver) int { return d.kafka.Requests(key.Int16()) },
+		// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
+		Unmetered: key == kmsg.SyncGroup,
+		Count:     func(d *driver) int { return d.kafka.Requests(key.Int16()) },
 		Ways: []way{
 			{Name: "response-lost", Fault: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) }},
 			{Name: "response-truncated", Extents: onlyOnce, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) }},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 
@@ -29,7 +30,14 @@ func TestPulsarClientGoShared(t *testing.T) {
 }
 
 func TestPulsarClientGoUnbatched(t *testing.T) {
-	testAPI(t, "unbatched", pulsartest.Client{Produce: produceUnbatched}, "large-records", "buffers-full", "repeated-outages")
+	testAPI(t, "unbatched", pulsartest.Client{
+		Produce: produceUnbatched,
+		KnownBad: map[string][]testenv.Combination{"large-records": {{
+			Client: "v0.19.0", Versions: ">=v0.13.1 <v0.20.0", Check: "goroutines/no-busy-loop", Symptom: testenv.Violation,
+			Evidence: "a send that waits for room below MemoryLimitBytes polls without a pause",
+		}}},
+		KnownGood: map[string][]testenv.Combination{"large-records": {{Client: "v0.20.0"}}},
+	}, "large-records", "buffers-full", "repeated-outages")
 }
 
 // Only a cluster redirects lookups, and gives a topic another owner.

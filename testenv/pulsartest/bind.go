@@ -60,9 +60,9 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, at, kept := d.client, d.cluster(), new(closers)
 	at.CloseAtEnd = kept.add
 	d.env.CloseAtEnd("the client", kept.closeAll)
-	bound := conformance.Client{Release: kept.closeAll, Promises: conformance.Promises{
+	bound := conformance.Client{Release: kept.closeAll, DurableCommits: d.survives && !d.reads, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, OneCaller: !c.Strict, OneMember: !at.Shared,
-		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key,
+		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key, DeadLetters: c.DeadLetters,
 	}}
 	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
 	at.tuning = &conformance.Tuning{Uses: uses}

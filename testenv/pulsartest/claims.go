@@ -161,6 +161,7 @@ func (c claim) test(t testing.TB, env *testenv.Env, client Client) {
 	if c.clustered {
 		spec.Brokers = clusterSize
 	}
+	c.survives = c.Concurrent
 	d := newDriver(t, env, env.StartPulsar(spec), client, c.setup)
 	bound := d.bind(c.engine.Uses)
 	bound.KnownBad = c.KnownBad

@@ -57,6 +57,10 @@ var clientGo = pulsartest.Client{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "retries/slow-down", Symptom: testenv.Violation,
 			Open:     "https://github.com/apache/pulsar-client-go/issues/810",
 			Evidence: "each successful reconnect resets the back-off, so the producer never slows down while its writes fail",
+		}, {
+			Client: "v0.21.0", Versions: ">=v0.15.0", Check: "retries/back-off", Symptom: testenv.Violation, Sometimes: true,
+			Open:     "https://github.com/apache/pulsar-client-go/issues/810",
+			Evidence: "the first reconnect has no pause, so the rate is that of the machine: up to 263 in 8 s",
 		}},
 		"reader-queue": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,

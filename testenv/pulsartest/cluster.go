@@ -65,14 +65,13 @@ func (d *driver) roll(r *conformance.Run) {
 	}
 }
 
-// killOwner injects its fault past the engine, which would restart the broker for the final checks.
-// The owner is the first host of the URL, which exposes a client that ignores the others.
+// killOwner makes the owner the first host of the URL, which exposes a client that ignores the others.
 func (d *driver) killOwner(r *conformance.Run) {
 	if d.owner(r) != 1 {
 		r.Inject(d.move())
 		r.Do(conformance.Heal, resume(patience))
 	}
-	d.env.Inject(d.broker.Node(1).Kill().Lasting())
+	r.InjectPermanently(d.broker.Node(1).Kill())
 	r.Do(resume(failoverPatience))
 }
 
@@ -82,7 +81,7 @@ func (d *driver) freezeOwner(r *conformance.Run) {
 	id := d.owner(r)
 	d.hung.Store(d.reference.Brokers[id-1])
 	d.reference.Disconnect()
-	d.env.Inject(d.broker.Node(id).Pause().Lasting())
+	r.InjectPermanently(d.broker.Node(id).Pause())
 	r.Do(resume(keepAlivePatience))
 	d.env.Inject(d.broker.Node(id).Kill().Lasting())
 }
@@ -93,6 +92,8 @@ func (d *driver) failStorage(r *conformance.Run) {
 	const (
 		// Writes hang until the bookie's session has expired, and fail from then on.
 		expiry, lasts = 11 * time.Second, 8 * time.Second
+		// The outage outlasts the default timeout of a send, so that callers see errors.
+		sendTimeout = 32 * time.Second
 		// A pause that doubles from 100 ms allows seven.
 		limit = 20
 		// A constant pause of 100 ms allows 80. This limit has its own check, so that a known failure of the other hides no storm.
@@ -114,6 +115,7 @@ func (d *driver) failStorage(r *conformance.Run) {
 	}
 	d.whileUnwritable(r, func(r *conformance.Run) {
 		r.Expect("retries/back-off", "the producer pauses between reconnects", time.Second, atMost(stormLimit))
-		r.Expect("retries/slow-down", "the producer backs off while its writes fail", time.Second, atMost(limit), "retries/back-off")
+		r.Expect("retries/slow-down", "the producer backs off while its writes fail", time.Second, atMost(limit))
 	})
+	r.Do(conformance.NoAcks(sendTimeout - expiry - lasts))
 }

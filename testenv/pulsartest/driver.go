@@ -37,6 +37,8 @@ type setup struct {
 	late bool
 	// several allows more than one consumer, and reads replaces the consumer with the client's reader.
 	several, reads bool
+	// survives says that no broker is killed, which could forget acknowledgements.
+	survives bool
 }
 
 // driver is the reference client for one topic.
@@ -119,6 +121,10 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 func (d *driver) Grow(ctx context.Context, partitions int) error {
 	held := d.broker.Hold(testenv.PulsarFromClients("PARTITIONED_METADATA"))
 	return errors.Join(held.Apply(ctx), d.admin(ctx, http.MethodPost, "/partitions", partitions, nil), held.Heal(ctx))
+}
+
+func (d *driver) FailRefreshes() testenv.Fault {
+	return d.broker.Fail(testenv.PulsarFromClients("PARTITIONED_METADATA"), "ServiceNotReady")
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {

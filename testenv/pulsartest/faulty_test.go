@@ -54,6 +54,14 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "acks-lost-under-load", Name: "drops-a-call", Client: client{Produce: produceWithGap}, Fails: ids("topic/no-loss")},
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
+		{Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe}, Warns: ids("consumer/no-rewind goroutines/released")},
+		{Full: true, Claim: "large-records", Name: "mute", Client: client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+			at.ByteLimit(0)
+			return mute.Produce(at, topic)
+		}}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "handler-fails-at-close", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "handler-keeps-failing", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "refresh-fails", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "creation-times-out", Name: "leaks", Client: leaks, Warns: ids("broker/no-producer")},
 		{Full: true, Claim: "subscribe-times-out", Name: "keeps-error", Client: client{Consume: consumeKeepingError()}, Fails: ids("consumer/resumes")},
 		{Full: true, Claim: "partition-not-ready", Name: "gives-up", Client: client{Produce: produceUntilRejected}, Fails: ids("producer/resumes")},
@@ -109,6 +117,27 @@ func consumeKeepingError() func(context.Context, pulsartest.Cluster, string, str
 			failed = consume(ctx, at, topic, subscription, handle)
 		}
 		return failed
+	}
+}
+
+// consumeAndUnsubscribe deletes its subscription when it stops.
+func consumeAndUnsubscribe(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
+	c, err := connect(at)
+	if err != nil {
+		return err
+	}
+	consumer, err := c.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: subscription, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest})
+	if err != nil {
+		return err
+	}
+	defer consumer.Close()
+	for {
+		m, err := consumer.Receive(ctx)
+		if err != nil {
+			return errors.Join(err, consumer.Unsubscribe())
+		}
+		handle(string(m.Payload()))
+		_ = consumer.Ack(m)
 	}
 }
 

@@ -50,6 +50,9 @@ type Client struct {
 	// TryConsume is Consume with a handler that can fail. After an error the message must not be
 	// acknowledged, and has to be delivered again within a minute. TryConsume may return; it is restarted then.
 	TryConsume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string) error) error
+	// DeadLetters says that TryConsume may give a message up after several errors, as for a dead-letter queue.
+	// The claim "handler-keeps-failing" is not run then.
+	DeadLetters bool
 	// Read reads a topic from its start, without a durable subscription, and calls handle in the
 	// same way. It returns when ctx ends, or with an error as Consume does.
 	Read func(ctx context.Context, at Cluster, topic string, handle func(value string)) error
@@ -80,7 +83,7 @@ type Client struct {
 	IgnoresContext bool
 	// Strict turns warnings into failures. They are about retry storms, leaks, slow shutdown and the
 	// like: docs/conformance.md lists them. Unless IgnoresContext is set, stop may then be called while
-	// cancelled calls of Send are pending. Send is also called concurrently.
+	// calls of Send are pending; their contexts end a second later. Send is also called concurrently.
 	Strict bool
 	// Claims are the names of the claims to test: "restart". Empty is all of them.
 	Claims []string

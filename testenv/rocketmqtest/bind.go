@@ -44,6 +44,7 @@ func (d *driver) bind(t testing.TB) conformance.Client {
 		Promises: conformance.Promises{
 			Strict: c.Strict, IgnoresContext: true, OneCaller: !c.Strict, OneMember: c.oneMember(),
 			Repeats: true, AnyOrder: !c.Ordered, Replays: !c.Remoting,
+			Drains: true, // the push consumers do not wait for their workers
 		},
 	}
 	if c.Ordered && c.Remoting {

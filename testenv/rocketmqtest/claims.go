@@ -118,7 +118,8 @@ var all = append([]claim{{
 func sharedClaims() (shared []claim) {
 	quick := []string{"outage-under-load", "start-during-outage", "repeated-restarts", "handler-fails", "acks-lost-under-load"}
 	for _, c := range engine.For((*driver)(nil)) {
-		if c.Uses == engine.SmallBuffers || c.Uses == engine.ByteLimits { // producers have no queue
+		// Producers have no queue, and every group has a dead-letter queue.
+		if c.Uses == engine.SmallBuffers || c.Uses == engine.ByteLimits || c.Retries {
 			continue
 		}
 		listed, callers := c.Listed(), 2

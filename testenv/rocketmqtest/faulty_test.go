@@ -49,7 +49,7 @@ func expectations() []expectation {
 		{"hangs-after-error", "consumer/resumes", client{Consume: hangsAfterError}, "receive-answer-lost ack-lost deliveries-lost-under-load start-during-outage"},
 		{"hangs-after-error", "metadata/discovers", client{Consume: hangsAfterError}, "topic-created-late"},
 		{"three-queues", "metadata/discovers", client{Consume: knowsThreeQueues}, "partitions-added"},
-		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst, Strict: true}, "one-record-hangs consumer-replaced members-change"},
+		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst, Strict: true}, "one-record-hangs consumer-replaced members-change handler-fails-at-close"},
 	} {
 		for claim := range strings.FieldsSeq(faulty.claims) {
 			all = append(all, expectation{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: []string{faulty.check}})

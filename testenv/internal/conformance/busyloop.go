@@ -24,24 +24,25 @@ const (
 type busyLoops struct {
 	mu     sync.Mutex
 	scores map[string]int
-	found  map[string]bool
+	// found describes those that have reached busySamples.
+	found map[string]string
 }
 
 // sample raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
-func (b *busyLoops) sample(running []string) {
+func (b *busyLoops) sample(running map[string]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scores == nil {
-		b.scores, b.found = map[string]int{}, map[string]bool{}
+		b.scores, b.found = map[string]int{}, map[string]string{}
 	}
 	for function := range b.scores {
-		if !slices.Contains(running, function) {
+		if _, runs := running[function]; !runs {
 			b.scores[function] = max(0, b.scores[function]-2)
 		}
 	}
-	for _, function := range running {
+	for function, innermost := range running {
 		if b.scores[function]++; b.scores[function] >= busySamples {
-			b.found[function] = true
+			b.found[function] = fmt.Sprintf("%s (last seen in %s)", function, innermost)
 		}
 	}
 }
@@ -61,7 +62,7 @@ func (b *busyLoops) decided(context.Context) (int, error) {
 func (b *busyLoops) none(context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return testenv.WithSymptom(testenv.Violation, offence("goroutines that keep running without work", slices.Sorted(maps.Keys(b.found))))
+	return testenv.WithSymptom(testenv.Violation, offence("goroutines that keep running without work", slices.Sorted(maps.Values(b.found))))
 }
 
 func (r *run) watchBusyLoops(ctx context.Context) {

@@ -40,7 +40,7 @@ func TestOnlyAGoroutineThatNeverWaitsIsRunning(t *testing.T) {
 		profile := goroutineProfile()
 		assert.Len(c, waiter.stacks(profile), 2)
 		assert.Empty(c, waiter.runningIn(profile))
-		assert.Len(c, spinner.runningIn(profile), 1)
+		assert.Regexp(c, `\.spin\b`, spinner.runningIn(profile))
 	}, time.Minute, 10*time.Millisecond)
 }
 
@@ -48,7 +48,7 @@ func TestBusyLoopNeedsManySamples(t *testing.T) {
 	for pattern, busy := range map[string]bool{"rrrrrrrr": true, "rrrr.rrrrrr": true, "rrrrrrr....": false, "rr.rr.rr.rr.rr.rr.rr..": false} {
 		var b busyLoops
 		for _, sample := range pattern {
-			b.sample(map[rune][]string{'r': {"loop"}}[sample])
+			b.sample(map[rune]map[string]string{'r': {"loop": "loop"}}[sample])
 		}
 		_, undecided := b.decided(t.Context())
 		require.NoError(t, undecided, pattern)

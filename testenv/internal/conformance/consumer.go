@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -18,20 +17,6 @@ type member struct {
 	latest    atomic.Pointer[error]
 }
 
-// trap makes the handler misbehave for the next new record.
-type trap struct {
-	victim atomic.Pointer[string]
-	// hangs blocks every delivery of the record until release is closed.
-	hangs   bool
-	release chan struct{}
-	// fails makes the handler return an error once: more could send the record to a dead-letter queue.
-	fails bool
-	// all blocks the later records too.
-	all bool
-}
-
-var errHandler = errors.New("injected handler failure")
-
 // join starts a member, which calls Consume again whenever it returns, as a service does.
 func (r *run) join() {
 	if !r.hasConsumer() || r.client.OneMember && len(r.members) > 0 {
@@ -45,14 +30,17 @@ func (r *run) join() {
 		defer close(m.done)
 		label()
 		for ; ctx.Err() == nil; sleep(ctx, restartPause) {
-			var failed atomic.Bool
+			var failed, returned atomic.Bool
 			before := m.delivered.Load()
 			err := r.client.Consume(ctx, func(text string) error {
+				if returned.Load() {
+					r.lateCalls.Add(1)
+				}
 				err := r.handle(m, r.history.value(text))
 				failed.CompareAndSwap(false, err != nil)
 				return err
 			})
-			if r.noteFatal(err) || ctx.Err() != nil {
+			if returned.Store(true); r.noteFatal(err) || ctx.Err() != nil {
 				return
 			}
 			err = fmt.Errorf("the call of Consume returned: %s", fmt.Sprint(err))
@@ -69,18 +57,8 @@ func (r *run) handle(m *member, value string) error {
 	if m.delivered.Add(1); first {
 		r.env.CountConsumed(1)
 	}
-	if t := r.trap.Load(); t != nil {
-		caught := first && t.victim.CompareAndSwap(nil, &value)
-		if victim := t.victim.Load(); victim != nil && (*victim == value || t.all) && t.hangs {
-			<-t.release
-		}
-		if caught && t.fails {
-			r.rejected.Store(&value)
-			return errHandler
-		}
-	}
-	if rejected := r.rejected.Load(); rejected != nil && *rejected == value {
-		r.awaitObservation() // a quick redelivery must not hide that the record was committed
+	if err := r.spring(value, first); err != nil {
+		return err
 	}
 	r.history.finish(value)
 	return nil

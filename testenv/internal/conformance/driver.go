@@ -87,6 +87,12 @@ type (
 	Grower interface {
 		Grow(ctx context.Context, partitions int) error
 	}
+	// Refresher has clients that poll for new partitions.
+	Refresher interface {
+		Grower
+		// FailRefreshes returns the fault that fails those requests.
+		FailRefreshes() testenv.Fault
+	}
 	// Transactor can append values in a transaction.
 	Transactor interface {
 		Transact(ctx context.Context, byPartition [][]string, commit bool) error
@@ -144,6 +150,10 @@ type Promises struct {
 	Repeats bool
 	// ReadCommitted says that the consumer skips aborted records.
 	ReadCommitted bool
+	// DeadLetters allows the consumer to commit a record after several errors of its handler.
+	DeadLetters bool
+	// Drains allows the consumer to work off its queue after Consume has returned.
+	Drains bool
 	// Replays allows a restarted consumer to get committed records.
 	Replays bool
 	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.

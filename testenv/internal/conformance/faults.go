@@ -119,6 +119,16 @@ func (r *run) grow(ctx context.Context) error {
 	return err
 }
 
+// failRefresh fails the client's next metadata refresh and its retries, if it makes one.
+func (r *run) failRefresh() {
+	if f := r.driver.(Refresher).FailRefreshes(); r.reaches(f, phase{}, refreshInterval) {
+		f.Apply = func(context.Context) error { return nil }
+		r.inject(f)
+		r.Do(last(lastingFor), Heal, Resume)
+		sleep(r.env.Context(), refreshInterval+time.Second) // a pending retry would find the new partitions by chance
+	}
+}
+
 // joinWithoutTopic starts a member before its topic exists.
 func (r *run) joinWithoutTopic() {
 	before := r.driver.Links().BytesFromClients()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"runtime"
 	"runtime/pprof"
 	"slices"
@@ -58,8 +59,8 @@ func sharedProfile() string {
 // stack is a group of goroutines of one instance with the same calls.
 type stack struct {
 	// function is the entry function.
-	function, instance string
-	count              int
+	function, instance, text string
+	count                    int
 	// addresses are the program counters in hexadecimal, the innermost first.
 	addresses []string
 }
@@ -79,7 +80,7 @@ func (o owner) stacks(profile string) (all []stack) {
 		if len(head) < 3 || len(root) < 3 {
 			continue
 		}
-		s := stack{addresses: head[2:]}
+		s := stack{text: text, addresses: head[2:]}
 		s.instance, _, _ = strings.Cut(label, `"`)
 		s.function, _, _ = strings.Cut(root[2], "+")
 		s.count, _ = strconv.Atoi(head[0])
@@ -91,19 +92,31 @@ func (o owner) stacks(profile string) (all []stack) {
 // runs reports whether the goroutines were interrupted in Go code. Those that have not started have two frames.
 func (s stack) runs() bool {
 	address, _ := strconv.ParseUint(s.addresses[0], 0, 64)
-	innermost := runtime.FuncForPC(uintptr(address)).Name()
-	waits := func(prefix string) bool { return strings.HasPrefix(innermost, prefix) }
+	top := runtime.FuncForPC(uintptr(address)).Name() // the text leaves out the runtime's frames
+	waits := func(prefix string) bool { return strings.HasPrefix(top, prefix) }
 	return len(s.addresses) > 2 && !slices.ContainsFunc([]string{"runtime.gopark", "runtime.cgocall", "runtime.notetsleep", "syscall.", "golang.org/x/sys/"}, waits)
 }
 
-// runningIn returns the entry functions of the owner's goroutines that do not wait.
-func (o owner) runningIn(profile string) (functions []string) {
+// moduleFrame matches a function whose package path begins with a domain.
+var moduleFrame = regexp.MustCompile(`\t([\w-]+\.[\w.-]+/\S+)\+0x`)
+
+// location returns the innermost function outside the standard library.
+func (s stack) location() string {
+	if m := moduleFrame.FindStringSubmatch(s.text); m != nil {
+		return m[1]
+	}
+	return s.function
+}
+
+// runningIn returns where the owner's goroutines that do not wait were interrupted, by entry function.
+func (o owner) runningIn(profile string) map[string]string {
+	running := map[string]string{}
 	for _, s := range o.stacks(profile) {
-		if s.runs() && !slices.Contains(functions, s.function) {
-			functions = append(functions, s.function)
+		if s.runs() {
+			running[s.function] = s.location()
 		}
 	}
-	return functions
+	return running
 }
 
 // census returns, for each entry function, the number of the owner's goroutines and the instances that they belong to.

@@ -81,7 +81,7 @@ func (r *run) queueBehindLarge() {
 	last(time.Second / 2)(r)
 	r.shrink()
 	returned := r.producer.sendBurst(callers)
-	r.Do(last(time.Second/2), Heal)
+	r.Do(last(lastingFor), Heal) // long enough to see a waiter that spins
 	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, returned)
 }
 

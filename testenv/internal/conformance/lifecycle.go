@@ -2,12 +2,9 @@ package conformance
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func (r *run) createTopic() {
@@ -23,7 +20,9 @@ func (r *run) startProducer() { r.producer = r.newProducer(r.runCallers) }
 
 // start returns the step that creates the topic and waits until a producer and a group of this size work.
 // It then sizes the bursts.
-func start(members int) step { return repeat(1, StartLight(members), (*run).calibrate) }
+func start(members int) step {
+	return repeat(1, StartLight(members), (*run).calibrate, (*run).markFloor)
+}
 
 // calibrate sizes the bursts to the client: it sends growing ones until one is slow.
 func (r *run) calibrate() {
@@ -100,10 +99,13 @@ func (r *run) closeProducer(p *producer) {
 	}
 }
 
-// interruptProducer shuts the producer down with records queued, if the client allows that.
+// interruptProducer shuts the producer down with records queued, if the client allows that. As in a service, the
+// pending calls are cancelled after a grace period.
 func (r *run) interruptProducer() {
 	p := r.producer
 	if p.drain(); r.mayInterrupt() {
+		p.close() // it must not report the pending calls as successful
+		r.allow(time.Second, closed(p.idle, "a call is pending"))
 		p.cancel()
 		r.closeProducer(p)
 	} else if r.allow(time.Second, closed(p.idle, "a call is pending")) {
@@ -208,32 +210,4 @@ func (r *run) rebalance() {
 		}
 		return 0, err
 	})
-}
-
-func (r *run) hangHandler() { r.setTrap("the handler hangs on one record", &trap{hangs: true}) }
-func (r *run) failHandler() { r.setTrap("the handler fails on one record", &trap{fails: true}) }
-
-func (r *run) setTrap(name string, t *trap) {
-	t.release = make(chan struct{})
-	r.inject(testenv.Fault{
-		Name: name, BitesWithin: consumerPatience,
-		Apply: func(ctx context.Context) error {
-			r.trap.Store(t)
-			_, err := r.appendToAll(ctx, 5)
-			return err
-		},
-		Bites: func(context.Context) error {
-			if t.victim.Load() == nil {
-				return errors.New("no record was delivered")
-			}
-			return nil
-		},
-		Heal: func(context.Context) error { r.releaseHandler(); return nil },
-	})
-}
-
-func (r *run) releaseHandler() {
-	if t := r.trap.Swap(nil); t != nil {
-		close(t.release)
-	}
 }

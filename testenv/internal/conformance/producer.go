@@ -41,8 +41,8 @@ type caller struct {
 	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
 	burst atomic.Int64
-	// failed counts the calls that returned an error.
-	failed atomic.Int64
+	// returned counts its calls that have ended.
+	returned atomic.Int64
 }
 
 // newProducer creates a producer in the background, retrying as a service does, and then runs work.
@@ -96,7 +96,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	return p
 }
 
-// mayInterrupt reports whether a producer may be closed while cancelled calls are pending. Some libraries panic then.
+// mayInterrupt reports whether a producer may be closed while calls are pending. Some libraries panic then.
 func (r *run) mayInterrupt() bool { return r.client.Strict && !r.client.IgnoresContext }
 
 func (r *run) referenceProducer() (Send, func(), error) {
@@ -166,10 +166,8 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 		defer time.AfterFunc(time.Duration(limit), cancel).Stop()
 	}
 	err := r.call(ctx, c.id, int(size), send)
-	if err == nil {
+	if c.returned.Add(1); err == nil {
 		c.earlier.Store(0)
-	} else {
-		c.failed.Add(1)
 	}
 	if err == nil && owed > 0 {
 		c.owed.Add(-1)

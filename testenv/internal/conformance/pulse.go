@@ -69,6 +69,17 @@ func (p *pulse) probe(read func() error) testenv.Probe {
 	}
 }
 
+// noAcksFromNow returns the probe that no call that begins from now on is acknowledged.
+func (p *pulse) noAcksFromNow() testenv.Probe {
+	since := time.Now()
+	return p.probe(func() error {
+		if p.latestCall.After(since) {
+			return errors.New("a call that began during the fault was acknowledged")
+		}
+		return nil
+	})
+}
+
 // NoAcks returns the step that lets the active faults last, and checks that no call that begins
 // meanwhile is acknowledged ("producer/withholds-ack"). The faults must block the reference client too.
 func NoAcks(d time.Duration) Step {
@@ -82,14 +93,9 @@ func NoAcks(d time.Duration) Step {
 			}
 			return nil
 		})
-		since := time.Now()
+		noAcks := r.pulse.noAcksFromNow()
 		r.producer.acknowledges(1)
-		r.withheldAcks = r.require("producer/withholds-ack").Holds("no record is acknowledged while the broker cannot store it safely", max(d, min(2*r.pulse.usualCall(), 10*time.Second)), r.pulse.probe(func() error {
-			if r.pulse.latestCall.After(since) {
-				return errors.New("a call that began during the fault was acknowledged")
-			}
-			return nil
-		}))
+		r.withheldAcks = r.require("producer/withholds-ack").Holds("no record is acknowledged while the broker cannot store it safely", max(d, min(2*r.pulse.usualCall(), 10*time.Second)), noAcks)
 	}
 }
 

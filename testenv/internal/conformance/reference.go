@@ -111,7 +111,7 @@ func (r *run) awaitObservation() {
 // markFloor gives a single member time to commit every partition, and notes these offsets as the floor. With
 // several members, a rebalance may still make one of them start from older offsets.
 func (r *run) markFloor() {
-	if !r.client.DurableCommits || len(r.members) > 1 {
+	if !r.client.DurableCommits || len(r.members) != 1 {
 		return
 	}
 	r.allow(period, func(ctx context.Context) (int, error) {

@@ -66,8 +66,10 @@ type run struct {
 	calls         atomic.Int64
 	trap          atomic.Pointer[trap]
 	round         atomic.Pointer[round]
-	// rejected is the record for which the handler has returned an error.
-	rejected atomic.Pointer[string]
+	// rejected has the values for which the handler has returned an error.
+	rejected sync.Map
+	// lateCalls counts the calls of a handler that began after its Consume had returned.
+	lateCalls atomic.Int64
 	// observations has the requests of awaitObservation.
 	observations chan chan struct{}
 
@@ -107,6 +109,9 @@ func (c Claim) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
 	}
 	if client.Produce == nil && client.Consume == nil && c.Needs != TransactionalProducer {
 		env.Unsupported("the client has no %s", [...]string{Either: "producer and no consumer", Producer: "producer", Consumer: "consumer"}[c.Needs])
+	}
+	if c.Retries && client.DeadLetters {
+		env.Unsupported("the consumer may give a record up (Client.DeadLetters)")
 	}
 	r := newRun(t, env, d, client)
 	r.aliases = c.Aliases

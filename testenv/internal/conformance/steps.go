@@ -100,7 +100,7 @@ func HangAllHandlers(r *Run) { r.setTrap("the handler hangs", &trap{hangs: true,
 // FailHandlerAfter returns the step in which the handler hangs on one record during other steps, and then fails.
 func FailHandlerAfter(steps ...Step) Step {
 	return func(r *Run) {
-		r.setTrap("the handler hangs on one record, and then fails", &trap{hangs: true, fails: true})
+		r.setTrap("the handler hangs on one record, and then fails", &trap{hangs: true, fails: 1})
 		r.Do(steps...)
 		r.releaseHandler()
 	}
@@ -175,6 +175,12 @@ func CommitsResume(patience time.Duration) Step {
 
 // Inject injects a fault, which the next [Heal] ends.
 func (r *run) Inject(f testenv.Fault) { r.inject(f) }
+
+// InjectPermanently injects a fault that stays through the final checks.
+func (r *run) InjectPermanently(f testenv.Fault) {
+	r.recovered = nil
+	r.env.Inject(f.Lasting())
+}
 
 // Do runs steps.
 func (r *run) Do(steps ...Step) { repeat(1, steps...)(r) }

@@ -16,8 +16,10 @@ type Claim struct {
 	// AboutConsumer says that a claim with both parts is pointless without the consumer.
 	AboutConsumer bool
 	// Uses is what the suite must provide or verify before the claim runs.
-	Uses  Feature
-	Steps []Step
+	Uses Feature
+	// Retries says that the claim does not apply to a consumer with a dead-letter queue.
+	Retries bool
+	Steps   []Step
 	// Aliases has the texts that checks had in earlier releases, by check ID. A check runs under such a
 	// text if [Client.KnownBad] names it in Fails.
 	Aliases Aliases
@@ -144,7 +146,18 @@ var table = []Claim{{
 	Name:  "handler-fails",
 	Text:  "a record whose handler fails is not committed, and is delivered again",
 	Needs: Consumer, Uses: HandlerErrors,
-	Steps: []step{StartLight(1), (*run).failHandler, last(2 * time.Second)},
+	// The second record finds a retry mechanism that works only once.
+	Steps: []step{StartLight(1), repeat(2, (*run).failHandler, last(2*time.Second), (*run).awaitRedelivery, (*run).heal)},
+}, {
+	Name:  "handler-keeps-failing",
+	Text:  "a record whose handler fails up to six times is not committed, and is delivered again",
+	Needs: Consumer, Uses: HandlerErrors, Retries: true,
+	Steps: []step{StartLight(1), (*run).keepFailing},
+}, {
+	Name:  "handler-fails-at-close",
+	Text:  "a record whose handler fails while the consumer stops is not committed, and its successor gets it",
+	Needs: Consumer, Uses: HandlerErrors,
+	Steps: []step{StartLight(1), (*run).failAtClose},
 }, {
 	Name:  "members-change",
 	Text:  "a group skips nothing when a member joins while a handler is busy, and when another leaves during a rebalance",
@@ -152,6 +165,7 @@ var table = []Claim{{
 	Steps: []step{
 		start(1), (*run).hangHandler, (*run).backlog, (*run).rebalance, last(4 * time.Second), (*run).heal, (*run).share,
 		(*run).burst, (*run).rebalance, (*run).leave, (*run).share,
+		(*run).leave, // the last member gains partitions while it keeps others
 	},
 }, {
 	Name:  "long-rebalance",
@@ -171,6 +185,11 @@ var table = []Claim{{
 	Text:  "a running consumer reads partitions that are added to its topic, from their first record",
 	Needs: Consumer, Uses: MetadataRefresh, on: is[Grower],
 	Steps: []step{StartLight(1), RequireTuning, (*run).addPartitions, (*run).discover},
+}, {
+	Name:  "refresh-fails",
+	Text:  "a consumer whose periodic metadata refresh has failed still finds partitions that are added later",
+	Needs: Consumer, Uses: MetadataRefresh, on: is[Refresher],
+	Steps: []step{StartLight(1), RequireTuning, (*run).failRefresh, (*run).addPartitions, (*run).discover},
 }, {
 	Name:  "topic-created-late",
 	Text:  "a consumer that starts before its topic exists either returns an error or reads the topic once it is created",

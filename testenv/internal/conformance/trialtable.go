@@ -43,7 +43,7 @@ type Request[D Driver] struct {
 	Polls bool
 	// Retried says that a running producer is expected to hide a single failure from its callers.
 	Retried bool
-	// Unmetered says that each failure leads to a reconnect that succeeds. The rate of retries then depends on
+	// Unmetered says that each failure leads to a reconnect or a rejoin that succeeds. The rate of retries then depends on
 	// the load of the broker, and is not checked.
 	Unmetered bool
 	// Recovers says that clients make it to recover, so sequences have it even if the fault-free run does not.

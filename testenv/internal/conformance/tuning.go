@@ -92,8 +92,10 @@ type round struct {
 func SendsTimeOut(r *Run) {
 	r.cut()
 	for _, c := range r.producer.callers {
-		c.failed.Store(0)
+		c.returned.Store(0)
 	}
+	noAcks := r.pulse.noAcksFromNow()
 	r.await(r.expect("send/times-out"), "Send returns after its timeout during an outage", 4*shortTimeout,
-		r.producer.none(fmt.Sprintf("have a call pending, although the timeout is %v", shortTimeout), func(c *caller) int64 { return 2 - c.failed.Load() }))
+		r.producer.none(fmt.Sprintf("have a call pending, although the timeout is %v", shortTimeout), func(c *caller) int64 { return max(0, 2-c.returned.Load()) }))
+	r.require("producer/withholds-ack").Check("no record is acknowledged during the outage", noAcks)
 }

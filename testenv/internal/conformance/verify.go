@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -117,6 +118,13 @@ func (r *run) verifyConsumer(v *validator) {
 	}
 	r.expect("consumer/keeps-running", "consumer/resumes").Check("Consume does not return before its context ends", func(context.Context) error { return r.load(&r.gaveUp) })
 	r.leaveAll()
+	r.expect("consumer/stops-handling").Check("no records are handled after Consume has returned", func(context.Context) error {
+		// Each worker of a pool may have taken one record already.
+		if n := r.lateCalls.Load(); n > 2*callers && !r.client.Drains {
+			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("the handler was called %d more times, so it overlaps with the next consumer", n))
+		}
+		return nil
+	})
 }
 
 // withTrickle appends a few records while a goal is overdue. A commit may be lost or overwritten in a

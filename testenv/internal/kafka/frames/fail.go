@@ -41,6 +41,8 @@ func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
 	switch {
 	case x == nil || !e.fits(x.request):
 		return nil
+	case e.Code == unknownFetchSession:
+		return e.evictSession(x, take)
 	case !e.Applied && !e.readOnly():
 		return e.reject(x, take)
 	}
@@ -50,6 +52,17 @@ func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
 		}
 		return nil
 	})}
+}
+
+// evictSession has the broker close the fetch session (KIP-227), so that a client that keeps using it keeps failing.
+func (e *editor) evictSession(x *exchange, take func() bool) *framing.Outcome {
+	if !take() {
+		return nil
+	}
+	fetch, rejection := x.request.(*kmsg.FetchRequest), x.request.ResponseKind()
+	fetch.SessionEpoch, fetch.Topics, fetch.ForgottenTopics, fetch.MaxWaitMillis = -1, nil, nil, 0
+	e.spoil(x, rejection)
+	return &framing.Outcome{Forward: x.encodeRequest(), Opposite: x.onResponse(func([]byte) kmsg.Response { return rejection })}
 }
 
 // spoil puts the error into the successful parts of a response, and reports whether there were any.

@@ -53,6 +53,15 @@ func TestRejectedPartitionDoesNotReachTheBroker(t *testing.T) {
 	}
 }
 
+func TestFetchSessionThatIsNotFoundIsClosedOnTheBroker(t *testing.T) {
+	request := withPartitions(&kmsg.FetchRequest{Version: 11, SessionID: 9, SessionEpoch: 4}, 0)
+	o := Failure{Key: kmsg.Fetch, Code: unknownFetchSession}.Editor(AllPartitions)(encode(request), always)
+	require.Equal(t, encode(&kmsg.FetchRequest{Version: 11, SessionID: 9, SessionEpoch: -1}), o.Forward)
+	x := decodeRequest(o.Forward)
+	replaced, _ := o.Opposite(x.encodeResponse(request.ResponseKind()))
+	require.EqualValues(t, unknownFetchSession, x.decodeResponse(replaced).(*kmsg.FetchResponse).ErrorCode)
+}
+
 func TestRequestsThatCannotGetACodePass(t *testing.T) {
 	for code, request := range map[int16]kmsg.Request{
 		tooFewReplicas:      &kmsg.ProduceRequest{Version: 9, Acks: 1},

@@ -74,6 +74,14 @@
       workaround: >-
         Pause sending after a send has timed out. The reconnects stop when no message is pending.
 
+    - title: A send that waits for memory keeps a CPU busy
+      cases: [pulsartest/large-records/pulsar-client-go-unbatched]
+      impact: delay
+      description: >-
+        When pending messages reach `MemoryLimitBytes`, as during an outage, each blocked send polls for room without a pause.
+      workaround: >-
+        None has been tested.
+
     - title: Send ignores its timeout while the broker is down
       cases: [pulsarproducer/send-timeout]
       impact: delay
@@ -703,6 +711,24 @@
         keeps dialing the old address for its coordinator, and had read nothing after 166 s.
       workaround: >-
         None has been tested.
+
+    - title: A consumer floods the brokers with metadata requests after a leader change
+      cases: [kafkaclients/leaders-move-again/confluent-kafka-go]
+      impact: delay
+      description: >-
+        While a new leader rejects OffsetForLeaderEpoch with `UNKNOWN_LEADER_EPOCH`, the consumer requests metadata up to
+        1,000 times a second. It resumes when the leader has caught up.
+      workaround: >-
+        None has been tested.
+
+    - title: An idempotent producer can store a record twice when leaders change
+      cases: [kafkaclients/partitions-reassigned/confluent-kafka-go]
+      impact: duplicates
+      description: >-
+        A record was stored twice while partitions were reassigned, in one of seven runs. The public report has the same
+        symptom, and attributes it to an epoch bump that another partition's error causes. That cause was not confirmed here.
+      workaround: >-
+        None has been tested. The report recommends transactions.
 
     - title: Consumer.Close can hang during an outage
       cases: [kafkaclients/close-during-outage/confluent-kafka-go]

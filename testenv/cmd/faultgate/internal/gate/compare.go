@@ -151,6 +151,13 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		}
 		c.Changes = append(c.Changes, *ch)
 	}
+	if len(c.Confirmed()) > 0 { // The others are not repeated any more.
+		for i, ch := range c.Changes {
+			if ch.Kind == Regressed && ch.unsettled() {
+				c.Changes[i].Kind = Unconfirmed
+			}
+		}
+	}
 	c.sort()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
 	for _, ch := range c.Changes {

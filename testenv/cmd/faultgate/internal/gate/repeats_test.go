@@ -143,6 +143,17 @@ func TestStoppedComparisonDoesNotCountAStallWhoseRepeatsWereCutShort(t *testing.
 	require.Equal(t, Unconfirmed, c.Changes[0].Kind)
 }
 
+func TestStallIsUnconfirmedIfAnotherRegressionEndsItsRepeats(t *testing.T) {
+	other := func(letter byte) Cell {
+		c := runOfLetter(letter)
+		c.Case, c.Test = "orders/other", "TestOther"
+		return c
+	}
+	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.'), other('.')}}, &Report{Cells: []Cell{runOfLetter('s'), other('l')}})
+	require.Equal(t, []Kind{Regressed, Unconfirmed}, []Kind{c.Changes[0].Kind, c.Changes[1].Kind})
+	require.Empty(t, c.Unsettled())
+}
+
 func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
 	b, h := NewReport(), &Report{Cells: []Cell{runOfLetter('b')}}
 	require.Equal(t, []string{"orders/one"}, CompareFailures("old", "new", b, h).Unsettled())
