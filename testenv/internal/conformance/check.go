@@ -16,11 +16,15 @@ type Aliases map[string][]string
 type check struct {
 	testenv.NamedCheck
 	id, alias string
+	// listed says that an entry expects it to fail, with some version.
+	listed bool
 }
 
 // require returns a check that every client must pass.
 func (r *run) require(id string, needs ...string) check {
-	return check{r.env.Named(id, needs...), id, r.aliases.listed(id, r.client.KnownBad)}
+	alias := r.aliases.listed(id, r.client.KnownBad)
+	listed := alias != "" || slices.ContainsFunc(r.client.KnownBad, func(c testenv.Combination) bool { return c.Check == id })
+	return check{r.env.Named(id, needs...), id, alias, listed}
 }
 
 // expect returns a check that goes beyond the basic contract of a client.

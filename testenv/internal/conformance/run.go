@@ -155,7 +155,10 @@ const pollInterval = 50 * time.Millisecond
 // await waits for a goal as long as the client gets closer to it.
 func (r *run) await(c check, claim string, patience time.Duration, g goal) bool {
 	r.t.Helper()
-	least, since := math.MaxInt, time.Now()
+	least, stalled := math.MaxInt, stopwatch{latest: time.Now()}
+	if counter, ok := r.driver.(Counter); ok && !c.listed { // more time could let a known bug pass
+		stalled.ping = counter.Ping
+	}
 	patience = r.limit(c.id, patience)
 	reached := c.Within(claim, waitLimit, func(ctx context.Context) error {
 		if fatal := r.load(&r.fatal); errors.Is(fatal, errors.ErrUnsupported) {
@@ -168,8 +171,9 @@ func (r *run) await(c check, claim string, patience time.Duration, g goal) bool 
 		case err == nil:
 			return nil
 		case left < least:
-			least, since = left, time.Now()
-		case time.Since(since) > patience:
+			least = left
+			stalled.reset()
+		case stalled.elapsed(ctx) > patience:
 			// The deadline error makes it a stall, unless the goal has set another symptom.
 			return testenv.Permanent(fmt.Errorf("%w (%w)", err, noProgress(patience)))
 		}

@@ -149,9 +149,10 @@ func CommitsResume(patience time.Duration) Step {
 		}
 		var before []int64
 		r.recovers(r.require("consumer/commits"), "the group commits every partition", patience, func(ctx context.Context) (int, error) {
-			ctx, cancel := context.WithTimeout(ctx, r.scaled(3*time.Second))
+			// The limit is for a coordinator that hangs. It must not cut the appends short: the group needs them to commit.
+			limited, cancel := context.WithTimeout(ctx, r.scaled(3*time.Second))
 			defer cancel()
-			offsets, err := r.committed(ctx)
+			offsets, err := r.committed(limited)
 			if err != nil {
 				return int(r.partitions.Load()), err
 			}

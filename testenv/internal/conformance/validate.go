@@ -166,7 +166,7 @@ func (v *validator) inversions(relation string, rankOf func(placed) (caller, ran
 func (v *validator) strayed() []string {
 	home := map[string]int{}
 	return v.where(func(p placed) bool {
-		if v.Promises.Key == nil || p.Key == "" || p.caller == reference {
+		if v.Key == nil || p.Key == "" || p.caller == reference {
 			return false
 		}
 		if _, seen := home[p.Key]; !seen {

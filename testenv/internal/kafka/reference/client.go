@@ -34,13 +34,13 @@ type Client struct {
 	// ID is the client ID. Empty is [ID].
 	ID string
 
-	mu     sync.Mutex
-	idle   map[string][]*conn
-	closed bool
-	routes sync.Map // from target to broker ID
-	starts sync.Map // from a partition's target to its first offset, after Expire
+	mu   sync.Mutex
+	idle map[string][]*conn
 	// producers has the batch headers of idle producer IDs.
-	producers sync.Pool
+	producers []kmsg.RecordBatch
+	closed    bool
+	routes    sync.Map // from target to broker ID
+	starts    sync.Map // from a partition's target to its first offset, after Expire
 }
 
 // target is what a request is routed by. The zero value is any broker.

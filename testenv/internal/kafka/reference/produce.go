@@ -38,24 +38,33 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 	if err != nil {
 		return 0, err
 	}
-	if header.ProducerEpoch < math.MaxInt16 {
-		defer c.producers.Put(&header)
-	}
+	defer c.releaseProducer(header)
 	return c.produce(ctx, topic, partition, nil, header, records)
 }
 
 // nextEpoch returns a producer that no other call uses. A new epoch starts at sequence number zero, so a
 // partition that was truncated or recreated accepts it too.
 func (c *Client) nextEpoch(ctx context.Context, at target) (header kmsg.RecordBatch, err error) {
-	if idle, ok := c.producers.Get().(*kmsg.RecordBatch); ok {
-		idle.ProducerEpoch++
-		return *idle, nil
+	c.mu.Lock()
+	if len(c.producers) > 0 {
+		defer c.mu.Unlock()
+		header, c.producers = c.producers[0], c.producers[1:]
+		return header, nil
 	}
+	c.mu.Unlock()
 	err = retry(ctx, c, at, kmsg.NewPtrInitProducerIDRequest(), func(r *kmsg.InitProducerIDResponse) error {
 		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
 		return kerr.ErrorForCode(r.ErrorCode)
 	})
 	return header, err
+}
+
+func (c *Client) releaseProducer(header kmsg.RecordBatch) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if header.ProducerEpoch++; header.ProducerEpoch < math.MaxInt16 {
+		c.producers = append(c.producers, header)
+	}
 }
 
 func (c *Client) produce(ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record) (throttle time.Duration, err error) {
