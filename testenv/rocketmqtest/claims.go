@@ -102,8 +102,8 @@ var all = append([]claim{{
 		Name: "ack-lost", Concurrent: true,
 		Text: "after an acknowledgement is lost, the same consumer gets and acknowledges all messages, in order if the client is ordered",
 	},
-	needs: engine.Consumer, setUp: (*driver).watchAcks,
-	steps: dropOne(engine.Commits),
+	needs: engine.Consumer, setUp: func(d *driver) { d.watchAcks(); d.withoutRenewal() },
+	steps: []engine.Step{start, engine.With((*driver).dropRenewedAck), engine.Heal, resumes},
 }, {
 	Claim: claims.Claim{
 		Name: "dead-letter", Concurrent: true,
@@ -183,6 +183,16 @@ func outage(fault func(*testenv.RocketMQ) testenv.Fault, meanwhile ...engine.Ste
 func dropOne(kind engine.Frames) []engine.Step {
 	inject := engine.Inject(func(d *driver) testenv.Fault { return d.broker.Drop(d.frames(kind).Only(1)) })
 	return []engine.Step{start, inject, engine.Heal, resumes}
+}
+
+// dropRenewedAck drops the acknowledgement of a message that the proxy renews: a redelivery would hide that the
+// client does not repeat it. No other message is renewed, since a late response would then hold it back for hours.
+func (d *driver) dropRenewedAck(r *engine.Run) {
+	const longPoll = 2500 * time.Millisecond
+	d.renews.Store(true)
+	defer d.renews.Store(false)
+	r.Allow(longPoll, func() bool { return d.client.Remoting }) // until the pending receives have ended
+	r.Inject(d.broker.Drop(d.frames(engine.Commits).Only(1)))
 }
 
 // noAcksFromProxy checks that no send is acknowledged while the proxy is paused.

@@ -28,6 +28,8 @@ type driver struct {
 	pool    rocketmq.Pool
 	// viaProxy makes Append depend on the proxy, as the sends of a gRPC client do.
 	viaProxy atomic.Bool
+	// renews suspends withoutRenewal.
+	renews atomic.Bool
 
 	// acks is nil unless a relay shows the acknowledgements of a gRPC client.
 	acks *acknowledgements
@@ -161,6 +163,9 @@ func (d *driver) Ping(ctx context.Context) {
 func (d *driver) withoutRenewal() {
 	if !d.client.Remoting {
 		d.broker.Intercept().Add(&testenv.RelayRule{Method: rocketmq.ReceiveMessage, Times: -1, Rewrite: func(request []byte) []byte {
+			if d.renews.Load() {
+				return request
+			}
 			return rocketmq.WithoutRenewal(request, invisibleTime)
 		}})
 	}
