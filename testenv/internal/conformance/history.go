@@ -129,10 +129,14 @@ func (h *history) observe(offsets []int64) {
 	}
 }
 
-func (h *history) setFloor(offsets []int64) {
+// setFloor makes the latest observed commit the floor, and returns its offsets.
+func (h *history) setFloor() []int64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.floor = commit{h.tick(), offsets}
+	if n := len(h.commits); n > 0 {
+		h.floor = commit{h.tick(), h.commits[n-1].offsets}
+	}
+	return h.floor.offsets
 }
 
 func (h *history) resume(member int, offsets []int64) {

@@ -114,16 +114,15 @@ func (r *run) markFloor() {
 	if !r.client.DurableCommits || len(r.members) != 1 {
 		return
 	}
-	r.allow(period, func(ctx context.Context) (int, error) {
-		offsets, err := r.committed(ctx)
-		if err != nil {
-			return 0, err
+	// All observations come from watchCommits, so none that is older can follow the floor.
+	r.Allow(period, func() bool {
+		r.awaitObservation()
+		offsets := r.history.setFloor()
+		complete := len(offsets) > 0 && slices.Min(offsets) > 0
+		if !complete {
+			sleep(r.env.Context(), 200*time.Millisecond)
 		}
-		if r.history.setFloor(offsets); slices.Min(offsets) <= 0 {
-			sleep(ctx, 200*time.Millisecond)
-			err = errors.New("a partition is not committed")
-		}
-		return 0, err
+		return complete
 	})
 }
 

@@ -126,10 +126,10 @@ func TestEachBugBreaksExactlyItsRule(t *testing.T) {
 		}, Promises{}, "consumer/no-phantoms"},
 		"replayed":                    {func(s *simulation) { s.resume(0, s.ends()); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-replay"},
 		"redelivered without a floor": {func(s *simulation) { s.handle(0, s.acknowledged()[0]) }, Promises{}, ""},
-		"rewound":                     {func(s *simulation) { s.setFloor(s.ends()); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-rewind"},
-		"commit rewound":              {func(s *simulation) { s.setFloor(s.ends()); s.observe([]int64{0, 0}) }, Promises{}, "consumer/no-rewind"},
+		"rewound":                     {func(s *simulation) { s.setFloor(); s.handle(0, s.acknowledged()[0]) }, Promises{}, "consumer/no-rewind"},
+		"commit rewound":              {func(s *simulation) { s.setFloor(); s.observe([]int64{0, 0}) }, Promises{}, "consumer/no-rewind"},
 		"redelivered above the floor": {func(s *simulation) {
-			s.setFloor(s.ends())
+			s.setFloor()
 			v := s.send(1)
 			s.store(0, v...)
 			s.handle(0, v[0], v[0])
