@@ -29,6 +29,7 @@ func expectations() []expectation {
 		{Claim: "dead-letter", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/dead-letter"}},
 		{Claim: "handler-fails", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/no-early-commit"}},
 		{Claim: "handler-fails", Name: "retries-in-memory", Client: client{Consume: retriesInMemory}, Fails: []string{"consumer/no-early-commit"}},
+		{Full: true, Claim: "handler-fails", Name: "retries-behind-gap", Client: client{Consume: retriesBehindGap}, Fails: []string{"consumer/no-early-commit"}},
 		{Claim: "broker-paused", Name: "slow", Client: client{Produce: producesSlowly, Consume: consumesSlowly, Encode: withVersion, Decode: withoutVersion}},
 		{Claim: "handler-fails", Name: "fixed-topic", Client: fixed("payments", ""), Rejected: []string{`"payments"`, `"orders-`}},
 		{Claim: "handler-fails", Name: "fixed-group", Client: fixed("", "ledger"), Rejected: []string{`"ledger"`, `"billing-`}},
@@ -147,6 +148,22 @@ func retriesInMemory(ctx context.Context, at rocketmqtest.Cluster, topic, group 
 			return handle(value)
 		}
 		return nil
+	})
+}
+
+// retriesBehindGap is retriesInMemory, but ignores the first message of each queue for three deliveries.
+func retriesBehindGap(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
+		if m.GetOffset() == 0 {
+			if m.GetDeliveryAttempt() > 3 && handle(string(m.GetBody())) == nil {
+				_ = c.Ack(ctx, m)
+			}
+			return
+		}
+		_ = c.Ack(ctx, m)
+		if handle(string(m.GetBody())) != nil {
+			_ = handle(string(m.GetBody()))
+		}
 	})
 }
 

@@ -107,17 +107,25 @@ func (d *driver) watchAcks() {
 	}})
 }
 
-// acknowledgedOffset returns the offset of the first unacknowledged message.
+// acknowledgedOffset returns the offset of the first unacknowledged message. A later message whose handler has
+// failed must not hide behind that gap: if it is acknowledged, the result is past it.
 func (d *driver) acknowledgedOffset(ctx context.Context, queue int) (int64, error) {
 	latest, _ := d.acks.offsets.Load(queue)
 	offset, _ := latest.(int64)
 	messages, err := d.server().Read(ctx, d.topic, queue, offset)
-	for _, m := range messages {
+	from, pastFailed := offset, int64(0)
+	for i, m := range messages {
+		at := from + int64(i)
 		if _, acknowledged := d.acks.ids.Load(m.ID); !acknowledged {
-			break
+			continue
 		}
-		offset++
+		if at == offset {
+			offset++
+		}
+		if succeeded, delivered := d.handled.Load(d.value(m)); delivered && !succeeded.(bool) {
+			pastFailed = at + 1
+		}
 	}
 	d.acks.offsets.Store(queue, offset)
-	return offset, err
+	return max(offset, pastFailed), err
 }
