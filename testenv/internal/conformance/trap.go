@@ -8,13 +8,12 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // trap makes the handler misbehave for the next new record, its victim.
 type trap struct {
 	victim atomic.Pointer[string]
-	// hangs blocks every delivery of the victim until release is closed, and all those of later records too.
+	// hangs blocks every delivery of the victim until release is closed. With all, it blocks later records too.
 	hangs, all bool
 	release    chan struct{}
 	// fails is how many deliveries of the victim return an error. More than one could send it to a dead-letter queue.
@@ -96,11 +95,10 @@ func (r *run) keepFailing() {
 	r.awaitsCommits.Store(true)
 	defer r.awaitsCommits.Store(false)
 	r.Allow(r.scaled(consumerPatience), func() bool { return r.history.isHandled(victim) || len(v.list(dropped)) > 0 })
-	if !r.expect("consumer/keeps-failed-record").Check("a record whose handler keeps failing is not committed", func(context.Context) error {
-		if err := offence(fmt.Sprintf("committed after %d errors", t.deliveries.Load()), v.list(dropped)); err != nil {
-			return testenv.WithSymptom(testenv.Loss, &evidence.HintedError{Err: err, Hint: "if the consumer moves such records elsewhere, set Client.DeadLetters"})
-		}
-		return nil
+	const id = "consumer/keeps-failed-record"
+	if !r.expect(id).Check("a record whose handler keeps failing is not committed", func(context.Context) error {
+		err := offence(fmt.Sprintf("committed after %d errors", t.deliveries.Load()), v.list(dropped))
+		return testenv.WithSymptom(testenv.Loss, r.hinted(id, err))
 	}) {
 		r.history.finish(victim)
 		r.history.forgetCommits()

@@ -12,10 +12,11 @@ import (
 
 // hints name the setting that may explain a failed rule.
 var hints = map[string]string{
-	"topic/no-duplicates":  "if the producer is not meant to be idempotent, set Client.Repeats",
-	"topic/key-affinity":   "choose a partitioner that hashes the key over all partitions, including unavailable ones",
-	"consumer/order":       "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
-	"consumer/no-phantoms": "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
+	"topic/no-duplicates":          "if the producer is not meant to be idempotent, set Client.Repeats",
+	"topic/key-affinity":           "choose a partitioner that hashes the key over all partitions, including unavailable ones",
+	"consumer/order":               "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
+	"consumer/keeps-failed-record": "if the consumer moves such records elsewhere, set Client.DeadLetters",
+	"consumer/no-phantoms":         "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 }
 
 // hinted adds to the error of a rule the setting that may explain it.

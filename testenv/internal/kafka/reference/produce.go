@@ -34,7 +34,7 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 	if !c.Idempotent {
 		return c.produce(ctx, topic, partition, nil, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}, records)
 	}
-	header, err := c.nextEpoch(ctx, target{leader, topic, partition})
+	header, err := c.acquireProducer(ctx, target{leader, topic, partition})
 	if err != nil {
 		return 0, err
 	}
@@ -42,9 +42,9 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 	return c.produce(ctx, topic, partition, nil, header, records)
 }
 
-// nextEpoch returns a producer that no other call uses. A new epoch starts at sequence number zero, so a
-// partition that was truncated or recreated accepts it too.
-func (c *Client) nextEpoch(ctx context.Context, at target) (header kmsg.RecordBatch, err error) {
+// acquireProducer returns a producer that no other call uses. Each use has a new epoch, which starts at sequence
+// number zero, so a partition that was truncated or recreated accepts it too.
+func (c *Client) acquireProducer(ctx context.Context, at target) (header kmsg.RecordBatch, err error) {
 	c.mu.Lock()
 	if len(c.producers) > 0 {
 		defer c.mu.Unlock()
