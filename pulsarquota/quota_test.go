@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -145,7 +147,16 @@ func (s *scene) refusedByBroker(above int64, earlier int) testenv.Probe {
 	}
 }
 
+// clear empties the backlog. It fails while the broker is still storing messages of the disconnected producer,
+// which could exceed the quota again.
 func (s *scene) clear(ctx context.Context) error {
+	var stats struct{ PendingAddEntriesCount int }
+	if err := s.broker.Admin(ctx, http.MethodGet, "/admin/v2/"+strings.Replace(s.topic, "://", "/", 1)+"/internalStats", nil, &stats); err != nil {
+		return err
+	}
+	if stats.PendingAddEntriesCount > 0 {
+		return fmt.Errorf("%d messages are not stored yet", stats.PendingAddEntriesCount)
+	}
 	return s.broker.ClearBacklog(ctx, s.topic, subscription)
 }
 

@@ -49,7 +49,9 @@ func TestProducerIsAliveAfterFiveBlocks(t *testing.T) {
 	for round := range 5 {
 		quota := env.Inject(s.fillBacklog(burst(producer, messageSize)))
 		quota.Heal()
-		env.Recovers("the same producer sends again", 15*time.Second, sends(producer))
+		env.Recovers("the same producer sends again", 15*time.Second, func(ctx context.Context) error {
+			return sendSized(ctx, producer, 1<<10) // the open ledger may still count three large messages
+		})
 		env.Within("every send permit is free", 5*time.Second, burst(producer, 1))
 		if round == 0 {
 			env.Within("what the first round set going has ended", 5*time.Second, testenv.NoRetry(func(ctx context.Context) (err error) {
