@@ -165,11 +165,22 @@ func consumeRewinding(ctx context.Context, at kafkatest.Cluster, group, topic st
 // consumeWithAttempts commits a record after this many errors, or after one if it is told to stop.
 func consumeWithAttempts(attempts int) func(context.Context, kafkatest.Cluster, string, string, func(string) error) error {
 	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
-		return consume(ctx, at, group, topic, func(value string) {
-			for n := 1; handle(value) != nil && n < attempts && ctx.Err() == nil; n++ {
-				time.Sleep(100 * time.Millisecond)
-			}
-		})
+		c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		for ctx.Err() == nil {
+			batch := c.PollFetches(ctx).Records()
+			handleAll(batch, func(value string) {
+				for n := 1; handle(value) != nil && n < attempts && ctx.Err() == nil; n++ {
+					time.Sleep(100 * time.Millisecond)
+				}
+			})
+			// With a time limit, a slow broker could prevent the wrong commit.
+			_ = c.CommitRecords(context.WithoutCancel(ctx), batch...)
+		}
+		return ctx.Err()
 	}
 }
 

@@ -2,10 +2,12 @@ package conformance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -26,6 +28,8 @@ type busyLoops struct {
 	scores map[string]int
 	// found describes those that have reached busySamples.
 	found map[string]string
+	// profiles counts those that were taken, whether or not they were sampled.
+	profiles atomic.Int64
 }
 
 // sample raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
@@ -59,6 +63,17 @@ func (b *busyLoops) decided(context.Context) (int, error) {
 	return 0, nil
 }
 
+// observed returns the goal that enough profiles have been taken from now on to make a new loop a suspect.
+func (b *busyLoops) observed() goal {
+	enough := b.profiles.Load() + 2
+	return func(context.Context) (int, error) {
+		if left := enough - b.profiles.Load(); left > 0 {
+			return int(left), errors.New("too few profiles")
+		}
+		return 0, nil
+	}
+}
+
 func (b *busyLoops) none(context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -71,6 +86,7 @@ func (r *run) watchBusyLoops(ctx context.Context) {
 		if running := r.owner.runningIn(sharedProfile()); r.history.now()-before <= maxQuietTicks {
 			r.busy.sample(running)
 		}
+		r.busy.profiles.Add(1)
 	}
 }
 

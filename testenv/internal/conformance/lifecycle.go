@@ -161,6 +161,23 @@ func (r *run) cancelMembers() {
 	}
 }
 
+// stopWithQueue tells the members to stop while their handler hangs. Both pauses are counted in round trips of
+// the reference client, so that a consumer can fetch, and then close, however slow the broker is.
+func (r *run) stopWithQueue() {
+	roundTrips := func(records int) {
+		for range 5 {
+			r.prepare("the reference client appends records", func(ctx context.Context) error { return r.Append(ctx, records) })
+		}
+	}
+	if r.client.Drains {
+		r.Do((*run).cancelMembers, last(time.Second))
+		return
+	}
+	roundTrips(maxLateCalls / int(r.partitions.Load()))
+	r.Do((*run).cancelMembers, last(time.Second))
+	roundTrips(1)
+}
+
 // leave stops the oldest member. It may first work off its queue.
 func (r *run) leave() {
 	m, before := r.members[0], r.history.size()

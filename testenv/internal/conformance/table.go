@@ -129,7 +129,7 @@ var table = []Claim{{
 	Text:  "a consumer that stops with records queued commits only handled ones, and its successor resumes at the committed offsets",
 	Needs: Consumer,
 	Steps: []step{
-		start(1), (*run).awaitCommit, (*run).hangHandler, (*run).backlog, (*run).cancelMembers, last(time.Second), (*run).heal, (*run).leaveAll,
+		start(1), (*run).awaitCommit, (*run).hangHandler, (*run).backlog, (*run).stopWithQueue, (*run).heal, (*run).leaveAll,
 		(*run).backlog, (*run).rejoin,
 	},
 }, {

@@ -10,6 +10,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
+// maxLateCalls allows each worker of a pool to have taken one record when Consume returns.
+const maxLateCalls = 2 * callers
+
 // hints name the setting that may explain a failed rule.
 var hints = map[string]string{
 	"topic/no-duplicates":          "if the producer is not meant to be idempotent, set Client.Repeats",
@@ -34,8 +37,10 @@ func (r *run) hinted(id string, err error) error {
 // verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
 func (r *run) verify() {
 	r.heal()
+	observed := r.busy.observed()
 	r.resume()
 	r.await(r.expect("producer/stops-failing"), "no call fails any more", producerPatience, r.producer.stopsFailing())
+	r.allow(patience, observed) // a quick recovery must not end the claim before a loop is seen
 	r.awaitBusyLoops()
 	r.stopProducer()
 	v := r.readTopic()
@@ -120,8 +125,7 @@ func (r *run) verifyConsumer(v *validator) {
 	r.expect("consumer/keeps-running", "consumer/resumes").Check("Consume does not return before its context ends", func(context.Context) error { return r.load(&r.gaveUp) })
 	r.leaveAll()
 	r.expect("consumer/stops-handling").Check("no records are handled after Consume has returned", func(context.Context) error {
-		// Each worker of a pool may have taken one record already.
-		if n := r.lateCalls.Load(); n > 2*callers && !r.client.Drains {
+		if n := r.lateCalls.Load(); n > maxLateCalls && !r.client.Drains {
 			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("the handler was called %d more times, so it overlaps with the next consumer", n))
 		}
 		return nil
