@@ -62,15 +62,18 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 // stages returns the first runs in order. A stage starts when the differences of the previous one are settled.
 // After the suspects come the sweeps, which get the most verdicts out of one broker.
 func (p *Plan) stages() [][]job {
-	var suspects, sweeps, others gate.Catalogue
+	var suspects, sweeps, others, failing gate.Catalogue
 	for _, e := range p.Cases {
 		switch {
 		case e.IsSweep():
 			sweeps = append(sweeps, e)
-		case slices.Contains(p.Suspects, e.ClaimID), p.Suspects == nil && p.Base.Cache == nil && listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set):
+		case slices.Contains(p.Suspects, e.ClaimID), p.Suspects == nil && p.Base.Cache == nil && p.isSuspect(e):
 			suspects = append(suspects, e)
 		default:
 			others = append(others, e)
+			if p.Quick && p.Parallel > 1 && alwaysFails(e, p.Head.Set) {
+				failing = append(failing, e)
+			}
 		}
 	}
 	sides := func(j job, headOnly bool) []job {
@@ -82,12 +85,26 @@ func (p *Plan) stages() [][]job {
 	}
 	// The suspects are expected to fail, so the base need not wait.
 	first := sides(job{cases: suspects, small: true}, p.Quick && p.Parallel == 1)
+	// The base would get the listed failures anyway, but later, and with new clusters for each few of them.
 	rest := slices.Concat(
-		sides(job{cases: sweeps, small: true}, true), sides(job{cases: others}, p.Quick), sides(job{cases: p.Added, added: true}, true))
+		sides(job{cases: sweeps, small: true}, true), sides(job{cases: others}, p.Quick), []job{{side: &p.Base, cases: failing}},
+		sides(job{cases: p.Added, added: true}, true))
 	if p.FailFast {
 		return [][]job{first, rest}
 	}
 	return [][]job{slices.Concat(first, rest)}
+}
+
+// isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which
+// an intermittent failure is worth only if the first regression is all that counts.
+func (p *Plan) isSuspect(e gate.Entry) bool {
+	return !listedAsBad(e, p.Base.Set) && (alwaysFails(e, p.Head.Set) || p.FailFast && listedAsBad(e, p.Head.Set))
+}
+
+// alwaysFails is listedAsBad without the intermittent failures.
+func alwaysFails(e gate.Entry, set suite.Set) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool { return c.Sometimes })
+	return listedAsBad(e, set)
 }
 
 // sharedBugs returns the intermittent data bugs that the claims list for both sides. It is empty if the sides

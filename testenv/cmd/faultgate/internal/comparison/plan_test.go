@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,4 +21,31 @@ func TestBugIsSharedOnlyIfItIsListedForBothSides(t *testing.T) {
 		p := Plan{Base: side(base), Head: side("v1.1.0"), Cases: gate.Catalogue{{Client: module, ClaimID: "outage", KnownBad: []gate.Combination{bad}}}}
 		require.Len(t, p.sharedBugs(), want, base)
 	}
+}
+
+func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T) {
+	const module = "example.com/client"
+	side := func(version string) Side {
+		return Side{Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
+	}
+	listed := func(name, versions string, sometimes bool) gate.Entry {
+		return gate.Entry{Case: name, Client: module, KnownBad: []gate.Combination{{Client: "v1.1.0", Versions: versions, Sometimes: sometimes}}}
+	}
+	p := &Plan{Base: side("v1.0.0"), Head: side("v1.1.0"), Quick: true, Parallel: 2, Cases: gate.Catalogue{
+		{Case: "passes", Client: module}, listed("open", ">=v1.0.0", false), listed("new", ">=v1.1.0", false), listed("flaky", ">=v1.1.0", true),
+	}}
+	on := func(side *Side) (names []string) {
+		for _, j := range slices.Concat(p.stages()...) {
+			for _, e := range j.cases {
+				if j.side == side {
+					names = append(names, e.Case)
+				}
+			}
+		}
+		return names
+	}
+	require.Equal(t, []string{"new", "passes", "open", "flaky"}, on(&p.Head))
+	require.Equal(t, []string{"new", "open"}, on(&p.Base))
+	p.FailFast = true
+	require.Equal(t, []string{"new", "flaky", "open"}, on(&p.Base))
 }
