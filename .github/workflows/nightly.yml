@@ -95,7 +95,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      - run: go test -count=1 -timeout 80m ./testenv ./testenv/cmd/faultgate
+      - run: go test -count=1 -timeout 80m ./testenv ./testenv/cmd/faultgate/...
         env:
           BROKERFAULT_PROFILE: full
           BROKERFAULT_BACKEND: ${{ matrix.runtime }}

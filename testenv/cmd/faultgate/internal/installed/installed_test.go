@@ -1,4 +1,6 @@
-package main
+// Package installed_test runs the built command as a service does. It is a separate package, so that it runs
+// beside the command's other tests, which cannot be parallel.
+package installed_test
 
 import (
 	"bytes"
@@ -16,9 +18,11 @@ import (
 
 // The command finds its own cases only when it is not a test binary, so this test builds it.
 func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
-	takesLong(t)
+	if testing.Short() {
+		t.Skip("it builds the command and starts brokers")
+	}
 	command := filepath.Join(t.TempDir(), "faultgate")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", command, ".").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", command, "../..").CombinedOutput()
 	require.NoError(t, err, string(out))
 	t.Chdir(t.TempDir())
 	run := func(code int, result any, args ...string) (progress string) {
@@ -31,12 +35,14 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 		return log.String()
 	}
 	const requires = "module example.com/orders\n\ngo 1.26\n\nrequire "
-	writeFiles(t, map[string]string{
+	for name, text := range map[string]string{
 		"shopify.mod":   requires + "github.com/Shopify/sarama v1.38.1\n",
 		"go.mod":        requires + "github.com/IBM/sarama v1.60.0\n",
 		"fixed.mod":     requires + "github.com/IBM/sarama v1.60.1\n",
 		"confluent.mod": requires + "github.com/confluentinc/confluent-kafka-go/v2 v2.14.1\n",
-	})
+	} {
+		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
 
 	var report gate.Report
 	progress := run(gate.ExitFailed, &report, "run")
@@ -44,13 +50,13 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 	require.Equal(t, 1, strings.Count(progress, "list the cases"), "only sarama's cases are built")
 
 	if os.Getenv("BROKERFAULT_PROFILE") == "full" { // It builds two more versions and starts their brokers.
-		var moved compared
+		var moved gate.Comparison
 		run(gate.ExitOK, &moved, "compare", "-base", "shopify.mod", "-head", "fixed.mod")
 		require.Equal(t, []string{"v1.38.1", "v1.60.1"}, []string{moved.Changes[0].Base.ClientVersion, moved.Changes[0].Head.ClientVersion})
 	}
 
 	t.Setenv("CGO_ENABLED", "0")
-	var withoutCgo compared
+	var withoutCgo gate.Comparison
 	require.Contains(t, run(gate.ExitEnvironment, &withoutCgo, "compare", "-base", "go.mod", "-head", "confluent.mod"), "needs cgo")
 	require.Len(t, withoutCgo.Untested, 1)
 }
