@@ -34,7 +34,7 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 		KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
-	s := newScene(t, env, testenv.KafkaSpec{Brokers: 3})
+	s := newScene(t, env, threeBrokers(env))
 	session, err := kgo.NewGroupTransactSession(s.options("client",
 		kgo.TransactionalID(s.id("billing")), kgo.ConsumerGroup(s.id("billing")), kgo.ConsumeTopics(s.orders),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)

@@ -30,12 +30,14 @@ type cluster struct {
 	relays bool
 	kept   sync.Once
 
-	parking sync.Mutex
+	linking sync.Mutex
 	parked  []*link.Link
+	// cohortLinks has the private links of each lease that process faults apply to.
+	cohortLinks map[*lease]map[string]*link.Link
 }
 
 func newCluster(p plan) *cluster {
-	return &cluster{state: &brokerState{}, specs: p.nodes, secrets: p.secrets, advertised: map[string]*link.Link{}}
+	return &cluster{state: &brokerState{}, specs: p.nodes, secrets: p.secrets, advertised: map[string]*link.Link{}, cohortLinks: map[*lease]map[string]*link.Link{}}
 }
 
 // place gives the nodes their ports, links and directories, and downloads what they need.
@@ -96,8 +98,8 @@ func (c *cluster) forward(l *link.Link, to string) {
 func (c *cluster) park(l *link.Link) {
 	l.Cut()
 	l.Inspect(nil)
-	c.parking.Lock()
-	defer c.parking.Unlock()
+	c.linking.Lock()
+	defer c.linking.Unlock()
 	c.parked = append(c.parked, l)
 }
 

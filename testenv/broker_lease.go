@@ -28,6 +28,8 @@ type lease struct {
 	grant *scheduler.Lease
 	// shared means that other tests use the cluster concurrently, so the test has private links.
 	shared bool
+	// inCohort means that those tests also meet the same process faults.
+	inCohort bool
 	// active means that the cluster was ready, and belongs to the scheduler.
 	active bool
 	// whole selects all nodes.
@@ -38,6 +40,7 @@ type lease struct {
 
 func init() {
 	hooks.ShareSecured = func(env any) { env.(*Env).sharesSecured = true }
+	hooks.JoinCohort = func(env any, name string) { env.(*Env).cohort = name }
 }
 
 // start leases a ready cluster: one that other tests use or have used, or a new one.
@@ -90,9 +93,11 @@ func (e *Env) acquire(p plan) *Broker {
 	e.t.Helper()
 	defer e.timePhase(queueing)()
 	r := scheduler.Request{Key: fmt.Sprintf("%s %s %s %+v", e.runtime, p.name, p.release(), p.spec), Nodes: len(p.nodes), Test: e.t.Name()}
-	switch {
-	case e.c.Concurrent && p.concurrent && (!p.secured || e.sharesSecured):
+	switch private := p.concurrent && (!p.secured || e.sharesSecured); {
+	case e.c.Concurrent && private:
 		r.Mode = scheduler.Shared
+	case e.c.Shares && private:
+		r.Mode, r.Cohort = scheduler.Exclusive, e.cohort
 	case e.c.Concurrent || e.c.Shares:
 		r.Mode = scheduler.Exclusive
 	}
@@ -100,7 +105,8 @@ func (e *Env) acquire(p plan) *Broker {
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "wait for a cluster: %v", err)
 	}
-	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: p.ready, grant: grant, shared: r.Mode == scheduler.Shared, active: grant.Joined()}
+	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: p.ready, grant: grant, inCohort: r.Cohort != "", active: grant.Joined()}
+	l.shared = r.Mode == scheduler.Shared || l.inCohort
 	l.whole = &Broker{lease: l, name: p.name}
 	e.brokers = append(e.brokers, l.whole)
 	return l.whole
@@ -174,7 +180,7 @@ func (e *Env) stopBrokers() {
 		b.closeLinks(e.harmed || e.result.verdict == evidence.NotRecovered)
 		e.bounded("keep the head start of "+b.name, cleanupLimit, b.keep)
 		// Whatever happened to a Concurrent case, it happened to its own topics and links.
-		for _, c := range b.grant.Release(b.shared || e.leavesIntact() && !b.keepsClients()) {
+		for _, c := range b.grant.Release(b.shared && !b.inCohort || e.leavesIntact() && !b.keepsClients()) {
 			e.bounded("stop "+b.name, cleanupLimit, c.Stop)
 		}
 	}
@@ -183,7 +189,7 @@ func (e *Env) stopBrokers() {
 // keepsClients reports whether the test has left clients connected. They would absorb the faults of the next test
 // at the same addresses, and satisfy their proofs.
 func (b *Broker) keepsClients() bool {
-	if b.plan.usesLinks || !b.env.c.Shares && !b.env.c.Concurrent {
+	if b.shared || b.plan.usesLinks || !b.env.c.Shares && !b.env.c.Concurrent {
 		return false
 	}
 	_, err := poll.Until(context.Background(), poll.Options{Budget: b.env.scaled(2 * time.Second)}, func(context.Context) error {

@@ -45,6 +45,7 @@ func (b *Broker) openLinks() error {
 		b.links[name] = l
 	}
 	b.inspectLinks()
+	b.enrolLinks()
 	return nil
 }
 
@@ -67,6 +68,7 @@ func (b *Broker) routes() rewrite.Routes {
 
 // closeLinks ends the lease's use of its links. leftovers means that clients may still be running.
 func (b *Broker) closeLinks(leftovers bool) {
+	b.withdrawLinks()
 	for _, l := range b.links {
 		switch {
 		case !b.shared:

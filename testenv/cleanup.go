@@ -73,11 +73,14 @@ func (e *Env) closeClients() {
 }
 
 func (e *Env) healAll() {
+	othersHeal := e.leaveCohort()
 	for _, f := range slices.Backward(e.faults) {
 		if f.healed {
 			continue
 		}
-		f.healed = true
+		if f.healed = true; f.fault.ofBroker && othersHeal {
+			continue
+		}
 		limit := cleanupLimit
 		if f.fault.endsUnhealed {
 			if !e.isWaitedFor() {

@@ -3,6 +3,7 @@ package testenv
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -98,11 +99,11 @@ func (e *Env) Inject(f Fault) *Injected {
 	// It may be partly applied after an error, so it is healed in any case.
 	e.faults = append(e.faults, i)
 	e.harmed = e.harmed || f.harms
-	if _, err := poll.Until(e.ctx, poll.Options{Budget: within}, NoRetry(f.Apply)); err != nil {
+	err := e.withCohort(f, "inject", func() error { return f.applyAndProve(e.ctx, within) })
+	if proof, failed := errors.AsType[failedProof](err); failed {
+		e.notProven(f.Name, proof.error)
+	} else if err != nil {
 		e.endUnproven(evidence.FaultFailed, "inject %q: %v", f.Name, err)
-	}
-	if _, err := poll.Until(e.ctx, poll.Options{Budget: within}, poll.Probe(f.Bites)); err != nil {
-		e.notProven(f.Name, err)
 	}
 	e.sayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
 	if why := e.standstill(); why != "" {
@@ -113,6 +114,19 @@ func (e *Env) Inject(f Fault) *Injected {
 		e.recoveryStart, e.recoveryEvent = time.Now(), "fault"
 	}
 	return i
+}
+
+// failedProof is the error of a fault that was applied and then not seen to take effect.
+type failedProof struct{ error }
+
+func (f Fault) applyAndProve(ctx context.Context, within time.Duration) error {
+	if _, err := poll.Until(ctx, poll.Options{Budget: within}, NoRetry(f.Apply)); err != nil {
+		return err
+	}
+	if _, err := poll.Until(ctx, poll.Options{Budget: within}, poll.Probe(f.Bites)); err != nil {
+		return failedProof{err}
+	}
+	return nil
 }
 
 // markLogs notes where the brokers' logs are at the first fault.
@@ -156,7 +170,10 @@ func (i *Injected) Heal() {
 	wait, began := evidence.Begun(i.fault.Name, e.scaled(healLimit)), time.Now()
 	defer e.announce("the healing of a fault (" + i.fault.Name + ")")()
 	e.trace(wait, "heal", "%s: healing", i.fault.Name)
-	if _, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal); err != nil {
+	if err := e.withCohort(i.fault, "heal", func() error {
+		_, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal)
+		return err
+	}); err != nil {
 		e.endUnproven(evidence.FaultFailed, "heal %q: %v", i.fault.Name, err)
 	}
 	i.healed = true

@@ -103,7 +103,7 @@ func (b *Broker) eachNodeLink(apply func(*link.Link) error) error {
 	var errs error
 	for name, l := range b.present().links {
 		if slices.ContainsFunc(b.nodes, func(n runtime.Node) bool { return n.Name() == path.Dir(name) }) {
-			errs = errors.Join(errs, apply(l))
+			errs = errors.Join(errs, apply(l), b.eachCohortLink(name, apply))
 		}
 	}
 	return errs

@@ -21,15 +21,20 @@ var (
 
 func dedicated(name, text string) claims.Claim { return claims.Claim{Name: name, Text: text} }
 
+// together returns a claim that shares its kills and restarts with a cohort.
+func together(cohort, name, text string) claims.Claim {
+	return claims.Claim{Name: name, Text: text, Cohort: cohort}
+}
+
 func concurrent(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true}
 }
 
 // kafkaClaims are the claims that only Kafka has.
 var kafkaClaims = []claim{{
-	Claim: dedicated("leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
+	Claim: together(oneKilled, "leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
 	spec:  threeBrokers,
-	steps: steps{oneLeader, start, onLeader((*testenv.Broker).Kill), producerResumes, consumerResumes},
+	steps: steps{leaderToKill(oneLeader), start, onLeader((*testenv.Broker).Kill), producerResumes, consumerResumes},
 }, {
 	Claim: dedicated("disk-full", "when a partition leader's disk is full, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
 	spec:  testenv.KafkaSpec{Brokers: 3, DataLimit: 256 << 20},
@@ -53,7 +58,7 @@ var kafkaClaims = []claim{{
 	needs: producer, spec: threeBrokers,
 	steps: steps{replicas(2, 3, 1), engine.With((*driver).cutBootstrap)},
 }, {
-	Claim: dedicated("all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
+	Claim: together("all killed", "all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
 	spec:  threeBrokers,
 	steps: steps{start, onAll((*testenv.Kafka).Kill), engine.NoAcks(10 * time.Second), engine.Heal, bothResume},
 }, {
@@ -115,15 +120,15 @@ var kafkaClaims = []claim{{
 	spec:  oneBroker,
 	steps: steps{since(2, 6), start, engine.Rush, engine.Inject((*driver).enforceQuota), engine.Last(8 * time.Second), engine.Resume},
 }, {
-	Claim: dedicated("transactions-killed", "when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; each committed one is visible once, in order and entirely, and no aborted one is"),
+	Claim: together(oneKilled, "transactions-killed", "when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; each committed one is visible once, in order and entirely, and no aborted one is"),
 	needs: transactions, spec: threeBrokers,
-	steps: steps{since(0, 11), leadAtTransactionCoordinator, start, onLeader((*testenv.Broker).Kill), engine.ProducerResumes(45 * time.Second)},
+	steps: steps{since(0, 11), leaderToKill(leadAtTransactionCoordinator), start, onLeader((*testenv.Broker).Kill), engine.ProducerResumes(45 * time.Second)},
 }, {
-	Claim: dedicated("rolling-restart", "during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
+	Claim: together("rolled", "rolling-restart", "during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
 	spec:  threeBrokers,
 	steps: steps{start, roll((*testenv.Broker).Restart)},
 }, {
-	Claim: claims.Claim{Name: "rolling-upgrade", Heavy: true, Text: "during a rolling upgrade, records never wait for more than 30 s; " + stored + ", and is consumed"},
+	Claim: claims.Claim{Name: "rolling-upgrade", Cohort: "upgraded", Heavy: true, Text: "during a rolling upgrade, records never wait for more than 30 s; " + stored + ", and is consumed"},
 	spec:  threeBrokers,
 	steps: steps{upgradable, start, roll(func(b *testenv.Broker) testenv.Fault { return b.RestartWith(testenv.Change{Version: upgradeTo}) })},
 }}

@@ -20,12 +20,12 @@ var combinedClaims = []claim{{
 }, {
 	Claim: concurrent("leaders-move-again", "a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
 	needs: consumer, spec: threeBrokers,
-	steps: steps{since(2, 4), start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
+	steps: steps{since(2, 4), replicated, start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
 }, {
 	Claim: concurrent("handler-fails-in-move", "a record whose handler fails while the consumer validates its offsets at new leaders is delivered again"),
 	needs: handlerErrors, spec: threeBrokers, uses: engine.HandlerErrors,
 	steps: steps{
-		since(2, 4), start, engine.Idle,
+		since(2, 4), replicated, start, engine.Idle,
 		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault { return meanwhile(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll()) }), engine.Last(2*time.Second)),
 		engine.Last(time.Second),
 	},

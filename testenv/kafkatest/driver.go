@@ -24,6 +24,8 @@ type driver struct {
 	// pinned has the replicas of every partition. Nil spreads the leaders, shifted by moves.
 	pinned []int
 	moves  int
+	// unreplicated gives the partitions that are not pinned no followers.
+	unreplicated bool
 	// consumerSeed is the broker whose address the consumer gets first. With oneSeed, the producer gets only that of broker 1.
 	consumerSeed int
 	oneSeed      bool
@@ -50,15 +52,23 @@ func (d *driver) placement(partition int) []int {
 	if d.pinned != nil {
 		return d.pinned
 	}
-	return d.replicas(d.next(partition + d.moves))
+	replicas := d.replicas(d.next(partition + d.moves))
+	if d.unreplicated {
+		return replicas[:1]
+	}
+	return replicas
 }
 
-func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
+func (d *driver) placements(partitions int) [][]int {
 	all := make([][]int, partitions)
 	for p := range all {
 		all[p] = d.placement(p)
 	}
-	return d.kafka.CreateTopicOn(ctx, d.topic, all...)
+	return all
+}
+
+func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
+	return d.kafka.CreateTopicOn(ctx, d.topic, d.placements(partitions)...)
 }
 
 // records returns values as the client under test would store them.
@@ -123,14 +133,18 @@ func (d *driver) Lookups() int {
 
 func (d *driver) Ping(ctx context.Context) { d.reference.Ping(ctx) }
 
-// MoveLeaders reorders the replicas (KIP-455) and elects the preferred leaders.
 func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 	d.moves++
+	return d.lead(d.topic, d.placements(partitions))
+}
+
+// lead reorders the replicas of each partition (KIP-455) and elects the preferred leaders.
+func (d *driver) lead(topic string, placements [][]int) testenv.Fault {
 	reorder := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	reorder.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: d.topic}}
-	for p := range partitions {
+	reorder.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic}}
+	for p, replicas := range placements {
 		one := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(p)}
-		for _, id := range d.placement(p) {
+		for _, id := range replicas {
 			one.Replicas = append(one.Replicas, int32(id))
 		}
 		reorder.Topics[0].Partitions = append(reorder.Topics[0].Partitions, one)
@@ -143,14 +157,14 @@ func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 		// An election has no effect until the reassignment is complete, so it is repeated.
 		Bites: func(ctx context.Context) error {
 			elect := kmsg.NewPtrElectLeadersRequest()
-			elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: d.topic, Partitions: reference.UpTo(partitions)}}
+			elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: reference.UpTo(len(placements))}}
 			if err := reference.Admin(ctx, d.reference, elect, func(kmsg.Response) error { return nil }); err != nil {
 				return err
 			}
-			for p := range partitions {
-				if leader, err := d.kafka.Leader(ctx, d.topic, p); err != nil {
+			for p, replicas := range placements {
+				if leader, err := d.kafka.Leader(ctx, topic, p); err != nil {
 					return err
-				} else if leader != d.placement(p)[0] {
+				} else if leader != replicas[0] {
 					return fmt.Errorf("broker %d still leads partition %d", leader, p)
 				}
 			}

@@ -17,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetParallel(8)
+	testenv.SetParallel(16)
 	os.Exit(m.Run())
 }
 
@@ -33,6 +33,7 @@ func startsBrokers(t *testing.T) {
 
 func TestFranzGo(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	kafkatest.Test(t, adapter())
 }
 

@@ -11,6 +11,7 @@ import (
 
 func TestFranzGoKIP848(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	kafkatest.Test(t, kip848Adapter())
 }
 

@@ -20,6 +20,7 @@ var slowButRight = []string{"connections-reset", "leader-killed", "all-brokers-d
 
 func TestSlowClientsAreNotBlamed(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel()
 	run := slowButRight[:1]
 	if os.Getenv("BROKERFAULT_PROFILE") == "full" {
 		run = slowButRight

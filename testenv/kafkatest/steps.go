@@ -25,6 +25,9 @@ var (
 	// coordinatorFirst exposes a consumer that only ever asks its first bootstrap address.
 	coordinatorFirst = arrange(func(d *driver) { d.consumerSeed = d.coordinator() })
 
+	// replicated keeps the replicas in a concurrent claim, for one that moves leaders.
+	replicated = arrange(func(d *driver) { d.unreplicated = false })
+
 	leadAtTransactionCoordinator = arrange(func(d *driver) {
 		id, err := d.kafka.TransactionCoordinator(d.env.Context(), d.topic)
 		d.require(err)

@@ -31,14 +31,14 @@ var all = slices.Concat([]claim{{
 	Claim:  claims.Claim{Name: "hangs", Text: "after the broker hung for 15 s " + afterwards},
 	engine: running(conformance.Either, inject((*testenv.Broker).Pause), conformance.NoAcks(15*time.Second), conformance.Heal, resume(patience)),
 }, {
-	Claim:  claims.Claim{Name: "restart", Text: "after a restart of the broker " + afterwards},
+	Claim:  claims.Claim{Name: "restart", Cohort: "restarted", Text: "after a restart of the broker " + afterwards},
 	engine: running(conformance.Either, inject((*testenv.Broker).Restart), conformance.Heal, resume(patience)),
 }, {
-	Claim:  claims.Claim{Name: "killed", Text: "after the broker was killed and started again " + afterwards},
+	Claim:  claims.Claim{Name: "killed", Cohort: "killed", Text: "after the broker was killed and started again " + afterwards},
 	engine: running(conformance.Either, inject((*testenv.Broker).Kill), conformance.Heal, resume(patience)),
 }, {
 	Claim: claims.Claim{
-		Name: "idle-restart",
+		Name: "idle-restart", Cohort: "restarted",
 		Text: "a producer and a consumer that were idle during a restart of the broker send and receive the next message within 30 s",
 	},
 	engine: running(conformance.Either, conformance.Idle, inject((*testenv.Broker).Restart), conformance.Heal, resume(patience)),

@@ -28,7 +28,7 @@ var clusterClaims = []claim{{
 	clustered: true,
 	engine:    running(conformance.Either, exceedQuota("producer_exception"), conformance.Inject((*driver).move), wait(time.Second), conformance.Heal, resume(patience)),
 }, {
-	Claim:     claims.Claim{Name: "rolling-restart", Text: "the same producer and the same consumer resume after each step of a rolling restart"},
+	Claim:     claims.Claim{Name: "rolling-restart", Cohort: "rolled", Text: "the same producer and the same consumer resume after each step of a rolling restart"},
 	clustered: true, setup: setup{partitions: 3},
 	engine: running(conformance.Either, conformance.With((*driver).roll)),
 }, {

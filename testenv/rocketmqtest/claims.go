@@ -44,11 +44,11 @@ var start = engine.Repeat(1, engine.Callers(2), engine.StartLight(1))
 
 // all has the claims in the order in which they start.
 var all = append([]claim{{
-	Claim: claims.Claim{Name: "proxy-killed", Text: "after the proxy is killed and restarted, " + afterwards},
+	Claim: claims.Claim{Name: "proxy-killed", Cohort: "proxy killed", Text: "after the proxy is killed and restarted, " + afterwards},
 	about: proxy,
 	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Kill() }),
 }, {
-	Claim: claims.Claim{Name: "proxy-restarted", Text: "after a restart of the proxy, " + afterwards},
+	Claim: claims.Claim{Name: "proxy-restarted", Cohort: "proxy restarted", Text: "after a restart of the proxy, " + afterwards},
 	about: proxy,
 	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Restart() }),
 }, {
@@ -66,11 +66,11 @@ var all = append([]claim{{
 	replicated: true, overlapped: true, setUp: (*driver).withoutRenewal,
 	steps: []engine.Step{start, engine.With((*driver).killMaster)},
 }, {
-	Claim: claims.Claim{Name: "broker-killed", Text: "after the broker is killed and restarted, " + afterwards},
+	Claim: claims.Claim{Name: "broker-killed", Cohort: "broker killed", Text: "after the broker is killed and restarted, " + afterwards},
 	setUp: (*driver).withoutRenewal,
 	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.BrokerNode().Kill() }),
 }, {
-	Claim: claims.Claim{Name: "broker-restarted", Text: "after a restart of the broker, " + afterwards},
+	Claim: claims.Claim{Name: "broker-restarted", Cohort: "broker restarted", Text: "after a restart of the broker, " + afterwards},
 	setUp: (*driver).withoutRenewal,
 	steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.BrokerNode().Restart() }),
 }, {

@@ -48,6 +48,10 @@ type Claim struct {
 	// Concurrent says that the claim's faults hit nothing but the test's own topics, groups and
 	// connections, so that others are tested on the same broker at the same time.
 	Concurrent bool
+	// Cohort is equal for claims that inject the same kills and restarts in the same order. Tests that wait for a
+	// cluster at the same time then share it and its faults. A pause does not qualify, because a slow
+	// test would prolong it for the others. Empty is a claim that shares no fault.
+	Cohort string
 	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts
 	// after the other claims of its kind.
 	Heavy bool
@@ -63,7 +67,7 @@ type Suite[T any] struct {
 	// Broker is "kafka", "pulsar" or "rocketmq".
 	Broker string
 	Claims []Claim
-	// InTurn says that a process cannot have clients of two brokers at the same time.
+	// InTurn says that a process cannot run two tests of the client at the same time.
 	InTurn bool
 	// Run tests one of them.
 	Run func(t testing.TB, env *testenv.Env, c Claim, with T)
@@ -156,6 +160,9 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 	})
 	c.KnownBad = subject.KnownBad[c.Name]
 	hooks.ShareSecured(env)
+	if !s.InTurn {
+		hooks.JoinCohort(env, c.Cohort)
+	}
 	s.Run(t, env, c, with)
 }
 

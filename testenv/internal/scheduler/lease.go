@@ -18,6 +18,8 @@ type Lease struct {
 	slot    *slot
 	joined  bool
 	err     error
+	// at is the latest step of its cohort that the lease has reached.
+	at *step
 }
 
 // Joined reports whether other tests were already using the cluster, which is therefore ready.
@@ -46,7 +48,7 @@ func (l *Lease) WhileNeeded(ctx context.Context, wait func(ctx context.Context))
 	wait(ctx)
 }
 
-// Ready hands a started or verified cluster to the scheduler. Shared requests can now join it.
+// Ready hands a started or verified cluster to the scheduler. Other requests can now join it.
 func (l *Lease) Ready(c Cluster) {
 	l.scheduler.update(func() { l.slot.cluster, l.slot.ready = c, true })
 }
@@ -78,6 +80,9 @@ func (l *Lease) Release(reusable bool) (stop []Cluster) {
 	s, b := l.scheduler, l.slot
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if b.Cohort != "" {
+		l.leave()
+	}
 	b.retired = b.retired || !reusable || !b.cluster.Alive()
 	if b.leases--; b.leases == 0 {
 		s.busy = without(s.busy, b)

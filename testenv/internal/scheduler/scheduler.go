@@ -39,6 +39,9 @@ type Request struct {
 	// Key is equal for interchangeable clusters.
 	Key  string
 	Mode Mode
+	// Cohort is equal for Exclusive requests whose tests take the same steps with [Lease.Together], and so can
+	// use one cluster concurrently. Empty is a test that needs the cluster to itself.
+	Cohort string
 	// Nodes is the size of the cluster.
 	Nodes int
 	// Test is the test's name. A test never waits for itself or for one of its parents.
@@ -82,6 +85,12 @@ type slot struct {
 	retired bool
 	// interrupt is set while the first lease waits for its turn to start a cluster.
 	interrupt func()
+
+	// members are the leases of a cohort that have not left, and step is the one that some of them wait for.
+	members []*Lease
+	step    *step
+	// sealed means that the cohort admits no further member.
+	sealed bool
 }
 
 // New returns a scheduler that calls limits for each decision.
@@ -128,13 +137,10 @@ func (s *Scheduler) dispatch() {
 		}
 	}
 	for _, l := range slices.Clone(s.waiting) {
-		if l.request.Mode != Shared {
-			continue
-		}
-		switch b := s.shared(l.request.Key); {
-		case b == nil:
+		switch b := s.joinable(l.request); {
+		case b == nil && l.request.Mode == Shared:
 			s.open(l)
-		case b.ready:
+		case b != nil && b.ready:
 			l.joined = true
 			s.decide(l, b, nil)
 		}
@@ -144,14 +150,19 @@ func (s *Scheduler) dispatch() {
 	}
 }
 
-// shared returns the slot that Shared requests with this key join, or nil.
-func (s *Scheduler) shared(key string) *slot {
+// joinable returns the slot that a request joins once it is ready, or nil.
+func (s *Scheduler) joinable(r Request) *slot {
 	for _, b := range s.busy {
-		if b.Mode == Shared && b.Key == key && !b.retired && (!b.ready || b.cluster.Alive()) {
+		if r.sharesWith(b.Request) && !b.sealed && !b.retired && (!b.ready || b.cluster.Alive()) {
 			return b
 		}
 	}
 	return nil
+}
+
+// sharesWith reports whether two tests can use one cluster concurrently.
+func (r Request) sharesWith(other Request) bool {
+	return r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort && (r.Mode == Shared || r.Mode == Exclusive && r.Cohort != "")
 }
 
 // open grants a new slot, with an idle cluster if there is one.
@@ -165,7 +176,9 @@ func (s *Scheduler) open(l *Lease) {
 func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
 	if l.slot, l.err = b, err; b != nil {
-		b.leases++
+		if b.leases++; b.Cohort != "" {
+			b.members = append(b.members, l)
+		}
 	}
 	close(l.decided)
 }
@@ -206,7 +219,7 @@ func (s *Scheduler) next() *Lease {
 	var next *Lease
 	var least cost
 	for _, l := range s.waiting {
-		if l.request.Mode == Shared {
+		if l.request.Mode == Shared || s.joinable(l.request) != nil {
 			continue
 		}
 		c := s.cost(l.request, limits.CPUs)
@@ -229,12 +242,13 @@ func (s *Scheduler) next() *Lease {
 	return next
 }
 
-// congested reports whether the queue for a key justifies another cluster: more tests wait than it has nodes,
-// and fewer clusters serve them than there are CPUs.
+// congested reports whether the queue for a key justifies another cluster: more tests or cohorts wait than it
+// has nodes, and fewer clusters serve them than there are CPUs.
 func (s *Scheduler) congested(r Request, cpus int) bool {
 	waiting, serving := 0, 0
-	for _, l := range s.waiting {
-		if l.request.Mode == Exclusive && l.request.Key == r.Key {
+	for i, l := range s.waiting {
+		counted := slices.ContainsFunc(s.waiting[:i], func(other *Lease) bool { return l.request.sharesWith(other.request) })
+		if l.request.Mode == Exclusive && l.request.Key == r.Key && !counted && s.joinable(l.request) == nil {
 			waiting++
 		}
 	}

@@ -1,0 +1,53 @@
+package testenv
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestOneKillServesACohortWhoseMembersHaveSeparateVerdicts(t *testing.T) {
+	rt := newEchoRuntime(t)
+	var kills atomic.Int32
+	kill := func(e *Env, b *Broker) *Injected {
+		killed := e.Inject(b.Kill().Then(func(context.Context) error { kills.Add(1); return nil }))
+		e.Check("its own address refuses dials", func(ctx context.Context) error { return dialIsRefused(ctx, b.links["kafka-1/client"].Address()) })
+		return killed
+	}
+	recovers := func(e *Env, b *Broker) {
+		kill(e, b).Heal()
+		e.Recovers("the broker responds", time.Minute, responds(b))
+	}
+	members := []struct {
+		verdict string
+		run     func(*Env, *Broker)
+	}{
+		{"recovered", recovers},
+		{"recovered", recovers},
+		{"not run", func(e *Env, _ *Broker) { e.Unsupported("no such feature") }},
+		{"not recovered", func(e *Env, b *Broker) { kill(e, b); e.t.FailNow() }},
+	}
+	var all, started sync.WaitGroup
+	started.Add(len(members))
+	for _, member := range members {
+		all.Go(func() {
+			d, _ := scenario(t, func(tb testing.TB) {
+				e := New(tb, Case{Shares: true})
+				e.cohort = "killed"
+				b := rt.start(e, "")
+				started.Done()
+				started.Wait()
+				member.run(e, b)
+			})
+			assert.Equal(t, member.verdict, d.attrs["verdict"], d.text())
+		})
+	}
+	all.Wait()
+	require.EqualValues(t, 1, rt.placed.Load())
+	require.EqualValues(t, 1, kills.Load())
+}
