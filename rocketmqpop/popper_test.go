@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -18,6 +19,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/brokerfault/brokerfault/testenv"
 )
 
 // popper uses the proxy's protocol directly: it chooses attempt IDs, invisible times and polling
@@ -29,6 +32,7 @@ type popper struct {
 	endpoints    *v2.Endpoints
 	topic, group *v2.Resource
 	fifo         bool
+	broker       *testenv.RocketMQ
 }
 
 // newPopper returns a popper that is registered with the proxy as a push consumer.
@@ -63,7 +67,7 @@ func dialPopper(ctx context.Context, s *scene, address string) (*popper, error) 
 		endpoints: &v2.Endpoints{
 			Scheme: v2.AddressScheme_IPv4, Addresses: []*v2.Address{{Host: host, Port: int32(number)}},
 		},
-		topic: &v2.Resource{Name: s.topic}, group: &v2.Resource{Name: s.group}, fifo: s.fifo,
+		topic: &v2.Resource{Name: s.topic}, group: &v2.Resource{Name: s.group}, fifo: s.fifo, broker: s.broker,
 	}
 	// The stream outlives this call if it is opened in time.
 	stream, cancel := context.WithCancel(s.env.Context())
@@ -129,15 +133,22 @@ func (p *popper) send(ctx context.Context, numbers ...int) error {
 	if !p.fifo {
 		atOnce = 16
 	}
-	sending, ctx := errgroup.WithContext(ctx)
+	sending, untilError := errgroup.WithContext(ctx)
 	sending.SetLimit(atOnce)
-	for _, n := range numbers {
-		sending.Go(func() error { return p.sendOne(ctx, n) })
+	offsets := make([]int64, len(numbers))
+	for i, n := range numbers {
+		sending.Go(func() (err error) {
+			offsets[i], err = p.sendOne(untilError, n)
+			return err
+		})
 	}
-	return sending.Wait()
+	if err := sending.Wait(); err != nil || len(offsets) == 0 {
+		return err
+	}
+	return p.awaitQueued(ctx, slices.Max(offsets))
 }
 
-func (p *popper) sendOne(ctx context.Context, n int) error {
+func (p *popper) sendOne(ctx context.Context, n int) (offset int64, err error) {
 	system := &v2.SystemProperties{
 		MessageId: uuid.NewString(), BodyEncoding: v2.Encoding_IDENTITY, MessageType: v2.MessageType_NORMAL,
 		BornTimestamp: timestamppb.Now(), BornHost: "localhost",
@@ -151,9 +162,20 @@ func (p *popper) sendOne(ctx context.Context, n int) error {
 	defer cancel()
 	answer, err := p.client.SendMessage(ctx, &v2.SendMessageRequest{Messages: []*v2.Message{message}})
 	if err := refusal(answer.GetStatus(), err); err != nil {
-		return fmt.Errorf("send message %d: %w", n, err)
+		return 0, fmt.Errorf("send message %d: %w", n, err)
 	}
-	return nil
+	return answer.GetEntries()[0].GetOffset(), nil
+}
+
+// awaitQueued returns when a pop can find the message at an offset. The broker acknowledges a message
+// before it adds it to the queue.
+func (p *popper) awaitQueued(ctx context.Context, offset int64) error {
+	for {
+		if end, err := p.broker.MaxOffset(ctx, p.topic.GetName(), 0); err != nil || end > offset {
+			return err
+		}
+		<-time.After(10 * time.Millisecond)
+	}
 }
 
 // findsRoute is the probe "the proxy has a route of the topic".
