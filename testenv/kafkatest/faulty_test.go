@@ -40,7 +40,6 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "outage-under-load", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Claim: "start-during-outage", Name: "hangs-once", Client: client{Produce: produceHangingOnce(time.Hour)}, Fails: ids("producer/resumes producer/returns")},
 		{Claim: "start-during-outage", Name: "spins", Client: client{Produce: produceAfterSpinning}, Warns: ids("retries/back-off")},
-		{Claim: "leaders-missing", Name: "spins", Client: client{Produce: produceWithLookupLoop}, Warns: ids("retries/back-off")},
 		{Claim: "start-during-outage", Name: "times-out", Client: client{Produce: produceHangingOnce(30 * time.Second)}, Warns: ids("producer/no-timeouts")},
 		{Claim: "start-during-outage", Name: "keeps-failing", Client: client{Produce: produceWithRejections}, Warns: ids("producer/stops-failing")},
 		{Claim: "calls-cancelled", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("send/cancels producer/closes")},
@@ -78,6 +77,17 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "connections-reset", Name: "keyed-pool", Client: pool},
 		{Full: true, Claim: "handler-hangs", Name: "keyed-pool", Client: pool},
 		{Full: true, Claim: "member-killed", Name: "keyed-pool", Client: pool},
+	})
+}
+
+// A loop that waits for responses is no storm while the broker is slow, and the hundred clients of the parallel
+// tests can keep it slow for longer than a fault is extended. So this test runs before them.
+func TestLookupLoopIsAStorm(t *testing.T) {
+	startsBrokers(t)
+	t.Run("alone", func(t *testing.T) {
+		kafkatest.Expect(t, franzGo, []claimstest.Expectation[kafkatest.Client]{
+			{Claim: "leaders-missing", Name: "spins", Client: kafkatest.Client{Produce: produceWithLookupLoop}, Warns: []string{"retries/back-off"}},
+		})
 	})
 }
 

@@ -27,24 +27,27 @@ type window struct {
 	requests, attempts, limit int
 	// roundTrip is the mean response time of the broker, or zero if that was not measured.
 	roundTrip time.Duration
+	// extends says that the previous window looked like a loop.
+	extends bool
 }
 
 func (w window) isStorm() bool { return w.attempts > w.limit }
 
 // mayHideStorm reports whether the client kept up with a broker that was too slow for a loop to exceed the limit.
 // The client's round trips pass a link, so they may take some times longer than the measured ones.
+// Few requests do not clear a suspect: the broker may have become slower still.
 func (w window) mayHideStorm() bool {
 	const detour = 4
-	return !w.isStorm() && w.requests >= minLoop && time.Duration(w.requests)*detour*w.roundTrip >= w.took
+	return !w.isStorm() && (w.extends || w.requests >= minLoop) && time.Duration(w.requests)*detour*w.roundTrip >= w.took
 }
 
 // backsOff lets the latest fault last, and checks the rate of connections and lookups. failing counts the
 // requests that the fault hits, if those are metered too. It may be nil.
 func (r *run) backsOff(d time.Duration, failing func() int) {
-	w := r.meter(d, failing)
+	w := r.meter(d, failing, false)
 	for i := 0; i < maxExtensions && w.mayHideStorm(); i++ {
 		r.env.Note("the broker needs %v for a response, which could hide a retry loop", w.roundTrip.Round(time.Millisecond))
-		w = r.meter(extension, failing)
+		w = r.meter(extension, failing, true)
 	}
 	r.env.Note("%d connections and requests; the limit is %d", w.attempts, w.limit)
 	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
@@ -56,7 +59,8 @@ func (r *run) backsOff(d time.Duration, failing func() int) {
 	r.awaitBusyLoops()
 }
 
-func (r *run) meter(d time.Duration, failing func() int) (w window) {
+func (r *run) meter(d time.Duration, failing func() int, extends bool) window {
+	w := window{extends: extends}
 	counter, counts := r.driver.(Counter)
 	lookups, failed := growth(nil), growth(failing)
 	if counts {
@@ -72,7 +76,7 @@ func (r *run) meter(d time.Duration, failing func() int) (w window) {
 	go func() {
 		var total, pings time.Duration
 		for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
-			if sent := time.Now(); counts && requests() >= minLoop/4 {
+			if sent := time.Now(); counts && (extends || requests() >= minLoop/4) {
 				counter.Ping(ctx)
 				total, pings = total+time.Since(sent), pings+1
 			}

@@ -22,4 +22,8 @@ func TestFaultIsExtendedOnlyWhileLoadCouldHideALoop(t *testing.T) {
 		w := window{took: 4 * time.Second, requests: test.requests, attempts: test.requests, limit: 500, roundTrip: test.roundTrip}
 		require.Equal(t, test.extended, w.mayHideStorm(), name)
 	}
+	suspect := window{took: 2 * time.Second, requests: 9, attempts: 9, limit: 300, roundTrip: 120 * time.Millisecond, extends: true}
+	require.True(t, suspect.mayHideStorm(), "a broker that has become slower does not clear a suspect")
+	suspect.roundTrip = time.Millisecond
+	require.False(t, suspect.mayHideStorm())
 }
