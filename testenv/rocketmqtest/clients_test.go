@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetParallel(2)
+	testenv.SetParallel(4)
 	os.Exit(m.Run())
 }
 
