@@ -67,6 +67,8 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 	// The client asks any of the three brokers, so one round may show nothing.
 	for range 6 {
 		env.Inject(kafka.CloseConnections())
-		env.Recovers(sendsBatch, 30*time.Second, sends)
+		if !env.Named("the-same-producer-sends-a-batch").Recovers(sendsBatch, 30*time.Second, sends) {
+			return // a comparison continues after a failure, and further stalls would add nothing
+		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 // maxRepeats limits the repeats of a case, even if they yield no results.
 const maxRepeats = 4
 
+// maxOverlapped is the most cases whose repeats on the head run concurrently.
+const maxOverlapped = 2
+
 // job is one run of some cases on one side.
 type job struct {
 	side  *Side
@@ -155,7 +158,12 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 		}
 	}
 	cases, faultFree := r.Cases.Among(names...), suite.Sweep{FaultFree: true}
-	jobs := []job{{side: &r.Base, cases: cases, sweep: faultFree, times: times}, {side: &r.Head, cases: cases, sweep: faultFree, times: times}}
+	head, runs := job{side: &r.Head, cases: cases, sweep: faultFree, times: times}, 1
+	if r.FailFast && r.Parallel > 1 && len(names) <= maxOverlapped {
+		// A stall waits out its budget on an idle machine, so further clusters are worth the earlier decision.
+		head.times, head.small, runs = 1, true, times
+	}
+	jobs := append([]job{{side: &r.Base, cases: cases, sweep: faultFree, times: times}}, slices.Repeat([]job{head}, runs)...)
 	// A sweep whose fault-free run failed by accident has not run its trials.
 	for _, e := range r.Cases.Sweeps() {
 		if key := e.Case + "/*"; r.repeats[e.Case] > 0 && r.repeats[key] < 2 && result.LacksTrials(e.Case) {
