@@ -77,6 +77,7 @@ func (p *Plan) stages() [][]job {
 		}
 	}
 	sides := func(j job, headOnly bool) []job {
+		j.paired = !headOnly && !j.small && p.Parallel > 1 && p.Base.Cache == nil
 		head, base := j, j
 		if head.side, base.side = &p.Head, &p.Base; headOnly {
 			return []job{head}

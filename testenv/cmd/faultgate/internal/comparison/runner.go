@@ -29,6 +29,8 @@ type job struct {
 	times int
 	// small means that it needs few brokers, so it starts without waiting for room.
 	small bool
+	// paired means that the other side runs the same cases at the same time.
+	paired bool
 	// report has the results so far.
 	report *gate.Report
 }
@@ -216,6 +218,9 @@ func (r *runner) run(ctx context.Context, j job) bool {
 	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
 	if j.times > 0 {
 		s = s.Times(j.times)
+	}
+	if j.paired {
+		s = s.BesideAnother()
 	}
 	j.report = gate.NewReport()
 	r.update(func() { r.started = append(r.started, &j) })

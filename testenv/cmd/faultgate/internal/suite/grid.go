@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -34,6 +38,16 @@ func (s *Suite) MaxSides(ctx context.Context) int {
 		return 1
 	}
 	return 2
+}
+
+// BesideAnother returns the suite for a run that shares the machine with an equal one. It tests half as many
+// packages at a time, unless -p is set: more would only keep clusters waiting for a CPU.
+func (s *Suite) BesideAnother() *Suite {
+	one := *s
+	if len(picked(slices.Concat(s.Flags, strings.Fields(os.Getenv("GOFLAGS"))), "p")) == 0 {
+		one.Flags = withFlags(s.Flags, "-p="+strconv.Itoa(max(1, runtime.GOMAXPROCS(0)/2)))
+	}
+	return &one
 }
 
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.
