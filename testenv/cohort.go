@@ -3,6 +3,7 @@ package testenv
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 )
@@ -22,9 +23,11 @@ func (e *Env) withCohort(f Fault, verb string, act func() error) error {
 	if b == nil || !f.ofBroker {
 		return act()
 	}
-	acted := false
+	acted, arrived := false, time.Now()
 	err := b.grant.Together(e.ctx, verb+": "+f.Name, func() error {
-		acted = true
+		if acted = true; time.Since(arrived) > time.Second {
+			e.Note("%s: waited %v for the other tests on this cluster", f.Name, time.Since(arrived).Round(time.Second))
+		}
 		return act()
 	})
 	if err == nil && !acted {

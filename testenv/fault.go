@@ -103,7 +103,7 @@ func (e *Env) Inject(f Fault) *Injected {
 	if proof, failed := errors.AsType[failedProof](err); failed {
 		e.notProven(f.Name, proof.error)
 	} else if err != nil {
-		e.endUnproven(evidence.FaultFailed, "inject %q: %v", f.Name, err)
+		e.endUnproven(kindOfFaultError(err), "inject %q: %v", f.Name, err)
 	}
 	e.sayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
 	if why := e.standstill(); why != "" {
@@ -127,6 +127,14 @@ func (f Fault) applyAndProve(ctx context.Context, within time.Duration) error {
 		return failedProof{err}
 	}
 	return nil
+}
+
+// kindOfFaultError does not blame a fault for go test's time limit.
+func kindOfFaultError(err error) evidence.ReasonKind {
+	if errors.As(err, new(*outOfTime)) {
+		return evidence.OutOfTime
+	}
+	return evidence.FaultFailed
 }
 
 // markLogs notes where the brokers' logs are at the first fault.
@@ -174,7 +182,7 @@ func (i *Injected) Heal() {
 		_, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal)
 		return err
 	}); err != nil {
-		e.endUnproven(evidence.FaultFailed, "heal %q: %v", i.fault.Name, err)
+		e.endUnproven(kindOfFaultError(err), "heal %q: %v", i.fault.Name, err)
 	}
 	i.healed = true
 	e.recoveryStart, e.recoveryEvent = time.Now(), "healing"

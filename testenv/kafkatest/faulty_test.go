@@ -60,6 +60,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "handler-keeps-failing", Name: "three-attempts", Client: client{TryConsume: consumeWithAttempts(3)}, Warns: ids("consumer/keeps-failed-record")},
 		{Claim: "handler-fails-at-close", Name: "commits-at-close", Client: client{TryConsume: consumeWithAttempts(100)}, Fails: ids("consumer/no-early-commit")},
 		{Claim: "consumer-replaced", Name: "detached-worker", Client: client{Consume: consumeDetached}, Warns: ids("consumer/stops-handling")},
+		{Claim: "outage-under-load", Name: "turns-unsupported", Client: client{Produce: produceUntilUnsupported, Repeats: true}, Fails: ids("producer/resumes")},
 		{Claim: "close-during-outage", Name: "acks-at-close", Client: client{Produce: produceAckingAtClose, Strict: true}, Fails: ids("topic/no-loss")},
 
 		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
@@ -99,6 +100,17 @@ func produceMangled(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 			values[0] = "corrupt"
 		}
 		return send(ctx, topic, values...)
+	}, stop, err
+}
+
+// produceUntilUnsupported gives up with an error that is errors.ErrUnsupported, as some of the operating system are.
+func produceUntilUnsupported(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produceUntilError(at)
+	return func(ctx context.Context, topic string, values ...string) error {
+		if err := send(ctx, topic, values...); err != nil {
+			return errors.Join(err, errors.ErrUnsupported)
+		}
+		return nil
 	}, stop, err
 }
 

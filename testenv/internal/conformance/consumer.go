@@ -40,7 +40,7 @@ func (r *run) join() {
 				failed.CompareAndSwap(false, err != nil)
 				return err
 			})
-			if returned.Store(true); r.noteFatal(err) || ctx.Err() != nil {
+			if returned.Store(true); r.noteFatal(err, r.hasReceived.Load()) || ctx.Err() != nil {
 				return
 			}
 			err = fmt.Errorf("the call of Consume returned: %s", fmt.Sprint(err))
@@ -53,6 +53,7 @@ func (r *run) join() {
 }
 
 func (r *run) handle(m *member, value string) error {
+	r.hasReceived.Store(true)
 	first := r.history.deliver(m.id, value)
 	if m.delivered.Add(1); first {
 		r.env.CountConsumed(1)

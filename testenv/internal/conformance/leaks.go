@@ -111,7 +111,7 @@ func (r *run) release() {
 	done := make(chan struct{})
 	r.env.Go(func(context.Context) {
 		defer close(done)
-		r.noteFatal(traffic.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }))
+		r.noteFatal(traffic.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }), true)
 	})
 	r.unclosed = !r.await(r.expect("client/closes"), "the client closes", lingerLimit, closed(done, "it is still closing"))
 }

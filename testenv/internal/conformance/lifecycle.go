@@ -139,7 +139,7 @@ func (r *run) cancelDuringOutage() {
 		if <-outage.Done(); !r.client.IgnoresContext {
 			ctx, cancel := context.WithTimeout(calls, time.Second)
 			defer cancel()
-			r.noteFatal(r.call(ctx, 0, 1, send))
+			r.noteFatal(r.call(ctx, 0, 1, send), r.hasSent.Load())
 		}
 	})
 	r.producer = p

@@ -75,7 +75,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 				work(running, calls, p, send)
 				return
 			}
-			if p.latest.Store(&err); r.noteFatal(err) {
+			if p.latest.Store(&err); r.noteFatal(err, r.hasSent.Load()) {
 				return
 			}
 		}
@@ -88,7 +88,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 				<-p.idle
 			}
 			if stop := <-stops; stop != nil {
-				r.noteFatal(traffic.Call("stop", func() error { stop(); return nil }))
+				r.noteFatal(traffic.Call("stop", func() error { stop(); return nil }), true)
 			}
 		}()
 	})
@@ -112,7 +112,7 @@ func (r *run) runCallers(running, calls context.Context, p *producer, send Send)
 		all.Go(func() {
 			for r.awaitTurn(running, c) {
 				if err := r.callNext(calls, c, send); err != nil {
-					if p.latest.Store(&err); r.noteFatal(err) {
+					if p.latest.Store(&err); r.noteFatal(err, r.hasSent.Load()) {
 						return
 					}
 					sleep(running, 250*time.Millisecond)
@@ -185,6 +185,7 @@ func (r *run) call(ctx context.Context, caller, size int, send Send) error {
 	}
 	if caller != reference {
 		r.pulse.record(began, err)
+		r.hasSent.CompareAndSwap(false, err == nil)
 	}
 	if err == nil {
 		r.history.resolve(values, acknowledged)

@@ -68,6 +68,8 @@ type run struct {
 	round         atomic.Pointer[round]
 	// rejected has the values for which the handler has returned an error.
 	rejected sync.Map
+	// hasSent and hasReceived say that the client's producer and consumer have worked.
+	hasSent, hasReceived atomic.Bool
 	// lateCalls counts the calls of a handler that began after its Consume had returned.
 	lateCalls atomic.Int64
 	// observations has the requests of awaitObservation.
@@ -244,9 +246,10 @@ func (r *run) take(field *error) (err error) {
 	return err
 }
 
-// noteFatal records an error of the client that ends the claim, and reports whether err is one.
-func (r *run) noteFatal(err error) bool {
-	fatal := errors.As(err, new(*panicking.Client)) || errors.Is(err, errors.ErrUnsupported)
+// noteFatal records an error of the client that ends the claim, and reports whether err is one. A part of
+// the client that has worked is evidently supported, so its errors.ErrUnsupported is an ordinary error.
+func (r *run) noteFatal(err error, hasWorked bool) bool {
+	fatal := errors.As(err, new(*panicking.Client)) || errors.Is(err, errors.ErrUnsupported) && !hasWorked
 	if fatal {
 		r.keep(&r.fatal, err)
 	}

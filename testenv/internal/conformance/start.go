@@ -32,10 +32,13 @@ func StartLight(members int) Step {
 		acknowledged := r.diagnosed(r.producer.acknowledges(1))
 		r.await(r.require("producer/starts"), "every caller's records are acknowledged before the fault", producerPatience, func(ctx context.Context) (int, error) {
 			left, err := acknowledged(ctx)
-			if err != nil {
-				err = errors.Join(err, connected())
+			if err == nil {
+				return left, nil
 			}
-			return left, err
+			if _, pending := closed(r.producer.created, "Produce has not returned a producer")(ctx); pending != nil {
+				return left, errors.Join(err, pending)
+			}
+			return left, errors.Join(err, connected())
 		})
 		if r.client.Produce != nil {
 			r.await(r.require("topic/as-sent"), "they are stored as they were sent", 15*time.Second, r.diagnosed(func(ctx context.Context) (int, error) {
