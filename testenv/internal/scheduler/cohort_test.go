@@ -9,9 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func inCohort(name string) Request {
-	return Request{Test: "member", Key: "kafka", Nodes: 3, Mode: Exclusive, Cohort: name}
-}
+var cohortMember = Request{Test: "member", Key: "kafka", Nodes: 3, Mode: Exclusive, Cohort: "killed"}
 
 // arrive calls Together. The channel is empty while the lease waits.
 func arrive(ctx context.Context, l *Lease, name string, do func() error) chan error {
@@ -25,7 +23,7 @@ func succeed() error { return nil }
 
 func TestCohortSharesOneClusterUntilItsFirstStep(t *testing.T) {
 	inBubble(t, func(t *testing.T, f fixture) {
-		first, c := <-f.ask(inCohort("killed")), &fakeCluster{}
+		first, c := <-f.ask(cohortMember), &fakeCluster{}
 		var others []chan outcome
 		for range 10 {
 			others = append(others, f.ask(Request{Test: "other", Key: "kafka", Nodes: 3, Mode: Exclusive, Cohort: "killed"}))
@@ -40,15 +38,15 @@ func TestCohortSharesOneClusterUntilItsFirstStep(t *testing.T) {
 			require.Empty(t, stranger, "a cohort is one entry of the queue, and admits no other test")
 		}
 		arrive(t.Context(), first.Lease, "kill", succeed)
-		require.Nil(t, (<-f.ask(inCohort("killed"))).Cluster(), "a late test would miss the step")
+		require.Nil(t, (<-f.ask(cohortMember)).Cluster(), "a late test would miss the step")
 	})
 }
 
 func TestStepRunsOnceWhenAllMembersHaveArrivedOrLeft(t *testing.T) {
 	inBubble(t, func(t *testing.T, f fixture) {
-		a, _ := f.hold(inCohort("killed"))
-		b, _ := f.hold(inCohort("killed"))
-		c, _ := f.hold(inCohort("killed"))
+		a, _ := f.hold(cohortMember)
+		b, _ := f.hold(cohortMember)
+		c, _ := f.hold(cohortMember)
 		runs, broken := 0, errors.New("broken")
 		do := func() error { runs++; return broken }
 
@@ -72,9 +70,9 @@ func TestStepRunsOnceWhenAllMembersHaveArrivedOrLeft(t *testing.T) {
 
 func TestStepFailsForAllIfItsLeaderEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T, f fixture) {
-		a, _ := f.hold(inCohort("killed"))
-		b, _ := f.hold(inCohort("killed"))
-		f.hold(inCohort("killed"))
+		a, _ := f.hold(cohortMember)
+		b, _ := f.hold(cohortMember)
+		f.hold(cohortMember)
 		ctx, cancel := context.WithCancel(t.Context())
 		leading, following := arrive(ctx, a, "kill", succeed), arrive(t.Context(), b, "kill", succeed)
 		cancel()
@@ -85,8 +83,8 @@ func TestStepFailsForAllIfItsLeaderEnds(t *testing.T) {
 
 func TestCohortKeepsItsClusterOnlyIfAllMembersLeaveItIntact(t *testing.T) {
 	inBubble(t, func(t *testing.T, f fixture) {
-		a, c := f.hold(inCohort("killed"))
-		b, _ := f.hold(inCohort("killed"))
+		a, c := f.hold(cohortMember)
+		b, _ := f.hold(cohortMember)
 		require.Empty(t, a.Release(false))
 		require.Equal(t, []Cluster{c}, b.Release(true))
 	})
