@@ -52,7 +52,7 @@ func newCompare() *cobra.Command {
 	f.StringArrayVar(&p.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
 	f.IntVar(&p.parallel, "parallel", 0, "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
-	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head; fixes and slowdowns are not reported")
+	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head, or are listed to; fixes and slowdowns are not reported")
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
 	f.StringSliceVar(&p.ignored, "ignore", nil, "accept changes of these modules without a verdict: path prefixes or patterns, as in GOPRIVATE")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")

@@ -28,7 +28,7 @@ type Plan struct {
 	Cases, Added gate.Catalogue
 	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero depends on CPUs and memory.
 	Parallel int
-	// Quick runs on the base only the cases that fail on the head. Sweeps always run that way.
+	// Quick runs on the base only the cases that fail on the head, or are listed to. Sweeps always run that way.
 	Quick bool
 	// FailFast stops at the first confirmed regression.
 	FailFast bool
