@@ -12,7 +12,7 @@ import (
 // fillTimeout bounds the dial that fills the accept queue. It expires if a client filled it first.
 const fillTimeout = 200 * time.Millisecond
 
-// socket stays bound in every state, so the kernel assigns its port to no other program.
+// socket stays bound in every state, so no other program can take its port.
 type socket struct {
 	listener *net.TCPListener
 	filler   net.Conn
@@ -50,12 +50,15 @@ func (p *port) enter(state portState) error {
 	p.release()
 	switch state {
 	case accepting:
-		return p.control(func(fd int) error { return unix.Listen(fd, unix.SOMAXCONN) })
+		return p.listenAgain(unix.SOMAXCONN)
 	case refusing:
-		return p.control(func(fd int) error { return unix.Shutdown(fd, unix.SHUT_RD) })
+		// With SO_REUSEADDR, another program could bind the port by its number while nothing listens.
+		return p.control(func(fd int) error {
+			return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 0), unix.Shutdown(fd, unix.SHUT_RD))
+		})
 	}
 	// Linux drops a SYN while the accept queue is full. A backlog of zero holds one connection.
-	err := p.control(func(fd int) error { return unix.Listen(fd, 0) })
+	err := p.listenAgain(0)
 	if err != nil {
 		return err
 	}
@@ -65,6 +68,13 @@ func (p *port) enter(state portState) error {
 		return nil
 	}
 	return err
+}
+
+// listenAgain needs SO_REUSEADDR because earlier connections may still have the port.
+func (s *socket) listenAgain(backlog int) error {
+	return s.control(func(fd int) error {
+		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Listen(fd, backlog))
+	})
 }
 
 func (s *socket) control(call func(fd int) error) error {
