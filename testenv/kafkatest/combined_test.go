@@ -26,7 +26,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "leaders-move-again", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-fails-in-move", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
-		{Full: true, Claim: "coordinator-lookup-slow", Name: "impatient", Client: client{Consume: consumeWithQuickCommits, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "coordinator-lookup-slow", Name: "impatient", Client: client{Consume: consumeUntilError(3 * time.Second), Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "grown-in-rebalance", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh}, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
 		{Full: true, Claim: "idle-disconnects", Name: "misses-wake-up", Client: client{Produce: produceMissingWakeUp}, Fails: ids("producer/returns")},
@@ -98,22 +98,7 @@ func transactHastily(at kafkatest.Cluster, id string) (kafkatest.Transactions, e
 }
 
 func consumeCommittingOnce(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		handleAll(batch, handle)
-		_ = commit()
-		return nil
-	}, kgo.RequestRetries(0))
-}
-
-// consumeWithQuickCommits returns when a commit has taken three seconds.
-func consumeWithQuickCommits(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		handleAll(batch, handle)
-		defer time.AfterFunc(3*time.Second, cancel).Stop()
-		return commit()
-	})
+	return consumeBatches(ctx, at, group, topic, handleThenCommit(handle), kgo.RequestRetries(0))
 }
 
 func afterGap(previous, r *kgo.Record) bool    { return r.Offset > previous.Offset+1 }

@@ -50,7 +50,7 @@ func waits(texts ...string) []string { return texts }
 
 func TestKnownStallOfTheConsumerDoesNotHideLoss(t *testing.T) {
 	startsBrokers(t)
-	c := kafkatest.Client{Client: franzGo, Name: "stalls-and-drops", Produce: produceWithGap, Consume: consumeUntilError}
+	c := kafkatest.Client{Client: franzGo, Name: "stalls-and-drops", Produce: produceWithGap, Consume: consumeUntilError(5 * time.Second)}
 	kafkatest.CheckControl(t, c, claimstest.Control{
 		Claim: "coordinator-paused", Known: []testenv.Combination{{Fails: "the same member reads on", Open: "on purpose"}},
 		Fails: "every acknowledged record is stored",
@@ -187,30 +187,31 @@ func pretendToTransact(at kafkatest.Cluster, _ string) (kafkatest.Transactions, 
 	}, err
 }
 
-// consumeUntilError returns when a commit fails.
-func consumeUntilError(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		handleAll(batch, handle)
-		return commit()
-	})
+// consumeUntilError returns when a commit fails or has taken the time limit.
+func consumeUntilError(limit time.Duration) consumeFunc {
+	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
+			handleAll(batch, handle)
+			defer time.AfterFunc(limit, cancel).Stop()
+			return commit()
+		})
+	}
 }
 
 // consumeCommitted commits records before it hands them over.
 func consumeCommitted(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		err := commit()
+		_ = commit()
 		handleAll(batch, handle)
-		return err
+		return nil
 	})
 }
 
 // consumeWithoutErrors does not look at the errors of what it polls.
 func consumeWithoutErrors(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
-	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		handleAll(batch, handle)
-		_ = commit()
-		return nil
-	})
+	return consumeBatches(ctx, at, group, topic, handleThenCommit(handle))
 }
 
 // consumeFromStart reads each partition that it is given from its start, whatever was committed.
@@ -223,10 +224,7 @@ func consumeFromStart(ctx context.Context, at kafkatest.Cluster, group, topic st
 		}
 		return all, nil
 	})
-	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
-		handleAll(batch, handle)
-		return commit()
-	}, fromStart)
+	return consumeBatches(ctx, at, group, topic, handleThenCommit(handle), fromStart)
 }
 
 func handleAll(batch []*kgo.Record, handle func(string)) {
@@ -235,6 +233,7 @@ func handleAll(batch []*kgo.Record, handle func(string)) {
 	}
 }
 
+// consumeBatches gives its commits no time limit, which would be a further fault on a busy machine.
 func consumeBatches(ctx context.Context, at kafkatest.Cluster, group, topic string, take func(batch []*kgo.Record, commit func() error) error, more ...kgo.Opt) error {
 	c, err := kgo.NewClient(options(at, append(more, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)...)
 	if err != nil {
@@ -243,12 +242,7 @@ func consumeBatches(ctx context.Context, at kafkatest.Cluster, group, topic stri
 	defer c.Close()
 	for ctx.Err() == nil {
 		batch := c.PollFetches(ctx).Records()
-		err := take(batch, func() error {
-			ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-			defer cancel()
-			return c.CommitRecords(ctx, batch...)
-		})
-		if err != nil {
+		if err := take(batch, func() error { return c.CommitRecords(ctx, batch...) }); err != nil {
 			return err
 		}
 	}

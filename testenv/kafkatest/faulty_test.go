@@ -64,7 +64,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "close-during-outage", Name: "acks-at-close", Client: client{Produce: produceAckingAtClose, Strict: true}, Fails: ids("topic/no-loss")},
 
 		{Full: true, Claim: "repeated-outages", Name: "piles-up", Client: client{Produce: produceWithPileUp}, Warns: ids("resources/bounded")},
-		{Full: true, Claim: "long-rebalance", Name: "ends", Client: client{Consume: consumeUntilError, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "long-rebalance", Name: "ends", Client: client{Consume: consumeUntilError(5 * time.Second), Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "quota-exceeded", Name: "gives-up", Client: client{Produce: produceUntilThrottled}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "long-outage", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "repeated-outages", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
@@ -395,7 +395,8 @@ func consumeWithoutCommits(ctx context.Context, at kafkatest.Cluster, group, top
 func handleThenCommit(handle func(string)) func([]*kgo.Record, func() error) error {
 	return func(batch []*kgo.Record, commit func() error) error {
 		handleAll(batch, handle)
-		return commit()
+		_ = commit()
+		return nil
 	}
 }
 

@@ -2,7 +2,9 @@ package kafkatest_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"sync"
@@ -11,7 +13,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kversion"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
@@ -23,7 +25,7 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	stalls := []string{"producer/resumes"}
 	givesUp, cachesAddresses := client{Produce: produceUntilError, Repeats: true}, client{Produce: produceToFirstAddresses}
 	all := []claimstest.Expectation[client]{
-		{Claim: "partitions-reassigned", Name: "stale-metadata", Client: client{Produce: produceWithStaleMetadata}, Fails: stalls},
+		{Claim: "partitions-reassigned", Name: "keeps-leader", Client: client{Produce: produceToFirstLeader}, Fails: stalls},
 		{Full: true, Claim: "hosts-unreachable", Name: "never-redials", Client: client{Produce: produceUntilDialTimeout}, Fails: stalls},
 		{Containers: true, Claim: "disk-full", Name: "gives-up", Client: givesUp, Fails: stalls},
 		{Full: true, Claim: "broker-replaced", Name: "gives-up", Client: givesUp, Fails: stalls},
@@ -36,9 +38,29 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	kafkatest.Expect(t, franzGo, all)
 }
 
-// produceWithStaleMetadata uses requests from before KIP-951, whose errors do not name the new leader.
-func produceWithStaleMetadata(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	return produceWith(at, kgo.MaxVersions(kversion.V3_4_0()), kgo.MetadataMinAge(time.Hour), kgo.MetadataMaxAge(time.Hour), kgo.RetryBackoffFn(func(int) time.Duration { return time.Hour }))
+// produceToFirstLeader cannot send records to another broker than the first one that it has sent any to.
+func produceToFirstLeader(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var leader atomic.Pointer[string]
+	return produceWith(at, kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return produceGuard{conn, func() bool { return leader.CompareAndSwap(nil, &address) || *leader.Load() == address }}, nil
+	}))
+}
+
+// produceGuard is a connection that fails the Produce requests that are not allowed.
+type produceGuard struct {
+	net.Conn
+	allowed func() bool
+}
+
+func (g produceGuard) Write(request []byte) (int, error) {
+	if kmsg.Key(binary.BigEndian.Uint16(request[4:])) == kmsg.Produce && !g.allowed() {
+		return 0, io.ErrUnexpectedEOF
+	}
+	return g.Conn.Write(request)
 }
 
 // produceToFirstAddresses dials no new address once a call has been acknowledged.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -32,7 +33,11 @@ type Expectation[T any] struct {
 
 func full() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
 
-// Expect tests all clients concurrently, so that they share a broker.
+// onSharedBroker limits the clients that a process tests at a time for concurrent claims. A hundred of them
+// delay the broker by tens of seconds, which is a fault that no expectation is about.
+var onSharedBroker = make(chan struct{}, 6*runtime.NumCPU())
+
+// Expect tests the clients concurrently, so that they share a broker.
 func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.Subject, T), all []Expectation[T]) {
 	t.Helper()
 	if os.Getenv("BROKERFAULT_LIST") == "1" {
@@ -54,6 +59,10 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Fails: text, Open: "on purpose"})
 		}
 		running.Go(func() {
+			if slices.ContainsFunc(suite.Claims, func(c claims.Claim) bool { return c.Name == e.Claim && c.Concurrent }) {
+				onSharedBroker <- struct{}{}
+				defer func() { <-onSharedBroker }()
+			}
 			t.Run(e.Claim+","+e.Name, func(t *testing.T) {
 				reported := map[string]string{}
 				t.Run("verdict", func(t *testing.T) {
