@@ -36,24 +36,38 @@ func goroutineProfile() string {
 	return profile.String()
 }
 
-// shared is the latest profile. A profile stops the world, so all runs together take one a second at most.
-var shared struct {
-	sync.Mutex
-	taken   time.Time
-	profile string
+// profiler lets concurrent callers share a profile. A profile stops the world, so it takes one a second at most.
+type profiler struct {
+	take func() string
+
+	mu      sync.Mutex
+	latest  time.Time
+	waiting []chan<- string
 }
 
-// sharedProfile returns a profile that was taken after the call began.
-func sharedProfile() string {
-	asked := time.Now()
-	shared.Lock()
-	defer shared.Unlock()
-	if !shared.taken.After(asked) {
-		time.Sleep(time.Second - time.Since(shared.taken))
-		shared.taken = time.Now()
-		shared.profile = goroutineProfile()
+var sharedProfile = (&profiler{take: goroutineProfile}).next
+
+// next returns a profile that was taken after the call began.
+func (p *profiler) next() string {
+	profile := make(chan string, 1)
+	p.mu.Lock()
+	if p.waiting = append(p.waiting, profile); len(p.waiting) > 1 {
+		p.mu.Unlock()
+		return <-profile
 	}
-	return shared.profile
+	due := p.latest.Add(time.Second)
+	p.mu.Unlock()
+
+	time.Sleep(time.Until(due))
+	p.mu.Lock()
+	waiting := p.waiting
+	p.latest, p.waiting = time.Now(), nil
+	p.mu.Unlock()
+	taken := p.take()
+	for _, caller := range waiting {
+		caller <- taken
+	}
+	return taken
 }
 
 // stack is a group of goroutines of one instance with the same calls.

@@ -1,9 +1,13 @@
 package conformance
 
 import (
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -36,5 +40,32 @@ func FuzzGoroutineProfile(f *testing.F) {
 		if len(owner("o").leakedIn(profile))+len(owner("o").runningIn(profile)) > 0 {
 			require.Contains(t, profile, `"o":`)
 		}
+	})
+}
+
+func TestProfileIsNewAndNeverWaitsForALaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var previous atomic.Pointer[time.Time]
+		p := profiler{take: func() string {
+			now := time.Now()
+			if before := previous.Swap(&now); before != nil {
+				assert.GreaterOrEqual(t, now.Sub(*before), time.Second)
+			}
+			return now.Format(time.RFC3339Nano)
+		}}
+		var callers sync.WaitGroup
+		for caller := range 5 {
+			callers.Go(func() {
+				for range 10 {
+					time.Sleep(time.Duration(caller) * 300 * time.Millisecond)
+					asked := time.Now()
+					taken, err := time.Parse(time.RFC3339Nano, p.next())
+					assert.NoError(t, err)
+					assert.False(t, taken.Before(asked))
+					assert.LessOrEqual(t, time.Since(asked), time.Second)
+				}
+			})
+		}
+		callers.Wait()
 	})
 }
