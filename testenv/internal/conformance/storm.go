@@ -33,6 +33,13 @@ type window struct {
 
 func (w window) isStorm() bool { return w.attempts > w.limit }
 
+func (w window) noStorm(context.Context) error {
+	if w.isStorm() {
+		return fmt.Errorf("%d connections and requests in %v; the limit is %d", w.attempts, w.took.Round(time.Millisecond), w.limit)
+	}
+	return nil
+}
+
 // mayHideStorm reports whether the client kept up with a broker that was too slow for a loop to exceed the limit.
 // The client's round trips pass a link, so they may take some times longer than the measured ones.
 // Few requests do not clear a suspect: the broker may have become slower still.
@@ -50,12 +57,11 @@ func (r *run) backsOff(d time.Duration, failing func() int) {
 		w = r.meter(extension, failing, true)
 	}
 	r.env.Note("%d connections and requests; the limit is %d", w.attempts, w.limit)
-	r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", func(context.Context) error {
-		if w.isStorm() {
-			return fmt.Errorf("%d connections and requests in %v; the limit is %d", w.attempts, w.took.Round(time.Millisecond), w.limit)
-		}
-		return nil
-	})
+	if w.mayHideStorm() {
+		r.env.Note("the back-off is not checked, because the broker stayed too slow")
+	} else {
+		r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", w.noStorm)
+	}
 	r.awaitBusyLoops()
 }
 
