@@ -51,7 +51,7 @@ func TestProfileIsNewAndNeverWaitsForALaterOne(t *testing.T) {
 			if before := previous.Swap(&now); before != nil {
 				assert.GreaterOrEqual(t, now.Sub(*before), time.Second)
 			}
-			return now.Format(time.RFC3339Nano)
+			return now.Format(time.StampMilli)
 		}}
 		var callers sync.WaitGroup
 		for caller := range 5 {
@@ -59,9 +59,7 @@ func TestProfileIsNewAndNeverWaitsForALaterOne(t *testing.T) {
 				for range 10 {
 					time.Sleep(time.Duration(caller) * 300 * time.Millisecond)
 					asked := time.Now()
-					taken, err := time.Parse(time.RFC3339Nano, p.next())
-					assert.NoError(t, err)
-					assert.False(t, taken.Before(asked))
+					assert.GreaterOrEqual(t, p.next(), asked.Format(time.StampMilli))
 					assert.LessOrEqual(t, time.Since(asked), time.Second)
 				}
 			})
