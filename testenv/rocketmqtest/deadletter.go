@@ -1,6 +1,7 @@
 package rocketmqtest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -47,11 +48,36 @@ func (d *driver) deadLetter(r *conformance.Run) {
 	r.Inject(f.Then(func(context.Context) error { d.poison.armed.Store(true); return nil }))
 	value := *d.poison.value.Load()
 	r.Within("consumer/dead-letter", "the message is in the dead-letter queue", 45*time.Second, func(ctx context.Context) error {
-		dead, err := d.server().Read(ctx, "%DLQ%"+d.group, 0, 0)
+		dead, err := d.deadLetters(ctx)
 		if err == nil && !slices.ContainsFunc(dead, func(m rocketmq.Message) bool { return d.value(m) == value }) {
 			err = fmt.Errorf("message %s is not among the %d of the dead-letter queue", value, len(dead))
 		}
 		return err
 	})
 	r.Do(conformance.Heal)
+}
+
+func (d *driver) deadLetters(ctx context.Context) ([]rocketmq.Message, error) {
+	return d.server().Read(ctx, "%DLQ%"+d.group, 0, 0)
+}
+
+// Discarded returns the dead letters that no completed receive has carried. The proxy counts a receive that
+// timed out as a delivery, so two of them use up the one retry of the claim "dead-letter".
+func (d *driver) Discarded(ctx context.Context) (values []string, err error) {
+	if d.client.Remoting || !d.poison.armed.Load() {
+		return nil, nil
+	}
+	dead, err := d.deadLetters(ctx)
+	var responses [][]byte
+	for _, c := range d.broker.Intercept().Calls(rocketmq.ReceiveMessage) {
+		if c.Err == nil {
+			responses = append(responses, c.Answers...)
+		}
+	}
+	for _, m := range dead {
+		if !slices.ContainsFunc(responses, func(response []byte) bool { return bytes.Contains(response, []byte(m.ID)) }) {
+			values = append(values, d.value(m))
+		}
+	}
+	return values, err
 }

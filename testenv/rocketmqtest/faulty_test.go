@@ -27,6 +27,7 @@ func expectations() []expectation {
 		{Claim: "broker-killed", Name: "gives-up", Client: client{Consume: givesUp}, Waits: []string{consumerGoesOn}},
 		{Claim: "broker-killed", Name: "ignores-errors", Client: client{Produce: ignoresErrors}, Fails: []string{"topic/no-loss"}},
 		{Claim: "dead-letter", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/dead-letter"}},
+		{Full: true, Claim: "dead-letter", Name: "skips-after-error", Client: client{Consume: skipsAfterError}, Fails: []string{"consumer/complete"}},
 		{Claim: "handler-fails", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/no-early-commit"}},
 		{Claim: "handler-fails", Name: "retries-in-memory", Client: client{Consume: retriesInMemory}, Fails: []string{"consumer/no-early-commit"}},
 		{Full: true, Claim: "handler-fails", Name: "retries-behind-gap", Client: client{Consume: retriesBehindGap}, Fails: []string{"consumer/no-early-commit"}},
@@ -164,6 +165,25 @@ func retriesBehindGap(ctx context.Context, at rocketmqtest.Cluster, topic, group
 		if handle(string(m.GetBody())) != nil {
 			_ = handle(string(m.GetBody()))
 		}
+	})
+}
+
+// skipsAfterError never handles or acknowledges the first other message that follows an error of its handler.
+func skipsAfterError(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
+	var failed, skipped string
+	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
+		value := string(m.GetBody())
+		if failed != "" && value != failed {
+			skipped = cmp.Or(skipped, value)
+		}
+		if value == skipped {
+			return
+		}
+		if handle(value) != nil {
+			failed = value
+			return
+		}
+		_ = c.Ack(ctx, m)
 	})
 }
 

@@ -93,6 +93,11 @@ type (
 		// FailRefreshes returns the fault that fails those requests.
 		FailRefreshes() testenv.Fault
 	}
+	// Discarder has a broker that may give a record up although no delivery has reached the client.
+	Discarder interface {
+		// Discarded returns the values of those records.
+		Discarded(ctx context.Context) ([]string, error)
+	}
 	// Transactor can append values in a transaction.
 	Transactor interface {
 		Transact(ctx context.Context, byPartition [][]string, commit bool) error

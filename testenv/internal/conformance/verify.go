@@ -106,11 +106,28 @@ func (r *run) excuse(v *validator) {
 func (r *run) awaitConsumer(v *validator) bool {
 	r.awaitsCommits.Store(true)
 	defer r.awaitsCommits.Store(false)
-	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, v.none("not handled", (*validator).outstanding))
+	settled := r.await(r.require("consumer/complete"), "every stored record is handled", consumerPatience, r.exceptDiscarded(v.none("not handled", (*validator).outstanding)))
 	if offsets, err := r.committed(r.env.Context()); (offsets != nil || err != nil) && settled {
 		settled = r.await(r.require("consumer/commits-all"), "every handled record is committed", consumerPatience, r.withTrickle(v.none("not committed", (*validator).uncommitted)))
 	}
 	return settled
+}
+
+// exceptDiscarded counts the records that the broker has kept from the client as handled while a goal is not reached.
+func (r *run) exceptDiscarded(g goal) goal {
+	return func(ctx context.Context) (int, error) {
+		left, err := g(ctx)
+		if d, ok := r.driver.(Discarder); ok && err != nil {
+			values, _ := d.Discarded(ctx) // the witness reports a broker that does not respond
+			for _, value := range values {
+				if r.history.isKnown(value) && !r.history.isHandled(value) {
+					r.env.Note("the broker has given up record %.20s, which never reached the client", value)
+					r.history.finish(value)
+				}
+			}
+		}
+		return left, err
+	}
 }
 
 func (r *run) verifyConsumer(v *validator) {
