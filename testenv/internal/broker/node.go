@@ -79,7 +79,8 @@ type Launch struct {
 	// MadeFrom identifies everything that Setup's result depends on besides the jars.
 	MadeFrom string
 	// BeforeRestart are programs that run to their end, in order, before each start except the
-	// first: they remove remains of a killed node that would hinder its start.
+	// first: they remove remains of a killed node that would hinder its start. They must be idempotent,
+	// because a failure gets a second attempt.
 	BeforeRestart []Program
 	// Main is the broker itself.
 	Main Program

@@ -69,6 +69,9 @@ func initCluster(at broker.Site, name string) broker.Program {
 // registration was seen to delete the new one and to register again, hundreds of times a second
 // (3.0.2; ResourceLockImpl compares BookieServiceInfo, which has no equals, in 4.2.4 as well).
 // The broker then started late, or reported "not enough non-faulty bookies" for a new topic.
+//
+// The shell can crash as it exits, when the notification of the removal reads the store that it has
+// closed. A second attempt has nothing to remove.
 func forgetBookies(at broker.Site) broker.Program {
 	return broker.Program{
 		Class: "org.apache.bookkeeper.bookie.BookieShell",

@@ -30,12 +30,19 @@ const (
 // keeps a finished setup program from running again.
 const prelude = `running=
 trap '[ -n "$running" ] && kill "$running"; exit 143' TERM
-first() {
+attempt() {
 	"$@" &
 	running=$!
 	wait "$running"
 	status=$?
 	running=
+}
+twice() {
+	attempt "$@"
+	[ "$status" -eq 0 ] || first "$@"
+}
+first() {
+	attempt "$@"
 	if [ "$status" -ne 0 ]; then
 		echo "setup ended with exit status $status: $*" >&2
 		exit "$status"
@@ -68,7 +75,7 @@ func script(l broker.Launch, flags []string, libs string) string {
 		fmt.Fprintf(&b, "once %scopied cp -R '%s' %s\n", marks, path.Join(home, l.Makes), madeCopy)
 	}
 	for _, p := range l.BeforeRestart {
-		fmt.Fprintf(&b, "first %s\n", command(l, p))
+		fmt.Fprintf(&b, "twice %s\n", command(l, p))
 	}
 	fmt.Fprintf(&b, "trap - TERM\nexec %s\n", command(l, l.Main, flags...))
 	return b.String()

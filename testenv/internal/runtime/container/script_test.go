@@ -3,6 +3,7 @@ package container
 import (
 	"archive/tar"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -61,5 +62,16 @@ func TestArchiveRefusesFilesOutsideTheNodesDirectory(t *testing.T) {
 	for _, name := range []string{"../x", "/etc/x", ""} {
 		_, err := archive(broker.Launch{Files: map[string]string{name: ""}}, nil, "/lib")
 		require.ErrorContains(t, err, "is not below")
+	}
+}
+
+func TestProgramBeforeARestartGetsTwoAttempts(t *testing.T) {
+	for failures, want := range []string{"tidy\nmain\n", "tidy\ntidy\nmain\n", "tidy\ntidy\n"} {
+		fake := fmt.Sprintf(`tidy() { echo tidy; echo >>runs; [ "$(wc -l <runs)" -gt %d ]; }`, failures)
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", prelude+fake+"\ntwice tidy\necho main")
+		cmd.Dir = t.TempDir()
+		out, err := cmd.Output()
+		require.Equal(t, want, string(out))
+		require.Equal(t, failures == 2, err != nil)
 	}
 }

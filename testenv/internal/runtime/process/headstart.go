@@ -105,7 +105,11 @@ func (n *node) tidy(ctx context.Context, l broker.Launch) error {
 	if n.process == nil {
 		return nil
 	}
-	if err := n.runAll(ctx, l, l.BeforeRestart); err != nil {
+	err := n.runAll(ctx, l, l.BeforeRestart)
+	if err != nil && ctx.Err() == nil {
+		err = n.runAll(ctx, l, l.BeforeRestart)
+	}
+	if err != nil {
 		return fmt.Errorf("tidy up before %s starts again: %w", n.Name(), err)
 	}
 	return nil
