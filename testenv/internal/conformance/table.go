@@ -61,7 +61,7 @@ var table = []Claim{{
 	Name:  "long-outage",
 	Text:  "clients resume after an outage of 35 s, which outlasts the usual timeouts and retries",
 	waits: true,
-	Steps: []step{StartLight(1), (*run).overflow, (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
+	Steps: []step{start(1), (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
 }, {
 	Name:  "outage-under-load",
 	Text:  "clients resume after an outage of 3 s, with bursts during and after it",
