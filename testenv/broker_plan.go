@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 )
 
@@ -49,6 +50,8 @@ type plan struct {
 	// inspect, if it is not nil, is called with the link in front of each port, by the port's name, once
 	// all links of the lease are open.
 	inspect func(port string, l *link.Link)
+	// cache is the one that inspect installs, or nil.
+	cache *framing.Cache
 	// spec is what the nodes were made of. Two plans with one name, version and
 	// spec are of brokers that are alike.
 	spec any

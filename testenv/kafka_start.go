@@ -111,6 +111,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		verifyChange: k.verifyChange,
 		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.security.Protocol(spec.Config))},
 		inspect:      k.inspect,
+		cache:        frames.NewCache(),
 	}, nil
 }
 

@@ -82,12 +82,13 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			pulsar.BinaryPort:  func(conn net.Conn) error { return p.security.Handshake(conn) },
 		},
 		inspect: p.inspect,
+		cache:   frames.NewCache(),
 	}, nil
 }
 
-// inspect installs frame faults and the rewriting of addresses. Only private links terminate TLS.
+// inspect installs frame faults, the cache of lookups and the rewriting of addresses. Only private links terminate TLS.
 func (p *Pulsar) inspect(_ string, l *link.Link) {
-	layers := rewrite.Responses(p.wire.Inspect, rewrite.Pulsar(p.routes()))
+	layers := rewrite.Responses(p.lease.plan.cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.routes()))
 	if p.terminatesTLS = p.shared && p.security.TLS; p.terminatesTLS {
 		layers = rewrite.TLS(layers, p.security.ServerTLS(), p.security.TLSConfig())
 	}

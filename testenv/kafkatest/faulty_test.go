@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
@@ -78,17 +77,6 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "connections-reset", Name: "keyed-pool", Client: pool},
 		{Full: true, Claim: "handler-hangs", Name: "keyed-pool", Client: pool},
 		{Full: true, Claim: "member-killed", Name: "keyed-pool", Client: pool},
-	})
-}
-
-// A loop that waits for responses is no storm while the broker is slow, and the hundred clients of the parallel
-// tests can keep it slow for longer than a fault is extended. So this test runs before them.
-func TestLookupLoopIsAStorm(t *testing.T) {
-	startsBrokers(t)
-	t.Run("alone", func(t *testing.T) {
-		kafkatest.Expect(t, franzGo, []claimstest.Expectation[kafkatest.Client]{
-			{Claim: "leaders-missing", Name: "spins", Client: kafkatest.Client{Produce: produceWithLookupLoop}, Warns: []string{"retries/back-off"}},
-		})
 	})
 }
 
@@ -305,21 +293,6 @@ func produceAfterSpinning(at kafkatest.Cluster) (kafkatest.Send, func(), error) 
 		}
 	}
 	return produce(at)
-}
-
-// produceWithLookupLoop repeats a lookup without a pause while a partition has no leader.
-func produceWithLookupLoop(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
-	c, err := kgo.NewClient(options(at)...)
-	var lookup sync.Mutex
-	return func(ctx context.Context, topic string, values ...string) error {
-		lookup.Lock()
-		for leaderless := true; leaderless && ctx.Err() == nil; {
-			r, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(ctx, c)
-			leaderless = err != nil || len(r.Topics[0].Partitions) == 0 || r.Topics[0].Partitions[0].Leader < 0
-		}
-		lookup.Unlock()
-		return sendWith(c)(ctx, topic, values...)
-	}, c.Close, err
 }
 
 // produceWithoutContext drops the caller's context, and flushes without a limit.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // A client that backs off stays below these rates on any machine, since load only slows it down.
@@ -12,10 +14,11 @@ const (
 	attemptsPerCall   = 5
 )
 
-// Load also slows down a loop that waits for the broker. While that could hide one, the fault is extended.
+// Load also slows down a loop that waits for the broker. While that could hide one, the fault is extended,
+// and the links respond to repeated lookups in the broker's place.
 const (
 	extension     = 2 * time.Second
-	maxExtensions = 15
+	maxExtensions = 30
 	// minLoop is the fewest requests that look like a loop.
 	minLoop = 16
 )
@@ -42,31 +45,45 @@ func (w window) noStorm(context.Context) error {
 
 // mayHideStorm reports whether the client kept up with a broker that was too slow for a loop to exceed the limit.
 // The client's round trips pass a link, so they may take some times longer than the measured ones.
-// Few requests do not clear a suspect: the broker may have become slower still.
+// Only a prompt broker clears a suspect: on an overloaded machine, even a loop may make just a few requests.
 func (w window) mayHideStorm() bool {
 	const detour = 4
-	return !w.isStorm() && (w.extends || w.requests >= minLoop) && time.Duration(w.requests)*detour*w.roundTrip >= w.took
+	keepsUp := time.Duration(w.requests)*detour*w.roundTrip >= w.took
+	if w.extends {
+		return !w.isStorm() && (keepsUp || detour*w.roundTrip > promptResponse)
+	}
+	return !w.isStorm() && keepsUp && w.requests >= minLoop
 }
 
 // backsOff lets the latest fault last, and checks the rate of connections and lookups. failing counts the
 // requests that the fault hits, if those are metered too. It may be nil.
 func (r *run) backsOff(d time.Duration, failing func() int) {
-	w := r.meter(d, failing, false)
-	for i := 0; i < maxExtensions && w.mayHideStorm(); i++ {
-		r.env.Note("the broker needs %v for a response, which could hide a retry loop", w.roundTrip.Round(time.Millisecond))
-		w = r.meter(extension, failing, true)
-	}
-	r.env.Note("%d connections and requests; the limit is %d", w.attempts, w.limit)
-	if w.mayHideStorm() {
-		r.env.Note("the back-off is not checked, because the broker stayed too slow")
-	} else {
+	extend := func() window { return r.meter(extension, failing, true) }
+	if w, ok := conclusive(r.meter(d, failing, false), extend, r.env.Note); ok {
 		r.expect("retries/back-off", "retries/back-off").Check("the client backs off between retries", w.noStorm)
 	}
 	r.awaitBusyLoops()
 }
 
+// conclusive returns the first window that shows whether the client backs off, or false if there is none.
+func conclusive(w window, extend func() window, note func(format string, args ...any)) (window, bool) {
+	for i := 0; w.mayHideStorm(); i++ {
+		if i == maxExtensions {
+			note("the back-off is not checked, because the machine stayed overloaded")
+			return w, false
+		}
+		note("%d requests while the broker needs %v for a response, which could hide a retry loop", w.requests, w.roundTrip.Round(time.Millisecond))
+		w = extend()
+	}
+	note("%d connections and requests; the limit is %d", w.attempts, w.limit)
+	return w, true
+}
+
 func (r *run) meter(d time.Duration, failing func() int, extends bool) window {
 	w := window{extends: extends}
+	if extends {
+		defer hooks.CacheLookups(r.driver.Links())()
+	}
 	counter, counts := r.driver.(Counter)
 	lookups, failed := growth(nil), growth(failing)
 	if counts {

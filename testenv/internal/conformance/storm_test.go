@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -22,8 +23,30 @@ func TestFaultIsExtendedOnlyWhileLoadCouldHideALoop(t *testing.T) {
 		w := window{took: 4 * time.Second, requests: test.requests, attempts: test.requests, limit: 500, roundTrip: test.roundTrip}
 		require.Equal(t, test.extended, w.mayHideStorm(), name)
 	}
-	suspect := window{took: 2 * time.Second, requests: 9, attempts: 9, limit: 300, roundTrip: 120 * time.Millisecond, extends: true}
+	suspect := window{took: 2 * time.Second, requests: 3, attempts: 3, limit: 300, roundTrip: 120 * time.Millisecond, extends: true}
 	require.True(t, suspect.mayHideStorm(), "a broker that has become slower does not clear a suspect")
 	suspect.roundTrip = time.Millisecond
 	require.False(t, suspect.mayHideStorm())
+}
+
+func TestSuspectIsJudgedOnlyByAConclusiveWindow(t *testing.T) {
+	slow := window{took: extension, requests: 40, attempts: 40, limit: 300, roundTrip: 50 * time.Millisecond, extends: true}
+	storm := window{took: extension, requests: 900, attempts: 900, limit: 300, roundTrip: 50 * time.Millisecond, extends: true}
+	var latest string
+	note := func(format string, args ...any) { latest = fmt.Sprintf(format, args...) }
+	stormAfter := func(extensions int) func() window {
+		return func() window {
+			if extensions--; extensions == 0 {
+				return storm
+			}
+			return slow
+		}
+	}
+	w, ok := conclusive(slow, stormAfter(maxExtensions), note)
+	require.True(t, ok)
+	require.Error(t, w.noStorm(t.Context()))
+
+	_, ok = conclusive(slow, stormAfter(maxExtensions+1), note)
+	require.False(t, ok)
+	require.Contains(t, latest, "is not checked")
 }

@@ -88,6 +88,7 @@ func (d *direction) Pass(data []byte) {
 			continue
 		}
 		d.swallow = false
+		d.sendReplies(flush) // a later response must not overtake them
 		if d.conn.foreign.Load() {
 			skip(len(rest))
 			continue
@@ -120,6 +121,10 @@ func (d *direction) endFrame(flush func()) {
 		d.edit(d.frameType, d.whole)
 		d.whole = nil
 	}
+	d.sendReplies(flush)
+}
+
+func (d *direction) sendReplies(flush func()) {
 	if replies := d.takeReplies(); replies != nil {
 		flush()
 		d.emit(replies)

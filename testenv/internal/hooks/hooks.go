@@ -13,6 +13,10 @@ var ShareSecured func(env any)
 // Fault.Then. Each fault waits for all of them, and is then applied once. An empty name is no cohort.
 var JoinCohort func(env any, name string)
 
+// CacheLookups makes the links of a *testenv.Broker respond to repeated lookups themselves, until stop is
+// called. It does nothing for RocketMQ, and where the links see only encrypted bytes.
+var CacheLookups func(broker any) (stop func())
+
 // SuiteHelp is the Case.Help of the suites' cases, by which testenv recognizes them.
 const SuiteHelp = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
 

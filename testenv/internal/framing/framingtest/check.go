@@ -40,7 +40,7 @@ func Check(t *testing.T, rules func() *framing.Rules, up, down, sizes []byte, fr
 // through sends bytes through rules, those of the client first, in pieces of these sizes, and
 // returns what arrives at both ends.
 func through(r *framing.Rules, up, down, sizes []byte) (server, client []byte) {
-	w := newWire(r)
+	w := newWire(r.Inspect)
 	cut := func(data []byte, pass func([]byte)) {
 		for i := 0; len(data) > 0; i++ {
 			n := len(data)

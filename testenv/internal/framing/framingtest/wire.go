@@ -35,7 +35,13 @@ type Wire struct {
 // NewWire returns a connection with these rules, which ends with the test.
 func NewWire(t *testing.T, r *framing.Rules) *Wire {
 	t.Helper()
-	w := newWire(r)
+	return Through(t, r.Inspect)
+}
+
+// Through is [NewWire] for any inspector.
+func Through(t *testing.T, inspect link.Inspector) *Wire {
+	t.Helper()
+	w := newWire(inspect)
 	t.Cleanup(func() {
 		w.Reset()
 		w.Up.End()
@@ -44,7 +50,7 @@ func NewWire(t *testing.T, r *framing.Rules) *Wire {
 	return w
 }
 
-func newWire(r *framing.Rules) *Wire {
+func newWire(inspect link.Inspector) *Wire {
 	w := &Wire{over: make(chan struct{})}
 	into := func(b *bytes.Buffer) func([]byte) {
 		return func(data []byte) {
@@ -53,7 +59,7 @@ func newWire(r *framing.Rules) *Wire {
 			b.Write(data)
 		}
 	}
-	w.Up, w.Down = r.Inspect(w, into(&w.toServer), into(&w.toClient))
+	w.Up, w.Down = inspect(w, into(&w.toServer), into(&w.toClient))
 	return w
 }
 

@@ -17,9 +17,9 @@ const headerBytes = framing.SizeBytes + 4
 const typeField = 1
 
 // New returns rules for Pulsar's frames.
-func New() *framing.Rules {
-	return framing.New(func() (up, down framing.Reader) { return read, read })
-}
+func New() *framing.Rules { return framing.New(protocol) }
+
+func protocol() (up, down framing.Reader) { return read, read }
 
 func read(b []byte) (framing.Frame, error) {
 	if b[0] >= framing.MostBytes>>24 {

@@ -39,6 +39,21 @@ func (f Fields) WithBytes(field Field, value []byte) Fields {
 // WithText appends a string field.
 func (f Fields) WithText(field Field, value string) Fields { return f.WithBytes(field, []byte(value)) }
 
+// Without returns a copy that lacks a field. A malformed rest is kept.
+func (f Fields) Without(field Field) (kept Fields) {
+	for len(f) > 0 {
+		number, _, size := protowire.ConsumeField(f)
+		if size < 0 {
+			break
+		}
+		if number != field {
+			kept = append(kept, f[:size]...)
+		}
+		f = f[size:]
+	}
+	return append(kept, f...)
+}
+
 // find returns the encoded value of a field's first occurrence, or nil.
 func (f Fields) find(field Field, kind protowire.Type) []byte {
 	for len(f) > 0 {
