@@ -41,12 +41,6 @@ type lease struct {
 func init() {
 	hooks.ShareSecured = func(env any) { env.(*Env).sharesSecured = true }
 	hooks.JoinCohort = func(env any, name string) { env.(*Env).cohort = name }
-	hooks.CacheLookups = func(broker any) func() {
-		if cache := broker.(*Broker).plan.cache; cache != nil {
-			return cache.Use()
-		}
-		return func() {}
-	}
 }
 
 // start leases a ready cluster: one that other tests use or have used, or a new one.

@@ -70,7 +70,7 @@ func TestCommandFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SENT")).Apply(t.Context()), `no command of Pulsar is called "SENT": there are ACK, ACK_RESPONSE, `)
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND").Only(-1)).Apply(t.Context()), "it cannot be negative")
 	require.ErrorContains(t, p.Fail(PulsarFromBroker("SEND_RECEIPT"), "ChecksumError").Apply(t.Context()), "valid codes are PersistenceError, CLOSE_PRODUCER")
-	require.ErrorContains(t, p.Fail(PulsarFromBroker("LOOKUP"), "ServiceNotReady").Apply(t.Context()), "valid commands are PARTITIONED_METADATA, ")
+	require.ErrorContains(t, p.Fail(PulsarFromBroker("LOOKUP"), "ServiceNotReady").Apply(t.Context()), "valid commands are CONNECT, PARTITIONED_METADATA, ")
 	require.ErrorContains(t, p.FailTopic(PulsarFromClients("ACK"), "CLOSE_CONSUMER", "orders").Apply(t.Context()), "ACK has no topic name")
 	p.security = pulsar.NewSecurity(true, true)
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND")).Apply(t.Context()), "leave it out of PulsarSpec.Security; logins can stay")

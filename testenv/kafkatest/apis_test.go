@@ -21,13 +21,21 @@ func TestFranzGoManualCommits(t *testing.T) {
 		"coordinator-lookup-slow", "deliveries-lost-under-load", "members-change", "topic-created-late")
 }
 
+func TestFranzGoSyncCommits(t *testing.T) {
+	testAPI(t, "sync-commits", kafkatest.Client{Consume: consumeCommittingInTime}, "long-rebalance", "coordinator-lookup-slow")
+}
+
+func TestFranzGoFlushing(t *testing.T) {
+	testAPI(t, "flushing", kafkatest.Client{Produce: produceFlushing}, "buffers-full")
+}
+
 func TestFranzGoTransactSession(t *testing.T) {
 	testAPI(t, "transact-session", kafkatest.Client{
 		TryConsume: consumeInTransactions,
 		Consume: func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 			return consumeInTransactions(ctx, at, group, topic, func(value string) error { handle(value); return nil })
 		},
-	}, "handler-fails-in-move", "members-change", "connections-reset")
+	}, "handler-fails-in-move", "members-change", "connections-reset", "commits-rejected")
 }
 
 func TestFranzGoKeyed(t *testing.T) {
@@ -92,10 +100,40 @@ func consumeCommittingEachPoll(ctx context.Context, at kafkatest.Cluster, group,
 	return ctx.Err()
 }
 
+// produceFlushing flushes before it closes.
+func produceFlushing(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	c, err := kgo.NewClient(options(at, kgo.MaxBufferedRecords(at.BufferLimit(10_000)))...)
+	if err != nil {
+		return nil, nil, err
+	}
+	return sendWith(c), func() {
+		_ = c.Flush(context.Background()) // it fails only for its context
+		c.Close()
+	}, nil
+}
+
+// consumeCommittingInTime gives the commit of each poll a deadline, and repeats it after the next poll.
+func consumeCommittingInTime(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		handleAll(c.PollFetches(ctx).Records(), handle)
+		committing, cancel := context.WithTimeout(ctx, 2*time.Second)
+		if err := c.CommitUncommittedOffsets(committing); err != nil {
+			_, _ = fmt.Fprintf(at.Log, "the commit returned: %v\n", err)
+		}
+		cancel()
+	}
+	return ctx.Err()
+}
+
 // consumeInTransactions commits the offsets of each poll in a transaction, which a handler's error aborts.
 func consumeInTransactions(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
 	s, err := kgo.NewGroupTransactSession(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.TransactionalID(rand.Text()), kgo.TransactionTimeout(10*time.Second))...)
+		kgo.TransactionalID(rand.Text()), kgo.TransactionTimeout(20*time.Second))...)
 	if err != nil {
 		return err
 	}

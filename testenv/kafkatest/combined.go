@@ -34,10 +34,29 @@ var combinedClaims = []claim{{
 	needs: consumer, spec: threeBrokers,
 	steps: steps{
 		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
-			return meanwhile(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(kmsg.OffsetCommit.Int16()).Only(1), kerr.NotCoordinator.Code))
+			return meanwhile(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
 		}),
 		engine.Last(5 * time.Second), engine.Heal, engine.Resume, engine.CommitsResume(45 * time.Second),
 	},
+}, {
+	Claim: concurrent("rebalance-in-start", "a consumer reads all its partitions when another member joins while it waits for its committed offsets"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)), engine.Rebalance, engine.Last(5 * time.Second)},
+}, {
+	Claim: concurrent("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
+}, {
+	Claim: concurrent("errors-recur", "a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
+	needs: producer, spec: threeBrokers,
+	// A failed batch is then alone in its queue, and new records arrive during the back-off.
+	steps: steps{since(1, 0), oneLeader, start, engine.HidesFailures(engine.Repeat(6,
+		failOnce(testenv.KafkaRequests(kmsg.Produce.Int16()), kerr.UnknownTopicOrPartition), failOnce(testenv.KafkaResponses(kmsg.Produce.Int16()), kerr.RequestTimedOut),
+	))},
+}, {
+	Claim: concurrent("moved-in-flight", "when the producer learns of a new leader before its requests to the old one fail, it resumes, and "+stored),
+	needs: producer, spec: threeBrokers,
+	steps: steps{since(2, 4), oneLeader, start, engine.With((*driver).moveInFlight)},
 }, {
 	Claim: concurrent("grown-in-rebalance", "a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
 	needs: consumer, spec: threeBrokers, uses: engine.MetadataRefresh,
@@ -49,7 +68,7 @@ var combinedClaims = []claim{{
 		engine.Inject(reject(kmsg.Produce, kerr.NotLeaderForPartition)), engine.Inject(reject(kmsg.Metadata, kerr.LeaderNotAvailable)),
 	)},
 }, {
-	Claim: concurrent("retries-rejected", "when a response is lost, the retries are rejected and the caller gives up, "+stored),
+	Claim: concurrent("retries-rejected", "when a response is lost, the retries are rejected and the caller gives up, "+stored+", also after further lost responses"),
 	needs: producer, spec: threeBrokers,
 	// As in callers-give-up, batches of equal size expose a reused sequence number.
 	steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, engine.Repeat(2,
@@ -58,7 +77,7 @@ var combinedClaims = []claim{{
 			return reject(kmsg.Produce, kerr.NotLeaderForPartition)(d).Then(d.kafka.ResetConnections().Apply)
 		}),
 		engine.Last(2*time.Second), engine.Heal, engine.Resume,
-	)},
+	), engine.Rush, engine.Inject(func(d *driver) testenv.Fault { return d.Lose(engine.Acks) }), engine.Last(time.Second)},
 }, {
 	Claim: concurrent("idle-disconnects", "after its connections were closed while it was idle, the producer completes a call of several records that no other call follows"),
 	needs: producer, spec: threeBrokers,
@@ -69,11 +88,24 @@ var combinedClaims = []claim{{
 }, {
 	Claim: concurrent("commits-rejected", "a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
 	needs: consumer, spec: threeBrokers,
-	steps: steps{since(1, 0), start, engine.RetriesCommit(reject(kmsg.OffsetCommit, kerr.NotCoordinator))},
+	// Clients retry the errors of a coordinator within the request, and others with a later commit.
+	steps: steps{
+		since(1, 0), start, engine.RetriesCommit(rejectCommits(kerr.NotCoordinator, kerr.NotCoordinator)),
+		engine.RetriesCommit(rejectCommits(kerr.UnknownTopicOrPartition, kerr.UnknownServerError)),
+	},
 }, {
 	Claim: concurrent("records-expire", "when retention deletes unread records during an outage, the consumer reads all that remain, whatever their timestamps"),
 	needs: consumer, spec: threeBrokers,
-	steps: steps{since(1, 0), start, engine.ExpireRecords((*driver).expire)},
+	steps: steps{since(1, 0), start, engine.ExpireRecords(onAll((*testenv.Kafka).Cut), (*driver).expire)},
+}, {
+	Claim: concurrent("retention-overtakes", "when retention deletes unread records of a consumer that stays connected, it reads all that remain"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(1, 0), oneLeader, start, engine.ExpireRecords(engine.Inject(holdRequests(kmsg.Fetch)), (*driver).expire)},
+}, {
+	Claim: concurrent("close-unreachable", "a producer closes with records queued while all packets to the brokers are dropped, and "+stored),
+	// The consumers of franz-go, sarama and confluent-kafka-go need more than 75 s to close then.
+	needs: producer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
 }, {
 	Claim: concurrent("commit-unconfirmed", "when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
 	needs: transactions, spec: threeBrokers,
@@ -84,12 +116,31 @@ func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Fail(testenv.KafkaRequests(key.Int16()), code.Code) }
 }
 
+// failOnce fails one frame, and waits until the client has recovered.
+func failOnce(frames testenv.KafkaFrames, code *kerr.Error) engine.Step {
+	return engine.Repeat(1, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Fail(frames.Only(1), code.Code) }), engine.Heal, engine.Resume)
+}
+
+// rejectCommits has another code for commits in a transaction.
+func rejectCommits(code, inTransaction *kerr.Error) func(*driver) testenv.Fault {
+	return func(d *driver) testenv.Fault {
+		if key := d.commitKey(); key == kmsg.TxnOffsetCommit {
+			return reject(key, inTransaction)(d)
+		}
+		return reject(kmsg.OffsetCommit, code)(d)
+	}
+}
+
 func dropResponse(key kmsg.Key) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Drop(testenv.KafkaResponses(key.Int16()).Only(1)) }
 }
 
 func hold(key kmsg.Key) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaResponses(key.Int16())) }
+}
+
+func holdRequests(key kmsg.Key) func(*driver) testenv.Fault {
+	return func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaRequests(key.Int16())) }
 }
 
 // meanwhile adds to a fault an obstacle for the recovery from it. Not every client meets the obstacle, so only
@@ -119,6 +170,41 @@ func (d *driver) isolateLeader(r *engine.Run) {
 func (d *driver) moveAll() testenv.Fault {
 	partitions, _ := d.Size()
 	return d.MoveLeaders(partitions)
+}
+
+// moveInFlight moves the partitions away from a leader whose response does not arrive. The rejection of a record
+// to another topic makes the producer refresh its metadata meanwhile.
+func (d *driver) moveInFlight(r *engine.Run) {
+	if d.client.Topic != "" {
+		d.env.Unsupported("the client has a fixed topic")
+	}
+	invoices, produce, metadata := d.env.UniqueName("invoices"), kmsg.Produce.Int16(), kmsg.Metadata.Int16()
+	d.pinned = d.replicas(d.next(d.pinned[0]))
+	d.require(d.kafka.CreateTopicOn(d.env.Context(), invoices, d.pinned))
+	r.Inject(d.kafka.Hold(testenv.KafkaResponses(produce).Only(1)))
+	r.Do(engine.Last(time.Second), engine.Inject((*driver).moveAll))
+	rejection := d.kafka.Fail(testenv.KafkaRequests(produce), kerr.NotLeaderForPartition.Code)
+	d.require(rejection.Apply(d.env.Context()))
+	d.env.Go(func(ctx context.Context) { _ = d.sendTo(ctx, invoices) }) // only its lookups matter
+	// A client with one request at a time gets no further.
+	r.Allow(3*time.Second, func() bool { return rejection.Bites(d.env.Context()) == nil })
+	d.require(rejection.Heal(d.env.Context()))
+	before := d.kafka.Answers(metadata)
+	r.Allow(5500*time.Millisecond, func() bool { return d.kafka.Answers(metadata) > before })
+	r.Do(engine.Last(500*time.Millisecond), onAll((*testenv.Kafka).ResetConnections))
+}
+
+// withholdOffsets is the fault of leaders that have just been elected. It is proven by the client's request for
+// its committed offsets, since not every client then asks the leaders.
+func (d *driver) withholdOffsets() testenv.Fault {
+	before := d.kafka.Answers(kmsg.OffsetFetch.Int16())
+	starts := testenv.Fault{Name: "a consumer starts", Apply: func(context.Context) error { return nil }, Bites: func(context.Context) error {
+		if d.kafka.Answers(kmsg.OffsetFetch.Int16()) == before {
+			return errors.New("it has not fetched its committed offsets")
+		}
+		return nil
+	}}
+	return meanwhile(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d), meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
 }
 
 // moveToLaggingLeaders has the new leaders reject validations (KIP-320).

@@ -3,6 +3,7 @@ package kafkatest_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -23,13 +24,23 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "commits-rejected", Name: "commits-once", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/retries-commit")},
 		{Claim: "records-expire", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
 		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Warns: ids("topic/abort-holds")},
+		{Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit}, Warns: ids("consumer/retry-order")},
+		{Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
+		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
+		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Warns: ids("goroutines/released")},
+		{Full: true, Claim: "buffers-full", Name: "waits-for-room", Client: client{Produce: produceWaitingForRoom}, Warns: ids("send/cancels")},
 		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "leaders-move-again", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-fails-in-move", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "coordinator-lookup-slow", Name: "impatient", Client: client{Consume: consumeUntilError(3 * time.Second), Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "rebalance-in-start", Name: "loses-offsets", Client: client{Consume: consumeForgettingEarlyAssignment}, Fails: ids("consumer/resumes")},
+		{Full: true, Claim: "moved-in-start", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
+		{Full: true, Claim: "errors-recur", Name: "counts-errors", Client: client{Produce: produceCountingErrors, Repeats: true}, Warns: ids("producer/retries")},
+		{Full: true, Claim: "moved-in-flight", Name: "gives-up", Client: client{Produce: produceUntilError, Repeats: true}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "grown-in-rebalance", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh}, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
 		{Full: true, Claim: "idle-disconnects", Name: "misses-wake-up", Client: client{Produce: produceMissingWakeUp}, Fails: ids("producer/returns")},
+		{Full: true, Claim: "large-records", Name: "leaks-bytes", Client: client{Produce: produceLeakingBytes}, Fails: ids("producer/returns")},
 		{Full: true, Claim: "buffers-full", Name: "leaks-permits", Client: client{Produce: produceLeakingPermits}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "window-redelivered", Name: "ends", Client: client{Consume: consumeSmallUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits")},
@@ -50,6 +61,17 @@ func produceWithBreaker(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
+// produceCountingErrors resends until it has seen its fifth error, and never resets that count.
+func produceCountingErrors(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	var failures atomic.Int64
+	return handlesErrors(func(err error, resend func() error) error {
+		if err != nil && failures.Add(1) < 5 {
+			return resend()
+		}
+		return err
+	})(at)
+}
+
 // produceLeakingPermits limits its pending calls, and keeps the permit of one that is cancelled.
 func produceLeakingPermits(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
@@ -65,6 +87,57 @@ func produceLeakingPermits(at kafkatest.Cluster) (kafkatest.Send, func(), error)
 			<-permits
 		}
 		return err
+	}, stop, err
+}
+
+// produceWaitingForRoom ignores the context of a call that exceeds its buffer.
+func produceWaitingForRoom(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	return func(ctx context.Context, topic string, values ...string) error {
+		if len(values) > at.BufferLimit(10_000) {
+			ctx = context.WithoutCancel(ctx)
+		}
+		return send(ctx, topic, values...)
+	}, stop, err
+}
+
+// produceLeakingAtDisconnect leaves a goroutine running if a produce request has failed.
+func produceLeakingAtDisconnect(ctx context.Context) produceFunc {
+	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+		var failed firstError
+		send, stop, err := produceWith(at, kgo.MaxBufferedRecords(at.BufferLimit(10_000)), kgo.WithHooks(&failed))
+		return send, func() {
+			if failed.Load() != nil {
+				go func() { <-ctx.Done() }()
+			}
+			stop()
+		}, err
+	}
+}
+
+// consumeRetryingLast moves a record whose handler fails to the end of its batch.
+func consumeRetryingLast(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
+	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
+		for queue := slices.Clone(batch); len(queue) > 0; queue = queue[1:] {
+			if handle(string(queue[0].Value)) != nil {
+				queue = append(queue, queue[0])
+			}
+		}
+		_ = commit()
+		return nil
+	})
+}
+
+// produceLeakingBytes loses a quarter of its room with the first call that outlasts its context.
+func produceLeakingBytes(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	send, stop, err := produce(at)
+	var leaked atomic.Bool
+	return func(ctx context.Context, topic string, values ...string) error {
+		if leaked.Load() && len(values[0]) > at.ByteLimit(1<<20)*3/4 {
+			<-ctx.Done()
+		}
+		defer func() { leaked.CompareAndSwap(false, ctx.Err() != nil) }()
+		return send(ctx, topic, values...)
 	}, stop, err
 }
 
@@ -124,6 +197,20 @@ func consumeSkipping(skips func(previous, r *kgo.Record) bool) consumeFunc {
 func consumeSmallUntilDisconnect(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	at.BufferLimit(0)
 	return consumeUntilDisconnect(ctx, at, group, topic, handle)
+}
+
+// consumeForgettingEarlyAssignment never fetches again if it is assigned partitions twice before its first record.
+func consumeForgettingEarlyAssignment(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	var waiting, started atomic.Bool
+	return consumeWith(ctx, at, group, topic, func(value string) error {
+		started.Store(true)
+		handle(value)
+		return nil
+	}, kgo.OnPartitionsAssigned(func(_ context.Context, c *kgo.Client, _ map[string][]int32) {
+		if !started.Load() && waiting.Swap(true) {
+			c.PauseFetchTopics(topic)
+		}
+	}))
 }
 
 // consumePatiently waits ten minutes for a response.

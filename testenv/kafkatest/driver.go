@@ -119,8 +119,16 @@ func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
 	return d.kafka.Lose(map[conformance.Frames]testenv.KafkaFrames{
 		conformance.Acks:       testenv.KafkaResponses(kmsg.Produce.Int16()),
 		conformance.Deliveries: testenv.KafkaResponses(kmsg.Fetch.Int16()),
-		conformance.Commits:    testenv.KafkaRequests(kmsg.OffsetCommit.Int16()),
+		conformance.Commits:    testenv.KafkaRequests(d.commitKey().Int16()),
 	}[kind])
+}
+
+// commitKey returns the request with which the client has committed so far.
+func (d *driver) commitKey() kmsg.Key {
+	if d.kafka.Requests(kmsg.TxnOffsetCommit.Int16()) > 0 {
+		return kmsg.TxnOffsetCommit
+	}
+	return kmsg.OffsetCommit
 }
 
 func (d *driver) Lookups() int {

@@ -41,6 +41,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "start-during-outage", Name: "spins", Client: client{Produce: produceAfterSpinning}, Warns: ids("retries/back-off")},
 		{Claim: "start-during-outage", Name: "times-out", Client: client{Produce: produceHangingOnce(30 * time.Second)}, Warns: ids("producer/no-timeouts")},
 		{Claim: "start-during-outage", Name: "keeps-failing", Client: client{Produce: produceWithRejections}, Warns: ids("producer/stops-failing")},
+		{Claim: "start-during-outage", Name: "leaks-on-error", Client: client{Produce: produceLeakingOnError(t.Context())}, Warns: ids("goroutines/released")},
 		{Claim: "calls-cancelled", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("send/cancels producer/closes")},
 		{Claim: "consumer-replaced", Name: "from-start", Client: client{Consume: consumeFromStart}, Fails: ids("consumer/no-replay")},
 		{Claim: "repeated-restarts", Name: "sloppy", Client: client{Consume: consumeSloppily(t.Context())}, Warns: ids("consumer/delivers-once consumer/keeps-running connections/released goroutines/released")},
@@ -67,8 +68,10 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "quota-exceeded", Name: "gives-up", Client: client{Produce: produceUntilThrottled}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "long-outage", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "repeated-outages", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "many-disconnects", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "partitions-move", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "deliveries-lost-under-load", Name: "ends", Client: client{Consume: consumeUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
+		{Full: true, Claim: "outage-while-busy", Name: "ends", Client: client{Consume: consumeUntilError(2 * time.Second), Strict: true}, Fails: ids("consumer/keeps-running")},
 		{Full: true, Claim: "handler-fails", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "refresh-fails", Name: "stops-refreshing", Client: client{Consume: consumeRefreshingUntilError}, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "topic-created-late", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh, Strict: true}, Fails: ids("metadata/discovers")},
@@ -100,6 +103,18 @@ func produceUntilUnsupported(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 		}
 		return nil
 	}, stop, err
+}
+
+// produceLeakingOnError starts a goroutine before it connects, and leaves it running if that fails, as it does twice.
+func produceLeakingOnError(ctx context.Context) produceFunc {
+	attempts := 0
+	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+		if attempts++; attempts <= 2 {
+			go func() { <-ctx.Done() }()
+			return nil, nil, errors.New("not connected")
+		}
+		return produce(at)
+	}
 }
 
 // produceHangingOnce blocks one call after the broker has responded, and then fails it.

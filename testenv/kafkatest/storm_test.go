@@ -2,10 +2,12 @@ package kafkatest_test
 
 import (
 	"context"
+	"os"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +26,14 @@ func TestLookupLoopIsAStorm(t *testing.T) {
 	spins, storm := kafkatest.Client{Produce: produceWithLookupLoop}, []string{"retries/back-off"}
 	t.Run("quick broker", func(t *testing.T) {
 		kafkatest.Expect(t, franzGo, expectations{{Claim: "leaders-missing", Name: "spins", Client: spins, Warns: storm}})
+	})
+	t.Run("trial with requests in flight", func(t *testing.T) {
+		if os.Getenv("BROKERFAULT_LIST") == "1" {
+			t.Skip("faulty clients are not cases")
+		}
+		reported := &verdictOf{TB: t}
+		kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
+		require.Contains(t, reported.warnings, storm[0])
 	})
 	t.Run("slow broker", func(t *testing.T) {
 		suite := claims.Suite[kafkatest.Client]{Broker: "kafka", Claims: []claims.Claim{{Name: "slow-lookups", Text: "lookups back off"}}, Run: withSlowLookups}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -57,7 +58,7 @@ var onlyOnce = []sweep.Extent{sweep.Once}
 func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase) request {
 	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
 	q := request{
-		Name: name, Of: of, Phases: phases, Polls: key == kmsg.Fetch, Recovers: key == kmsg.Metadata, Retried: key == kmsg.Produce,
+		Name: name, Of: of, Phases: phases, Recovers: key == kmsg.Metadata, Retried: key == kmsg.Produce,
 		// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
 		Unmetered: key == kmsg.SyncGroup,
 		Count:     func(d *driver) int { return d.kafka.Requests(key.Int16()) },
@@ -86,6 +87,21 @@ func within(e sweep.Extent, f testenv.KafkaFrames) testenv.KafkaFrames {
 	return f.Only(1)
 }
 
+// longFailures has the error of each request that also lasts for long in production, with the phase of that trial.
+var longFailures = map[frames.Failure]sweep.Phase{
+	{Key: kmsg.FindCoordinator, Code: kerr.CoordinatorNotAvailable.Code}:    sweep.Start,
+	{Key: kmsg.JoinGroup, Code: kerr.CoordinatorLoadInProgress.Code}:        sweep.Start,
+	{Key: kmsg.OffsetFetch, Code: kerr.CoordinatorLoadInProgress.Code}:      sweep.Restart,
+	{Key: kmsg.OffsetCommit, Code: kerr.CoordinatorLoadInProgress.Code}:     sweep.Run,
+	{Key: kmsg.Heartbeat, Code: kerr.CoordinatorNotAvailable.Code}:          sweep.Run,
+	{Key: kmsg.Metadata, Code: kerr.LeaderNotAvailable.Code}:                sweep.Start,
+	{Key: kmsg.ListOffsets, Code: kerr.NotLeaderForPartition.Code}:          sweep.Start,
+	{Key: kmsg.OffsetForLeaderEpoch, Code: kerr.NotLeaderForPartition.Code}: sweep.Restart,
+	{Key: kmsg.Fetch, Code: kerr.NotLeaderForPartition.Code}:                sweep.Run,
+	{Key: kmsg.InitProducerID, Code: kerr.CoordinatorLoadInProgress.Code}:   sweep.Start,
+	{Key: kmsg.Produce, Code: kerr.NotEnoughReplicas.Code}:                  sweep.Run,
+}
+
 func errorResponse(f frames.Failure) way {
 	all := testenv.KafkaFrames{Key: f.Key.Int16(), Answers: f.Applied}
 	w := way{Name: strings.ToLower(strings.ReplaceAll(f.Name(), "_", "-"))}
@@ -93,8 +109,9 @@ func errorResponse(f frames.Failure) way {
 		w.Name = "applied-" + w.Name
 	}
 	if f.OfPartition() {
-		w.Extents = sweep.Extents
+		w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.OnceOnePartition, sweep.LastingOnePartition}
 	}
+	w.LongIn = longFailures[f]
 	w.Fault = func(d *driver, e sweep.Extent) testenv.Fault {
 		if e.OnePartition() {
 			return d.kafka.FailPartition(within(e, all), f.Code, testenv.AnyPartition)

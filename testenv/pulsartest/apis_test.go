@@ -31,25 +31,34 @@ func TestPulsarClientGoShared(t *testing.T) {
 
 func TestPulsarClientGoUnbatched(t *testing.T) {
 	testAPI(t, "unbatched", pulsartest.Client{
-		Produce: produceUnbatched,
+		Produce: produceUnbatched, IgnoresContext: true,
 		KnownBad: map[string][]testenv.Combination{"large-records": {{
 			Client: "v0.19.0", Versions: ">=v0.13.1 <v0.20.0", Check: "goroutines/no-busy-loop", Symptom: testenv.Violation,
 			Evidence: "a send that waits for room below MemoryLimitBytes polls without a pause",
 		}}},
 		KnownGood: map[string][]testenv.Combination{"large-records": {{Client: "v0.20.0"}}},
-	}, "large-records", "buffers-full", "repeated-outages")
+	}, "large-records", "buffers-full", "repeated-outages", "sends-time-out")
+}
+
+// Unlike the main adapter, this one is closed while sends are pending.
+func TestPulsarClientGoInterrupted(t *testing.T) {
+	testAPI(t, "interrupted", pulsartest.Client{Produce: produce}, "close-during-outage")
+}
+
+func TestPulsarClientGoSynchronous(t *testing.T) {
+	testAPI(t, "synchronous", pulsartest.Client{Produce: produceSynchronously}, "calls-cancelled")
 }
 
 // Only a cluster redirects lookups, and gives a topic another owner.
 func TestPulsarClientGoRedirected(t *testing.T) {
-	testAPI(t, "redirected", pulsartest.Client{Produce: produce, Consume: consume}, "topic-moves")
+	testAPI(t, "redirected", pulsartest.Client{Produce: produce, Consume: consume, IgnoresContext: true}, "topic-moves")
 }
 
 func testAPI(t *testing.T, name string, c pulsartest.Client, claims ...string) {
 	t.Helper()
 	startsBrokers(t)
 	t.Parallel()
-	c.Client, c.Name, c.Strict, c.IgnoresContext, c.Claims = clientGo.Client, "pulsar-client-go-"+name, true, true, claims
+	c.Client, c.Name, c.Strict, c.Claims = clientGo.Client, "pulsar-client-go-"+name, true, claims
 	pulsartest.Test(t, c)
 }
 
@@ -64,11 +73,33 @@ func produceUnbatched(at pulsartest.Cluster, topic string) (pulsartest.Send, fun
 		return nil, nil, err
 	}
 	at.CloseAtEnd("the client", c.Close)
-	p, err := c.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true, CompressionType: pulsar.LZ4, MaxPendingMessages: at.BufferLimit(1000)})
+	p, err := c.CreateProducer(pulsar.ProducerOptions{
+		Topic: topic, DisableBatching: true, CompressionType: pulsar.LZ4, MaxPendingMessages: at.BufferLimit(1000), SendTimeout: at.Timeout(30 * time.Second),
+	})
 	if err != nil {
 		return nil, nil, err
 	}
 	return sendWith(p), p.Close, nil
+}
+
+// produceSynchronously waits for each message, with the caller's context.
+func produceSynchronously(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+	c, err := connect(at)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := c.CreateProducer(pulsar.ProducerOptions{Topic: topic})
+	if err != nil {
+		return nil, nil, err
+	}
+	return func(ctx context.Context, values ...string) error {
+		for _, v := range values {
+			if _, err := p.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(v)}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, p.Close, nil
 }
 
 // consumeShared subscribes by pattern, shares the messages with other members, and has each acknowledgement confirmed.

@@ -78,6 +78,11 @@ var all = slices.Concat([]claim{{
 	setup:  setup{unbatched: true, reads: true},
 	engine: running(conformance.Consumer, conformance.With((*driver).resetWithFullQueue), conformance.Heal, conformance.ReadsOnce),
 }, {
+	Claim: claims.Claim{Name: "reader-idle", Concurrent: true, Text: "a reader whose connection is reset after it has caught up reads each message once and in order"},
+	setup: setup{unbatched: true, reads: true},
+	engine: running(conformance.Consumer, conformance.Idle, conformance.Resume,
+		inject((*testenv.Broker).Cut), conformance.Backlog, conformance.Heal, conformance.ReadsOnce),
+}, {
 	Claim: claims.Claim{
 		Name: "closed-while-reconnecting", Concurrent: true, Issue: "https://github.com/milvus-io/milvus/issues/53492",
 		Text: "a producer that is closed while it reconnects leaves nothing behind on the broker, at whatever point of the reconnect",
@@ -96,10 +101,13 @@ var all = slices.Concat([]claim{{
 func sharedClaims() (shared []claim) {
 	for _, c := range conformance.For((*driver)(nil)) {
 		listed := c.Listed()
-		listed.Heavy = false // they mostly wait for back-offs and timers, so they overlap with the others
+		listed.Heavy = false                                           // they mostly wait for back-offs and timers, so they overlap with the others
+		if c.Name == "handler-fails" || c.Name == "partitions-added" { // their timers must survive a reconnect
+			c.Steps = slices.Concat(c.Steps[:1], []conformance.Step{conformance.Inject((*driver).refuseOnce), conformance.Heal, conformance.Resume}, c.Steps[1:])
+		}
 		shared = append(shared, claim{Claim: listed, engine: c, setup: setup{
 			partitions: 3, deduplicates: c.Needs == conformance.Producer, late: c.Name == "topic-created-late",
-			unbatched: c.Uses == conformance.SmallBuffers,
+			unbatched: c.Uses == conformance.SmallBuffers || c.Name == "outage-while-busy",
 			several:   c.Name == "outage-under-load" || c.Name == "members-change",
 		}})
 	}
@@ -131,6 +139,10 @@ func wait(duration time.Duration) conformance.Step {
 }
 
 func (d *driver) unload() testenv.Fault { return d.MoveLeaders(d.partitions) }
+
+func (d *driver) refuseOnce() testenv.Fault {
+	return d.broker.Fail(testenv.PulsarFromClients("SUBSCRIBE").Only(1), "ServiceNotReady").Then(d.broker.ResetConnections().Apply)
+}
 
 func (d *driver) loseReceipts() testenv.Fault {
 	if d.client.Produce == nil {

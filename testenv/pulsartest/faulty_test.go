@@ -36,7 +36,11 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	type options = pulsar.ConsumerOptions
 	acksFirst := consumer(true, func(*options) {})
 	deaf := consumer(false, func(o *options) { o.MaxReconnectToBroker = new(uint) })
-	mute := producer(pulsar.ProducerOptions{MaxReconnectToBroker: new(uint), SendTimeout: 5 * time.Second})
+	mute := client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+		return produceWith(at, pulsar.ProducerOptions{
+			Topic: topic, MaxReconnectToBroker: new(uint), SendTimeout: 5 * time.Second, MaxPendingMessages: at.BufferLimit(0), BatchingMaxSize: uint(at.ByteLimit(0)),
+		})
+	}}
 	fixed := consumer(false, func(o *options) { o.SubscriptionName = "our service" })
 	declared, secured := fixed, clientGo
 	declared.Subscription, secured.Security = "our service", testenv.PulsarSecurity{TLS: true, Tokens: true}
@@ -55,13 +59,13 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
 		{Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe}, Warns: ids("consumer/no-rewind goroutines/released")},
-		{Full: true, Claim: "large-records", Name: "mute", Client: client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
-			at.ByteLimit(0)
-			return mute.Produce(at, topic)
-		}}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "large-records", Name: "mute", Client: mute, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "handler-fails-at-close", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-keeps-failing", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "refresh-fails", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Warns: ids("metadata/discovers")},
+		{Full: true, Claim: "resends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
+		{Full: true, Claim: "receipts-late", Name: "takes-any-receipt", Client: client{Produce: produceTakingAnyReceipt}, Fails: ids("topic/no-loss")},
+		{Full: true, Claim: "reader-idle", Name: "starts-over", Client: client{Read: readUntilDisconnect}, Fails: ids("consumer/no-replay")},
 		{Full: true, Claim: "creation-times-out", Name: "leaks", Client: leaks, Warns: ids("broker/no-producer")},
 		{Full: true, Claim: "subscribe-times-out", Name: "keeps-error", Client: client{Consume: consumeKeepingError()}, Fails: ids("consumer/resumes")},
 		{Full: true, Claim: "partition-not-ready", Name: "gives-up", Client: client{Produce: produceUntilRejected}, Fails: ids("producer/resumes")},
@@ -80,9 +84,9 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		client        client
 		check, claims string
 	}{
-		{"deaf", deaf, "consumer/resumes", `killed idle-restart connections-silent unloaded long-outage outage-under-load repeated-outages
+		{"deaf", deaf, "consumer/resumes", `killed idle-restart connections-silent unloaded long-outage outage-under-load outage-while-busy repeated-outages many-disconnects
 			deliveries-lost-under-load partitions-move buffers-full window-redelivered topic-moves rolling-restart owner-killed owner-hangs`},
-		{"mute", mute, "producer/resumes", "quota-exception quota-hold quota-topic-moves"},
+		{"mute", mute, "producer/resumes", "quota-exception quota-hold quota-topic-moves buffers-stay-full"},
 		{"assumes-success", impatient(false), "producer/withholds-ack", "hangs storage-fails"},
 		{"acks-first", acksFirst, "consumer/no-early-commit", "one-record-hangs consumer-replaced members-change"},
 	} {
@@ -107,6 +111,38 @@ func produceWithGap(at pulsartest.Cluster, topic string) (pulsartest.Send, func(
 		}
 		return send(ctx, values...)
 	}, stop, err
+}
+
+// produceTakingAnyReceipt acknowledges a call when its library logs a receipt for an earlier message.
+func produceTakingAnyReceipt(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+	logged := new(testenv.Log)
+	at.Log = logged
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error {
+		before, outcome := logged.Count("local > remote"), make(chan error, 1)
+		go func() { outcome <- send(ctx, values...) }()
+		for logged.Count("local > remote") == before {
+			select {
+			case err := <-outcome:
+				return err
+			case <-time.After(10 * time.Millisecond):
+			}
+		}
+		return nil
+	}, stop, err
+}
+
+// readUntilDisconnect returns when it loses its connection, so its successor begins with the first message again.
+func readUntilDisconnect(ctx context.Context, at pulsartest.Cluster, topic string, handle func(string)) error {
+	logged := new(testenv.Log)
+	at.Log = logged
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return read(ctx, at, topic, func(value string) {
+		if handle(value); logged.Count("Connection was closed")+logged.Count("Reconnected") > 0 {
+			cancel()
+		}
+	})
 }
 
 // consumeKeepingError never subscribes again after a failure, as behind a sync.Once.

@@ -130,9 +130,9 @@ func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
 // the claims about full queues. Those are run only if the client calls it.
 func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }
 
-// ByteLimit returns how many bytes a buffer, a batch or a fetch should hold: usual, or 64 KiB in the claim
-// "large-records". That claim is run only if the client calls it. Its values are not numbers, and some
-// exceed the limit: Send may fail for those, but a consumer must still deliver them.
+// ByteLimit returns how many bytes a buffer, a batch or a fetch should hold: usual, or 64 KiB in the claims
+// about timeouts and in "large-records", which is run only if the client calls it. Their values are not numbers,
+// and some exceed the limit: Send may fail for those, but a consumer must still deliver them.
 func (c Cluster) ByteLimit(usual int) int { return c.tuning.ByteLimit(usual) }
 
 // Timeout returns the time after which a send or another request should fail: usual, or 5 s in the claims

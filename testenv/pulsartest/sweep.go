@@ -112,6 +112,9 @@ func failures(prefix string, c testenv.PulsarCommands) (ways []way) {
 			}
 			return d.broker.Fail(limited(c, e), code)
 		}}
+		if code == "ServiceNotReady" && c.Type != "PARTITIONED_METADATA" {
+			w.LongIn = sweep.Reconnect
+		}
 		// Each command is about one partition, so "once" already spares the others.
 		if frames.NamesTopic(c.Type) && c.Type != "PARTITIONED_METADATA" {
 			w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.LastingOnePartition}

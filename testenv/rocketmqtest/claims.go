@@ -118,8 +118,8 @@ var all = append([]claim{{
 func sharedClaims() (shared []claim) {
 	quick := []string{"outage-under-load", "start-during-outage", "repeated-restarts", "handler-fails", "acks-lost-under-load"}
 	for _, c := range engine.For((*driver)(nil)) {
-		// Producers have no queue, and every group has a dead-letter queue.
-		if c.Uses == engine.SmallBuffers || c.Uses == engine.ByteLimits || c.Retries {
+		// Producers have no queue, every group has a dead-letter queue, and a client may need 30 s for each reconnect.
+		if c.Uses == engine.SmallBuffers || c.Uses == engine.ByteLimits || c.Retries || c.Name == "many-disconnects" {
 			continue
 		}
 		listed, callers := c.Listed(), 2

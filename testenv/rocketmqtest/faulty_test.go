@@ -48,7 +48,7 @@ func expectations() []expectation {
 		{"breaks", "producer/resumes", client{Produce: breaks}, "send-answer-lost acks-lost-under-load repeated-outages"},
 		{"no-route-cache", "producer/resumes", client{Remoting: true, Produce: withoutRouteCache}, "name-server-killed"},
 		{"leaks", "connections/released", client{Produce: leaks}, "repeated-restarts"},
-		{"hangs-after-error", "consumer/resumes", client{Consume: hangsAfterError}, "receive-answer-lost ack-lost deliveries-lost-under-load start-during-outage"},
+		{"hangs-after-error", "consumer/resumes", client{Consume: hangsAfterError}, "receive-answer-lost ack-lost deliveries-lost-under-load start-during-outage outage-while-busy"},
 		{"hangs-after-error", "metadata/discovers", client{Consume: hangsAfterError}, "topic-created-late"},
 		{"three-queues", "metadata/discovers", client{Consume: knowsThreeQueues}, "partitions-added"},
 		{"acknowledges-first", "consumer/no-early-commit", client{Consume: acknowledgesFirst, Strict: true}, "one-record-hangs consumer-replaced members-change handler-fails-at-close"},

@@ -24,12 +24,12 @@ func (r *run) join() {
 	}
 	ctx, cancel := context.WithCancel(r.env.Context())
 	r.joined++
-	m, label := &member{id: r.joined, cancel: cancel, done: make(chan struct{})}, r.owner.newInstance(r.env.Context())
+	m := &member{id: r.joined, cancel: cancel, done: make(chan struct{})}
 	r.members = append(r.members, m)
 	r.env.Go(func(context.Context) {
 		defer close(m.done)
-		label()
 		for ; ctx.Err() == nil; sleep(ctx, restartPause) {
+			r.attempt()
 			var failed, returned atomic.Bool
 			before := m.delivered.Load()
 			err := r.client.Consume(ctx, func(text string) error {

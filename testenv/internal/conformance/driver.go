@@ -164,4 +164,6 @@ type Promises struct {
 	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.
 	AnyOrder bool
 	Key      func(value string) string
+	// RetriesInOrder says that this order also holds for a record whose handler has failed.
+	RetriesInOrder bool
 }

@@ -6,12 +6,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// ExpireRecords returns the step in which retention deletes unread records during an outage. It checks that
+// ExpireRecords returns the step in which retention deletes records that a fault keeps unread. It checks that
 // the consumer gets all that remain ("consumer/reads-retained"). expire empties the partitions.
-func ExpireRecords[D Driver](expire func(D, context.Context) error) Step {
+func ExpireRecords[D Driver](fault Step, expire func(D, context.Context) error) Step {
 	return func(r *Run) {
 		r.settle()
-		r.Do((*run).cut, (*run).backlog)
+		r.Do(fault, (*run).backlog)
 		deleted := r.history.retire()
 		r.inject(testenv.Fault{
 			Name:  "retention deletes unread records",

@@ -41,6 +41,12 @@ func (r *run) heal() {
 	r.setHealthy(time.Now().Add(time.Since(r.faultsSince)))
 }
 
+// healLatest ends the latest fault and leaves the others active.
+func (r *run) healLatest() {
+	r.faults[len(r.faults)-1].Heal()
+	r.faults = r.faults[:len(r.faults)-1]
+}
+
 func (r *run) setHealthy(since time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,6 +72,8 @@ func (r *run) rush() {
 func (r *run) shortenDeadlines() { r.impatient.Store(true) }
 
 func (r *run) cut() { r.inject(r.driver.Links().Cut()) }
+
+func (r *run) resetConnections() { r.inject(r.driver.Links().ResetConnections()) }
 
 // last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
 func last(d time.Duration) step {

@@ -147,11 +147,16 @@ func (o owner) census(profile string) (counts map[string]int, instances map[stri
 }
 
 // leakedIn reports only functions that several instances left running: a library may start goroutines
-// for the whole process on first use.
-func (o owner) leakedIn(profile string) (found []string) {
+// for the whole process on first use. If that use is known to be over, one later instance is enough:
+// firstUse is then the latest label that belongs to it, and otherwise zero.
+func (o owner) leakedIn(profile string, firstUse int64) (found []string) {
 	counts, instances := o.census(profile)
+	isLater := func(instance string) bool {
+		n, _ := strconv.ParseInt(instance, 10, 64)
+		return firstUse > 0 && n > firstUse
+	}
 	for _, function := range slices.Sorted(maps.Keys(counts)) {
-		if len(instances[function]) > 1 {
+		if len(instances[function]) > 1 || slices.ContainsFunc(slices.Collect(maps.Keys(instances[function])), isLater) {
 			found = append(found, fmt.Sprintf("%d in %s", counts[function], function))
 		}
 	}

@@ -24,20 +24,20 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		leaked, shared := leaky.leakedIn(goroutineProfile()), singleton.leakedIn(goroutineProfile())
+		leaked, shared := leaky.leakedIn(goroutineProfile(), 0), singleton.leakedIn(goroutineProfile(), 0)
 		close(end)
 		synctest.Wait()
 		require.Len(t, leaked, 1)
 		require.Regexp(t, `^4 in .*\.linger$`, leaked[0])
 		require.Empty(t, shared)
-		require.Empty(t, leaky.leakedIn(goroutineProfile()))
+		require.Empty(t, leaky.leakedIn(goroutineProfile(), 0))
 	})
 }
 
 func FuzzGoroutineProfile(f *testing.F) {
 	f.Add("total 2\n1 @ 0x1\n# labels: {\"o\":\"1\"}\n#\t0x1\tf+0x1\tf.go:1\n\n1 @ 0x1\n# labels: {\"o\":\"2\"}\n#\t0x1\tf+0x1\tf.go:1\n")
 	f.Fuzz(func(t *testing.T, profile string) {
-		if len(owner("o").leakedIn(profile))+len(owner("o").runningIn(profile)) > 0 {
+		if len(owner("o").leakedIn(profile, 1))+len(owner("o").runningIn(profile)) > 0 {
 			require.Contains(t, profile, `"o":`)
 		}
 	})

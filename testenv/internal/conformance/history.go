@@ -27,6 +27,8 @@ type entry struct {
 	outcome      outcome
 	deliveries   []delivery
 	handled      int // when a handler first returned nil
+	// rejected says that a handler has returned an error for it.
+	rejected bool
 	// elsewhere says that a reference member has committed it, and no other could have fetched it before.
 	elsewhere bool
 }
@@ -109,6 +111,21 @@ func (h *history) deliver(member int, value string) bool {
 	}
 	e.deliveries = append(e.deliveries, delivery{h.tick(), member})
 	return len(e.deliveries) == 1
+}
+
+func (h *history) reject(value string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if e := h.find(value); e != nil {
+		e.rejected = true
+	}
+}
+
+func (h *history) wasRejected(value string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	e := h.find(value)
+	return e != nil && e.rejected
 }
 
 func (h *history) finish(value string) {

@@ -85,6 +85,20 @@ func (r *run) queueBehindLarge() {
 	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, returned)
 }
 
+// fillLimit sends one record that needs most of the byte limit, so it waits forever if failed records have kept their room.
+func (r *run) fillLimit() {
+	if r.shrink(); r.client.Produce == nil {
+		return
+	}
+	Idle(r)
+	defer r.idling.Store(false)
+	defer r.shrink()
+	r.producerResumes(producerPatience)
+	r.history.setLengths(1, smallBytes*7/8, smallBytes*7/8+2)
+	r.producer.callers[0].burst.Store(1)
+	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, r.producer.none("are still sending", func(c *caller) int64 { return c.burst.Load() }))
+}
+
 // exceedLimit appends a record above the byte limit, which a consumer must get past. It then mixes such records
 // into calls. Those may fail, but must return and free their room.
 func (r *run) exceedLimit() {

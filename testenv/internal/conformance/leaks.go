@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
@@ -64,10 +66,15 @@ func (r *run) fewerConnections(limit int) goal {
 // pileUpRounds is more rounds than a client needs to open what it opens on demand.
 const pileUpRounds = 8
 
-// resources counts the client's goroutines by entry function, and its connections.
+// resources counts the client's goroutines by entry function, and its connections until it closes them.
 func (r *run) resources() map[string]int {
 	counts, _ := r.owner.census(sharedProfile())
-	_, counts["connections"] = r.driver.Links().ConnectionCounts()
+	links := r.driver.Links()
+	_, open := links.ConnectionCounts()
+	if hooks.HeldSockets(links) > open {
+		runtime.GC() // it closes the sockets that the client has dropped, which would count only by chance
+	}
+	counts["connections"] = max(open, hooks.HeldSockets(links))
 	return counts
 }
 
@@ -103,6 +110,20 @@ func withoutPileUp(n int, steps ...step) step {
 	}
 }
 
+// attempt assigns the calling goroutine to a new instance, for one call of Produce or Consume. A call that
+// fails may leak too.
+func (r *run) attempt() {
+	r.attempts.Add(1)
+	r.owner.newInstance(r.env.Context())()
+}
+
+// warmUp replaces the producer, so that its successor starts no goroutines for the whole process.
+func (r *run) warmUp() {
+	r.stopProducer()
+	r.firstUse = labels.Load()
+	r.Do((*run).startProducer, (*run).resume)
+}
+
 // release closes what outlives producers and consumers.
 func (r *run) release() {
 	if r.client.Release == nil || r.unclosed {
@@ -117,7 +138,7 @@ func (r *run) release() {
 }
 
 func (r *run) verifyReleased() {
-	if r.release(); r.unclosed || r.joined+r.producers < 2 || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
+	if r.release(); r.unclosed || r.attempts.Load() < 2 || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
 		return
 	}
 	limit := lingerLimit
@@ -125,7 +146,7 @@ func (r *run) verifyReleased() {
 		limit = time.Second // the goroutines have had the same time
 	}
 	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(context.Context) (int, error) {
-		leaked := slices.DeleteFunc(r.owner.leakedIn(sharedProfile()), func(found string) bool {
+		leaked := slices.DeleteFunc(r.owner.leakedIn(sharedProfile(), r.firstUse), func(found string) bool {
 			return r.leakingAt == 0 && r.client.Lingers != "" && strings.HasSuffix(found, r.client.Lingers)
 		})
 		return len(leaked), testenv.WithSymptom(testenv.Violation, offence("goroutines", leaked))

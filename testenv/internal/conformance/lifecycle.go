@@ -107,7 +107,9 @@ func (r *run) interruptProducer() {
 		p.close() // it must not report the pending calls as successful
 		r.allow(time.Second, closed(p.idle, "a call is pending"))
 		p.cancel()
-		r.closeProducer(p)
+		if r.closeProducer(p); !r.unclosed {
+			r.await(r.expect("send/cancels"), "Send returns when its producer is closed and its context has ended", patience, closed(p.idle, "a call is pending"))
+		}
 	} else if r.allow(time.Second, closed(p.idle, "a call is pending")) {
 		r.closeProducer(p)
 	}
@@ -132,6 +134,21 @@ func (r *run) replaceProducer() {
 // cancelDuringOutage checks that Send respects its context. It uses a producer that has sent nothing,
 // because an idempotent one cannot abandon a record that may have reached the broker.
 func (r *run) cancelDuringOutage() {
+	if r.cancels((*run).cut, 1) || r.mayInterrupt() {
+		r.closeProducer(r.producer)
+	}
+}
+
+// cancelWhileFull checks the same for a call that exceeds a small buffer, while no error frees any room.
+func (r *run) cancelWhileFull() {
+	if r.client.Produce != nil && !r.client.IgnoresContext {
+		r.cancels(func(r *run) { r.inject(r.driver.Links().Unreachable()) }, 3*smallBuffer)
+		r.Do(Heal, (*run).replaceProducer)
+	}
+}
+
+// cancels reports whether the first call of a new producer, which begins under a fault, returns with its context.
+func (r *run) cancels(fault step, records int) bool {
 	r.stopProducer()
 	outage, begin := context.WithCancel(r.env.Context())
 	defer begin()
@@ -139,20 +156,18 @@ func (r *run) cancelDuringOutage() {
 		if <-outage.Done(); !r.client.IgnoresContext {
 			ctx, cancel := context.WithTimeout(calls, time.Second)
 			defer cancel()
-			r.noteFatal(r.call(ctx, 0, 1, send), r.hasSent.Load())
+			r.noteFatal(r.call(ctx, 0, records, send), r.hasSent.Load())
 		}
 	})
 	r.producer = p
 	r.await(r.require("producer/starts"), "a new producer is created", producerPatience, closed(p.created, "Produce has not succeeded"))
-	r.cut()
+	fault(r)
 	begin()
 	pending := "the call is pending; if the library takes no context, set Client.IgnoresContext"
 	if !r.client.Strict {
 		pending = "the call is pending, so a shutdown would hang (Client.Strict also tests stop); if the library takes no context, set Client.IgnoresContext"
 	}
-	if r.await(r.expect("send/cancels"), "Send returns when its context ends", 10*time.Second, closed(p.idle, pending)) || r.mayInterrupt() {
-		r.closeProducer(p)
-	}
+	return r.await(r.expect("send/cancels"), "Send returns when its context ends", 10*time.Second, closed(p.idle, pending))
 }
 
 func (r *run) cancelMembers() {

@@ -50,10 +50,10 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	calls, cancel := context.WithCancel(r.env.Context())
 	running, drain := context.WithCancel(calls)
 	p := &producer{drain: drain, cancel: cancel, created: make(chan struct{}), idle: make(chan struct{}), closed: make(chan struct{})}
-	produce, label, n := r.client.Produce, r.owner.newInstance(r.env.Context()), r.callers
+	produce, attempt, closing, n := r.client.Produce, r.attempt, r.owner.newInstance(r.env.Context()), r.callers
 	if produce == nil {
-		produce, label, n = r.referenceProducer, func() {}, int(r.partitions.Load())
-	} else if r.producers++; r.client.OneCaller {
+		produce, attempt, closing, n = r.referenceProducer, func() {}, func() {}, int(r.partitions.Load())
+	} else if r.client.OneCaller {
 		n = 1
 	}
 	for id := range n {
@@ -66,8 +66,8 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	r.env.Go(func(context.Context) {
 		defer close(p.idle)
 		defer close(stops)
-		label()
 		for ; running.Err() == nil; sleep(running, restartPause) {
+			attempt()
 			send, stop, err := produce()
 			if err == nil {
 				stops <- stop
@@ -83,7 +83,7 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 	p.close = sync.OnceFunc(func() {
 		go func() {
 			defer close(p.closed)
-			label()
+			closing()
 			if !r.mayInterrupt() {
 				<-p.idle
 			}

@@ -28,6 +28,23 @@ func (r *run) appendToAll(ctx context.Context, n int) ([]string, error) {
 	return last, group.Wait()
 }
 
+// appendWithOneKey appends up to five records with the same key to each partition.
+func (r *run) appendWithOneKey(ctx context.Context) error {
+	for p := range int(r.partitions.Load()) {
+		var values []string
+		for i := 0; i < 500 && len(values) < 5; i++ { // the other values are never sent
+			if value := r.history.issue(reference, 1)[0]; i == 0 || r.client.Key(value) == r.client.Key(values[0]) {
+				values = append(values, value)
+			}
+		}
+		if err := r.driver.Append(ctx, p, values); err != nil {
+			return fmt.Errorf("append to partition %d: %w", p, err)
+		}
+		r.history.resolve(values, acknowledged)
+	}
+	return nil
+}
+
 // readBack reads the whole topic.
 func (r *run) readBack(ctx context.Context) (*validator, error) {
 	due := r.history.acknowledged()

@@ -29,6 +29,16 @@ func CallsWait(lasts time.Duration, faults ...Step) Step {
 	}
 }
 
+// HidesFailures returns the step that runs steps with transient errors, and checks that none of them reaches a
+// caller ("producer/retries").
+func HidesFailures(steps ...Step) Step {
+	return func(r *Run) {
+		before := r.latestSendError()
+		r.Do(steps...)
+		r.hidesFailure(before)
+	}
+}
+
 // RetriesCommit returns the step that fails the commits of the last records for a while. It checks that the
 // consumer repeats them although no further record arrives ("consumer/retries-commit").
 func RetriesCommit[D Driver](fault func(D) testenv.Fault) Step {

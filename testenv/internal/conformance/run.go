@@ -66,18 +66,17 @@ type run struct {
 	calls         atomic.Int64
 	trap          atomic.Pointer[trap]
 	round         atomic.Pointer[round]
-	// rejected has the values for which the handler has returned an error.
-	rejected sync.Map
 	// hasSent and hasReceived say that the client's producer and consumer have worked.
 	hasSent, hasReceived atomic.Bool
 	// lateCalls counts the calls of a handler that began after its Consume had returned.
 	lateCalls atomic.Int64
+	// attempts counts the calls of Produce and Consume.
+	attempts atomic.Int64
 	// observations has the requests of awaitObservation.
 	observations chan chan struct{}
 
 	producer    *producer
 	members     []*member // the oldest first
-	producers   int       // how many the client has had
 	joined      int
 	faults      []*testenv.Injected // the active ones
 	faultsSince time.Time
@@ -89,6 +88,8 @@ type run struct {
 	withheldAcks bool
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
+	// firstUse is the latest label before warmUp, or zero.
+	firstUse int64
 	// leakingAt is how many connections prove a leak at the end. Zero is unknown.
 	leakingAt int
 

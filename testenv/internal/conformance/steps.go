@@ -29,6 +29,8 @@ var (
 	AddPartitions = (*run).addPartitions
 	// Discover checks that the group reads new partitions.
 	Discover = (*run).discover
+	// Rebalance adds a member, and returns when the coordinator knows it.
+	Rebalance = (*run).rebalance
 	// Heal ends all active faults.
 	Heal = (*run).heal
 	// Resume checks that all callers and partitions make progress.
@@ -67,6 +69,11 @@ func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
 			return nil
 		}))
 	}
+}
+
+// CloseUnder returns the step that closes the busy clients under a fault, heals it and starts their successors.
+func CloseUnder(fault Step) Step {
+	return repeat(1, (*run).rush, fault, last(time.Second), (*run).cancelMembers, (*run).interruptProducer, (*run).leaveAll, Heal, (*run).replaceProducer, (*run).rejoin)
 }
 
 // SendAloneAfter returns the step that waits until the idle callers have no call pending, injects a fault, and

@@ -61,15 +61,25 @@ var table = []Claim{{
 	Name:  "long-outage",
 	Text:  "clients resume after an outage of 35 s, which outlasts the usual timeouts and retries",
 	waits: true,
-	Steps: []step{start(1), (*run).rush, (*run).cut, last(35 * time.Second), (*run).backlog},
+	Steps: []step{start(1), (*run).rush, (*run).cut, last(longFor), (*run).backlog},
 }, {
 	Name:  "outage-under-load",
 	Text:  "clients resume after an outage of 3 s, with bursts during and after it",
 	Steps: []step{start(2), (*run).rush, (*run).cut, (*run).burst, (*run).backlog, last(3 * time.Second), (*run).heal, (*run).resume, (*run).burst},
 }, {
+	Name:  "outage-while-busy",
+	Text:  "a consumer that keeps handling and committing its queued records during an outage of 4 s resumes, and commits everything",
+	Needs: Consumer,
+	Steps: []step{start(1), (*run).slowHandler, (*run).cut, last(4 * time.Second), (*run).healLatest, last(2 * time.Second)},
+}, {
 	Name:  "repeated-outages",
 	Text:  "clients resume after each of three short outages that hit requests in flight, and no connections or goroutines pile up",
 	Steps: []step{start(1), withoutPileUp(3, (*run).rush, (*run).backlog, (*run).cut, last(300*time.Millisecond), (*run).heal, (*run).resume)},
+}, {
+	Name:  "many-disconnects",
+	Text:  "clients resume after each of twelve disconnects, so no count of failures or back-off adds up over their lifetime",
+	waits: true,
+	Steps: []step{StartLight(1), repeat(12, (*run).cut, last(200*time.Millisecond), (*run).heal, (*run).resume)},
 }, {
 	Name:  "acks-lost-under-load",
 	Text:  "when acknowledgements are lost during a burst, the records of concurrent callers are stored as promised",
@@ -91,31 +101,36 @@ var table = []Claim{{
 	Uses: SmallBuffers,
 	Steps: []step{StartLight(1), RequireTuning, (*run).overflow, (*run).jostle, repeat(2,
 		(*run).shortenDeadlines, (*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume,
-	)},
+	), (*run).cancelWhileFull},
+}, {
+	Name:  "buffers-stay-full",
+	Text:  "a producer with a queue of 16 records resumes after its records have failed in an outage of 35 s, and leaves nothing running",
+	Needs: Producer, Uses: SmallBuffers, waits: true,
+	Steps: []step{StartLight(1), RequireTuning, (*run).warmUp, (*run).overflow, (*run).cut, last(longFor)},
 }, {
 	Name: "large-records",
-	Text: "clients with limits of 64 KiB get past records that exceed them, and resume after an outage with records of mixed sizes",
+	Text: "clients with limits of 64 KiB get past records that exceed them, and regain all their room after an outage with records of mixed sizes and cancelled calls",
 	Uses: ByteLimits,
 	Steps: []step{
 		StartLight(1), RequireTuning, (*run).queueBehindLarge, (*run).exceedLimit, (*run).enlarge, (*run).overflow,
-		(*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume, (*run).shrink,
+		(*run).shortenDeadlines, (*run).rush, (*run).backlog, (*run).cut, (*run).burst, last(time.Second), (*run).heal, (*run).resume, (*run).fillLimit,
 	},
 }, {
 	Name:  "window-redelivered",
-	Text:  "a consumer with a queue of 16 records resumes when its commits of a full queue are lost with their connection",
+	Text:  "a consumer with a queue of 16 records resumes when it loses its connection with a full queue, and when its commits of a full queue are lost",
 	Needs: Consumer, Uses: SmallBuffers, on: is[Interceptor],
-	Steps: []step{StartLight(1), RequireTuning, (*run).overflow, HangAllHandlers, (*run).backlog, last(time.Second), lose(Commits)},
+	Steps: []step{
+		StartLight(1), RequireTuning, (*run).overflow, (*run).fillQueue, (*run).resetConnections, last(2 * time.Second), (*run).heal, (*run).resume,
+		(*run).fillQueue, lose(Commits),
+	},
 }, {
 	Name:  "start-during-outage",
 	Text:  "clients that start during an outage either return an error or work once it ends",
 	Steps: []step{(*run).createTopic, (*run).backlog, (*run).cut, (*run).startProducer, (*run).join, last(3 * time.Second)},
 }, {
-	Name: "close-during-outage",
-	Text: "a producer and a consumer close during an outage with records queued, and their successors lose nothing",
-	Steps: []step{
-		start(1), (*run).rush, (*run).cut, last(time.Second), (*run).cancelMembers, (*run).interruptProducer, (*run).leaveAll,
-		(*run).heal, (*run).replaceProducer, (*run).rejoin,
-	},
+	Name:  "close-during-outage",
+	Text:  "a producer and a consumer close during an outage with records queued, and their successors lose nothing",
+	Steps: []step{start(1), CloseUnder((*run).cut)},
 }, {
 	Name:  "calls-cancelled",
 	Text:  "cancelled calls do not harm the records of other callers, and Send returns with its context during an outage",
@@ -144,10 +159,13 @@ var table = []Claim{{
 	Steps: []step{start(1), (*run).hangHandler, (*run).backlog, last(7 * time.Second)},
 }, {
 	Name:  "handler-fails",
-	Text:  "a record whose handler fails is not committed, and is delivered again",
+	Text:  "a record whose handler fails is not committed, and is delivered again, also while every record fails once",
 	Needs: Consumer, Uses: HandlerErrors,
 	// The second record finds a retry mechanism that works only once.
-	Steps: []step{StartLight(1), repeat(2, (*run).failHandler, last(2*time.Second), (*run).awaitRedelivery, (*run).heal)},
+	Steps: []step{
+		StartLight(1), repeat(2, (*run).failHandler, last(2*time.Second), (*run).awaitRedelivery, (*run).heal),
+		(*run).failAllHandlers, last(lastingFor),
+	},
 }, {
 	Name:  "handler-keeps-failing",
 	Text:  "a record whose handler fails up to six times is not committed, and is delivered again",

@@ -13,12 +13,15 @@ import (
 // trap makes the handler misbehave for the next new record, its victim.
 type trap struct {
 	victim atomic.Pointer[string]
-	// hangs blocks every delivery of the victim until release is closed. With all, it blocks later records too.
+	// hangs blocks every delivery of the victim until release is closed. With all, later records
+	// are blocked too, or fail at their first delivery.
 	hangs, all bool
 	release    chan struct{}
 	// fails is how many deliveries of the victim return an error. More than one could send it to a dead-letter queue.
 	fails      int64
 	deliveries atomic.Int64
+	// takes is how long the handler needs for every record.
+	takes time.Duration
 }
 
 var errHandler = errors.New("injected handler failure")
@@ -31,16 +34,17 @@ func (r *run) spring(value string, first bool) error {
 		}
 		victim := t.victim.Load()
 		caught := victim != nil && *victim == value
-		fails := caught && t.deliveries.Add(1) <= t.fails
+		fails := caught && t.deliveries.Add(1) <= t.fails || t.all && first && t.fails > 0
+		time.Sleep(t.takes)
 		if t.hangs && (caught || t.all && victim != nil) {
 			<-t.release
 		}
 		if fails {
-			r.rejected.Store(value, true)
+			r.history.reject(value)
 			return errHandler
 		}
 	}
-	if _, rejected := r.rejected.Load(value); rejected {
+	if r.history.wasRejected(value) {
 		r.awaitObservation() // a quick redelivery must not hide that the record was committed
 	}
 	return nil
@@ -49,12 +53,26 @@ func (r *run) spring(value string, first bool) error {
 func (r *run) hangHandler() { r.setTrap("the handler hangs on one record", &trap{hangs: true}) }
 func (r *run) failHandler() { r.setTrap("the handler fails on one record", &trap{fails: 1}) }
 
+func (r *run) failAllHandlers() {
+	r.setTrap("the handler fails once on every record", &trap{fails: 1, all: true})
+}
+
+// slowHandler gives the consumer work for some seconds, and time to fetch it.
+func (r *run) slowHandler() {
+	const takes, perPartition = 25 * time.Millisecond, 100
+	r.setTrap("the handler is slow", &trap{takes: takes})
+	r.burstSize.Store(min(r.burstSize.Load(), 2*perPartition*r.partitions.Load()))
+	r.Do((*run).backlog, last(time.Second))
+}
+
 func (r *run) setTrap(name string, t *trap) {
 	t.release = make(chan struct{})
 	r.inject(testenv.Fault{
 		Name: name, BitesWithin: consumerPatience,
 		Apply: func(ctx context.Context) error {
-			r.trap.Store(t)
+			if r.trap.Store(t); t.fails > 0 && r.client.Key != nil {
+				return r.appendWithOneKey(ctx)
+			}
 			_, err := r.appendToAll(ctx, 5)
 			return err
 		},

@@ -14,6 +14,8 @@ import (
 const (
 	// lastingFor is how long a lasting fault stays after its first hit.
 	lastingFor = 3 * time.Second
+	// longFor outlasts the usual timeouts and retries.
+	longFor = 35 * time.Second
 	// period is longer than the usual intervals of heartbeats, commits and metadata retries.
 	period = 6 * time.Second
 	// trialCallers is enough to have several requests in flight.
@@ -64,6 +66,15 @@ func (r *run) pipeline() {
 	time.AfterFunc(period, r.releaseCallers)
 	r.rushing.Store(true)
 	r.inject(r.driver.Links().Latency(2 * latency))
+}
+
+// endPipeline waits until all callers have a request behind the failed one, and then removes the latency,
+// which would pace a retry loop.
+func (r *run) endPipeline() {
+	sleep(r.env.Context(), trialCallers*latency)
+	r.rushing.Store(false)
+	r.faults[0].Heal()
+	r.faults = r.faults[1:]
 }
 
 // releaseCallers has new calls arrive at each stage of the client's retry.
@@ -171,10 +182,14 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 	} else {
 		return false
 	}
-	if r.inject(f); p.Extent.Lasts() {
+	if r.inject(f); r.rushing.Load() && (p.final || p.Extent.Lasts()) {
+		r.endPipeline()
+	}
+	if p.Extent.Lasts() {
 		p.last(r, d)
-	} else if r.rushing.Load() && p.final {
-		sleep(r.env.Context(), trialCallers*latency) // healing would release the response
+	}
+	if p.Extent == sweep.Long {
+		r.faults[len(r.faults)-1].Last(longFor - lastingFor)
 	}
 	r.heal()
 	return true

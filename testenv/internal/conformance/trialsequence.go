@@ -17,7 +17,7 @@ func (s Sweep[D]) sequence(random *rand.Rand, singles []sweep.Trial) sweep.Trial
 		switch n := random.IntN(20); {
 		case n == 0 && len(s.Events) > 0:
 			w := pick(random, s.Events)
-			next = sweep.Step{Request: Cluster, Fault: w.Name, Extent: pick(random, w.extents())}
+			next = sweep.Step{Request: Cluster, Fault: w.Name, Extent: pick(random, w.extents(sweep.Recovery))}
 		case n < 10:
 			next = s.randomStep(random, func(q Request[D]) bool { return q.Name == trial[0].Request })
 		default:
@@ -34,7 +34,7 @@ func (s Sweep[D]) sequence(random *rand.Rand, singles []sweep.Trial) sweep.Trial
 func (s Sweep[D]) randomStep(random *rand.Rand, wanted func(Request[D]) bool) sweep.Step {
 	q := pick(random, slices.DeleteFunc(slices.Clone(s.Requests), func(q Request[D]) bool { return !wanted(q) }))
 	w := pick(random, q.Ways)
-	return sweep.Step{Request: q.Name, Fault: w.Name, Extent: pick(random, w.extents())}
+	return sweep.Step{Request: q.Name, Fault: w.Name, Extent: pick(random, w.extents(sweep.Recovery))}
 }
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }

@@ -169,7 +169,7 @@ func (w *sweeper[D]) listKnown(t *testing.T) {
 
 // runSequences starts random sequences until the budget is spent, and reduces those that fail.
 func (w *sweeper[D]) runSequences(singles []sweep.Trial, budget time.Duration, seed uint64) {
-	singles = slices.DeleteFunc(singles, func(t sweep.Trial) bool { return t[0].Request == Cluster })
+	singles = slices.DeleteFunc(singles, func(t sweep.Trial) bool { return t[0].Request == Cluster || t[0].Extent == sweep.Long })
 	w.t.Logf("sequences for %v with BROKERFAULT_SWEEP_SEED=%d", budget, seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for end := time.Now().Add(budget); len(singles) > 0 && time.Now().Before(end); {

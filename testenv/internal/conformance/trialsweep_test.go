@@ -13,7 +13,7 @@ import (
 
 var smallSweep = Sweep[Driver]{
 	Requests: []Request[Driver]{
-		{Name: "send", Of: Producer, Ways: []Way[Driver]{{Name: "lost"}, {Name: "busy"}}},
+		{Name: "send", Of: Producer, Ways: []Way[Driver]{{Name: "lost"}, {Name: "busy", LongIn: sweep.Run}}},
 		{Name: "fetch", Of: Consumer, Ways: []Way[Driver]{{Name: "lost"}}},
 	},
 	Events: []Way[Driver]{{Name: "killed"}},
@@ -22,11 +22,13 @@ var smallSweep = Sweep[Driver]{
 func TestSelectorsThatMatchNothingAreRejected(t *testing.T) {
 	for _, selector := range []string{
 		"*.sned.*", "run.sned.lost.once", "run.fetch.busy.once", "run.send.lost.once-one-partition",
+		"run.send.lost.long", "start.send.busy.long", "run.send.busy.once_recovery.send.busy.long",
 		"rebalance.send.lost.once", "run.send.lost.once_recovery.fetch.lost.once",
 	} {
 		require.Error(t, smallSweep.checkSelector(selector), selector)
 	}
 	require.NoError(t, smallSweep.checkSelector("*.send.*"))
+	require.NoError(t, smallSweep.checkSelector("*.long"))
 }
 
 func TestSequencesAreValidAndFollowTheSeed(t *testing.T) {

@@ -56,6 +56,8 @@ type Way[D Driver] struct {
 	Name string
 	// Extents are those that it has. Nil is Once and Lasting.
 	Extents []sweep.Extent
+	// LongIn is the one phase in which it also has the extent Long, or empty.
+	LongIn sweep.Phase
 	// Fault returns a fault that hits the first request, or all of them if the extent lasts. Its Apply
 	// must not block, and its Bites is called every few milliseconds.
 	Fault func(D, sweep.Extent) testenv.Fault
@@ -77,11 +79,15 @@ var phasesOf = map[Part][]sweep.Phase{
 	Producer: {sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close, sweep.Transact},
 }
 
-func (w Way[D]) extents() []sweep.Extent {
-	if w.Extents == nil {
-		return []sweep.Extent{sweep.Once, sweep.Lasting}
+func (w Way[D]) extents(in sweep.Phase) []sweep.Extent {
+	extents := w.Extents
+	if extents == nil {
+		extents = []sweep.Extent{sweep.Once, sweep.Lasting}
 	}
-	return w.Extents
+	if in == w.LongIn {
+		return slices.Concat([]sweep.Extent{sweep.Long}, extents)
+	}
+	return extents
 }
 
 // trials returns the single-fault trials of one way in one phase.
@@ -89,7 +95,7 @@ func (q Request[D]) trials(phase sweep.Phase, w Way[D]) (trials []sweep.Trial) {
 	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) {
 		return nil
 	}
-	for _, extent := range w.extents() {
+	for _, extent := range w.extents(phase) {
 		trials = append(trials, sweep.Trial{{Phase: phase, Request: q.Name, Fault: w.Name, Extent: extent}})
 	}
 	return trials
@@ -128,8 +134,8 @@ func (s Sweep[D]) resolve(trial sweep.Trial) (points []point[D], part Part, err 
 			return nil, 0, fmt.Errorf("trial %s: fault %w", trial, err)
 		}
 		switch of := p.request.Of; {
-		case !slices.Contains(p.way.extents(), step.Extent):
-			return nil, 0, fmt.Errorf("trial %s: the extents of %s are %v", trial, step.Fault, p.way.extents())
+		case !slices.Contains(p.way.extents(step.Phase), step.Extent):
+			return nil, 0, fmt.Errorf("trial %s: the extents of %s in this phase are %v", trial, step.Fault, p.way.extents(step.Phase))
 		case of == Either:
 		case part != Either && of != part:
 			return nil, 0, fmt.Errorf("trial %s: it mixes requests of the producer and the consumer", trial)

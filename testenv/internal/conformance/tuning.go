@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -19,6 +18,8 @@ const (
 type Tuning struct {
 	Uses    Feature
 	adopted atomic.Bool
+	// limitsBytes says that the client has called ByteLimit, and so accepts large records.
+	limitsBytes atomic.Bool
 }
 
 func tuned[T any](t *Tuning, f Feature, usual, changed T) T {
@@ -43,7 +44,13 @@ func (t *Tuning) BufferLimit(usual int) int {
 }
 
 // ByteLimit returns the size of a buffer, a batch or a fetch in bytes.
-func (t *Tuning) ByteLimit(usual int) int { return tuned(t, ByteLimits, usual, smallBytes) }
+func (t *Tuning) ByteLimit(usual int) int {
+	if t != nil && t.Uses == Timeouts { // a timeout may also keep its bytes
+		t.limitsBytes.Store(true)
+		return smallBytes
+	}
+	return tuned(t, ByteLimits, usual, smallBytes)
+}
 
 // Timeout returns the time limit of sends and requests.
 func (t *Tuning) Timeout(usual time.Duration) time.Duration {
@@ -64,6 +71,9 @@ func RequireTuning(r *Run) {
 
 // overflow sizes calls and bursts so that they exceed small buffers several times.
 func (r *run) overflow() { r.burstSize.Store(12 * smallBuffer) }
+
+// fillQueue has more records wait for a hanging handler than a small queue holds.
+func (r *run) fillQueue() { r.Do(HangAllHandlers, (*run).backlog, last(time.Second)) }
 
 // jostle has all callers send at once, and cancels the others when the first call returns. Their
 // cancellation then races with the room that this call has freed.
@@ -86,16 +96,4 @@ func (r *run) jostle() {
 type round struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-}
-
-// SendsTimeOut checks that, during an outage, each caller has two calls fail without their context ending.
-func SendsTimeOut(r *Run) {
-	r.cut()
-	for _, c := range r.producer.callers {
-		c.returned.Store(0)
-	}
-	noAcks := r.pulse.noAcksFromNow()
-	r.await(r.expect("send/times-out"), "Send returns after its timeout during an outage", 4*shortTimeout,
-		r.producer.none(fmt.Sprintf("have a call pending, although the timeout is %v", shortTimeout), func(c *caller) int64 { return max(0, 2-c.returned.Load()) }))
-	r.require("producer/withholds-ack").Check("no record is acknowledged during the outage", noAcks)
 }

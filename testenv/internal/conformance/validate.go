@@ -55,6 +55,7 @@ var consumerRules = []rule{
 // These rules go beyond the basic contract of a client.
 var (
 	keyRule    = rule{"topic/key-affinity", "records with the same key are stored in one partition", testenv.Order, (*validator).strayed}
+	retryRule  = rule{"consumer/retry-order", "no record overtakes one whose handler has failed", testenv.Order, (*validator).overtookRetry}
 	rewindRule = rule{"consumer/no-rewind", "the group never goes back to records that it had committed before the fault", testenv.Duplicates, (*validator).rewound}
 )
 
@@ -214,6 +215,26 @@ func (v *validator) deliveredLate() []string {
 			return 0, 0
 		}
 		return 0, p.deliveries[0].at
+	})
+}
+
+// overtookRetry returns the records that were last delivered before an earlier one, which had failed, was handled.
+func (v *validator) overtookRetry() []string {
+	type lane struct {
+		partition int
+		key       string
+	}
+	retried := map[lane]int{}
+	return v.where(func(p placed) bool {
+		if v.AnyOrder || len(p.deliveries) == 0 || v.copies[p.Value] > 1 {
+			return false
+		}
+		l := lane{p.partition, v.keys[p.Value]}
+		overtook := p.deliveries[len(p.deliveries)-1].at < retried[l]
+		if p.rejected && len(p.deliveries) > 1 {
+			retried[l] = max(retried[l], p.handled)
+		}
+		return overtook
 	})
 }
 

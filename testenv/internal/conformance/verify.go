@@ -18,6 +18,7 @@ var hints = map[string]string{
 	"topic/no-duplicates":          "if the producer is not meant to be idempotent, set Client.Repeats",
 	"topic/key-affinity":           "choose a partitioner that hashes the key over all partitions, including unavailable ones",
 	"consumer/order":               "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
+	"consumer/retry-order":         "if the consumer retries through another topic or queue, set Client.DeadLetters",
 	"consumer/keeps-failed-record": "if the consumer moves such records elsewhere, set Client.DeadLetters",
 	"consumer/no-phantoms":         "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 }
@@ -135,6 +136,9 @@ func (r *run) verifyConsumer(v *validator) {
 	r.apply(v, r.require, consumerRules...)
 	if len(v.list((*validator).replayed)) == 0 { // a replay is also a rewind
 		r.apply(v, r.expect, rewindRule)
+	}
+	if settled && r.client.RetriesInOrder {
+		r.apply(v, r.expect, retryRule)
 	}
 	if settled {
 		r.await(r.expect("consumer/delivers-once"), "a settled group gets each record once", patience, r.deliversOnce())

@@ -17,6 +17,10 @@ var JoinCohort func(env any, name string)
 // called. It does nothing for RocketMQ, and where the links see only encrypted bytes.
 var CacheLookups func(broker any) (stop func())
 
+// HeldSockets counts the sockets of this process that were connected to a *testenv.Broker and are not closed,
+// even if their connection has ended. It returns zero except on Linux.
+var HeldSockets func(broker any) int
+
 // SuiteHelp is the Case.Help of the suites' cases, by which testenv recognizes them.
 const SuiteHelp = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
 

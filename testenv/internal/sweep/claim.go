@@ -13,6 +13,7 @@ var phaseTexts = map[Phase]string{
 
 var extentTexts = map[Extent]string{
 	Once: "once", Lasting: "repeatedly", OnceOnePartition: "once, for one partition", LastingOnePartition: "repeatedly, for one partition",
+	Long: "for 35 s",
 }
 
 // Claim returns what the trial requires, as a sentence.

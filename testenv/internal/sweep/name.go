@@ -38,13 +38,15 @@ const (
 	Lasting             Extent = "lasting"
 	OnceOnePartition    Extent = "once-one-partition"
 	LastingOnePartition Extent = "lasting-one-partition"
+	// Long outlasts the retries of a single request.
+	Long Extent = "long"
 )
 
 // Extents lists all extents.
-var Extents = []Extent{Once, Lasting, OnceOnePartition, LastingOnePartition}
+var Extents = []Extent{Once, Lasting, OnceOnePartition, LastingOnePartition, Long}
 
 // Lasts reports whether the fault hits every request for a while.
-func (e Extent) Lasts() bool { return e == Lasting || e == LastingOnePartition }
+func (e Extent) Lasts() bool { return e == Lasting || e == LastingOnePartition || e == Long }
 
 // OnePartition reports whether the fault spares all partitions but one.
 func (e Extent) OnePartition() bool { return e == OnceOnePartition || e == LastingOnePartition }

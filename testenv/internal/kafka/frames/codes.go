@@ -15,6 +15,7 @@ const ConsumerGroupHeartbeat kmsg.Key = 68
 
 // The codes of transient errors.
 const (
+	serverError            = -1
 	unknownTopic           = 3
 	leaderNotAvailable     = 5
 	notLeader              = 6
@@ -56,7 +57,7 @@ var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
 	kmsg.InitProducerID:       {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
 	kmsg.AddPartitionsToTxn:   {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
 	kmsg.AddOffsetsToTxn:      {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
-	kmsg.TxnOffsetCommit:      {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator}, []int16{timedOut, noCoordinator, notCoordinator}},
+	kmsg.TxnOffsetCommit:      {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, serverError}, []int16{timedOut, noCoordinator, notCoordinator}},
 	kmsg.EndTxn:               {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
 	ConsumerGroupHeartbeat:    {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
 }

@@ -2,6 +2,7 @@ package frames
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -23,6 +24,7 @@ var failures = []struct {
 	fromBroker bool
 	codes      []string
 }{
+	{"CONNECT", false, []string{"ServiceNotReady"}},
 	{"PARTITIONED_METADATA", false, []string{"ServiceNotReady", "TooManyRequests"}},
 	{"LOOKUP", false, []string{"ServiceNotReady", "TooManyRequests", "MetadataError"}},
 	{"PRODUCER", false, []string{
@@ -87,6 +89,9 @@ func outcome(c wire.Command, code string) *framing.Outcome {
 		return consumers.disconnect(c, nil)
 	case code == "CLOSE_PRODUCER":
 		return producers.disconnect(c, nil)
+	case c.Type == wire.Connect: // the error belongs to no request, and ends the connection
+		rejected := wire.Fields{}.WithUint(wire.RequestID[wire.Error], math.MaxUint64).WithUint(wire.ErrorCode, serverErrors[code]).WithText(wire.ErrorText, injectedText)
+		return &framing.Outcome{Reply: wire.Command{Type: wire.Error, Fields: rejected}.Frame(), Reset: true}
 	case code == "ChecksumError":
 		return corrupt(c)
 	case c.Type == wire.Send, c.Type == wire.SendReceipt:

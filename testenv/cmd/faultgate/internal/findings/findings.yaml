@@ -617,7 +617,7 @@
         Restart a member after adding partitions.
 
     - title: Writer.Close blocks during an outage
-      cases: [kafkaclients/close-during-outage/kafka-go]
+      cases: [kafkaclients/close-during-outage/kafka-go, kafkaclients/close-unreachable/kafka-go]
       impact: delay
       design: true
       description: >-
@@ -713,7 +713,7 @@
         None has been tested.
 
     - title: A consumer floods the brokers with metadata requests after a leader change
-      cases: [kafkaclients/leaders-move-again/confluent-kafka-go]
+      cases: [kafkaclients/leaders-move-again/confluent-kafka-go, kafkaclients/moved-in-start/confluent-kafka-go]
       impact: delay
       description: >-
         While a new leader rejects OffsetForLeaderEpoch with `UNKNOWN_LEADER_EPOCH`, the consumer requests metadata up to

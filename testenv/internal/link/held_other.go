@@ -1,0 +1,6 @@
+//go:build !linux
+
+package link
+
+// Held returns zero: only Linux keeps the peer of a socket whose connection has ended.
+func Held(...*Link) int { return 0 }
