@@ -108,6 +108,14 @@ func (r *RocketMQ) Intercept() *Relay {
 	return r.intercepted
 }
 
+// Bypass is [Broker.Bypass], and also bypasses the relay of [RocketMQ.Intercept].
+func (r *RocketMQ) Bypass(address string) (string, error) {
+	if address == r.Endpoint() {
+		return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort)
+	}
+	return r.Broker.Bypass(address)
+}
+
 func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
 	r.env.t.Helper()
 	relay, err := rawgrpc.Listen(target, rocketmq.Certificate(), rocketmq.Telemetry)

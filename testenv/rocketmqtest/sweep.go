@@ -21,7 +21,7 @@ func Sweep(t *testing.T, c Client, trials ...string) {
 }
 
 // Trial runs one trial of [Sweep] as a regression case.
-func Trial(t *testing.T, c Client, name string) {
+func Trial(t testing.TB, c Client, name string) {
 	t.Helper()
 	c.sweep().Trial(t, c.subject(), name)
 }

@@ -14,6 +14,8 @@ import (
 
 const (
 	callers = 16
+	// usualCall is the most records in a call outside bursts.
+	usualCall = 4
 	// restartPause is how long a service waits before it calls Produce or Consume again.
 	restartPause = time.Second
 	// hungFor is how long a call must hang on a healthy broker for its failure to count as a timeout.
@@ -144,7 +146,7 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 	if size > 0 {
 		defer c.burst.Store(0)
 	} else {
-		size = 1 + rand.N(min(4, r.burstSize.Load()/callers))
+		size = 1 + rand.N(min(usualCall, r.burstSize.Load()/callers))
 	}
 	if r.transactional {
 		size = max(size, 3) // so that a transaction can be torn
@@ -177,7 +179,7 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 
 // call sends new records and records the outcome.
 func (r *run) call(ctx context.Context, caller, size int, send Send) error {
-	r.calls.Add(1)
+	r.calls.Add(int64(min(size, usualCall))) // a client may send each record separately
 	values, began := r.history.issue(caller, size), time.Now()
 	err := traffic.Call("Send", func() error { return send(ctx, r.history.texts(values)...) })
 	if errors.Is(err, errAborted) {

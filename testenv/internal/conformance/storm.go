@@ -11,7 +11,7 @@ import (
 // A client that backs off stays below these rates on any machine, since load only slows it down.
 const (
 	attemptsPerSecond = 100 // for each producer and consumer
-	attemptsPerCall   = 5
+	attemptsPerRecord = 5
 )
 
 // Load also slows down a loop that waits for the broker. While that could hide one, the fault is extended,
@@ -109,7 +109,7 @@ func (r *run) meter(d time.Duration, failing func() int, extends bool) window {
 	r.faults[len(r.faults)-1].Last(d)
 	w.requests, w.attempts, w.took = requests(), max(dials()+lookups(), failed()), time.Since(began)
 	// The extra second allows for immediate first retries.
-	w.limit = int((w.took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + calls()*attemptsPerCall
+	w.limit = int((w.took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + calls()*attemptsPerRecord
 	w.roundTrip = <-roundTrip
 	return w
 }

@@ -716,7 +716,7 @@
       cases: [kafkaclients/leaders-move-again/confluent-kafka-go, kafkaclients/moved-in-start/confluent-kafka-go]
       impact: delay
       description: >-
-        While a new leader rejects OffsetForLeaderEpoch with `UNKNOWN_LEADER_EPOCH`, the consumer requests metadata up to
+        While a new leader rejects its lookups or validations of offsets, the consumer requests metadata up to
         1,000 times a second. It resumes when the leader has caught up.
       workaround: >-
         None has been tested.

@@ -1,0 +1,53 @@
+package rocketmqtest_test
+
+import (
+	"context"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
+)
+
+// The check fails while the fault is active, so the reference client must not meet that fault.
+func TestStormOfRejectedSendsBlamesTheClient(t *testing.T) {
+	startsBrokers(t)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("faulty clients are not cases")
+	}
+	const trial = "run.send.forbidden.lasting"
+	reported := &blame{}
+	t.Run("spins", func(t *testing.T) {
+		reported.TB = t
+		rocketmqtest.Trial(reported, rocketmqtest.Client{
+			Client: official().Client, Name: "spins", Produce: resendsWithoutPause, Strict: true,
+			KnownBad: map[string][]testenv.Combination{trial: {{Check: "retries/back-off", Open: "on purpose"}}},
+		}, trial)
+	})
+	require.Equal(t, "client", reported.atFault)
+}
+
+func resendsWithoutPause(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, stop, err := produce(at, topic)
+	return func(ctx context.Context, values ...string) error {
+		for ctx.Err() == nil {
+			if send(ctx, values...) == nil {
+				return nil
+			}
+		}
+		return ctx.Err()
+	}, stop, err
+}
+
+type blame struct {
+	testing.TB
+	atFault string
+}
+
+func (b *blame) Attr(key, value string) {
+	if key == "at_fault" {
+		b.atFault = value
+	}
+}
