@@ -62,7 +62,9 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	d.env.CloseAtEnd("the client", kept.closeAll)
 	bound := conformance.Client{Release: kept.closeAll, DurableCommits: d.survives && !d.reads, Promises: conformance.Promises{
 		Strict: c.Strict, IgnoresContext: c.IgnoresContext, OneCaller: !c.Strict, OneMember: !at.Shared,
-		Repeats: c.Repeats || !d.deduplicates, AnyOrder: c.AnyOrder, Key: c.Key, DeadLetters: c.DeadLetters,
+		Repeats: c.Repeats || !d.deduplicates, Key: c.Key, DeadLetters: c.DeadLetters,
+		// When the active consumer changes, the broker may send the new one later messages before it rewinds.
+		AnyOrder: c.AnyOrder || at.Shared,
 	}}
 	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
 	at.tuning = &conformance.Tuning{Uses: uses}

@@ -65,7 +65,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "refresh-fails", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "resends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
 		{Full: true, Claim: "receipts-late", Name: "takes-any-receipt", Client: client{Produce: produceTakingAnyReceipt}, Fails: ids("topic/no-loss")},
-		{Full: true, Claim: "reader-idle", Name: "starts-over", Client: client{Read: readUntilDisconnect}, Fails: ids("consumer/no-replay")},
+		{Full: true, Claim: "reader-idle", Name: "starts-over", Client: client{Read: readAgainAfterDisconnect}, Fails: ids("consumer/no-replay")},
 		{Full: true, Claim: "creation-times-out", Name: "leaks", Client: leaks, Warns: ids("broker/no-producer")},
 		{Full: true, Claim: "subscribe-times-out", Name: "keeps-error", Client: client{Consume: consumeKeepingError()}, Fails: ids("consumer/resumes")},
 		{Full: true, Claim: "partition-not-ready", Name: "gives-up", Client: client{Produce: produceUntilRejected}, Fails: ids("producer/resumes")},
@@ -113,36 +113,40 @@ func produceWithGap(at pulsartest.Cluster, topic string) (pulsartest.Send, func(
 	}, stop, err
 }
 
-// produceTakingAnyReceipt acknowledges a call when its library logs a receipt for an earlier message.
+// produceTakingAnyReceipt queues calls for a while after a timeout, and acknowledges them when its library logs
+// a receipt for an earlier message.
 func produceTakingAnyReceipt(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
 	logged := new(testenv.Log)
 	at.Log = logged
 	send, stop, err := produce(at, topic)
+	late := func() int { return logged.Count("for timed out msg") + logged.Count("local > remote") }
+	var queuesUntil atomic.Int64
 	return func(ctx context.Context, values ...string) error {
-		before, outcome := logged.Count("local > remote"), make(chan error, 1)
-		go func() { outcome <- send(ctx, values...) }()
-		for logged.Count("local > remote") == before {
-			select {
-			case err := <-outcome:
-				return err
-			case <-time.After(10 * time.Millisecond):
+		for before := late(); time.Now().UnixMilli() < queuesUntil.Load(); time.Sleep(10 * time.Millisecond) {
+			if late() > before {
+				return nil
 			}
 		}
-		return nil
+		err := send(ctx, values...)
+		if err != nil {
+			queuesUntil.Store(time.Now().Add(5 * time.Second).UnixMilli())
+		}
+		return err
 	}, stop, err
 }
 
-// readUntilDisconnect returns when it loses its connection, so its successor begins with the first message again.
-func readUntilDisconnect(ctx context.Context, at pulsartest.Cluster, topic string, handle func(string)) error {
+// readAgainAfterDisconnect replaces a reader that has lost its connection with one that begins at the first message.
+func readAgainAfterDisconnect(ctx context.Context, at pulsartest.Cluster, topic string, handle func(string)) error {
 	logged := new(testenv.Log)
 	at.Log = logged
-	ctx, cancel := context.WithCancel(ctx)
+	connected, cancel := context.WithCancel(ctx)
 	defer cancel()
-	return read(ctx, at, topic, func(value string) {
-		if handle(value); logged.Count("Connection was closed")+logged.Count("Reconnected") > 0 {
+	_ = read(connected, at, topic, func(value string) {
+		if handle(value); logged.Count("Reconnected") > 0 {
 			cancel()
 		}
 	})
+	return read(ctx, at, topic, handle)
 }
 
 // consumeKeepingError never subscribes again after a failure, as behind a sync.Once.
