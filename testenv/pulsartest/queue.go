@@ -12,13 +12,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )
 
+// queued is how many messages are appended before each reset.
+const queued = 10
+
 // resetWithFullQueue hangs the handler, and resets the connection whenever the queue has filled. It does so
 // three times, because a client that loses its queue may keep it if its first reconnect fails.
 func (d *driver) resetWithFullQueue(r *conformance.Run) {
 	r.Do(conformance.Idle, conformance.HangHandler)
 	for range 3 {
 		var before string
-		if !r.Within("reference/works", "the reference client appends a backlog", time.Minute, func(ctx context.Context) error { return r.Append(ctx, 10) }) ||
+		if !r.Within("reference/works", "the reference client appends a backlog", time.Minute, func(ctx context.Context) error { return r.Append(ctx, queued) }) ||
 			!r.Within("consumer/prefetches", "its queue is full again", patience, d.isFull(&before)) {
 			return
 		}
@@ -49,7 +52,7 @@ func (d *driver) consumer(ctx context.Context) (address string, sent int64, err 
 	return "", 0, errors.New("the topic has no consumer")
 }
 
-// isFull returns the probe that the broker has sent messages and then none for half a second, since the
+// isFull returns the probe that the broker has sent messages and then none for a while, since the
 // size of the queue is the client's choice. It stores the consumer's address.
 func (d *driver) isFull(address *string) testenv.Probe {
 	var sent int64
@@ -62,7 +65,11 @@ func (d *driver) isFull(address *string) testenv.Probe {
 		if *address = at; now != sent {
 			sent, since = now, time.Now()
 		}
-		if sent == 0 || time.Since(since) < 500*time.Millisecond {
+		quiet := 500 * time.Millisecond
+		if sent < queued { // the queue is small, or the broker is slow
+			quiet = 5 * time.Second
+		}
+		if sent == 0 || time.Since(since) < quiet {
 			return fmt.Errorf("the broker has sent %d messages so far", sent)
 		}
 		return nil
