@@ -31,8 +31,11 @@ func TestLookupLoopIsAStorm(t *testing.T) {
 		if os.Getenv("BROKERFAULT_LIST") == "1" {
 			t.Skip("faulty clients are not cases")
 		}
-		reported := &verdictOf{TB: t}
-		kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
+		reported := &verdictOf{}
+		t.Run("verdict", func(t *testing.T) { // it is reported when its test ends
+			reported.TB = t
+			kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
+		})
 		require.Contains(t, reported.warnings, storm[0])
 	})
 	t.Run("slow broker", func(t *testing.T) {

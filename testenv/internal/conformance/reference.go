@@ -18,31 +18,28 @@ func (r *run) appendToAll(ctx context.Context, n int) ([]string, error) {
 		group.Go(func() error {
 			values := r.history.issue(reference, n)
 			last[p] = values[n-1]
-			if err := r.driver.Append(ctx, p, r.history.texts(values)); err != nil {
-				return fmt.Errorf("append to partition %d: %w", p, err)
-			}
-			r.history.resolve(values, acknowledged)
-			return nil
+			return r.appendTo(ctx, p, values)
 		})
 	}
 	return last, group.Wait()
 }
 
-// appendWithOneKey appends up to five records with the same key to each partition.
-func (r *run) appendWithOneKey(ctx context.Context) error {
-	for p := range int(r.partitions.Load()) {
-		var values []string
-		for i := 0; i < 500 && len(values) < 5; i++ { // the other values are never sent
-			if value := r.history.issue(reference, 1)[0]; i == 0 || r.client.Key(value) == r.client.Key(values[0]) {
-				values = append(values, value)
-			}
-		}
-		if err := r.driver.Append(ctx, p, values); err != nil {
-			return fmt.Errorf("append to partition %d: %w", p, err)
-		}
-		r.history.resolve(values, acknowledged)
+func (r *run) appendTo(ctx context.Context, partition int, values []string) error {
+	if err := r.driver.Append(ctx, partition, r.history.texts(values)); err != nil {
+		return fmt.Errorf("append to partition %d: %w", partition, err)
 	}
+	r.history.resolve(values, acknowledged)
 	return nil
+}
+
+// issueWithOneKey returns up to five new values with the same key. Those that it passes over are never sent.
+func (r *run) issueWithOneKey() (values []string) {
+	for i := 0; i < 500 && len(values) < 5; i++ {
+		if value := r.history.issue(reference, 1)[0]; i == 0 || r.client.Key(value) == r.client.Key(values[0]) {
+			values = append(values, value)
+		}
+	}
+	return values
 }
 
 // readBack reads the whole topic.

@@ -13,6 +13,8 @@ import (
 // trap makes the handler misbehave for the next new record, its victim.
 type trap struct {
 	victim atomic.Pointer[string]
+	// bait is the only record that may become the victim. Empty is any.
+	bait string
 	// hangs blocks every delivery of the victim until release is closed. With all, later records
 	// are blocked too, or fail at their first delivery.
 	hangs, all bool
@@ -29,7 +31,7 @@ var errHandler = errors.New("injected handler failure")
 // spring is the part of the handler that hangs or fails.
 func (r *run) spring(value string, first bool) error {
 	if t := r.trap.Load(); t != nil {
-		if first {
+		if first && (t.bait == "" || t.bait == value) {
 			t.victim.CompareAndSwap(nil, &value)
 		}
 		victim := t.victim.Load()
@@ -70,9 +72,13 @@ func (r *run) setTrap(name string, t *trap) {
 	r.inject(testenv.Fault{
 		Name: name, BitesWithin: consumerPatience,
 		Apply: func(ctx context.Context) error {
-			if r.trap.Store(t); t.fails > 0 && r.client.Key != nil {
-				return r.appendWithOneKey(ctx)
+			if t.fails > 0 && r.client.Key != nil { // only records with the victim's key can overtake it
+				values := r.issueWithOneKey()
+				t.bait = values[0]
+				r.trap.Store(t)
+				return r.appendTo(ctx, 0, values)
 			}
+			r.trap.Store(t)
 			_, err := r.appendToAll(ctx, 5)
 			return err
 		},
