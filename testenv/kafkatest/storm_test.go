@@ -31,12 +31,10 @@ func TestLookupLoopIsAStorm(t *testing.T) {
 		if os.Getenv("BROKERFAULT_LIST") == "1" {
 			t.Skip("faulty clients are not cases")
 		}
-		reported := &verdictOf{}
-		t.Run("verdict", func(t *testing.T) { // it is reported when its test ends
-			reported.TB = t
-			kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
+		reported := claimstest.Reported(t, "verdict", func(t testing.TB) {
+			kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
 		})
-		require.Contains(t, reported.warnings, storm[0])
+		require.Contains(t, reported["warnings"], storm[0])
 	})
 	t.Run("slow broker", func(t *testing.T) {
 		suite := claims.Suite[kafkatest.Client]{Broker: "kafka", Claims: []claims.Claim{{Name: "slow-lookups", Text: "lookups back off"}}, Run: withSlowLookups}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
@@ -55,14 +56,12 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() {
-		reported := &verdictOf{}
-		t.Run("no-retry", func(t *testing.T) {
-			reported.TB = t
+		reported := claimstest.Reported(t, "no-retry", func(t testing.TB) {
 			givesUp := handlesErrors(func(err error, _ func() error) error { return err })
-			kafkatest.Trial(reported, kafkatest.Client{Client: franzGo, Name: "faulty", Produce: givesUp}, "run.produce.not-enough-replicas.once")
+			kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "faulty", Produce: givesUp}, "run.produce.not-enough-replicas.once")
 		})
-		if reported.TB != nil && !strings.Contains(reported.warnings, "producer/retries") {
-			t.Errorf("the warnings are %q", reported.warnings)
+		if reported != nil && !strings.Contains(reported["warnings"], "producer/retries") {
+			t.Errorf("the warnings are %q", reported["warnings"])
 		}
 	})
 	for trial, check := range map[string]string{
@@ -71,31 +70,15 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 		"run.produce.kafka-storage-error.once_recovery.produce.applied-request-timed-out.once": "topic/no-duplicates",
 	} {
 		running.Go(func() {
-			reported := &verdictOf{}
-			t.Run(trial, func(t *testing.T) {
-				reported.TB = t
-				kafkatest.Trial(reported, kafkatest.Client{
+			reported := claimstest.Reported(t, trial, func(t testing.TB) {
+				kafkatest.Trial(t, kafkatest.Client{
 					Client: franzGo, Name: "faulty", Produce: produce,
 					KnownBad: map[string][]testenv.Combination{trial: {{Check: check, Open: "on purpose"}}},
 				}, trial)
 			})
-			if reported.TB != nil && reported.atFault != "client" {
-				t.Errorf("%s: at fault is %q, not the client", trial, reported.atFault)
+			if reported != nil && reported["at_fault"] != "client" {
+				t.Errorf("%s: at fault is %q, not the client", trial, reported["at_fault"])
 			}
 		})
-	}
-}
-
-type verdictOf struct {
-	testing.TB
-	atFault, warnings string
-}
-
-func (v *verdictOf) Attr(key, value string) {
-	switch key {
-	case "at_fault":
-		v.atFault = value
-	case "warnings":
-		v.warnings = value
 	}
 }

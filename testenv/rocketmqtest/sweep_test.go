@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
@@ -18,15 +19,13 @@ func TestStormOfRejectedSendsBlamesTheClient(t *testing.T) {
 		t.Skip("faulty clients are not cases")
 	}
 	const trial = "run.send.forbidden.lasting"
-	reported := &blame{}
-	t.Run("spins", func(t *testing.T) {
-		reported.TB = t
-		rocketmqtest.Trial(reported, rocketmqtest.Client{
+	reported := claimstest.Reported(t, "spins", func(t testing.TB) {
+		rocketmqtest.Trial(t, rocketmqtest.Client{
 			Client: official().Client, Name: "spins", Produce: resendsWithoutPause, Strict: true,
 			KnownBad: map[string][]testenv.Combination{trial: {{Check: "retries/back-off", Open: "on purpose"}}},
 		}, trial)
 	})
-	require.Equal(t, "client", reported.atFault)
+	require.Equal(t, "client", reported["at_fault"])
 }
 
 func resendsWithoutPause(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
@@ -39,15 +38,4 @@ func resendsWithoutPause(at rocketmqtest.Cluster, topic string) (rocketmqtest.Se
 		}
 		return ctx.Err()
 	}, stop, err
-}
-
-type blame struct {
-	testing.TB
-	atFault string
-}
-
-func (b *blame) Attr(key, value string) {
-	if key == "at_fault" {
-		b.atFault = value
-	}
 }

@@ -22,6 +22,8 @@ func (r *run) inject(f testenv.Fault) {
 	r.faults = append(r.faults, r.env.Inject(f))
 }
 
+func (r *run) latestFault() *testenv.Injected { return r.faults[len(r.faults)-1] }
+
 // heal ends all faults and returns the callers to their usual pace.
 func (r *run) heal() {
 	if len(r.faults) == 0 {
@@ -41,11 +43,13 @@ func (r *run) heal() {
 	r.setHealthy(time.Now().Add(time.Since(r.faultsSince)))
 }
 
-// healLatest ends the latest fault and leaves the others active.
-func (r *run) healLatest() {
-	r.faults[len(r.faults)-1].Heal()
-	r.faults = r.faults[:len(r.faults)-1]
+// healOnly ends one fault and leaves the others active.
+func (r *run) healOnly(f *testenv.Injected) {
+	f.Heal()
+	r.faults = slices.DeleteFunc(r.faults, func(other *testenv.Injected) bool { return other == f })
 }
+
+func (r *run) healLatest() { r.healOnly(r.latestFault()) }
 
 func (r *run) setHealthy(since time.Time) {
 	r.mu.Lock()
@@ -66,7 +70,7 @@ func (r *run) healthyFor() time.Duration {
 func (r *run) rush() {
 	r.rushing.Store(true)
 	r.inject(r.driver.Links().Latency(latency))
-	r.faults[len(r.faults)-1].Last(10 * latency)
+	r.latestFault().Last(10 * latency)
 }
 
 func (r *run) shortenDeadlines() { r.impatient.Store(true) }
@@ -86,7 +90,7 @@ func lose(kind Frames) step {
 		f := r.driver.(Interceptor).Lose(kind)
 		f.BitesWithin = consumerPatience
 		r.inject(f.Then(func(context.Context) error { r.burst(); r.releaseHandler(); return nil }))
-		r.faults[len(r.faults)-1].Last(time.Second)
+		r.latestFault().Last(time.Second)
 	}
 }
 

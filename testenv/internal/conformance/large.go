@@ -96,7 +96,7 @@ func (r *run) fillLimit() {
 	r.producerResumes(producerPatience)
 	r.history.setLengths(1, smallBytes*7/8, smallBytes*7/8+2)
 	r.producer.callers[0].burst.Store(1)
-	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, r.producer.none("are still sending", func(c *caller) int64 { return c.burst.Load() }))
+	r.await(r.require("producer/returns"), "every call of Send returns", consumerPatience, r.producer.burstsReturn())
 }
 
 // exceedLimit appends a record above the byte limit, which a consumer must get past. It then mixes such records

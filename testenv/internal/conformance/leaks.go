@@ -71,10 +71,12 @@ func (r *run) resources() map[string]int {
 	counts, _ := r.owner.census(sharedProfile())
 	links := r.driver.Links()
 	_, open := links.ConnectionCounts()
-	if hooks.HeldSockets(links) > open {
+	held := hooks.HeldSockets(links)
+	if held > open {
 		runtime.GC() // it closes the sockets that the client has dropped, which would count only by chance
+		held = hooks.HeldSockets(links)
 	}
-	counts["connections"] = max(open, hooks.HeldSockets(links))
+	counts["connections"] = max(open, held)
 	return counts
 }
 

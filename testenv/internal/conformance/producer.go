@@ -179,7 +179,7 @@ func (r *run) callNext(ctx context.Context, c *caller, send Send) error {
 
 // call sends new records and records the outcome.
 func (r *run) call(ctx context.Context, caller, size int, send Send) error {
-	r.calls.Add(int64(min(size, usualCall))) // a client may send each record separately
+	r.records.Add(int64(min(size, usualCall))) // a client may send each record separately
 	values, began := r.history.issue(caller, size), time.Now()
 	err := traffic.Call("Send", func() error { return send(ctx, r.history.texts(values)...) })
 	if errors.Is(err, errAborted) {
@@ -226,6 +226,10 @@ func (p *producer) sendBurst(records int64) goal {
 	for _, c := range p.callers {
 		c.burst.Store(max(1, records/int64(len(p.callers))))
 	}
+	return p.burstsReturn()
+}
+
+func (p *producer) burstsReturn() goal {
 	return p.none("are still sending", func(c *caller) int64 { return c.burst.Load() })
 }
 

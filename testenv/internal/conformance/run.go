@@ -63,10 +63,10 @@ type run struct {
 	callLimit atomic.Int64
 	// awaitsCommits says that a check waits for the committed offsets.
 	awaitsCommits atomic.Bool
-	// calls counts the records of all calls, as if there were no bursts.
-	calls atomic.Int64
-	trap  atomic.Pointer[trap]
-	round atomic.Pointer[round]
+	// records counts those of all calls, as if there were no bursts.
+	records atomic.Int64
+	trap    atomic.Pointer[trap]
+	round   atomic.Pointer[round]
 	// hasSent and hasReceived say that the client's producer and consumer have worked.
 	hasSent, hasReceived atomic.Bool
 	// lateCalls counts the calls of a handler that began after its Consume had returned.

@@ -90,7 +90,7 @@ func (r *run) meter(d time.Duration, failing func() int, extends bool) window {
 		lookups = growth(counter.Lookups)
 	}
 	dials := growth(func() int { made, _ := r.driver.Links().ConnectionCounts(); return made })
-	calls := growth(func() int { return int(r.calls.Load()) })
+	records := growth(func() int { return int(r.records.Load()) })
 	requests := func() int { return max(lookups(), failed()) }
 
 	began, roundTrip := time.Now(), make(chan time.Duration, 1)
@@ -106,10 +106,10 @@ func (r *run) meter(d time.Duration, failing func() int, extends bool) window {
 		}
 		roundTrip <- total / max(1, pings)
 	}()
-	r.faults[len(r.faults)-1].Last(d)
+	r.latestFault().Last(d)
 	w.requests, w.attempts, w.took = requests(), max(dials()+lookups(), failed()), time.Since(began)
 	// The extra second allows for immediate first retries.
-	w.limit = int((w.took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + calls()*attemptsPerRecord
+	w.limit = int((w.took.Seconds()+1)*attemptsPerSecond)*(1+len(r.members)) + records()*attemptsPerRecord
 	w.roundTrip = <-roundTrip
 	return w
 }

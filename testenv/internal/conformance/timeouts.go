@@ -30,12 +30,12 @@ func AcksComeLate(hold Step) Step {
 	return func(r *Run) {
 		before := r.latestSendError()
 		hold(r)
-		held := r.faults[len(r.faults)-1]
+		held := r.latestFault()
 		r.rushing.Store(true)
 		r.Allow(2*shortTimeout, func() bool { return r.latestSendError() != before })
 		r.inject(r.driver.Links().CutToBroker())
-		r.faults[len(r.faults)-1].Last(time.Second)
-		held.Heal()
-		r.faults[len(r.faults)-1].Last(time.Second)
+		r.latestFault().Last(time.Second)
+		r.healOnly(held)
+		r.latestFault().Last(time.Second)
 	}
 }

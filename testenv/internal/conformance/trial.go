@@ -73,8 +73,7 @@ func (r *run) pipeline() {
 func (r *run) endPipeline() {
 	sleep(r.env.Context(), trialCallers*latency)
 	r.rushing.Store(false)
-	r.faults[0].Heal()
-	r.faults = r.faults[1:]
+	r.healOnly(r.faults[0])
 }
 
 // releaseCallers has new calls arrive at each stage of the client's retry.
@@ -189,7 +188,7 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 		p.last(r, d)
 	}
 	if p.Extent == sweep.Long {
-		r.faults[len(r.faults)-1].Last(longFor - lastingFor)
+		r.latestFault().Last(longFor - lastingFor)
 	}
 	r.heal()
 	return true
@@ -234,7 +233,7 @@ func isDone(ctx context.Context) bool { return ctx.Err() != nil }
 // last lets the fault last, and checks that the client does not repeat the request without a pause.
 func (p point[D]) last(r *run, d D) {
 	if p.request.Unmetered {
-		r.faults[len(r.faults)-1].Last(lastingFor)
+		r.latestFault().Last(lastingFor)
 		return
 	}
 	if p.request.Count == nil || p.request.Polls {

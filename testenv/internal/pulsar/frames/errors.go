@@ -90,8 +90,7 @@ func outcome(c wire.Command, code string) *framing.Outcome {
 	case code == "CLOSE_PRODUCER":
 		return producers.disconnect(c, nil)
 	case c.Type == wire.Connect: // the error belongs to no request, and ends the connection
-		rejected := wire.Fields{}.WithUint(wire.RequestID[wire.Error], math.MaxUint64).WithUint(wire.ErrorCode, serverErrors[code]).WithText(wire.ErrorText, injectedText)
-		return &framing.Outcome{Reply: wire.Command{Type: wire.Error, Fields: rejected}.Frame(), Reset: true}
+		return &framing.Outcome{Reply: rejection(c.Type, math.MaxUint64, serverErrors[code]).Frame(), Reset: true}
 	case code == "ChecksumError":
 		return corrupt(c)
 	case c.Type == wire.Send, c.Type == wire.SendReceipt:
@@ -100,11 +99,11 @@ func outcome(c wire.Command, code string) *framing.Outcome {
 			WithUint(wire.SendErrorCode, serverErrors[code]).WithText(wire.SendErrorText, injectedText)
 		return producers.disconnect(c, wire.Command{Type: wire.SendError, Fields: failed}.Frame())
 	}
-	return &framing.Outcome{Reply: rejection(c, serverErrors[code]).Frame()}
+	return &framing.Outcome{Reply: rejection(c.Type, c.Uint(wire.RequestID[c.Type]), serverErrors[code]).Frame()}
 }
 
-func rejection(request wire.Command, code uint64) (r wire.Command) {
-	switch request.Type {
+func rejection(command int, requestID, code uint64) (r wire.Command) {
+	switch command {
 	case wire.Lookup:
 		r.Type = wire.LookupResponse
 		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).WithUint(wire.LookupResponseCode, code).WithText(wire.LookupResponseText, injectedText)
@@ -115,6 +114,6 @@ func rejection(request wire.Command, code uint64) (r wire.Command) {
 		r.Type = wire.Error
 		r.Fields = r.WithUint(wire.ErrorCode, code).WithText(wire.ErrorText, injectedText)
 	}
-	r.Fields = r.WithUint(wire.RequestID[r.Type], request.Uint(wire.RequestID[request.Type]))
+	r.Fields = r.WithUint(wire.RequestID[r.Type], requestID)
 	return r
 }
