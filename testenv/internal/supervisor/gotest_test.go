@@ -40,6 +40,7 @@ func below(t *testing.T, script string) (parent int, state helperState) {
 	t.Cleanup(func() {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 		_ = cmd.Wait()
+		awaitSupervisor(t, state)
 	})
 	require.Eventually(t, func() bool {
 		f, err := os.Open(filepath.Join(dir, "state"))

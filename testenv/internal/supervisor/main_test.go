@@ -102,16 +102,24 @@ func startHelper(t *testing.T, root, how string) (*exec.Cmd, helperState) {
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
+	var state helperState
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
+		awaitSupervisor(t, state)
 	})
 	line, err := bufio.NewReader(out).ReadBytes('\n')
 	require.NoError(t, err)
-	var state helperState
 	require.NoError(t, json.Unmarshal(line, &state))
 	require.Len(t, state.PIDs, helperSize)
 	return cmd, state
+}
+
+// awaitSupervisor waits for the supervisor of a program that has ended. Until it exits, it renames
+// directories, which the removal of the test's directory would miss.
+func awaitSupervisor(t *testing.T, state helperState) {
+	t.Helper()
+	require.Eventually(t, func() bool { return !runs(state.Supervisor) }, gone, 10*time.Millisecond, "the supervisor is left")
 }
 
 // alive returns the process groups that still have a process.
