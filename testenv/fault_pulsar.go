@@ -69,6 +69,7 @@ func (p *Pulsar) Truncate(c PulsarCommands) Fault {
 
 // Fail makes commands fail as they can on a real broker. The code is a ServerError of PulsarApi.proto, such
 // as "ServiceNotReady", or a command with which the broker disconnects: "CLOSE_PRODUCER" or "CLOSE_CONSUMER".
+// With "CLOSE_TO_LOST_BROKER", that command names a next owner of the topic that cannot be reached (PIP-307).
 // A command of a client is not applied. A command of the broker is replaced, so the message of a failed
 // SEND_RECEIPT is stored. The fault takes effect when one command has failed.
 //

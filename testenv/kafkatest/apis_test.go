@@ -18,11 +18,11 @@ import (
 
 func TestFranzGoManualCommits(t *testing.T) {
 	testAPI(t, "manual-commits", kafkatest.Client{Consume: consumeCommittingEachPoll},
-		"coordinator-lookup-slow", "deliveries-lost-under-load", "members-change", "topic-created-late")
+		"coordinator-lookup-slow", "deliveries-lost-under-load", "members-change", "topic-created-late", "member-evicted")
 }
 
 func TestFranzGoSyncCommits(t *testing.T) {
-	testAPI(t, "sync-commits", kafkatest.Client{Consume: consumeCommittingInTime}, "long-rebalance", "coordinator-lookup-slow")
+	testAPI(t, "sync-commits", kafkatest.Client{Consume: consumeCommittingInTime}, "long-rebalance", "coordinator-lookup-slow", "member-evicted")
 }
 
 func TestFranzGoFlushing(t *testing.T) {

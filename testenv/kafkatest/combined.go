@@ -43,6 +43,10 @@ var combinedClaims = []claim{{
 	needs: consumer, spec: threeBrokers,
 	steps: steps{since(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)), engine.Rebalance, engine.Last(5 * time.Second)},
 }, {
+	Claim: concurrent("member-evicted", "a member that is evicted while its handler is busy rejoins, skips nothing, and keeps the commit that a successor has made meanwhile"),
+	needs: consumer, spec: threeBrokers,
+	steps: steps{since(1, 0), start, classicGroup, engine.EvictWhileBusy((*driver).keepEmpty, (*driver).commitForEmptyGroup)},
+}, {
 	Claim: concurrent("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
 	needs: consumer, spec: threeBrokers,
 	steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
@@ -215,10 +219,7 @@ func (d *driver) moveToLaggingLeaders() testenv.Fault {
 // growDuringSync holds the assignment back until the client has refreshed its metadata, and no longer: a
 // SyncGroup that times out leads to a new assignment.
 func (d *driver) growDuringSync(r *engine.Run) {
-	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
-		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
-	}
-	r.Do(engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions)
+	r.Do(classicGroup, engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions)
 	before := d.kafka.Answers(kmsg.Metadata.Int16())
 	r.Allow(5500*time.Millisecond, func() bool { return d.kafka.Answers(kmsg.Metadata.Int16()) > before })
 	r.Do(engine.Last(300*time.Millisecond), engine.Heal, engine.Discover)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -25,6 +26,10 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "records-expire", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
 		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Warns: ids("topic/abort-holds")},
 		{Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit}, Warns: ids("consumer/retry-order")},
+		{Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/no-stale-commit")},
+		{Claim: "repeated-restarts", Name: "no-final-commit", Client: client{Consume: consumeWithoutFinalCommit}, Warns: ids("consumer/commits-at-close")},
+		{Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())}, Warns: ids("goroutines/released")},
+		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Warns: ids("consumer/closes")},
 		{Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
 		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
 		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Warns: ids("goroutines/released")},
@@ -112,6 +117,61 @@ func produceLeakingAtDisconnect(ctx context.Context) produceFunc {
 			}
 			stop()
 		}, err
+	}
+}
+
+// produceKeepingWorker has a worker, which it does not stop if a produce request has failed.
+func produceKeepingWorker(ctx context.Context) produceFunc {
+	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+		var failed firstError
+		send, stop, err := produceWith(at, kgo.WithHooks(&failed))
+		working, stopWorker := context.WithCancel(ctx)
+		go func() { <-working.Done() }()
+		return send, func() {
+			if stop(); failed.Load() == nil {
+				stopWorker()
+			}
+		}, err
+	}
+}
+
+// consumeWithoutFinalCommit replaces the callback in which the library commits when it leaves its group.
+func consumeWithoutFinalCommit(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+		kgo.OnPartitionsRevoked(func(context.Context, *kgo.Client, map[string][]int32) {}))...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		handleAll(c.PollFetches(ctx).Records(), handle)
+	}
+	return ctx.Err()
+}
+
+// failedRead notes that a connection was reset after a context had ended.
+type failedRead struct {
+	after func() error
+	seen  atomic.Bool
+}
+
+func (f *failedRead) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, request kgo.BrokerE2E) {
+	if errors.Is(request.Err(), syscall.ECONNRESET) && f.after() != nil {
+		f.seen.Store(true)
+	}
+}
+
+// consumeHangingAtReset does not return if a connection is reset while it closes.
+func consumeHangingAtReset(test context.Context) consumeFunc {
+	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+		failed := &failedRead{after: ctx.Err}
+		err := consumeBatches(ctx, at, group, topic, handleThenCommit(handle), kgo.WithHooks(failed))
+		if failed.seen.Load() {
+			hanging, cancel := context.WithTimeout(test, 90*time.Second)
+			defer cancel()
+			<-hanging.Done()
+		}
+		return err
 	}
 }
 

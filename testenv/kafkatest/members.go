@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
@@ -21,6 +23,32 @@ func (d *driver) Evict(ctx context.Context) error {
 	g, err := d.reference.Describe(ctx, d.group)
 	for _, id := range g.Members {
 		err = errors.Join(err, d.reference.Remove(ctx, d.group, id))
+	}
+	return err
+}
+
+// classicGroup ends the claim as not run unless the running consumer has joined with the classic protocol.
+var classicGroup = arrange(func(d *driver) {
+	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
+		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
+	}
+})
+
+// keepEmpty evicts all members, as after their session timeout, and holds their requests to join again.
+func (d *driver) keepEmpty() testenv.Fault {
+	return meanwhile(holdRequests(kmsg.JoinGroup)(d), testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
+		n, err := d.Members(ctx)
+		if err == nil && n > 0 {
+			err = errors.Join(errors.New("the group has a member"), d.Evict(ctx))
+		}
+		return err
+	}})
+}
+
+func (d *driver) commitForEmptyGroup(ctx context.Context, offsets []int64) (err error) {
+	outsider := reference.Outsider(d.reference, d.group, d.topic)
+	for p, offset := range offsets {
+		err = errors.Join(err, outsider.Commit(ctx, int32(p), offset))
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
@@ -81,4 +82,58 @@ func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 			}
 		})
 	}
+}
+
+// impatient is a test that does not wait long for the check that is meant to fail.
+type impatient struct {
+	testing.TB
+	check string
+}
+
+func (i impatient) Shortens(check string) bool { return check == i.check }
+
+// Both clients would recover if the fault ended by itself.
+func TestTrialsKeepFaultsThatTheClientMustEnd(t *testing.T) {
+	startsBrokers(t)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("faulty clients are not cases")
+	}
+	t.Parallel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, c := range []struct {
+		trial, check string
+		consume      consumeFunc
+	}{
+		{"start.list-offsets.not-leader-or-follower.lasting", "metadata/looks-up", consumeAfterAskingOneBroker},
+		{"start.offset-fetch.response-dropped.once", "requests/time-out", consumePatiently},
+	} {
+		running.Go(func() {
+			reported := claimstest.Reported(t, c.trial, func(t testing.TB) {
+				kafkatest.Trial(impatient{t, c.check}, kafkatest.Client{Client: franzGo, Name: "faulty", Consume: c.consume}, c.trial)
+			})
+			if reported != nil && !strings.Contains(reported["warnings"], c.check) {
+				t.Errorf("%s: the warnings are %q", c.trial, reported["warnings"])
+			}
+		})
+	}
+}
+
+// consumeAfterAskingOneBroker first requests an offset until that succeeds, always from the same broker.
+func consumeAfterAskingOneBroker(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	c, err := kgo.NewClient(options(at)...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	partition := kmsg.NewListOffsetsRequestTopicPartition()
+	partition.Timestamp = -1
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
+	for ; ctx.Err() == nil; time.Sleep(200 * time.Millisecond) {
+		if response, err := request.RequestWith(ctx, c.SeedBrokers()[0]); err == nil && response.Topics[0].Partitions[0].ErrorCode == 0 {
+			break
+		}
+	}
+	return consume(ctx, at, group, topic, handle)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -55,6 +56,14 @@ func sweptRequests() []request {
 
 var onlyOnce = []sweep.Extent{sweep.Once}
 
+// unanswered has the phase in which a request gets no response. The claim "connections-silent" covers the requests
+// with records, and those of a rebalance may take minutes.
+var unanswered = map[kmsg.Key]sweep.Phase{
+	kmsg.ApiVersions: sweep.Start, kmsg.Metadata: sweep.Start, kmsg.InitProducerID: sweep.Start, kmsg.FindCoordinator: sweep.Start,
+	kmsg.OffsetFetch: sweep.Start, kmsg.ListOffsets: sweep.Start, kmsg.OffsetForLeaderEpoch: sweep.Restart,
+	kmsg.Heartbeat: sweep.Run, frames.ConsumerGroupHeartbeat: sweep.Run, kmsg.OffsetCommit: sweep.Run,
+}
+
 func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase) request {
 	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
 	q := request{
@@ -67,6 +76,11 @@ func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase
 			{Name: "response-truncated", Extents: onlyOnce, Fault: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) }},
 			{Name: "request-lost", Fault: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, requests)) }},
 		},
+	}
+	if in, ok := unanswered[key]; ok {
+		q.Ways = append(q.Ways, way{Name: "response-dropped", Extents: onlyOnce, OnlyIn: in, Unanswered: true, Fault: func(d *driver, _ sweep.Extent) testenv.Fault {
+			return d.kafka.Hold(responses.Only(1)) // a broker responds in order
+		}})
 	}
 	for _, f := range frames.Failures(key) {
 		q.Ways = append(q.Ways, errorResponse(f))
@@ -112,6 +126,7 @@ func errorResponse(f frames.Failure) way {
 		w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.OnceOnePartition, sweep.LastingOnePartition}
 	}
 	w.LongIn = longFailures[f]
+	w.Lookups, w.Others = lostRole(f)
 	w.Fault = func(d *driver, e sweep.Extent) testenv.Fault {
 		if e.OnePartition() {
 			return d.kafka.FailPartition(within(e, all), f.Code, testenv.AnyPartition)
@@ -128,6 +143,41 @@ func errorResponse(f frames.Failure) way {
 		}
 	}
 	return w
+}
+
+// roles has the requests that go to one broker, the errors with which it reports that it has lost that role, and the
+// request that finds its successor.
+var roles = []struct {
+	keys   []kmsg.Key
+	codes  []*kerr.Error
+	lookup kmsg.Key
+}{{
+	[]kmsg.Key{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetFetch, kmsg.OffsetCommit, kmsg.TxnOffsetCommit},
+	[]*kerr.Error{kerr.NotCoordinator}, kmsg.FindCoordinator,
+}, {
+	[]kmsg.Key{kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn},
+	[]*kerr.Error{kerr.NotCoordinator}, kmsg.FindCoordinator,
+}, {
+	[]kmsg.Key{kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch},
+	[]*kerr.Error{kerr.NotLeaderForPartition, kerr.KafkaStorageError, kerr.FencedLeaderEpoch}, kmsg.Metadata,
+}}
+
+// lostRole returns the fields Lookups and Others of a failure. They are nil unless another broker has taken over.
+func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver) []testenv.Fault) {
+	for _, role := range roles {
+		if f.Applied || !slices.Contains(role.keys, f.Key) || !slices.Contains(role.codes, kerr.TypedErrorForCode(f.Code)) {
+			continue
+		}
+		return func(d *driver) int { return d.kafka.Requests(role.lookup.Int16()) }, func(d *driver) (faults []testenv.Fault) {
+			for _, key := range role.keys {
+				if key != f.Key {
+					faults = append(faults, reject(key, role.codes[0])(d))
+				}
+			}
+			return faults
+		}
+	}
+	return nil, nil
 }
 
 // groupChange holds a request back while its group changes. The broker itself then responds with

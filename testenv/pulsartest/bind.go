@@ -67,6 +67,8 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 		AnyOrder: c.AnyOrder || at.Shared,
 	}}
 	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
+	// A reconnect that is pending at Close opens connections afterwards. "closed-while-reconnecting" has that bug.
+	bound.LeaksByChance = "pulsar-client-go/pulsar/internal.(*connection"
 	at.tuning = &conformance.Tuning{Uses: uses}
 	bound.Tuning = at.tuning
 	if c.Produce != nil {

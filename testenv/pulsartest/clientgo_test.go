@@ -84,6 +84,7 @@ func TestPulsarClientGo(t *testing.T) {
 func TestPulsarClientGoSweep(t *testing.T) {
 	startsBrokers(t)
 	pulsartest.Sweep(t, clientGo, "run.send.applied-persistence-error.once", "run.send.checksum-error.once", "run.ack.close-consumer.once",
+		"run.send.close-to-lost-broker.once", "run.ack.close-to-lost-broker.once",
 		"run.message.response-truncated.once", "reconnect.producer-lookup.service-not-ready.lasting-one-partition")
 }
 

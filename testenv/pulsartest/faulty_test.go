@@ -75,6 +75,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "topic-moves", Name: "secured", Client: secured},
 		{Full: true, Claim: "calls-cancelled", Name: "ignores-context", Client: client{Produce: produce}, Warns: ids("send/cancels")},
 		{Full: true, Claim: "close-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
+		{Full: true, Claim: "reset-during-close", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Full: true, Claim: "repeated-restarts", Name: "leaks", Client: leaks, Warns: ids("connections/released")},
 		{Full: true, Claim: "topic-created-late", Name: "deaf", Client: deaf, Warns: ids("metadata/discovers")},
 		{Full: true, Claim: "partitions-added", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Warns: ids("metadata/discovers")},

@@ -80,10 +80,20 @@ func swept(name string, of conformance.Part, command, response string) request {
 		q.Ways = append(q.Ways, failures("applied-", down)...)
 		q.Ways = append(q.Ways, damage("response-lost", down, (*testenv.Pulsar).Lose, nil), damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
 	}
+	if fault, ok := unanswered[command]; ok {
+		w := damage("response-dropped", down, fault, once)
+		w.Unanswered = true
+		q.Ways = append(q.Ways, w)
+	}
 	q.Count = func(d *driver) int { return d.broker.Count(counted) }
 	q.Retried = command == "SEND"
 	q.Unmetered = command == "SEND" || command == "FLOW" || command == "ACK" || response == "MESSAGE"
 	return q
+}
+
+// unanswered has the commands whose response a client must not wait for indefinitely. Nothing can overtake CONNECTED.
+var unanswered = map[string]func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault{
+	"CONNECT": (*testenv.Pulsar).Hold, "PARTITIONED_METADATA": (*testenv.Pulsar).Drop, "LOOKUP": (*testenv.Pulsar).Drop,
 }
 
 // phases leaves out those in which timing decides whether a command is sent, and those that repeat
@@ -114,6 +124,12 @@ func failures(prefix string, c testenv.PulsarCommands) (ways []way) {
 		}}
 		if code == "ServiceNotReady" && c.Type != "PARTITIONED_METADATA" {
 			w.LongIn = sweep.Reconnect
+		}
+		if code == "ServiceNotReady" && (c.Type == "PRODUCER" || c.Type == "SUBSCRIBE") { // another broker owns the topic
+			w.Lookups = func(d *driver) int { return d.broker.Count(testenv.PulsarFromClients("LOOKUP")) }
+		}
+		if code == "CLOSE_TO_LOST_BROKER" {
+			w.Extents = once
 		}
 		// Each command is about one partition, so "once" already spares the others.
 		if frames.NamesTopic(c.Type) && c.Type != "PARTITIONED_METADATA" {

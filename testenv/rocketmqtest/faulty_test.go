@@ -43,7 +43,7 @@ func expectations() []expectation {
 		claims      string
 	}{
 		{"drops-values", "topic/no-loss", client{Produce: dropsValues}, "outage-under-load"},
-		{"ignores-errors", "topic/no-loss", client{Produce: ignoresErrors}, "broker-restarted proxy-killed proxy-restarted master-killed long-outage close-during-outage calls-cancelled"},
+		{"ignores-errors", "topic/no-loss", client{Produce: ignoresErrors}, "broker-restarted proxy-killed proxy-restarted master-killed long-outage close-during-outage reset-during-close calls-cancelled"},
 		{"ignores-errors", "producer/withholds-ack", client{Produce: ignoresErrors}, "broker-paused proxy-paused"},
 		{"breaks", "producer/resumes", client{Produce: breaks}, "send-answer-lost acks-lost-under-load repeated-outages"},
 		{"no-route-cache", "producer/resumes", client{Remoting: true, Produce: withoutRouteCache}, "name-server-killed"},

@@ -72,9 +72,10 @@ func (p *profiler) next() string {
 
 // stack is a group of goroutines of one instance with the same calls.
 type stack struct {
-	// function is the entry function.
-	function, instance, text string
-	count                    int
+	// function is the entry function. origin adds the function that it calls, since many goroutines may share a helper.
+	function, origin, text string
+	instance               int64
+	count                  int
 	// addresses are the program counters in hexadecimal, the innermost first.
 	addresses []string
 }
@@ -89,18 +90,31 @@ func (o owner) stacks(profile string) (all []stack) {
 			continue
 		}
 		first, _, _ := strings.Cut(text, "\n")
-		head := strings.Fields(first)                                      // count, "@", addresses
-		root := strings.Fields(text[strings.LastIndexByte(text, '\n')+1:]) // "#", address, function+offset, file
-		if len(head) < 3 || len(root) < 3 {
+		head := strings.Fields(first) // count, "@", addresses
+		outer := outermost(text, 2)
+		if len(head) < 3 || len(outer) == 0 {
 			continue
 		}
-		s := stack{text: text, addresses: head[2:]}
-		s.instance, _, _ = strings.Cut(label, `"`)
-		s.function, _, _ = strings.Cut(root[2], "+")
+		s := stack{text: text, addresses: head[2:], function: outer[0], origin: strings.Join(outer, " ")}
+		label, _, _ = strings.Cut(label, `"`)
+		s.instance, _ = strconv.ParseInt(label, 10, 64)
 		s.count, _ = strconv.Atoi(head[0])
 		all = append(all, s)
 	}
 	return all
+}
+
+// outermost returns up to n functions of a stack in text form, the entry function first.
+func outermost(text string, n int) (functions []string) {
+	for ; len(functions) < n; text = text[:max(0, strings.LastIndexByte(text, '\n'))] {
+		frame := strings.Fields(text[strings.LastIndexByte(text, '\n')+1:]) // "#", address, function+offset, file
+		if len(frame) < 3 || frame[0] != "#" || !strings.HasPrefix(frame[1], "0x") {
+			break
+		}
+		function, _, _ := strings.Cut(frame[2], "+")
+		functions = append(functions, function)
+	}
+	return functions
 }
 
 // runs reports whether the goroutines were interrupted in Go code. Those that have not started have two frames.
@@ -133,32 +147,50 @@ func (o owner) runningIn(profile string) map[string]string {
 	return running
 }
 
-// census returns, for each entry function, the number of the owner's goroutines and the instances that they belong to.
-func (o owner) census(profile string) (counts map[string]int, instances map[string]map[string]bool) {
-	counts, instances = map[string]int{}, map[string]map[string]bool{}
+// census returns the number of the owner's goroutines for each entry function.
+func (o owner) census(profile string) map[string]int {
+	counts := map[string]int{}
 	for _, s := range o.stacks(profile) {
-		if instances[s.function] == nil {
-			instances[s.function] = map[string]bool{}
-		}
 		counts[s.function] += s.count
-		instances[s.function][s.instance] = true
 	}
-	return counts, instances
+	return counts
 }
 
-// leakedIn reports only functions that several instances left running: a library may start goroutines
-// for the whole process on first use. If that use is known to be over, one later instance is enough:
-// firstUse is then the latest label that belongs to it, and otherwise zero.
-func (o owner) leakedIn(profile string, firstUse int64) (found []string) {
-	counts, instances := o.census(profile)
-	isLater := func(instance string) bool {
-		n, _ := strconv.ParseInt(instance, 10, 64)
-		return firstUse > 0 && n > firstUse
-	}
-	for _, function := range slices.Sorted(maps.Keys(counts)) {
-		if len(instances[function]) > 1 || slices.ContainsFunc(slices.Collect(maps.Keys(instances[function])), isLater) {
-			found = append(found, fmt.Sprintf("%d in %s", counts[function], function))
+// originsAfter returns the origins of the goroutines whose instance is later than a label.
+func originsAfter(stacks []stack, label int64) map[string]bool {
+	origins := map[string]bool{}
+	for _, s := range stacks {
+		if s.instance > label {
+			origins[s.origin] = true
 		}
+	}
+	return origins
+}
+
+// usage is what tells a leak from the goroutines that a library starts for the whole process on its first use.
+type usage struct {
+	// firstUse is the latest label that belongs to the first use, or zero if that is not known.
+	// Instances after lastUse are not judged.
+	firstUse, lastUse int64
+	// ends has the origins of goroutines that have started and ended with another instance.
+	ends map[string]bool
+}
+
+// leaked reports the entry functions that several instances left running, or one instance in a way that first use does not explain.
+func (u usage) leaked(stacks []stack) (found []string) {
+	counts, instance, leaks := map[string]int{}, map[string]int64{}, map[string]bool{}
+	for _, s := range stacks {
+		if s.instance > u.lastUse {
+			continue
+		}
+		other, seen := instance[s.function]
+		if seen && other != s.instance || u.firstUse > 0 && s.instance > u.firstUse || u.ends[s.origin] {
+			leaks[s.function] = true
+		}
+		counts[s.function], instance[s.function] = counts[s.function]+s.count, s.instance
+	}
+	for _, function := range slices.Sorted(maps.Keys(leaks)) {
+		found = append(found, fmt.Sprintf("%d in %s", counts[function], function))
 	}
 	return found
 }

@@ -13,6 +13,10 @@ import (
 
 func linger(until <-chan struct{}) { <-until }
 
+func leakedNow(o owner) []string {
+	return usage{lastUse: labels.Load()}.leaked(o.stacks(goroutineProfile()))
+}
+
 func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leaky, singleton, end := newOwner(), newOwner(), make(chan struct{})
@@ -24,20 +28,45 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		leaked, shared := leaky.leakedIn(goroutineProfile(), 0), singleton.leakedIn(goroutineProfile(), 0)
+		leaked, shared := leakedNow(leaky), leakedNow(singleton)
 		close(end)
 		synctest.Wait()
 		require.Len(t, leaked, 1)
 		require.Regexp(t, `^4 in .*\.linger$`, leaked[0])
 		require.Empty(t, shared)
-		require.Empty(t, leaky.leakedIn(goroutineProfile(), 0))
+		require.Empty(t, leakedNow(leaky))
+	})
+}
+
+func spawn(work func(<-chan struct{}), until <-chan struct{}) { work(until) }
+func serveProcess(until <-chan struct{})                      { <-until }
+
+// All goroutines have one entry function, as in sarama.
+func TestOneInstanceLeaksOnlyWhatAnotherHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, end := newOwner(), make(chan struct{})
+		defer close(end)
+		instance := func(work func(<-chan struct{})) []stack {
+			go func() {
+				o.newInstance(t.Context())()
+				go spawn(work, end)
+			}()
+			synctest.Wait()
+			return o.stacks(goroutineProfile())
+		}
+		instance(serveProcess)
+		lastUse := labels.Load()
+		all := instance(linger)
+		require.Empty(t, usage{lastUse: lastUse, ends: originsAfter(all, lastUse)}.leaked(all))
+		all = instance(serveProcess)
+		require.Len(t, usage{lastUse: lastUse, ends: originsAfter(all, lastUse)}.leaked(all), 1)
 	})
 }
 
 func FuzzGoroutineProfile(f *testing.F) {
 	f.Add("total 2\n1 @ 0x1\n# labels: {\"o\":\"1\"}\n#\t0x1\tf+0x1\tf.go:1\n\n1 @ 0x1\n# labels: {\"o\":\"2\"}\n#\t0x1\tf+0x1\tf.go:1\n")
 	f.Fuzz(func(t *testing.T, profile string) {
-		if len(owner("o").leakedIn(profile, 1))+len(owner("o").runningIn(profile)) > 0 {
+		if len(usage{firstUse: 1, lastUse: 9}.leaked(owner("o").stacks(profile)))+len(owner("o").runningIn(profile)) > 0 {
 			require.Contains(t, profile, `"o":`)
 		}
 	})

@@ -131,7 +131,14 @@ func (h *history) wasRejected(value string) bool {
 func (h *history) finish(value string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if e := h.find(value); e != nil && e.handled == 0 {
+	if e := h.find(value); e != nil {
+		h.markHandled(e)
+	}
+}
+
+// markHandled needs the lock.
+func (h *history) markHandled(e *entry) {
+	if e.handled == 0 {
 		if e.handled = h.tick(); e.outcome == acknowledged {
 			h.waiting--
 		}

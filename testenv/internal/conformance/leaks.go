@@ -18,10 +18,12 @@ import (
 // Connections that stay open without adding up belong to a pool of the process, or to an earlier test.
 func (r *run) restartRepeatedly() {
 	const restarts = 4
-	stayed := 0
+	stayed, uncommitted := 0, 0
 	for i := range restarts {
-		r.stopProducer()
-		if r.leaveAll(); stayed == i && !r.allow(2*time.Second, r.groupIsEmpty) {
+		if r.stopProducer(); !r.leaveAfterRecords() {
+			uncommitted++
+		}
+		if stayed == i && !r.allow(2*time.Second, r.groupIsEmpty) {
 			stayed++
 		}
 		if i == 0 {
@@ -37,6 +39,13 @@ func (r *run) restartRepeatedly() {
 	r.env.Named("consumer/leaves", "consumer/closes").Advisory().Check("a closed consumer leaves its group", func(context.Context) error {
 		if stayed == restarts {
 			return testenv.WithSymptom(testenv.Violation, fmt.Errorf("it was still a member after each of %d stops, so its successor has to wait until it expires", restarts))
+		}
+		return nil
+	})
+	// A periodic commit may cover one stop by chance. At-least-once delivery does not need a final one.
+	r.env.Named("consumer/commits-at-close", "consumer/closes").Advisory().Check("a closed consumer has committed what it has handled", func(context.Context) error {
+		if uncommitted >= restarts-1 {
+			return testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("its last records were not committed after %d of %d stops, so its successor handles them again", uncommitted, restarts))
 		}
 		return nil
 	})
@@ -68,7 +77,7 @@ const pileUpRounds = 8
 
 // resources counts the client's goroutines by entry function, and its connections until it closes them.
 func (r *run) resources() map[string]int {
-	counts, _ := r.owner.census(sharedProfile())
+	counts := r.owner.census(sharedProfile())
 	links := r.driver.Links()
 	_, open := links.ConnectionCounts()
 	held := hooks.HeldSockets(links)
@@ -115,7 +124,6 @@ func withoutPileUp(n int, steps ...step) step {
 // attempt assigns the calling goroutine to a new instance, for one call of Produce or Consume. A call that
 // fails may leak too.
 func (r *run) attempt() {
-	r.attempts.Add(1)
 	r.owner.newInstance(r.env.Context())()
 }
 
@@ -140,17 +148,59 @@ func (r *run) release() {
 }
 
 func (r *run) verifyReleased() {
-	if r.release(); r.unclosed || r.attempts.Load() < 2 || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
+	if r.release(); r.unclosed || r.client.LeaksOnlyOnRestarts && r.leakingAt == 0 {
 		return
 	}
 	limit := lingerLimit
 	if r.leakingAt > 0 && !r.await(r.expect("connections/released"), "the closed clients leave no connections open", producerPatience, r.fewerConnections(r.leakingAt)) {
 		limit = time.Second // the goroutines have had the same time
 	}
+	known := usage{firstUse: r.firstUse, lastUse: labels.Load()}
+	clean := r.allow(settleTime, r.nothingRunsAfter(0))
+	if !clean && r.firstUse == 0 && r.leakingAt == 0 {
+		known.ends = r.endedWithoutFault()
+	}
 	r.await(r.expect("goroutines/released", "producer", "consumer", "connections/released"), "the closed clients leave no goroutines running", limit, func(context.Context) (int, error) {
-		leaked := slices.DeleteFunc(r.owner.leakedIn(sharedProfile(), r.firstUse), func(found string) bool {
-			return r.leakingAt == 0 && r.client.Lingers != "" && strings.HasSuffix(found, r.client.Lingers)
-		})
+		if clean {
+			return 0, nil
+		}
+		leaked := known.leaked(r.running())
 		return len(leaked), testenv.WithSymptom(testenv.Violation, offence("goroutines", leaked))
 	})
+}
+
+// settleTime is enough for most goroutines to end after their client is closed.
+const settleTime = 3 * time.Second
+
+// running returns the client's goroutines, except those that are known to end with a timer.
+func (r *run) running() []stack {
+	return slices.DeleteFunc(r.owner.stacks(sharedProfile()), func(s stack) bool {
+		return r.leakingAt == 0 && r.client.Lingers != "" && strings.HasSuffix(s.function, r.client.Lingers)
+	})
+}
+
+// nothingRunsAfter returns the goal that the instances after a label have no goroutines.
+func (r *run) nothingRunsAfter(label int64) goal {
+	return goalOf(func(context.Context) error {
+		return offence("running", slices.Collect(maps.Keys(originsAfter(r.running(), label))))
+	})
+}
+
+// endedWithoutFault runs and closes a further producer and consumer, and returns the origins of the goroutines that
+// start and end with them. Those cannot belong to the whole process.
+func (r *run) endedWithoutFault() map[string]bool {
+	r.env.Note("goroutines are left, so a client that meets no fault is run for comparison")
+	before := labels.Load()
+	r.Do(Idle, (*run).startProducer, (*run).rejoin)
+	if r.allow(patience, r.producer.acknowledges(1)); len(r.members) > 0 {
+		r.allow(patience, r.consumes())
+	}
+	ended := originsAfter(r.running(), before)
+	r.Do((*run).stopProducer, (*run).leaveAll, (*run).release)
+	r.allow(settleTime, r.nothingRunsAfter(before))
+	left := originsAfter(r.running(), before)
+	maps.DeleteFunc(ended, func(origin string, _ bool) bool {
+		return left[origin] || r.client.LeaksByChance != "" && strings.Contains(origin, r.client.LeaksByChance)
+	})
+	return ended
 }

@@ -115,6 +115,17 @@ func (r *run) interruptProducer() {
 	}
 }
 
+// closeUntilReset tells the clients to close while they get no responses, and resets their connections meanwhile.
+func (r *run) closeUntilReset() {
+	r.inject(r.driver.Links().CutToClients())
+	r.Do(last(time.Second), (*run).cancelMembers)
+	r.producer.drain()
+	r.producer.close()
+	r.Do(last(time.Second), Heal) // it resets the connections that have lost something
+	r.producer.cancel()
+	r.Do((*run).leaveAll, (*run).replaceProducer, (*run).rejoin)
+}
+
 // stopProducer closes the producer after its pending calls have returned.
 func (r *run) stopProducer() {
 	if r.producer.drain(); r.awaitCalls(r.producer) {

@@ -71,8 +71,6 @@ type run struct {
 	hasSent, hasReceived atomic.Bool
 	// lateCalls counts the calls of a handler that began after its Consume had returned.
 	lateCalls atomic.Int64
-	// attempts counts the calls of Produce and Consume.
-	attempts atomic.Int64
 	// observations has the requests of awaitObservation.
 	observations chan chan struct{}
 

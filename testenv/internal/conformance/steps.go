@@ -3,7 +3,6 @@ package conformance
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -154,30 +153,7 @@ func CommitsResume(patience time.Duration) Step {
 		if len(r.members) == 0 {
 			return
 		}
-		var before []int64
-		r.recovers(r.require("consumer/commits"), "the group commits every partition", patience, func(ctx context.Context) (int, error) {
-			// The limit is for a coordinator that hangs. It must not cut the appends short: the group needs them to commit.
-			limited, cancel := context.WithTimeout(ctx, r.scaled(3*time.Second))
-			defer cancel()
-			offsets, err := r.committed(limited)
-			if err != nil {
-				return int(r.partitions.Load()), err
-			}
-			if before == nil {
-				before = offsets
-			}
-			var stalled []string
-			for p, offset := range offsets {
-				if offset <= before[p] {
-					stalled = append(stalled, fmt.Sprintf("partition %d (offset %d)", p, offset))
-				}
-			}
-			if len(stalled) > 0 {
-				_, _ = r.appendToAll(ctx, 1) // the witness reports a broker that rejects them
-				sleep(ctx, 500*time.Millisecond)
-			}
-			return len(stalled), offence("no new commit", stalled)
-		})
+		r.recovers(r.require("consumer/commits"), "the group commits every partition", patience, r.commitsAdvance())
 	}
 }
 

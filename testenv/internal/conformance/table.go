@@ -132,6 +132,10 @@ var table = []Claim{{
 	Text:  "a producer and a consumer close during an outage with records queued, and their successors lose nothing",
 	Steps: []step{start(1), CloseUnder((*run).cut)},
 }, {
+	Name:  "reset-during-close",
+	Text:  "a producer and a consumer close although their pending requests hang and then fail, and their successors lose nothing",
+	Steps: []step{StartLight(1), (*run).rush, (*run).closeUntilReset},
+}, {
 	Name:  "calls-cancelled",
 	Text:  "cancelled calls do not harm the records of other callers, and Send returns with its context during an outage",
 	Needs: Producer,

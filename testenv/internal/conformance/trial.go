@@ -30,6 +30,8 @@ type phase struct {
 	over func(*run) goal
 	// periodic says that the client's timers decide when its requests come.
 	periodic bool
+	// closes says that the client need not recover, since a successor takes over.
+	closes bool
 }
 
 // startPhase has records waiting, which a consumer skips if it starts at a wrong offset.
@@ -43,7 +45,7 @@ var phases = map[sweep.Phase]phase{
 	sweep.Restart:   {prepare: []step{(*run).awaitCommit, (*run).leaveAll, (*run).backlog}, begin: []step{(*run).rejoin}},
 	sweep.Reconnect: {prepare: []step{(*run).cut}, begin: []step{(*run).burst, (*run).noticeCut, (*run).heal}, periodic: true},
 	sweep.Redeliver: {begin: []step{(*run).failHandler}, finish: []step{(*run).heal}},
-	sweep.Close:     {begin: []step{(*run).beginClose}, over: (*run).hasClosed, finish: []step{(*run).reopen}},
+	sweep.Close:     {begin: []step{(*run).beginClose}, over: (*run).hasClosed, finish: []step{(*run).reopen}, closes: true},
 }
 
 func (p phase) goal(r *run) goal {
@@ -181,11 +183,15 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 	} else {
 		return false
 	}
+	awaitLookup := p.watchLookups(r, d, in)
 	if r.inject(f); r.rushing.Load() && (p.final || p.Extent.Lasts()) {
 		r.endPipeline()
 	}
 	if p.Extent.Lasts() {
 		p.last(r, d)
+	}
+	if awaitLookup(); p.way.Unanswered && !in.closes {
+		r.outlastRequest()
 	}
 	if p.Extent == sweep.Long {
 		r.latestFault().Last(longFor - lastingFor)
@@ -198,9 +204,7 @@ func (p point[D]) hit(r *run, d D, in phase) bool {
 func (r *run) reaches(f testenv.Fault, in phase, interval time.Duration) bool {
 	ctx, cancel := context.WithCancel(r.env.Context())
 	defer cancel()
-	if err := f.Apply(ctx); err != nil {
-		r.t.Fatalf("inject %q: %v", f.Name, err)
-	}
+	r.alter("inject", f, f.Apply)
 	r.Do(in.begin...)
 	over := in.goal(r)
 	r.env.Go(func(context.Context) {
@@ -221,11 +225,16 @@ func (r *run) reaches(f testenv.Fault, in phase, interval time.Duration) bool {
 		}
 	}
 	if f.Heal != nil {
-		if err := f.Heal(r.env.Context()); err != nil {
-			r.t.Fatalf("heal %q: %v", f.Name, err)
-		}
+		r.alter("heal", f, f.Heal)
 	}
 	return false
+}
+
+// alter applies or heals a fault that the client may never meet.
+func (r *run) alter(verb string, f testenv.Fault, action func(context.Context) error) {
+	if err := action(r.env.Context()); err != nil {
+		r.t.Fatalf("%s %q: %v", verb, f.Name, err)
+	}
 }
 
 func isDone(ctx context.Context) bool { return ctx.Err() != nil }

@@ -64,6 +64,15 @@ type Way[D Driver] struct {
 	// Watch, if it is not nil, is called when the fault-free run begins. Its result counts the requests
 	// that can have this fault, in place of Request.Count.
 	Watch func(D) (count func() int)
+	// Lookups, if it is not nil, says that the fault is that of a broker which has lost its role, and counts the
+	// requests that find its successor. The extent Lasting then continues until the client has made one.
+	Lookups func(D) int
+	// Others, if it is not nil, returns the faults of the other requests to that broker.
+	Others func(D) []testenv.Fault
+	// Unanswered says that the client has to time out. The fault stays until it has recovered.
+	Unanswered bool
+	// OnlyIn is the one phase of its single-fault trials, or empty.
+	OnlyIn sweep.Phase
 	// Except has the phases in which the fault would not be realistic.
 	Except []sweep.Phase
 	// Exclusive says that an event hits every test on the broker.
@@ -92,7 +101,7 @@ func (w Way[D]) extents(in sweep.Phase) []sweep.Extent {
 
 // trials returns the single-fault trials of one way in one phase.
 func (q Request[D]) trials(phase sweep.Phase, w Way[D]) (trials []sweep.Trial) {
-	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) {
+	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) || w.OnlyIn != "" && w.OnlyIn != phase {
 		return nil
 	}
 	for _, extent := range w.extents(phase) {

@@ -22,6 +22,11 @@ type Member struct {
 	joins      int
 }
 
+// Outsider returns a member that commits without joining. The coordinator accepts that while the group is empty.
+func Outsider(c *Client, group, topic string) *Member {
+	return &Member{Client: c, Group: group, Topic: topic, generation: -1}
+}
+
 // Join starts a rebalance, or takes part in the current one, and returns when all members have joined.
 func (m *Member) Join(ctx context.Context) error {
 	m.joins++

@@ -12,9 +12,15 @@ import (
 // keepAlive is how long a broker ignores the commands of a producer that it has disconnected.
 const keepAlive = 30 * time.Second
 
+// noBroker is an address at which nothing can listen.
+const noBroker = "127.0.0.1:0"
+
+// toLostBroker names the next owner of a topic (PIP-307), which has failed since.
+var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).WithText(wire.CloseAssignedTLSURL, "pulsar+ssl://"+noBroker)
+
 // role has the commands of producers or of consumers.
 type role struct {
-	registers, closes int
+	registers, registered, closes int
 	// id is the field of registers with the producer or consumer ID.
 	id       wire.Field
 	sends    []int
@@ -22,44 +28,55 @@ type role struct {
 }
 
 var (
-	producers = role{wire.Producer, wire.CloseProducer, wire.ProducerID, []int{wire.Send}, wire.SendReceipt}
-	consumers = role{wire.Subscribe, wire.CloseConsumer, wire.SubscribeConsumer, []int{wire.Ack, wire.Flow}, wire.Message}
+	producers = role{wire.Producer, wire.ProducerSuccess, wire.CloseProducer, wire.ProducerID, []int{wire.Send}, wire.SendReceipt}
+	consumers = role{wire.Subscribe, wire.Success, wire.CloseConsumer, wire.SubscribeConsumer, []int{wire.Ack, wire.Flow}, wire.Message}
 )
 
 // disconnect drops a command and closes its producer or consumer on both sides. It asks the broker to
-// close it, and turns the response into the broker's own CLOSE, followed by the frame also. So the client
-// gets all earlier receipts first, and cannot register again before the broker has released its name.
-func (r role) disconnect(c wire.Command, also []byte) *framing.Outcome {
+// close it, and turns the response into the broker's own CLOSE, with further fields and followed by the frame
+// also. So the client gets all earlier receipts first, and cannot register again before the broker has released its name.
+func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *framing.Outcome {
 	id, fromBroker, began := c.Uint(wire.Handle), c.Type == r.receives, time.Now()
-	closing := func(request uint64) []byte {
-		return wire.Command{Type: r.closes, Fields: wire.Fields{}.WithUint(wire.Handle, id).WithUint(wire.RequestID[r.closes], request)}.Frame()
+	closing := func(request uint64, fields wire.Fields) []byte {
+		return wire.Command{Type: r.closes, Fields: slices.Clip(fields).WithUint(wire.Handle, id).WithUint(wire.RequestID[r.closes], request)}.Frame()
 	}
 	request := math.MaxInt64 - 2*id - uint64(r.closes) // beyond the request IDs of any client
+	// The two followers share a lock. A client may still write old commands after it has asked to register again.
+	var (
+		notified, isBack bool
+		registrations    []uint64
+	)
 	up := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame) // a malformed frame has no type, and passes
 		switch {
-		case next.Type == r.registers && next.Uint(r.id) == id, time.Since(began) > keepAlive:
+		case isBack, time.Since(began) > keepAlive:
 			return frame, true
+		case next.Type == r.registers && next.Uint(r.id) == id:
+			registrations = append(registrations, next.Uint(wire.RequestID[r.registers]))
 		case slices.Contains(r.sends, next.Type) && next.Uint(wire.Handle) == id:
 			return nil, false
 		}
 		return frame, false
 	}
-	notice := append(closing(math.MaxUint64), also...)
+	notice := append(closing(math.MaxUint64, further), also...)
 	down := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame)
 		switch {
+		case notified:
+			isBack = next.Type == r.registered && slices.Contains(registrations, next.Uint(wire.RequestID[r.registered]))
+			return frame, isBack || time.Since(began) > keepAlive
 		case (next.Type == wire.Success || next.Type == wire.Error) && next.Uint(wire.RequestID[next.Type]) == request:
-			return notice, true
+			notified = true
+			return notice, false
 		case next.Type == r.closes && next.Uint(wire.Handle) == id, fromBroker && next.Type == r.receives && next.Uint(wire.Handle) == id:
 			return nil, false
 		}
 		return frame, false
 	}
 	if fromBroker {
-		return &framing.Outcome{Reply: closing(request), Following: down, Opposite: up}
+		return &framing.Outcome{Reply: closing(request, nil), Following: down, Opposite: up}
 	}
-	return &framing.Outcome{Forward: closing(request), Following: up, Opposite: down}
+	return &framing.Outcome{Forward: closing(request, nil), Following: up, Opposite: down}
 }
 
 // corruptionLimit ends the corruption for a client that fails the message and does not resend it.

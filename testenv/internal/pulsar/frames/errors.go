@@ -31,10 +31,10 @@ var failures = []struct {
 		"ServiceNotReady", "MetadataError", "PersistenceError", "ProducerBusy", "ProducerBlockedQuotaExceededError", "ProducerBlockedQuotaExceededException",
 	}},
 	{"SUBSCRIBE", false, []string{"ServiceNotReady", "MetadataError", "PersistenceError", "ConsumerBusy"}},
-	{"SEND", false, []string{"PersistenceError", "ChecksumError", "CLOSE_PRODUCER"}},
+	{"SEND", false, []string{"PersistenceError", "ChecksumError", "CLOSE_PRODUCER", "CLOSE_TO_LOST_BROKER"}},
 	{"SEND_RECEIPT", true, []string{"PersistenceError", "CLOSE_PRODUCER"}},
 	{"FLOW", false, []string{"CLOSE_CONSUMER"}},
-	{"ACK", false, []string{"CLOSE_CONSUMER"}},
+	{"ACK", false, []string{"CLOSE_CONSUMER", "CLOSE_TO_LOST_BROKER"}},
 	{"MESSAGE", true, []string{"CLOSE_CONSUMER"}},
 }
 
@@ -86,9 +86,13 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 func outcome(c wire.Command, code string) *framing.Outcome {
 	switch {
 	case code == "CLOSE_CONSUMER":
-		return consumers.disconnect(c, nil)
+		return consumers.disconnect(c, nil, nil)
 	case code == "CLOSE_PRODUCER":
-		return producers.disconnect(c, nil)
+		return producers.disconnect(c, nil, nil)
+	case code == "CLOSE_TO_LOST_BROKER" && c.Type == wire.Send:
+		return producers.disconnect(c, toLostBroker, nil)
+	case code == "CLOSE_TO_LOST_BROKER":
+		return consumers.disconnect(c, toLostBroker, nil)
 	case c.Type == wire.Connect: // the error belongs to no request, and ends the connection
 		return &framing.Outcome{Reply: rejection(c.Type, math.MaxUint64, serverErrors[code]).Frame(), Reset: true}
 	case code == "ChecksumError":
@@ -97,7 +101,7 @@ func outcome(c wire.Command, code string) *framing.Outcome {
 		// After a failed write, a broker disconnects the topic's producers and then reports the error.
 		failed := wire.Fields{}.WithUint(wire.Handle, c.Uint(wire.Handle)).WithUint(wire.Sequence, c.Uint(wire.Sequence)).
 			WithUint(wire.SendErrorCode, serverErrors[code]).WithText(wire.SendErrorText, injectedText)
-		return producers.disconnect(c, wire.Command{Type: wire.SendError, Fields: failed}.Frame())
+		return producers.disconnect(c, nil, wire.Command{Type: wire.SendError, Fields: failed}.Frame())
 	}
 	return &framing.Outcome{Reply: rejection(c.Type, c.Uint(wire.RequestID[c.Type]), serverErrors[code]).Frame()}
 }

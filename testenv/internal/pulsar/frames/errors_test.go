@@ -76,7 +76,7 @@ func TestOtherTopicsPass(t *testing.T) {
 
 func TestFailedWriteFencesItsProducerUntilItRegistersAgain(t *testing.T) {
 	w, _ := failing(t, "SEND", false, "PersistenceError", "")
-	passing := slices.Concat(numbered(send, 2, 1), numbered(wire.Producer, 0, 1), numbered(send, 1, 5))
+	passing := numbered(send, 2, 1)
 	w.Up.Pass(slices.Concat(numbered(send, 1, 5), numbered(send, 1, 6), passing))
 	closing, err := wire.Parse(w.Server())
 	require.NoError(t, err)
@@ -87,6 +87,25 @@ func TestFailedWriteFencesItsProducerUntilItRegistersAgain(t *testing.T) {
 	rest, ok := bytes.CutPrefix(w.Client(), slices.Concat(numbered(receipt, 1, 4), numbered(wire.CloseProducer, 1, math.MaxUint64)))
 	require.True(t, ok)
 	require.Regexp(t, `(?s)"sequenceId": +"5".*"PersistenceError"`, decoded(t, rest))
+
+	// A second close for a stale SEND would make the broker leave the registration without a response.
+	before, register := len(w.Server()), wire.Command{Type: wire.Producer, Fields: wire.Fields{}.WithUint(wire.ProducerID, 1).WithUint(wire.RequestID[wire.Producer], 9)}.Frame()
+	w.Up.Pass(slices.Concat(register, numbered(send, 1, 7)))
+	w.Down.Pass(numbered(wire.ProducerSuccess, 9, 0))
+	w.Up.Pass(numbered(send, 1, 5))
+	require.Equal(t, slices.Concat(register, numbered(send, 1, 5)), w.Server()[before:])
+}
+
+func TestOnlyTheClientLearnsOfTheLostBroker(t *testing.T) {
+	for command, closes := range map[string]string{"SEND": "CLOSE_PRODUCER", "ACK": "CLOSE_CONSUMER"} {
+		w, _ := failing(t, command, false, "CLOSE_TO_LOST_BROKER", "")
+		w.Up.Pass(numbered(types[command], 1, 0))
+		require.NotContains(t, decoded(t, w.Server()), "assignedBroker")
+		closing, err := wire.Parse(w.Server())
+		require.NoError(t, err)
+		w.Down.Pass(numbered(wire.Success, closing.Uint(2), 0))
+		require.Regexp(t, `(?s)`+closes+`.*"assignedBrokerServiceUrl": +"pulsar://127.0.0.1:0".*"assignedBrokerServiceUrlTls": +"pulsar\+ssl://`, decoded(t, w.Client()))
+	}
 }
 
 func TestNoMessageOvertakesOneThatACloseReplaces(t *testing.T) {

@@ -51,6 +51,9 @@ const (
 	SubscribeDurable  Field = 8
 	SubscribeStart    Field = 9
 
+	CloseAssignedURL    Field = 3
+	CloseAssignedTLSURL Field = 4
+
 	LookupAuthoritative Field = 3
 
 	LookupResponseURL           Field = 1
