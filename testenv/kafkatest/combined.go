@@ -3,6 +3,7 @@ package kafkatest
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 )
 
 // combinedClaims need two things to coincide, so no single fault of the sweep covers them.
@@ -54,13 +56,11 @@ var combinedClaims = []claim{{
 	Claim: concurrent("errors-recur", "a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
 	needs: producer, spec: threeBrokers,
 	// A failed batch is then alone in its queue, and new records arrive during the back-off.
-	steps: steps{since(1, 0), oneLeader, start, engine.HidesFailures(engine.Repeat(6,
-		failOnce(testenv.KafkaRequests(kmsg.Produce.Int16()), kerr.UnknownTopicOrPartition), failOnce(testenv.KafkaResponses(kmsg.Produce.Int16()), kerr.RequestTimedOut),
-	))},
+	steps: steps{since(1, 0), oneLeader, start, getsAcks, engine.With((*driver).repeatErrors)},
 }, {
 	Claim: concurrent("moved-in-flight", "when the producer learns of a new leader before its requests to the old one fail, it resumes, and "+stored),
 	needs: producer, spec: threeBrokers,
-	steps: steps{since(2, 4), oneLeader, start, engine.With((*driver).moveInFlight)},
+	steps: steps{since(2, 4), oneLeader, start, getsAcks, engine.With((*driver).moveInFlight)},
 }, {
 	Claim: concurrent("grown-in-rebalance", "a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
 	needs: consumer, spec: threeBrokers, uses: engine.MetadataRefresh,
@@ -75,7 +75,7 @@ var combinedClaims = []claim{{
 	Claim: concurrent("retries-rejected", "when a response is lost, the retries are rejected and the caller gives up, "+stored+", also after further lost responses"),
 	needs: producer, spec: threeBrokers,
 	// As in callers-give-up, batches of equal size expose a reused sequence number.
-	steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, engine.Repeat(2,
+	steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, getsAcks, engine.Repeat(2,
 		engine.GiveUpAfter(500*time.Millisecond), engine.Inject(dropResponse(kmsg.Produce)),
 		engine.Inject(func(d *driver) testenv.Fault {
 			return reject(kmsg.Produce, kerr.NotLeaderForPartition)(d).Then(d.kafka.ResetConnections().Apply)
@@ -118,6 +118,26 @@ var combinedClaims = []claim{{
 
 func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Fail(testenv.KafkaRequests(key.Int16()), code.Code) }
+}
+
+// repeatErrors alternates two errors. A request times out only if it waits for the followers.
+func (d *driver) repeatErrors(r *engine.Run) {
+	requests, responses := testenv.KafkaRequests(kmsg.Produce.Int16()), testenv.KafkaResponses(kmsg.Produce.Int16())
+	second, mayTimeOut := failOnce(responses, kerr.RequestTimedOut), d.countEligible(responses, kerr.RequestTimedOut.Code)
+	if r.Do(engine.Resume); mayTimeOut() == 0 {
+		second = failOnce(requests, kerr.NotLeaderForPartition)
+	}
+	r.Do(engine.HidesFailures(engine.Repeat(6, failOnce(requests, kerr.UnknownTopicOrPartition), second)))
+}
+
+// countEligible counts the frames that can get an error code, with a fault whose turn never comes.
+func (d *driver) countEligible(frames testenv.KafkaFrames, code int16) func() int {
+	never, ctx := d.kafka.Fail(frames.Only(math.MaxInt), code), d.env.Context()
+	d.require(never.Apply(ctx))
+	return func() int {
+		missed, _ := errors.AsType[framing.Missed](never.Bites(ctx))
+		return int(missed.Matched)
+	}
 }
 
 // failOnce fails one frame, and waits until the client has recovered.

@@ -30,6 +30,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "repeated-restarts", Name: "no-final-commit", Client: client{Consume: consumeWithoutFinalCommit}, Warns: ids("consumer/commits-at-close")},
 		{Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())}, Warns: ids("goroutines/released")},
 		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Warns: ids("consumer/closes")},
+		{Claim: "errors-recur", Name: "leader-acks", Client: client{Produce: produceToLeader, Repeats: true}},
 		{Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
 		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
 		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Warns: ids("goroutines/released")},

@@ -115,7 +115,17 @@ func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error)
 	return d.reference.Committed(ctx, d.group, d.topic, partitions)
 }
 
+// requireAcks ends a claim about produce responses as not run if the running producer has had none.
+func (d *driver) requireAcks() {
+	if d.kafka.Answers(kmsg.Produce.Int16()) == 0 {
+		d.env.Unsupported("the producer asks for no acknowledgements (acks=0), so it gets no responses")
+	}
+}
+
 func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
+	if kind == conformance.Acks {
+		d.requireAcks()
+	}
 	return d.kafka.Lose(map[conformance.Frames]testenv.KafkaFrames{
 		conformance.Acks:       testenv.KafkaResponses(kmsg.Produce.Int16()),
 		conformance.Deliveries: testenv.KafkaResponses(kmsg.Fetch.Int16()),

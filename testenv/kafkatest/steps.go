@@ -28,6 +28,8 @@ var (
 	// replicated keeps the replicas in a concurrent claim, for one that moves leaders.
 	replicated = arrange(func(d *driver) { d.unreplicated = false })
 
+	getsAcks = arrange((*driver).requireAcks)
+
 	leadAtTransactionCoordinator = arrange(func(d *driver) {
 		id, err := d.kafka.TransactionCoordinator(d.env.Context(), d.topic)
 		d.require(err)

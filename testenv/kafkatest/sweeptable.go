@@ -3,7 +3,6 @@ package kafkatest
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -133,15 +131,7 @@ func errorResponse(f frames.Failure) way {
 		}
 		return d.kafka.Fail(within(e, all), f.Code)
 	}
-	// A fault whose turn never comes counts the requests that can get the code.
-	w.Watch = func(d *driver) func() int {
-		never, ctx := d.kafka.Fail(all.Only(math.MaxInt), f.Code), d.env.Context()
-		d.require(never.Apply(ctx))
-		return func() int {
-			missed, _ := errors.AsType[framing.Missed](never.Bites(ctx))
-			return int(missed.Matched)
-		}
-	}
+	w.Watch = func(d *driver) func() int { return d.countEligible(all, f.Code) }
 	return w
 }
 
