@@ -95,7 +95,7 @@ func (o owner) stacks(profile string) (all []stack) {
 		if len(head) < 3 || len(outer) == 0 {
 			continue
 		}
-		s := stack{text: text, addresses: head[2:], function: outer[0], origin: strings.Join(outer, " ")}
+		s := stack{text: text, addresses: head[2:], function: outer[0], origin: strings.Join(outer, " > ")}
 		label, _, _ = strings.Cut(label, `"`)
 		s.instance, _ = strconv.ParseInt(label, 10, 64)
 		s.count, _ = strconv.Atoi(head[0])
@@ -176,21 +176,24 @@ type usage struct {
 	ends map[string]bool
 }
 
-// leaked reports the entry functions that several instances left running, or one instance in a way that first use does not explain.
+// leaked reports the goroutines whose entry function several instances left running, or one instance in a way that first use does not explain.
 func (u usage) leaked(stacks []stack) (found []string) {
+	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s stack) bool { return s.instance > u.lastUse })
 	counts, instance, leaks := map[string]int{}, map[string]int64{}, map[string]bool{}
 	for _, s := range stacks {
-		if s.instance > u.lastUse {
-			continue
-		}
 		other, seen := instance[s.function]
 		if seen && other != s.instance || u.firstUse > 0 && s.instance > u.firstUse || u.ends[s.origin] {
 			leaks[s.function] = true
 		}
-		counts[s.function], instance[s.function] = counts[s.function]+s.count, s.instance
+		instance[s.function] = s.instance
 	}
-	for _, function := range slices.Sorted(maps.Keys(leaks)) {
-		found = append(found, fmt.Sprintf("%d in %s", counts[function], function))
+	for _, s := range stacks {
+		if leaks[s.function] {
+			counts[s.origin] += s.count
+		}
+	}
+	for _, origin := range slices.Sorted(maps.Keys(counts)) {
+		found = append(found, fmt.Sprintf("%d in %s", counts[origin], origin))
 	}
 	return found
 }

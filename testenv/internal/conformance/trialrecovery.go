@@ -35,8 +35,8 @@ func (p point[D]) watchLookups(r *run, d D, in phase) (await func()) {
 	}
 }
 
-// timeoutLimit allows the longest default timeout of a request, 60 s, and a rebalance after it.
-const timeoutLimit = 100 * time.Second
+// timeoutLimit allows default settings and a rebalance. sarama waits three times for 30 s on one connection.
+const timeoutLimit = 150 * time.Second
 
 // outlastRequest checks that the client recovers although a response never arrives.
 func (r *run) outlastRequest() {
