@@ -26,7 +26,7 @@ func (c Client) guarded() Client {
 	}
 	if transact := c.Transact; transact != nil {
 		c.Transact = func(at Cluster, id string) (Transactions, error) {
-			return traffic.Make("Transact", func() (Transactions, error) { return transact(at, id) })
+			return traffic.Make("Transact", func() (Transactions, error) { return transact(at, id) }, func(late Transactions) { late.Close() })
 		}
 	}
 	return c

@@ -80,6 +80,13 @@ func (r *run) newProducer(work func(running, calls context.Context, p *producer,
 			if p.latest.Store(&err); r.noteFatal(err, r.hasSent.Load()) {
 				return
 			}
+			// A service would still be waiting, so another attempt would hide that.
+			if overdue, ok := errors.AsType[*traffic.OverdueError](err); ok {
+				select {
+				case <-overdue.Done:
+				case <-running.Done():
+				}
+			}
 		}
 	})
 	p.close = sync.OnceFunc(func() {

@@ -26,9 +26,20 @@ func Call(function string, call func() error) (err error) {
 	return call()
 }
 
-// Make calls a function of the client under test that makes something. One that does not return is an
-// error after a minute.
-func Make[T any](function string, create func() (T, error)) (T, error) {
+// OverdueError says that a function has not returned in time.
+type OverdueError struct {
+	function string
+	// Done is closed once it has returned, and what it has made is closed.
+	Done <-chan struct{}
+}
+
+func (e *OverdueError) Error() string {
+	return fmt.Sprintf("%s has not returned within %v", e.function, makeLimit)
+}
+
+// Make calls a function of the client under test that makes something. After a minute it returns an
+// [OverdueError], and discard then gets a result that arrives later.
+func Make[T any](function string, create func() (T, error), discard func(T)) (T, error) {
 	type made struct {
 		is  T
 		err error
@@ -46,8 +57,15 @@ func Make[T any](function string, create func() (T, error)) (T, error) {
 	case m := <-done:
 		return m.is, m.err
 	case <-time.After(makeLimit):
+		discarded := make(chan struct{})
+		go func() {
+			defer close(discarded)
+			if m := <-done; m.err == nil {
+				_ = Call(function, func() error { discard(m.is); return nil }) // the test may have ended
+			}
+		}()
 		var none T
-		return none, fmt.Errorf("%s has not returned within %v", function, makeLimit)
+		return none, &OverdueError{function, discarded}
 	}
 }
 
@@ -61,6 +79,10 @@ func Produce[S any](create func() (S, func(), error)) (send S, stop func(), err 
 	p, err := Make("Produce", func() (p producer, err error) {
 		p.send, p.stop, err = create()
 		return p, err
+	}, func(late producer) {
+		if late.stop != nil {
+			late.stop()
+		}
 	})
 	if err == nil && reflect.ValueOf(p.send).IsNil() {
 		err = errors.New("Produce returned neither a Send nor an error")

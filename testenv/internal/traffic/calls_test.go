@@ -34,11 +34,16 @@ func TestProducerThatIsNoneIsAnError(t *testing.T) {
 	require.PanicsWithError(t, "the producer's stop function panicked at calls_test.go:32: closed twice", stop)
 	synctest.Test(t, func(t *testing.T) {
 		hangs, end := context.WithCancel(t.Context())
-		defer end()
+		stopped := false
 		_, _, err := Produce(func() (func(), func(), error) {
 			<-hangs.Done()
-			return nil, nil, nil
+			return func() {}, func() { stopped = true }, nil
 		})
+		end()
 		require.EqualError(t, err, "Produce has not returned within 1m0s")
+		var overdue *OverdueError
+		require.ErrorAs(t, err, &overdue)
+		<-overdue.Done
+		require.True(t, stopped, "the late producer would count as a leak")
 	})
 }
