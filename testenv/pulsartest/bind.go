@@ -4,12 +4,15 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
+
+var connectionGoroutines = regexp.MustCompile(`pulsar-client-go/pulsar/internal\.\(\*connection(Reader)?\)`)
 
 // guarded returns the client with functions whose panics are errors, and whose producers are made within a
 // minute.
@@ -68,7 +71,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	}}
 	bound.Lingers = ".(*partitionProducer).failTimeoutMessages" // pulsar-client-go's sleeps out SendTimeout
 	// A reconnect that is pending at Close opens connections afterwards. "closed-while-reconnecting" has that bug.
-	bound.LeaksByChance = "pulsar-client-go/pulsar/internal.(*connection"
+	bound.LeaksByChance = connectionGoroutines
 	at.tuning = &conformance.Tuning{Uses: uses}
 	bound.Tuning = at.tuning
 	if c.Produce != nil {

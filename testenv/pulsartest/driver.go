@@ -116,10 +116,10 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	return d.broker.CreatePartitionedTopic(ctx, d.topic, partitions)
 }
 
-// Grow holds the client's metadata requests meanwhile. The broker announces new partitions before their
+// Grow holds the client's metadata responses meanwhile. The broker announces new partitions before their
 // subscriptions are ready, so chance would decide whether the client is rejected.
 func (d *driver) Grow(ctx context.Context, partitions int) error {
-	held := d.broker.Hold(testenv.PulsarFromClients("PARTITIONED_METADATA"))
+	held := d.broker.Hold(testenv.PulsarFromBroker("PARTITIONED_METADATA_RESPONSE"))
 	return errors.Join(held.Apply(ctx), d.admin(ctx, http.MethodPost, "/partitions", partitions, nil), held.Heal(ctx))
 }
 

@@ -59,6 +59,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Warns: ids("client/closes")},
 		{Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Warns: ids("send/times-out")},
 		{Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe}, Warns: ids("consumer/no-rewind goroutines/released")},
+		{Claim: "start-during-outage", Name: "drops-client", Client: client{Produce: produceDroppingFirstClient(t)}, Warns: ids("goroutines/released")},
 		{Full: true, Claim: "large-records", Name: "mute", Client: mute, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "handler-fails-at-close", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-keeps-failing", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
@@ -203,4 +204,19 @@ func TestSharedWorkloadRunsAroundAUsersFault(t *testing.T) {
 	env := testenv.New(t, testenv.Case{Client: clientGo.Client})
 	broker := env.StartPulsar(testenv.PulsarSpec{})
 	pulsartest.Withstand(t, env, broker, clientGo, 5*time.Second, func(string) testenv.Fault { return broker.Pause() })
+}
+
+// produceDroppingFirstClient fails once, and does not close the client of that attempt.
+func produceDroppingFirstClient(t *testing.T) func(pulsartest.Cluster, string) (pulsartest.Send, func(), error) {
+	t.Helper()
+	failed := false
+	return func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
+		if failed {
+			return produce(at, topic)
+		}
+		failed = true
+		at.CloseAtEnd = func(_ string, closeClient func()) { t.Cleanup(closeClient) }
+		_, err := connect(at)
+		return nil, nil, errors.Join(err, errors.New("not connected"))
+	}
 }

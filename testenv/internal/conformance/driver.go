@@ -5,6 +5,7 @@ package conformance
 
 import (
 	"context"
+	"regexp"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -134,8 +135,8 @@ type Client struct {
 	LeaksOnlyOnRestarts bool
 	// Lingers does the same for one entry function, by the end of its name, that ends with a timer. It may be empty.
 	Lingers string
-	// LeaksByChance is a part of the entry functions that one instance of a known library may leave running. It may be empty.
-	LeaksByChance string
+	// LeaksByChance matches the functions that one instance of a known library may leave running. It may be nil.
+	LeaksByChance *regexp.Regexp
 	// DurableCommits says that no fault makes the broker forget a commit.
 	DurableCommits bool
 	// LossHint names the setting with which a producer acknowledges too early. It may be empty.

@@ -200,7 +200,7 @@ func (r *run) endedWithoutFault() map[string]bool {
 	r.allow(settleTime, r.nothingRunsAfter(before))
 	left := originsAfter(r.running(), before)
 	maps.DeleteFunc(ended, func(origin string, _ bool) bool {
-		return left[origin] || r.client.LeaksByChance != "" && strings.Contains(origin, r.client.LeaksByChance)
+		return left[origin] || r.client.LeaksByChance != nil && r.client.LeaksByChance.MatchString(origin)
 	})
 	return ended
 }
