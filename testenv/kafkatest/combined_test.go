@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
@@ -31,6 +32,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())}, Warns: ids("goroutines/released")},
 		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Warns: ids("consumer/closes")},
 		{Claim: "errors-recur", Name: "leader-acks", Client: client{Produce: produceToLeader, Repeats: true}},
+		{Full: true, Claim: "topic-recreated", Name: "slow-commits", Client: client{Consume: consumeWithSlowCommits}},
 		{Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Warns: ids("consumer/reads-retained")},
 		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
 		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Warns: ids("goroutines/released")},
@@ -148,6 +150,19 @@ func consumeWithoutFinalCommit(ctx context.Context, at kafkatest.Cluster, group,
 		handleAll(c.PollFetches(ctx).Records(), handle)
 	}
 	return ctx.Err()
+}
+
+type slowCommits struct{}
+
+func (slowCommits) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, _ kgo.BrokerE2E) {
+	if key == kmsg.OffsetCommit.Int16() {
+		time.Sleep(1500 * time.Millisecond)
+	}
+}
+
+// consumeWithSlowCommits is correct. It repeats each commit, because the response comes after its next tick.
+func consumeWithSlowCommits(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
+	return consumeWith(ctx, at, group, topic, func(value string) error { handle(value); return nil }, kgo.WithHooks(slowCommits{}))
 }
 
 // failedRead notes that a connection was reset after a context had ended.

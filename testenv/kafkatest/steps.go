@@ -115,6 +115,9 @@ func (d *driver) cutBootstrap(r *engine.Run) {
 // recreate holds fetch responses meanwhile. A consumer that saw the new topic nearly empty would find its
 // offset out of range, and restart at the beginning by luck.
 func recreate(ctx context.Context, d *driver, fill testenv.Probe) error {
+	if err := d.awaitQuietCommits(ctx); err != nil {
+		return err
+	}
 	unseen := d.kafka.Hold(testenv.KafkaResponses(kmsg.Fetch.Int16()))
 	if err := unseen.Apply(ctx); err != nil {
 		return err
@@ -128,4 +131,20 @@ func recreate(ctx context.Context, d *driver, fill testenv.Probe) error {
 		err = fill(ctx)
 	}
 	return errors.Join(err, unseen.Heal(ctx))
+}
+
+// awaitQuietCommits gives the client time to learn that its last commit has succeeded. Otherwise it would
+// repeat that commit, and the old offsets would apply to the new topic.
+func (d *driver) awaitQuietCommits(ctx context.Context) error {
+	key := d.commitKey().Int16()
+	frames := func() int { return d.kafka.Requests(key) + d.kafka.Answers(key) }
+	for previous, rounds := 0, 0; frames() != previous && rounds < 10; rounds++ {
+		previous = frames()
+		// A slow coordinator prolongs the round.
+		if _, err := d.Committed(ctx, 1); err != nil {
+			return err
+		}
+		<-time.After(2 * time.Second)
+	}
+	return nil
 }
