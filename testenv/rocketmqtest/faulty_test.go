@@ -43,7 +43,8 @@ func expectations() []expectation {
 		claims      string
 	}{
 		{"drops-values", "topic/no-loss", client{Produce: dropsValues}, "outage-under-load"},
-		{"ignores-errors", "topic/no-loss", client{Produce: ignoresErrors}, "broker-restarted proxy-killed proxy-restarted master-killed long-outage close-during-outage reset-during-close calls-cancelled"},
+		{"hangs-at-stop", "producer/closes", client{Produce: hangsAfterSlowCall, Strict: true}, "reset-during-close"},
+		{"ignores-errors", "topic/no-loss", client{Produce: ignoresErrors}, "broker-restarted proxy-killed proxy-restarted master-killed long-outage close-during-outage calls-cancelled"},
 		{"ignores-errors", "producer/withholds-ack", client{Produce: ignoresErrors}, "broker-paused proxy-paused"},
 		{"breaks", "producer/resumes", client{Produce: breaks}, "send-answer-lost acks-lost-under-load repeated-outages"},
 		{"no-route-cache", "producer/resumes", client{Remoting: true, Produce: withoutRouteCache}, "name-server-killed"},
@@ -81,6 +82,21 @@ func unsupported(rocketmqtest.Cluster, string) (rocketmqtest.Send, func(), error
 func dropsValues(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
 	send, stop, err := produce(at, topic)
 	return func(ctx context.Context, values ...string) error { return send(ctx, values[:min(len(values), 1)]...) }, stop, err
+}
+
+// hangsAfterSlowCall makes a producer whose stop function takes a minute if its last call took a second.
+func hangsAfterSlowCall(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
+	send, stop, err := produce(at, topic)
+	var slow atomic.Bool
+	return func(ctx context.Context, values ...string) error {
+			began := time.Now()
+			defer func() { slow.Store(time.Since(began) > time.Second) }()
+			return send(ctx, values...)
+		}, func() {
+			if stop(); slow.Load() {
+				time.Sleep(time.Minute)
+			}
+		}, err
 }
 
 func leaks(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
