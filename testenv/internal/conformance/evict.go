@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -36,13 +35,7 @@ func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx 
 		since := r.history.now()
 		r.healLatest()
 		// The coordinator rejects a commit of the old generation, so only a member that has rejoined can do harm.
-		r.allow(rejoinTime, goalOf(func(ctx context.Context) error {
-			n, err := r.driver.(Coordinator).Members(ctx)
-			if err == nil && n == 0 {
-				err = errors.New("the group is empty")
-			}
-			return err
-		}))
+		r.allow(rejoinTime, r.groupHas(1))
 		r.awaitsCommits.Store(true)
 		defer r.awaitsCommits.Store(false)
 		r.Do(last(2*time.Second), (*run).releaseHandler)

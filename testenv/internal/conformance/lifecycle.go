@@ -246,11 +246,16 @@ func (r *run) rejoin() {
 // rebalance adds a member and returns as soon as the coordinator knows it.
 func (r *run) rebalance() {
 	r.join()
-	r.allow(patience, func(ctx context.Context) (int, error) {
+	r.allow(patience, r.groupHas(len(r.members)))
+}
+
+// groupHas returns the goal that the coordinator knows at least this many members.
+func (r *run) groupHas(members int) goal {
+	return func(ctx context.Context) (int, error) {
 		n, err := r.driver.(Coordinator).Members(ctx)
-		if err == nil && n < len(r.members) {
+		if err == nil && n < members {
 			err = fmt.Errorf("the group has %d members", n)
 		}
 		return 0, err
-	})
+	}
 }
