@@ -34,7 +34,8 @@ type API[Cluster any] struct {
 type Setup struct {
 	Topic, Group string
 	// Defaults asks for the library's own timers. Otherwise a constructor must shorten them, so that the
-	// client gets over any fault within five seconds.
+	// client gets over any fault within five seconds. Leave periodic refreshes long in some episodes: they
+	// would hide that the client fails to react to a fault.
 	Defaults bool
 	// Failover says that a partition may change its leader, which loses records that only the leader has acknowledged.
 	Failover bool
@@ -114,6 +115,8 @@ type Consumer struct {
 	Discovers bool
 	// Exclusive says that the group cannot have a second member.
 	Exclusive bool
+	// Reader says that the consumer has no group: it begins at the start of the topic, commits nothing, and gets each record once.
+	Reader bool
 	Promises
 }
 
@@ -126,7 +129,7 @@ type Promises struct {
 	// CloseAnytime allows Close while other calls are pending, a second Close, and calls after it. They
 	// may fail, but must complete.
 	CloseAnytime bool
-	// ClosesInOutage extends CloseAnytime to a broker that stays unreachable.
+	// ClosesInOutage promises that calls and Close complete although the broker stays unreachable.
 	ClosesInOutage bool
 	// Releases promises that no goroutine or connection outlives Close for long.
 	Releases bool

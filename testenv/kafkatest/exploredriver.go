@@ -3,21 +3,20 @@ package kafkatest
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 const (
@@ -39,11 +38,11 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 		env.Unsupported("episodes need topics and groups of their own, but Client.Topic or Client.Group is set")
 	}
 	c.form().Check(env)
-	// No broker fails, so replicas would only cost CPU time.
+	// No broker fails, so only the topics whose leaders move have replicas.
 	k := env.StartKafka(testenv.KafkaSpec{Brokers: episodeBrokers, Security: c.Security, Config: map[string]string{
 		"min.insync.replicas": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
-		"replica.fetch.backoff.ms": "20", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
+		"replica.fetch.backoff.ms": "20", "replica.fetch.wait.max.ms": "50", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
 	}})
 	if k.Before(1, 0) {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
@@ -73,15 +72,21 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	return p, nil
 }
 
-func (e *episodeCluster) NewTopic(ctx context.Context, _ schedule.Kind) (explore.Topic, error) {
+func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
 	t := &episodeTopic{episodeCluster: e, name: e.env.UniqueName("episodes")}
 	t.partitions.Store(episodePartitions)
 	var replicas [][]int
 	for p := range episodePartitions {
-		replicas = append(replicas, []int{1 + p%episodeBrokers})
+		on := []int{1 + p%episodeBrokers}
+		if use.Failover {
+			on = append(on, otherBroker(on[0]))
+		}
+		replicas = append(replicas, on)
 	}
 	return t, e.kafka.CreateTopicOn(ctx, t.name, replicas...)
 }
+
+func otherBroker(id int) int { return 1 + id%episodeBrokers }
 
 type episodeTopic struct {
 	*episodeCluster
@@ -90,6 +95,7 @@ type episodeTopic struct {
 	cursors    []*reference.Cursor
 	// changing admits one change of the topic at a time.
 	changing sync.Mutex
+	moves    singleflight.Group
 }
 
 func (t *episodeTopic) Name() string { return t.name }
@@ -150,30 +156,44 @@ func (t *episodeTopic) grow(ctx context.Context) error {
 	return err
 }
 
-// move reassigns the first partition to the other broker (KIP-455), and returns when that one leads it.
+// move makes the follower of a random partition its leader (KIP-455, KIP-460). Concurrent calls share one move.
 func (t *episodeTopic) move(ctx context.Context) error {
-	t.changing.Lock()
-	defer t.changing.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	from, err := t.kafka.Leader(ctx, t.name, 0)
+	if t.kafka.Before(2, 4) {
+		return nil
+	}
+	_, err, _ := t.moves.Do("", func() (any, error) {
+		ctx := context.WithoutCancel(ctx) // other episodes may wait for it
+		t.changing.Lock()
+		defer t.changing.Unlock()
+		p := rand.N(episodePartitions)
+		return nil, explore.Persist(ctx, func() error { return t.elect(ctx, p) })
+	})
+	return err
+}
+
+func (t *episodeTopic) elect(ctx context.Context, partition int) error {
+	from, err := t.kafka.Leader(ctx, t.name, partition)
 	if err != nil {
 		return err
 	}
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
-		Topic: t.name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{int32(1 + from%episodeBrokers)}}},
-	}}
-	err = reference.Admin(ctx, t.reference, request, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
-	for leader := from; err == nil && leader == from; {
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("move partition 0 of %q from broker %d: %w", t.name, from, ctx.Err())
-		case <-time.After(10 * time.Millisecond):
-		}
-		if now, err := t.kafka.Leader(ctx, t.name, 0); err == nil {
-			leader = now
-		}
+	reorder := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	reorder.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: t.name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+		{Partition: int32(partition), Replicas: []int32{int32(otherBroker(from)), int32(from)}},
+	}}}
+	err = reference.Admin(ctx, t.reference, reorder, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
+	if err != nil {
+		return err
 	}
-	return err
+	elect := kmsg.NewPtrElectLeadersRequest()
+	elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: t.name, Partitions: []int32{int32(partition)}}}
+	var rejected error // not needed, if the broker that was asked for the leader has lagged
+	err = reference.Admin(ctx, t.reference, elect, func(r *kmsg.ElectLeadersResponse) error {
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				rejected = kerr.ErrorForCode(p.ErrorCode)
+			}
+		}
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	return errors.Join(err, rejected)
 }

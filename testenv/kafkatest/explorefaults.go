@@ -43,15 +43,11 @@ func episodeRequests() []explore.Request {
 	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Transport: []explore.Fault{
 		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
 	}}
-	return append(all, stale, explore.Request{Name: "topic", Weights: w(1, 1, 2), Dedicated: true, Transport: []explore.Fault{
-		{Name: "partition-added", Inject: changeTopic((*episodeTopic).grow)},
-		{Name: "leader-moves", Failover: true, Inject: changeTopic(func(t *episodeTopic, ctx context.Context) error {
-			if t.kafka.Before(2, 4) {
-				return nil
-			}
-			return t.move(ctx)
-		})},
-	}})
+	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)}
+	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
+	return append(all, stale,
+		explore.Request{Name: "topic", Weights: w(1, 1, 1), Transport: []explore.Fault{grow}},
+		explore.Request{Name: "topic", Weights: w(4, 2, 4), Transport: []explore.Fault{move}})
 }
 
 func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool) explore.Request {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,6 +25,12 @@ func TestFranzGoExplore(t *testing.T) {
 func franzWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: franzGo, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: franzProducer, Transactor: franzTransactor, Consumer: franzConsumer,
+		KnownBad: []testenv.Combination{{
+			Client: "v1.22.4", Check: "topic/no-loss", Open: "no public report is known",
+			Fails:    `: transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves)`,
+			Evidence: "a batch that is given up after NOT_LEADER_OR_FOLLOWER may be stored, and the next transaction reuses its sequence numbers",
+			Helps:    "replace the client after a transaction in which a record has failed",
+		}},
 	}}
 }
 
@@ -33,13 +40,17 @@ func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 	}
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, time.Millisecond, 50*time.Millisecond)
 	return append(more, kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RequestTimeoutOverhead(time.Second),
-		kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(episode.Pick(s, "refresh", 500*time.Millisecond, 20*time.Millisecond)))
+		kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(franzRefresh(s)))
+}
+
+func franzRefresh(s episode.Setup) time.Duration {
+	return episode.Pick(s, "refresh", 5*time.Minute, 500*time.Millisecond, 20*time.Millisecond)
 }
 
 func franzBatching(s episode.Setup) []kgo.Opt {
 	codecs := map[string]kgo.CompressionCodec{"snappy": kgo.SnappyCompression(), "none": kgo.NoCompression(), "lz4": kgo.Lz4Compression()}
 	partitioners := map[string]func() kgo.Partitioner{"round-robin": kgo.RoundRobinPartitioner, "least-backup": kgo.LeastBackupPartitioner, "first": kgo.ManualPartitioner}
-	all := franzTimers(s, kgo.ProduceRequestTimeout(100*time.Millisecond))
+	all := franzTimers(s, kgo.ProduceRequestTimeout(100*time.Millisecond), kgo.UnknownTopicRetries(100))
 	all = append(all, kgo.DefaultProduceTopic(s.Topic), kgo.MaxBufferedRecords(episode.Pick(s, "buffer", 10_000, 1, 2, 5)),
 		kgo.ProducerBatchCompression(codecs[episode.Pick(s, "compression", "snappy", "none", "none", "lz4")]),
 		kgo.ProducerBatchMaxBytes(episode.Pick[int32](s, "batch-bytes", 1_000_012, 80_000)))
@@ -89,17 +100,38 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 }
 
 func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
-	all := append(franzBatching(s), kgo.TransactionalID(s.Group))
+	limits := map[string][]kgo.Opt{"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)}, "timeout": {kgo.RecordDeliveryTimeout(time.Second)}}
+	all := slices.Concat(franzBatching(s), limits[episode.Pick(s, "limit", "none", "retries", "timeout")], []kgo.Opt{kgo.TransactionalID(s.Group)})
+	async := episode.Pick(s, "async", false, true)
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
 		c, err := kgo.NewClient(options(at, all...)...)
 		if err != nil {
 			return kafkatest.Transactions{}, err
 		}
-		return kafkatest.Transactions{Begin: c.BeginTransaction, Send: sendWith(c), Close: c.Close, End: func(ctx context.Context, commit bool) error {
+		var outcomes []chan error
+		send := func(ctx context.Context, _ string, values ...string) error {
+			outcomes = nil
+			for _, v := range values {
+				outcome := make(chan error, 1)
+				outcomes = append(outcomes, outcome)
+				c.Produce(ctx, kgo.StringRecord(v), func(_ *kgo.Record, err error) { outcome <- err })
+				<-time.After(time.Millisecond) // some are in flight when the transaction ends
+			}
+			return nil
+		}
+		if !async {
+			send = sendWith(c)
+		}
+		return kafkatest.Transactions{Begin: c.BeginTransaction, Send: send, Close: c.Close, End: func(ctx context.Context, commit bool) (err error) {
 			if !commit {
-				if err := c.AbortBufferedRecords(ctx); err != nil {
-					return err
+				err = c.AbortBufferedRecords(ctx)
+			} else if err = c.Flush(ctx); err == nil {
+				for _, outcome := range outcomes {
+					err = errors.Join(err, <-outcome)
 				}
+			}
+			if err != nil {
+				return err
 			}
 			return c.EndTransaction(ctx, kgo.TransactionEndTry(commit))
 		}}, nil
@@ -108,36 +140,56 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	return p, err
 }
 
-func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+func franzGroup(s episode.Setup) []kgo.Opt {
 	balancers := map[string]func() kgo.GroupBalancer{
 		"cooperative": kgo.CooperativeStickyBalancer, "sticky": kgo.StickyBalancer, "range": kgo.RangeBalancer, "round-robin": kgo.RoundRobinBalancer,
 	}
-	all := append(franzTimers(s, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.HeartbeatInterval(30*time.Millisecond),
-		kgo.AutoCommitInterval(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond)),
-		kgo.ConsumerGroup(s.Group), kgo.ConsumeTopics(s.Topic), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]()),
-		kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(episode.Pick(s, "fetches", 100, 1)))
-	commits, blocks, limit := episode.Pick(s, "commits", "auto", "marks", "manual"), episode.Pick(s, "block-rebalance", false, true), episode.Pick(s, "poll", 0, 1, 4)
-	all = append(all, map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits]...)
-	if blocks {
+	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
+	if !s.Defaults {
+		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.HeartbeatInterval(30*time.Millisecond), kgo.AutoCommitInterval(100*time.Millisecond))
+	}
+	if episode.Pick(s, "block-rebalance", false, true) {
 		all = append(all, kgo.BlockRebalanceOnPoll())
+	}
+	if episode.Pick(s, "slow-callbacks", false, true) {
+		slow := func(context.Context, *kgo.Client, map[string][]int32) { <-time.After(20 * time.Millisecond) }
+		all = append(all, kgo.OnPartitionsAssigned(slow), kgo.OnPartitionsLost(slow))
+	}
+	return all
+}
+
+func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+	all := append(franzTimers(s, kgo.FetchMaxWait(100*time.Millisecond)), kgo.ConsumeTopics(s.Topic),
+		kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(episode.Pick(s, "fetches", 100, 1)))
+	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group"), episode.Pick(s, "poll", 0, 1, 4)
+	if commits != "no-group" {
+		all = slices.Concat(all, franzGroup(s), map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits])
 	}
 	c, err := kgo.NewClient(options(at, all...)...)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	consumer := episode.Consumer{
-		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: !s.Defaults, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
-		Pause: func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
+		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Reader: commits == "no-group",
+		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
 		Others: episode.Calls{"refresh": func(context.Context) { c.ForceMetadataRefresh() }, "rebalance": func(context.Context) { c.ForceRebalance() }},
 	}
+	if episode.Pick(s, "pause", "topic", "partition") == "partition" {
+		first := map[string][]int32{s.Topic: {0}}
+		consumer.Pause, consumer.Resume = func() { c.PauseFetchPartitions(first) }, func() { c.ResumeFetchPartitions(first) }
+	}
+	timeout := episode.Pick(s, "poll-timeout", time.Hour, 5*time.Millisecond)
 	consumer.Run = func(ctx context.Context) error {
 		for ctx.Err() == nil {
-			fetches := c.PollRecords(ctx, limit)
+			poll, cancel := context.WithTimeout(ctx, timeout)
+			fetches := c.PollRecords(poll, limit)
+			cancel()
 			if fetches.IsClientClosed() {
 				return kgo.ErrClientClosed
 			}
 			fetches.EachError(func(_ string, _ int32, err error) {
-				if !franzByDesign(err) {
+				if !franzByDesign(err) && !errors.Is(err, context.DeadlineExceeded) {
 					app.Error(err)
 				}
 			})
@@ -146,7 +198,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 				}
 				c.MarkCommitRecords(r)
 			}
-			if commits == "manual" {
+			if commits == "manual" && fetches.NumRecords() > 0 {
 				_ = c.CommitRecords(ctx, fetches.Records()...) // the next one makes up for an error
 			}
 			c.AllowRebalance()

@@ -19,6 +19,9 @@ func TestPulsarClientGoExplore(t *testing.T) {
 	pulsartest.Explore(t, clientGoWithAPI(), "producer_start.warm-up_0ms.send.response-lost.x1_1ms.send.a.x3")
 }
 
+// whileClosing matches the rest of a schedule with a step that closes the client, and no fault that has "close" in its name.
+const whileClosing = `.*ms\.close(-in-outage|\.|_|$)`
+
 func clientGoWithAPI() pulsartest.Client {
 	return pulsartest.Client{Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}, Strict: true, API: episode.API[pulsartest.Cluster]{
 		Producer: clientGoProducer, Consumer: clientGoConsumer,
@@ -27,11 +30,11 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "without batching, a message gets its sequence ID before it is queued; if a concurrent send overtakes it, a broker that deduplicates drops and acknowledges it",
 			Helps:    "keep batching enabled, or send from one goroutine",
 		}, {
-			Client: "v0.21.0", Check: "calls/no-panic", Fails: `^Send(Async)? panics at producer_partition\.go.*\.close`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/no-panic", Fails: `^Send(Async)? panics at producer_partition\.go` + whileClosing, Open: "no public report is known",
 			Evidence: "a send that races with Close panics: Close closes the channel on which the send hands over its message",
 			Helps:    "call Close only after all calls of Send and SendAsync have returned",
 		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*\.close`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does)` + whileClosing, Open: "no public report is known",
 			Evidence: "a send or Flush that comes just before or during Close is never completed",
 			Helps:    "call Close only after all sends and flushes have completed",
 		}, {
@@ -49,8 +52,33 @@ func clientGoWithAPI() pulsartest.Client {
 		}, {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
 			Evidence: "a connection that is opened while the client closes stays open",
-		}},
+		}, {
+			Client: "v0.21.0", Check: "consumer/complete", Fails: `_ack-response=true.*subscribe\.consumer-busy`, Open: "no public report is known",
+			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy, and an Ack that races with that waits forever",
+		}, {
+			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `ConsumerClosed.*subscribe\.consumer-busy`, Open: "no public report is known",
+			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
+		},
+			clientGoHasNext("calls/complete"), clientGoHasNext("goroutines/released"),
+			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
+		},
 	}}
+}
+
+func clientGoHasNext(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v0.21.0", Check: check, Fails: `pulsar\.\(\*consumer\)\.hasNext`, Open: "no public report is known",
+		Evidence: "a HasNext that races with Close waits forever for the event loop that Close has ended",
+		Helps:    "call Close only after all calls of HasNext have returned",
+	}
+}
+
+func clientGoReconnects(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v0.21.0", Check: check, Fails: `_api=reader.*(ms|start)\.(connections|topic|message|flow|ack)\.`, Open: "no public report is known",
+		Evidence: "a reader that reconnects ignores the messages that it is dispatching, so it skips or repeats some",
+		Helps:    "use Subscribe, and acknowledge each message",
+	}
 }
 
 // clientGoSet sets an option that old releases lack, so that the test compiles with them. It reports whether the option exists.
@@ -75,14 +103,22 @@ func (clientGoBackoff) IsMaxBackoffReached() bool { return false }
 func (clientGoBackoff) Reset()                    {}
 
 // clientGoConnect makes a client, and shortens its timers and the back-off in the options of a producer or consumer.
-func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (pulsar.Client, error) {
+// release is called after that has been closed, or has failed to start. A client that a service keeps shows what they leave behind.
+func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pulsar.Client, release func(), err error) {
 	o := clientOptions(at)
 	if o.KeepAliveInterval = 0; !s.Defaults {
 		o.ConnectionTimeout, o.OperationTimeout = time.Second, time.Second
 		backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond))
 		_ = clientGoSet(options, "BackOffPolicyFunc", backoff) || clientGoSet(options, "BackoffPolicy", backoff)
 	}
-	return pulsar.NewClient(o)
+	if c, err = pulsar.NewClient(o); err != nil {
+		return nil, nil, err
+	}
+	if episode.Pick(s, "client", "closed", "kept") == "kept" {
+		at.CloseAtEnd("the client", c.Close)
+		return c, func() {}, nil
+	}
+	return c, c.Close, nil
 }
 
 func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer, error) {
@@ -103,17 +139,20 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	case "full-queue":
 		o.DisableBlockIfQueueFull = true
 	}
+	if episode.Pick(s, "named", false, true) {
+		o.Name = s.Group
+	}
 	if o.DisableBatching && episode.Pick(s, "chunks", false, true) {
 		clientGoSet(&o, "EnableChunking", true)
 		clientGoSet(&o, "ChunkMaxMessageSize", 24_000)
 	}
-	c, err := clientGoConnect(at, s, &o)
+	c, release, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Producer{}, err
 	}
 	p, err := c.CreateProducer(o)
 	if err != nil {
-		c.Close()
+		release()
 		return episode.Producer{}, err
 	}
 	return episode.Producer{
@@ -125,7 +164,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 			p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: []byte(value)}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { done(err) })
 		},
 		Flush:      func(context.Context) error { return p.Flush() }, //nolint:staticcheck // Old releases have only this one.
-		Close:      func() { p.Close(); c.Close() },
+		Close:      func() { p.Close(); release() },
 		Others:     episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }},
 		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none",
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
@@ -134,6 +173,9 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 }
 
 func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+	if episode.Pick(s, "api", "consumer", "consumer", "reader") == "reader" {
+		return clientGoReader(at, s, app)
+	}
 	types := map[string]pulsar.SubscriptionType{"exclusive": pulsar.Exclusive, "failover": pulsar.Failover, "shared": pulsar.Shared, "key-shared": pulsar.KeyShared}
 	o := pulsar.ConsumerOptions{
 		Topic: s.Topic, SubscriptionName: s.Group, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
@@ -145,13 +187,13 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	if !s.Defaults {
 		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, episode.Pick(s, "refresh", 300*time.Millisecond, 20*time.Millisecond)
 	}
-	c, err := clientGoConnect(at, s, &o)
+	c, release, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	consumer, err := c.Subscribe(o)
 	if err != nil {
-		c.Close()
+		release()
 		return episode.Consumer{}, err
 	}
 	return episode.Consumer{
@@ -168,8 +210,35 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 				}
 			}
 		},
-		Close:      func() { consumer.Close(); c.Close() },
+		Close:      func() { consumer.Close(); release() },
 		Redelivers: true, Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults, Exclusive: o.Type == pulsar.Exclusive,
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+	}, nil
+}
+
+func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+	o := pulsar.ReaderOptions{Topic: s.Topic, StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: episode.Pick(s, "queue", 1000, 1, 4)}
+	c, release, err := clientGoConnect(at, s, &o)
+	if err != nil {
+		return episode.Consumer{}, err
+	}
+	reader, err := c.CreateReader(o)
+	if err != nil {
+		release()
+		return episode.Consumer{}, err
+	}
+	return episode.Consumer{
+		Run: func(ctx context.Context) error {
+			for {
+				m, err := reader.Next(ctx)
+				if err != nil {
+					return err
+				}
+				_ = app.Handle(string(m.Payload())) // it fails only with Redelivers
+			}
+		},
+		Others:  episode.Calls{"has-next": func(context.Context) { reader.HasNext() }},
+		Close:   func() { reader.Close(); release() },
+		Ordered: true, Reader: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
 	}, nil
 }

@@ -94,8 +94,9 @@ func episodeRequests() []explore.Request {
 		faultsOf("ack", "ACK", "", w(0, 5), later),
 		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later),
 		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later),
-		{Name: "topic", Weights: w(1, 2), Dedicated: true, Transport: []explore.Fault{
-			{Name: "partition-added", Inject: changeTopic((*episodeTopic).grow)}, {Name: "unloaded", Inject: changeTopic((*episodeTopic).unloadFirst)},
+		{Name: "topic", Weights: w(1, 2), Transport: []explore.Fault{
+			{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)},
+			{Name: "unloaded", Dedicated: true, Inject: changeTopic((*episodeTopic).unloadFirst)},
 		}},
 	}
 }

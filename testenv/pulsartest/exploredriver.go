@@ -13,7 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 const episodePartitions = 2
@@ -41,11 +40,13 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	at := e.at
 	scheme, hosts, _ := strings.Cut(at.URL, "://")
 	at.URL, at.Log = scheme+"://"+strings.Join(p.Addresses(strings.Split(hosts, ",")...), ","), log
+	kept := new(closers)
+	at.CloseAtEnd, p.CloseRest = kept.add, kept.closeAll
 	p.Client = explore.Bind(e.client.API, func() Cluster { return at })
 	return p, nil
 }
 
-func (e episodeCluster) NewTopic(ctx context.Context, _ schedule.Kind) (explore.Topic, error) {
+func (e episodeCluster) NewTopic(ctx context.Context, _ explore.Use) (explore.Topic, error) {
 	r := &reference.Client{Brokers: e.reference.Brokers, Resolve: e.reference.Resolve, Credentials: e.reference.Credentials}
 	t := &episodeTopic{driver: e.with("persistent://"+e.namespace+"/"+e.env.UniqueName("episodes"), "", r)}
 	t.count.Store(episodePartitions)

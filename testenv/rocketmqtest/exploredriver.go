@@ -65,10 +65,10 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	return p, nil
 }
 
-func (e episodeCluster) NewTopic(ctx context.Context, kind schedule.Kind) (explore.Topic, error) {
+func (e episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
 	t := &episodeTopic{cluster: e.driver, name: e.env.UniqueName("episodes")}
 	spec := e.topicSpec(t.name, episodeQueues)
-	if kind == schedule.Transactions {
+	if use.Kind == schedule.Transactions {
 		spec.Type = "TRANSACTION"
 	}
 	return t, e.broker.CreateTopic(ctx, spec)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,6 +25,11 @@ func TestSaramaExplore(t *testing.T) {
 func saramaWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: saramaClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: saramaProducer, Transactor: saramaTransactor, Consumer: saramaConsumer,
+		KnownBad: []testenv.Combination{{
+			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*\.init-producer-id\.`, Open: unreported,
+			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
+			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
+		}},
 	}}
 }
 
@@ -40,7 +46,7 @@ func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff, c.Consumer.Retry.Backoff, c.Consumer.Group.Rebalance.Retry.Backoff = backoff, backoff, backoff, backoff
 	setField(c, "Producer.Transaction.Retry.Backoff", backoff)
 	c.Metadata.Retry.Max, c.Consumer.Group.Rebalance.Retry.Max = saramaRetries, saramaRetries
-	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", 500*time.Millisecond, 20*time.Millisecond)
+	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 20*time.Millisecond)
 	c.Net.DialTimeout, c.Net.ReadTimeout, c.Net.WriteTimeout = time.Second, time.Second, time.Second
 	c.Producer.Timeout = 500 * time.Millisecond
 	return c
@@ -56,6 +62,7 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	}
 	if !s.Defaults {
 		c.Producer.Retry.Max = episode.Pick(s, "retries", saramaRetries, 3, 1)
+		c.Metadata.Retry.Max = c.Producer.Retry.Max
 	}
 	return c
 }
@@ -78,7 +85,7 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	p := episode.Producer{
 		Concurrent: true, Once: c.Producer.Idempotent, Ordered: c.Net.MaxOpenRequests == 1, Retries: c.Producer.Retry.Max == saramaRetries,
 		MayLose:  c.Producer.RequiredAcks == sarama.NoResponse || c.Producer.RequiredAcks == sarama.WaitForLocal && s.Failover,
-		Promises: episode.Promises{Releases: true},
+		Promises: episode.Promises{ClosesInOutage: c.Producer.Retry.Max != saramaRetries, Releases: true},
 	}
 	if episode.Pick(s, "api", "async", "async", "sync") == "sync" {
 		producer, err := sarama.NewSyncProducer(at.Addresses, c)
@@ -146,13 +153,18 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	case "sticky": // it has state, and old releases have no constructor
 		c.Consumer.Group.Rebalance.Strategy = reflect.New(reflect.TypeOf(sarama.BalanceStrategySticky).Elem()).Interface().(sarama.BalanceStrategy) //nolint:staticcheck // The same.
 	}
+	c.Consumer.Return.Errors = episode.Pick(s, "errors", "logged", "returned") == "returned"
+	if episode.Pick(s, "api", "group", "group", "partitions") == "partitions" {
+		return saramaReader(at, s, c, app, givesUp)
+	}
 	g, err := sarama.NewConsumerGroup(at.Addresses, s.Group, c)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
+	go drain(g.Errors())
 	h := &saramaMember{app: app}
 	consumer := episode.Consumer{
-		Close: func() { _ = g.Close() }, Redelivers: true, Ordered: true, Discovers: !s.Defaults,
+		Close: func() { _ = g.Close() }, Redelivers: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: givesUp, Releases: true},
 		Commit:   func(context.Context) error { h.commit(); return nil },
 	}
@@ -176,6 +188,42 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		return ctx.Err()
 	}
 	return consumer, nil
+}
+
+// saramaReader reads all partitions without a group.
+func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, app episode.Application, givesUp bool) (episode.Consumer, error) {
+	c, err := sarama.NewConsumer(at.Addresses, config)
+	run := func(ctx context.Context) error {
+		partitions, err := c.Partitions(s.Topic)
+		if err != nil {
+			return nil // the service starts again
+		}
+		ctx, stop := context.WithCancel(ctx)
+		var readers sync.WaitGroup
+		defer readers.Wait()
+		defer stop()
+		for _, partition := range partitions {
+			p, err := c.ConsumePartition(s.Topic, partition, sarama.OffsetOldest)
+			if err != nil {
+				return nil
+			}
+			context.AfterFunc(ctx, p.AsyncClose)
+			readers.Go(func() { drain(p.Errors()) })
+			readers.Go(func() {
+				for m := range p.Messages() {
+					_ = app.Handle(string(m.Value)) // it fails only with Redelivers
+				}
+			})
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	return episode.Consumer{Run: run, Close: func() { _ = c.Close() }, Ordered: true, Reader: true, Promises: episode.Promises{ClosesInOutage: givesUp, Releases: true}}, err
+}
+
+func drain[T any](c <-chan T) {
+	for range c { //nolint:revive // The values are not needed.
+	}
 }
 
 // saramaReturnsByDesign reports whether Consume leaves it to its caller to retry after an error: one of the network,

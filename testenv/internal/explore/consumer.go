@@ -49,6 +49,10 @@ type member struct {
 	current atomic.Pointer[instance]
 	// failures and blocks are what the next calls of its handler do.
 	failures, blocks atomic.Int64
+	// calls has the context of its commits.
+	calls caller
+	// cutOff says that its outage has begun, which may outlast all retries.
+	cutOff atomic.Bool
 }
 
 // instance is one consumer.
@@ -75,11 +79,16 @@ func (r *run) consume() {
 		return
 	}
 	r.schedule(c.perform)
-	if r.finish(check.CallsComplete, because("a step does not finish")) && c.settle() && c.takesOver() && c.leaveAll(c.active()) {
+	if r.finish(check.CallsComplete, because("a step does not finish")) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
 		r.idle()
 		c.judge()
 		r.checkReleased(c.promises.Load().Releases)
 	}
+}
+
+func (c *consumerRun) isReader() bool {
+	p := c.promises.Load()
+	return p != nil && p.Reader
 }
 
 func (c *consumerRun) withLastError(cause string) string {
@@ -101,7 +110,7 @@ func (c *consumerRun) hasHandledAny() bool {
 }
 
 func (c *consumerRun) perform(step schedule.Step) {
-	if c.promises.Load().Exclusive {
+	if p := c.promises.Load(); p.Exclusive || p.Reader {
 		step.Who = min(step.Who, 1)
 	}
 	m := &c.members[step.Who]
@@ -112,6 +121,8 @@ func (c *consumerRun) perform(step schedule.Step) {
 		c.join(step.Who)
 	case leave, closeClient, closeInOutage:
 		c.leave(step)
+	case cancel:
+		m.calls.giveUp()
 	case blockHandler:
 		m.blocks.Store(int64(step.For))
 	case failHandler:
@@ -129,7 +140,7 @@ func (c *consumerRun) perform(step schedule.Step) {
 func (c *consumerRun) use(i *instance, step schedule.Step) {
 	switch {
 	case step.Action == commit && i.Commit != nil:
-		_ = c.call("Commit", step.Who, func() error { return i.Commit(c.ctx) })
+		_ = c.call("Commit", step.Who, func() error { return i.Commit(c.members[step.Who].calls.context(c.ctx)) })
 	case step.Action == commitAsync && i.CommitAsync != nil:
 		_, done := c.callback("CommitAsync", step.Who, func(*call, error) {})
 		_ = c.call("CommitAsync", step.Who, noError(func() { i.CommitAsync(done) }))
@@ -182,13 +193,20 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 		}
 	}
 	var delivered atomic.Bool
+	var handled sync.Map
 	app := episode.Application{
 		Handle: func(value string) error {
 			delivered.Store(true)
-			return c.handle(m, actor, value)
+			err := c.handle(m, actor, value)
+			if err == nil && c.isReader() {
+				if _, again := handled.LoadOrStore(value, true); again {
+					c.fail(failure{check: check.ConsumerNoReplay, cause: "a reader gets a record twice", detail: value})
+				}
+			}
+			return err
 		},
 		Error: func(err error) {
-			if err != nil && ctx.Err() == nil && !i.gate.isShut() {
+			if err != nil && ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() {
 				c.lastError.Store(&err)
 				c.surfaced("the consumer", err)
 			}
@@ -248,6 +266,8 @@ func (c *consumerRun) leave(step schedule.Step) {
 	}
 	// A member between two consumers is in a constructor, which may wait for its broker.
 	if i := m.current.Load(); step.Action == closeInOutage && i != nil && !i.gate.isShut() {
+		m.cutOff.Store(true)
+		defer m.cutOff.Store(false)
 		c.beginOutage(step, i.Promises)
 		defer c.retirePath(step.Who)
 	}
@@ -302,6 +322,9 @@ func (c *consumerRun) handle(m *member, actor int, value string) error {
 
 // observeCommits returns the committed offsets, or nil if they cannot be observed.
 func (c *consumerRun) observeCommits() []int64 {
+	if c.isReader() {
+		return nil
+	}
 	offsets, err := c.topic.Committed(c.ctx, c.setup.Group)
 	if !c.must(err) || offsets == nil {
 		return nil

@@ -27,9 +27,16 @@ import (
 type Driver interface {
 	// Connect returns a new path to the cluster, with the client under test bound to it.
 	Connect(log io.Writer) (*Path, error)
-	NewTopic(ctx context.Context, kind schedule.Kind) (Topic, error)
+	NewTopic(ctx context.Context, use Use) (Topic, error)
 	// Ping returns nil once the broker has responded to a cheap request.
 	Ping(ctx context.Context) error
+}
+
+// Use is equal for episodes that can share a topic.
+type Use struct {
+	Kind schedule.Kind
+	// Failover says that they have a fault with [Fault.Failover], which then hits them all.
+	Failover bool
 }
 
 // Topic is a topic that several episodes use.
@@ -67,6 +74,8 @@ type Path struct {
 	Rules *framing.Rules
 	// Relay is nil unless the client uses gRPC.
 	Relay *rawgrpc.Relay
+	// CloseRest closes what has outlived the path's producer or consumers, and may be called again. It may be nil.
+	CloseRest func()
 	// links has the path's links by the cluster's address that each stands for.
 	links map[string]*link.Link
 }
@@ -131,8 +140,6 @@ type Request struct {
 	Weights map[schedule.Kind]int
 	// AtStart says that a client sends it mostly when it connects.
 	AtStart bool
-	// Dedicated says that its faults change the topic, which the episode then has to itself.
-	Dedicated bool
 	// Transport and Errors are drawn equally often.
 	Transport, Errors []Fault
 }
@@ -149,6 +156,8 @@ type Fault struct {
 	Counted, Timed bool
 	// Failover is [episode.Setup.Failover].
 	Failover bool
+	// Dedicated says that the episode needs the topic to itself.
+	Dedicated bool
 	// Inject may block. Its error is one of the harness.
 	Inject func(ctx context.Context, in Injection) error
 }

@@ -55,6 +55,8 @@ func TestEachBugFailsItsCheck(t *testing.T) {
 		"replays":         {"consumer_start.warm-up_50ms.leave.a", "consumer/no-replay"},
 		"stats-panic":     {"producer_0ms.call-get-stats.a", "calls/no-panic: call-get-stats panics"},
 		"two-owners":      {group, "consumer/delivers-once"},
+		"rereads":         {"consumer_reader=true_start.warm-up_0ms.join.b_9ms.leave.a", "consumer/no-replay: a reader gets a record twice"},
+		"rest-hangs":      {"producer", "producer/closes: Close does not return"},
 
 		"producer-reconnects": {"producer_0ms.close-in-outage.3ms", "producer/closes: Close does not return"},
 		"member-reconnects":   {"consumer_start.warm-up_0ms.close-in-outage.a.3ms", "consumer/closes: Close does not return"},
@@ -129,6 +131,45 @@ func TestMisbehavingHandlerMeetsRecordsAndAChangeOfItsGroup(t *testing.T) {
 		}
 	}
 	require.NotZero(t, handlers)
+}
+
+func TestSchedulesAreDenseOrInterruptTheirFirstFaultOftenEnough(t *testing.T) {
+	g, dense, interrupted := generator{requests: []Request{connections}}, 0, 0
+	for seed := range uint64(1000) {
+		s := g.draw(schedule.Consumer, seed)
+		faults := slices.DeleteFunc(slices.Clone(s.Steps), func(step schedule.Step) bool { return !step.IsFault() })
+		if len(faults) > 4 {
+			dense++
+		} else if len(faults) == 1 && slices.ContainsFunc(s.Steps, func(step schedule.Step) bool {
+			return step.From == schedule.Hit && step.Who == faults[0].Who && slices.Contains([]string{leave, closeClient, closeInOutage}, step.Action)
+		}) {
+			interrupted++
+		}
+	}
+	require.Greater(t, dense, 250)
+	require.Greater(t, interrupted, 85)
+}
+
+func TestOnlyEpisodesWithAFailoverShareTheTopicWhoseLeadersMove(t *testing.T) {
+	b := &fakeBroker{}
+	var hit sync.Map
+	record := func(_ context.Context, in Injection) error {
+		hit.Store(in.Topic, in.Topic.(*fakeTopic).use.Failover)
+		return nil
+	}
+	requests := []Request{{Name: "topic", Transport: []Fault{{Name: "moves", Failover: true, Inject: record}, {Name: "stays", Inject: record}}}}
+	s := newSession(t.Context(), Subject{Kinds: schedule.Kinds}, b, requests, 1)
+	defer s.close()
+	var plans []schedule.Schedule
+	for _, action := range []string{"topic.moves", "topic.stays", "topic.moves"} {
+		plans = append(plans, schedule.Schedule{Kind: schedule.Producer, Steps: []schedule.Step{{Action: action}}})
+	}
+	s.playAll(plans, limits{until: t.Context()})
+	var failovers []any
+	for _, failover := range hit.Range {
+		failovers = append(failovers, failover)
+	}
+	require.ElementsMatch(t, []any{true, false}, failovers)
 }
 
 func TestUnknownStepIsRejectedWithTheChoices(t *testing.T) {

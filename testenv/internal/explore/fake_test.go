@@ -53,7 +53,7 @@ func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 	return s, b
 }
 
-var stalling = []string{"orphans", "close-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects"}
+var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects"}
 
 func parse(t testing.TB, text string) schedule.Schedule {
 	s, err := schedule.Parse(text)
@@ -71,8 +71,8 @@ func (b *fakeBroker) Ping(context.Context) error {
 	return nil
 }
 
-func (b *fakeBroker) NewTopic(context.Context, schedule.Kind) (Topic, error) {
-	t := &fakeTopic{broker: b, name: "topic-" + strconv.FormatInt(b.names.Add(1), 10), committed: map[string]int64{}, owners: map[string]*int{}}
+func (b *fakeBroker) NewTopic(_ context.Context, use Use) (Topic, error) {
+	t := &fakeTopic{broker: b, use: use, name: "topic-" + strconv.FormatInt(b.names.Add(1), 10), committed: map[string]int64{}, owners: map[string]*int{}}
 	b.topics.Store(t.name, t)
 	return t, nil
 }
@@ -88,6 +88,9 @@ func (b *fakeBroker) Connect(io.Writer) (*Path, error) {
 		return nil, err
 	}
 	p := &Path{links: map[string]*link.Link{"": l}}
+	if b.has("rest-hangs") {
+		p.CloseRest = func() { <-make(chan struct{}) }
+	}
 	producer := func(s episode.Setup) (episode.Producer, error) {
 		if b.newProducer != nil {
 			return b.newProducer(p, s)
@@ -95,6 +98,9 @@ func (b *fakeBroker) Connect(io.Writer) (*Path, error) {
 		return b.producer(p, s), nil
 	}
 	p.Client = Client{Producer: producer, Transactor: producer, Consumer: func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
+		if episode.Pick(s, "reader", false, true) {
+			return b.reader(s, app), nil
+		}
 		return b.consumer(p, s, app), nil
 	}}
 	return p, nil
@@ -121,6 +127,7 @@ func (b *fakeBroker) reconnect(p *Path) {
 
 type fakeTopic struct {
 	broker *fakeBroker
+	use    Use
 	name   string
 
 	mu        sync.Mutex
@@ -165,6 +172,8 @@ func (t *fakeTopic) Committed(_ context.Context, group string) ([]int64, error) 
 	defer t.mu.Unlock()
 	return []int64{t.committed[group]}, nil
 }
+
+func withRecover(f func()) { f() }
 
 var errLost = errors.New("the connection to 127.0.0.1:4711 was reset")
 
@@ -214,7 +223,7 @@ func (b *fakeBroker) producer(path *Path, s episode.Setup) episode.Producer {
 		}
 	}
 	if b.has("leaks") {
-		go func() { <-make(chan struct{}) }()
+		go withRecover(func() { <-make(chan struct{}) })
 	}
 	return episode.Producer{
 		Others: episode.Calls{"Get Stats": func(context.Context) {
@@ -284,5 +293,24 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		if t.owners[s.Group] == me {
 			delete(t.owners, s.Group)
 		}
+	}}
+}
+
+// reader begins at the start of the topic, and commits nothing.
+func (b *fakeBroker) reader(s episode.Setup, app episode.Application) episode.Consumer {
+	t := b.topic(s.Topic)
+	return episode.Consumer{Reader: true, Run: func(ctx context.Context) error {
+		for at := 0; sleep(ctx, time.Millisecond); {
+			t.mu.Lock()
+			fresh := t.log[at:]
+			t.mu.Unlock()
+			for _, r := range fresh {
+				_ = app.Handle(r.Value) // it fails only with Redelivers
+			}
+			if at += len(fresh); b.has("rereads") {
+				at--
+			}
+		}
+		return nil
 	}}
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"math/rand/v2"
 	"regexp"
 	"strings"
 	"time"
@@ -67,6 +68,17 @@ var connections = Request{Name: "connections", Weights: Weights(5, 4, 4), Transp
 		defer l.Cut()
 		return l.Open()
 	}, (*link.Link).Restore),
+	{Name: "refused-by-one", Timed: true, Inject: func(ctx context.Context, in Injection) error {
+		links := in.allLinks()
+		l := links[rand.N(len(links))]
+		if l.Open() > 0 {
+			in.Hit()
+		}
+		l.Cut()
+		defer l.Restore()
+		sleep(ctx, in.For)
+		return nil
+	}},
 	{Name: "unread", Timed: true, Inject: func(ctx context.Context, in Injection) error {
 		for _, l := range in.allLinks() {
 			defer l.StopReading()()

@@ -37,6 +37,8 @@ type action struct {
 	// actors is how many callers or members can make it, and times the most records that it takes.
 	actors, times int
 	timed         bool
+	// interrupts says that it ends or disturbs what the client is doing.
+	interrupts bool
 }
 
 // actions has the calls of each kind. The first one is enabled in every episode.
@@ -44,17 +46,18 @@ var actions = map[schedule.Kind][]action{
 	schedule.Producer: {
 		{name: send, weight: 4, actors: 3, times: 8}, {name: stream, weight: 3, actors: 3, times: 24},
 		{name: sendSync, weight: 2, actors: 3, times: 3}, {name: sendLarge, weight: 1, actors: 3, times: 8},
-		{name: flush, weight: 3, actors: 3}, {name: cancel, weight: 2, actors: 3}, {name: closeClient, weight: 1},
-		{name: closeInOutage, weight: 1, timed: true},
+		{name: flush, weight: 3, actors: 3, interrupts: true}, {name: cancel, weight: 2, actors: 3, interrupts: true},
+		{name: closeClient, weight: 1, interrupts: true}, {name: closeInOutage, weight: 1, timed: true, interrupts: true},
 	},
 	schedule.Transactions: {
-		{name: commit, weight: 4, times: 4}, {name: abort, weight: 3, times: 4}, {name: cancel, weight: 1}, {name: closeClient, weight: 1},
+		{name: commit, weight: 4, times: 4}, {name: abort, weight: 3, times: 4},
+		{name: cancel, weight: 1, interrupts: true}, {name: closeClient, weight: 1, interrupts: true},
 	},
 	schedule.Consumer: {
-		{name: appendRecords, weight: 2, times: 3}, {name: join, weight: 4, actors: 3}, {name: leave, weight: 3, actors: 3},
-		{name: closeClient, weight: 1, actors: 3}, {name: commit, weight: 2, actors: 2}, {name: commitAsync, weight: 2, actors: 2},
+		{name: appendRecords, weight: 2, times: 3}, {name: join, weight: 4, actors: 3, interrupts: true}, {name: leave, weight: 3, actors: 3, interrupts: true},
+		{name: closeClient, weight: 1, actors: 3, interrupts: true}, {name: commit, weight: 2, actors: 2}, {name: commitAsync, weight: 2, actors: 2},
 		{name: pause, weight: 1, actors: 2, timed: true}, {name: blockHandler, weight: 1, actors: 2, timed: true}, {name: failHandler, weight: 1, actors: 2, times: 3},
-		{name: closeInOutage, weight: 1, actors: 2, timed: true},
+		{name: closeInOutage, weight: 1, actors: 2, timed: true, interrupts: true}, {name: cancel, weight: 1, actors: 2},
 	},
 }
 
@@ -62,6 +65,9 @@ var actions = map[schedule.Kind][]action{
 var spans = map[schedule.Kind][]int{
 	schedule.Producer: {3, 15, 50}, schedule.Transactions: {10, 50, 150}, schedule.Consumer: {10, 60, 250},
 }
+
+// denseOneIn is how rare the episodes with many more faults and calls are.
+const denseOneIn = 3
 
 // generator draws schedules.
 type generator struct {
@@ -101,61 +107,97 @@ func weighted[T any](r *rand.Rand, values []T, weight func(T) int) T {
 // not always hidden by common ones (swarm testing).
 func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
-	s := schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}
-	if !s.Defaults {
-		s.Settings = g.drawSettings(seed, oneOf(r, 4, 2, 2))
+	d := draft{Schedule: schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}, r: r, span: oneOf(r, spans[kind]...), actors: oneOf(r, 1, 2, 2, 3)}
+	if !d.Defaults {
+		d.Settings = g.drawSettings(seed, oneOf(r, 4, 2, 2))
+	}
+	faults, steps := oneOf(r, 0, 1, 1, 1, 2, 2, 3, 4), 2+r.IntN(oneOf(r, 4, 12))
+	// Connecting is most of an episode's cost, while the coincidences grow with the square of its steps.
+	if !d.Defaults && r.IntN(denseOneIn) == 0 {
+		faults, steps, d.span = 5+r.IntN(6), 10+r.IntN(14), 3*d.span
+	}
+	for range faults {
+		d.addFault(g.drawFault(r, kind))
 	}
 	enabled := slices.DeleteFunc(calls(kind, g.others...), func(a action) bool { return a != actions[kind][0] && r.IntN(2) == 0 })
-	span, actors, faults := oneOf(r, spans[kind]...), oneOf(r, 1, 2, 2, 3), oneOf(r, 0, 1, 1, 1, 2, 2, 3, 4)
-	place := func(step schedule.Step, afterHit bool) {
-		switch n := r.IntN(10); {
-		case n < 3 && len(s.Steps) > 0: // a race needs two steps at the same moment
-			other := oneOf(r, s.Steps...)
-			step.From, step.At = max(other.From, schedule.Ready), other.At
-		case n < 6 && afterHit:
-			step.From, step.At = schedule.Hit, milliseconds(oneOf(r, 0, r.IntN(4), r.IntN(span)))
-		default:
-			step.From, step.At = schedule.Ready, milliseconds(r.IntN(span))
-		}
-		s.Steps = append(s.Steps, step)
+	for range steps {
+		d.addCall(d.place(d.drawCall(enabled), faults > 0))
 	}
-	for i := range faults {
-		step, atStart := g.drawFault(r, kind)
-		if kind == schedule.Consumer {
-			step.Who = oneOf(r, 1, 1+r.IntN(actors))
-		}
-		if atStart {
-			s.Steps = append(s.Steps, step)
-		} else {
-			place(step, i > 0)
-		}
-		if step.Action == unread && kind == schedule.Producer { // small records never fill a socket
-			last := s.Steps[len(s.Steps)-1]
-			s.Steps = append(s.Steps, schedule.Step{From: max(last.From, schedule.Ready), At: last.At + time.Millisecond, Action: sendLarge, Who: 1, Times: 8})
-		}
-	}
-	for range 2 + r.IntN(oneOf(r, 4, 12)) {
-		a := weighted(r, enabled, func(a action) int { return a.weight })
-		step := schedule.Step{Action: a.name}
-		if a.actors > 0 {
-			step.Who = 1 + r.IntN(min(actors, a.actors))
-		}
-		if a.times > 0 {
-			step.Times = 1 + r.IntN(a.times)
-		}
-		if a.timed {
-			step.For = drawDuration(r)
-		}
-		place(step, faults > 0)
-		if a.name == failHandler || a.name == blockHandler {
-			s.Steps = append(s.Steps, meetHandler(r, s.Steps[len(s.Steps)-1])...)
-		}
+	if faults > 0 && r.IntN(2) == 0 {
+		d.interruptRecovery()
 	}
 	if r.IntN(4) > 0 {
-		s.Steps = append(s.Steps, schedule.Step{Action: warmUp})
+		d.Steps = append(d.Steps, schedule.Step{Action: warmUp})
 	}
-	s.Sort()
-	return s
+	d.Sort()
+	return d.Schedule
+}
+
+// draft is a schedule that is being drawn.
+type draft struct {
+	schedule.Schedule
+	r *rand.Rand
+	// span is one of spans, and actors the number of callers or members.
+	span, actors int
+}
+
+// place gives a step its time.
+func (d *draft) place(step schedule.Step, afterHit bool) schedule.Step {
+	switch n := d.r.IntN(10); {
+	case n < 3 && len(d.Steps) > 0: // a race needs two steps at the same moment
+		other := oneOf(d.r, d.Steps...)
+		step.From, step.At = max(other.From, schedule.Ready), other.At
+	case n < 6 && afterHit:
+		step.From, step.At = schedule.Hit, milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(d.span)))
+	default:
+		step.From, step.At = schedule.Ready, milliseconds(d.r.IntN(d.span))
+	}
+	return step
+}
+
+func (d *draft) addFault(step schedule.Step, atStart bool) {
+	if d.Kind == schedule.Consumer {
+		step.Who = oneOf(d.r, 1, 1+d.r.IntN(d.actors))
+	}
+	if !atStart {
+		step = d.place(step, len(d.Steps) > 0)
+	}
+	if d.Steps = append(d.Steps, step); step.Action == unread && d.Kind == schedule.Producer { // small records never fill a socket
+		d.Steps = append(d.Steps, schedule.Step{From: max(step.From, schedule.Ready), At: step.At + time.Millisecond, Action: sendLarge, Who: 1, Times: 8})
+	}
+}
+
+func (d *draft) drawCall(among []action) schedule.Step {
+	a := weighted(d.r, among, func(a action) int { return a.weight })
+	step := schedule.Step{Action: a.name}
+	if a.actors > 0 {
+		step.Who = 1 + d.r.IntN(min(d.actors, a.actors))
+	}
+	if a.times > 0 {
+		step.Times = 1 + d.r.IntN(a.times)
+	}
+	if a.timed {
+		step.For = drawDuration(d.r)
+	}
+	return step
+}
+
+func (d *draft) addCall(step schedule.Step) {
+	if d.Steps = append(d.Steps, step); step.Action == failHandler || step.Action == blockHandler {
+		d.Steps = append(d.Steps, meetHandler(d.r, step)...)
+	}
+}
+
+// interruptRecovery adds a call that meets the client while it deals with its first fault, which takes it only milliseconds.
+func (d *draft) interruptRecovery() {
+	step := d.drawCall(slices.DeleteFunc(calls(d.Kind), func(a action) bool { return !a.interrupts }))
+	step.From, step.At = schedule.Hit, milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(20)))
+	if step.Action == join {
+		step.Who = 2
+	} else if d.Kind == schedule.Consumer {
+		step.Who = d.Steps[0].Who
+	}
+	d.addCall(step)
 }
 
 // meetHandler returns the steps that give a misbehaving handler records, and change its group meanwhile. Steps at
@@ -209,8 +251,8 @@ func drawDuration(r *rand.Rand) time.Duration {
 
 func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// find returns the fault of an action, with its request.
-func (g generator) find(action string) (Request, Fault, bool) {
+// find returns the fault of an action.
+func (g generator) find(action string) (Fault, bool) {
 	request, name, _ := strings.Cut(action, ".")
 	for _, q := range g.requests {
 		if q.Name != request {
@@ -218,11 +260,11 @@ func (g generator) find(action string) (Request, Fault, bool) {
 		}
 		for _, f := range slices.Concat(q.Transport, q.Errors) {
 			if f.Name == name {
-				return q, f, true
+				return f, true
 			}
 		}
 	}
-	return Request{}, Fault{}, false
+	return Fault{}, false
 }
 
 // validate returns an error unless every step exists, and has the parts that its action takes.
@@ -234,7 +276,7 @@ func (g generator) validate(s schedule.Schedule) error {
 			known = calls(s.Kind, step.Action)
 		}
 		i := slices.IndexFunc(known, func(a action) bool { return a.name == step.Action })
-		switch _, f, isFault := g.find(step.Action); {
+		switch f, isFault := g.find(step.Action); {
 		case isFault:
 			takesWho, takesTimes, takesFor = s.Kind == schedule.Consumer, f.Counted, f.Timed
 		case i >= 0 && step.From != schedule.Start:
@@ -254,17 +296,19 @@ func (g generator) validate(s schedule.Schedule) error {
 // choices lists what an unknown step could have meant.
 func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	var names, requests []string
+	request, _, _ := strings.Cut(step.Action, ".")
 	for _, q := range g.requests {
-		if requests = append(requests, q.Name); strings.HasPrefix(step.Action, q.Name+".") {
-			var faults []string
+		if requests = append(requests, q.Name); q.Name == request && step.IsFault() {
 			for _, f := range slices.Concat(q.Transport, q.Errors) {
-				faults = append(faults, f.Name)
+				names = append(names, f.Name)
 			}
-			return fmt.Sprintf("the faults of %s are %s", q.Name, strings.Join(faults, ", "))
 		}
 	}
+	if names != nil {
+		return fmt.Sprintf("the faults of %s are %s", request, strings.Join(names, ", "))
+	}
 	if step.IsFault() {
-		return "faults are those of " + strings.Join(requests, ", ")
+		return "faults are those of " + strings.Join(slices.Compact(requests), ", ")
 	}
 	for _, a := range actions[kind] {
 		names = append(names, a.name)

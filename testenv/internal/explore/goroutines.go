@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 	"runtime/pprof"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -38,6 +39,16 @@ type stack struct {
 
 // inCall reports whether the goroutine is one on which the episode has called the client.
 func (s stack) inCall() bool { return strings.Contains(s.text, "/explore.(*run).invoke") }
+
+// origin returns the function with which the goroutine began. One that only recovers from panics would be the same for all.
+func (s stack) origin() string {
+	for _, function := range slices.Backward(s.functions) {
+		if !strings.Contains(strings.ToLower(function), "recover") {
+			return function
+		}
+	}
+	return "the standard library"
+}
 
 // profiler lets all episodes of the process share goroutine profiles.
 var profiler struct {

@@ -15,7 +15,7 @@ func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 		return
 	}
 	for _, l := range path.allLinks() {
-		if l.Cut(); !p.CloseAnytime || !p.ClosesInOutage {
+		if l.Cut(); !p.ClosesInOutage {
 			defer l.Restore()
 		}
 	}

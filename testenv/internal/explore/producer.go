@@ -85,7 +85,7 @@ func (r *run) produce() {
 		return
 	}
 	r.schedule(p.perform)
-	if r.finish(check.CallsComplete, because("a step does not finish")) && (p.gate.isShut() || p.resume() && p.stop()) {
+	if r.finish(check.CallsComplete, because("a step does not finish")) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
 		r.idle()
 		p.judge()
 		r.checkReleased(p.Releases)

@@ -27,7 +27,9 @@ const (
 	longPatience = 150 * time.Second
 	// hitWait is how long the steps after a hit wait for it, once all others have begun.
 	hitWait = 200 * time.Millisecond
-	maxLog  = 128 << 10
+	// lookPause lets one evaluation of a condition serve a burst of events.
+	lookPause = 3 * time.Millisecond
+	maxLog    = 128 << 10
 )
 
 // limits are those of one episode.
@@ -128,10 +130,10 @@ func (r *run) play() *outcome {
 	defer r.end()
 	dedicated := false
 	for _, step := range r.plan.Steps {
-		q, f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated, r.setup.Failover = dedicated || q.Dedicated, r.setup.Failover || f.Failover
+		f, _ := generator{requests: r.requests}.find(step.Action)
+		dedicated, r.setup.Failover = dedicated || f.Dedicated, r.setup.Failover || f.Failover
 	}
-	pool := r.topics[r.plan.Kind]
+	pool := r.topics[Use{r.plan.Kind, r.setup.Failover}]
 	// The topic outlives this episode, so it is not created with its context.
 	topic, err := pool.acquire(r.session.ctx, dedicated)
 	if !r.must(err) {
@@ -161,6 +163,7 @@ func (r *run) conclude() *outcome {
 		if released {
 			p.close()
 		} else {
+			go r.invoke("Close", 0, noError(p.CloseRest)) //nolint:errcheck // The episode is over.
 			r.park(p)
 		}
 	}
@@ -305,6 +308,7 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 		if r.now()-time.Duration(r.progress.Load()) > limit {
 			return false
 		}
+		sleep(r.ctx, lookPause)
 		select {
 		case <-r.changed:
 		case <-ticker.C:
@@ -345,7 +349,7 @@ func (r *run) injectAtStart() {
 }
 
 func (r *run) inject(step schedule.Step) {
-	_, f, _ := generator{requests: r.requests}.find(step.Action)
+	f, _ := generator{requests: r.requests}.find(step.Action)
 	if p := r.path(step.Who); p != nil {
 		r.must(f.Inject(r.ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: func() {
 			r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
@@ -422,6 +426,19 @@ func (r *run) report(results []check.Result) {
 	}
 }
 
+// closeRest closes what the client has kept for the end of the episode, and reports whether that has returned.
+func (r *run) closeRest(c check.Check) bool {
+	r.mu.Lock()
+	paths := r.allPaths()
+	r.mu.Unlock()
+	for _, p := range paths {
+		if p.CloseRest != nil {
+			r.spawn(func() { _ = r.call("Close", 0, noError(p.CloseRest)) }) // a panic is recorded
+		}
+	}
+	return r.finish(c, because("Close does not return"))
+}
+
 // checkReleased waits for the goroutines of a closed client to end.
 func (r *run) checkReleased(promised bool) {
 	if r.idle(); !promised || r.firstUse || r.broken() {
@@ -436,7 +453,7 @@ func (r *run) checkReleased(promised bool) {
 	}
 	var origins []string
 	for _, s := range left {
-		origins = append(origins, append([]string{"the standard library"}, s.functions...)[len(s.functions)])
+		origins = append(origins, s.origin())
 	}
 	if slices.Sort(origins); len(origins) > 0 {
 		r.keepStacks(left)

@@ -29,7 +29,7 @@ const (
 )
 
 // kindWeights make the kinds take similar shares of the time. A group is several times as expensive as a producer.
-var kindWeights = map[schedule.Kind]int{schedule.Producer: 12, schedule.Transactions: 1, schedule.Consumer: 4}
+var kindWeights = map[schedule.Kind]int{schedule.Producer: 9, schedule.Transactions: 3, schedule.Consumer: 4}
 
 // finding is a group of failures that probably have one cause.
 type finding struct {

@@ -48,7 +48,7 @@ type session struct {
 	ctx   context.Context
 	// abort ends the session because the harness has failed.
 	abort  context.CancelCauseFunc
-	topics map[schedule.Kind]*topicPool
+	topics map[Use]*topicPool
 	// healthy is the time for which this process and the broker have been responsive. Stalls are measured on this
 	// clock, which slows down or stops on an overloaded machine.
 	healthy atomic.Int64
@@ -66,11 +66,14 @@ type session struct {
 }
 
 func newSession(ctx context.Context, subject Subject, d Driver, requests []Request, scale float64) *session {
-	s := &session{Subject: subject, driver: d, requests: requests, scale: scale, topics: map[schedule.Kind]*topicPool{}, settings: map[schedule.Kind]map[string][]string{}}
+	s := &session{Subject: subject, driver: d, requests: requests, scale: scale, topics: map[Use]*topicPool{}, settings: map[schedule.Kind]map[string][]string{}}
 	s.others = map[schedule.Kind][]string{}
 	s.ctx, s.abort = context.WithCancelCause(ctx)
 	for _, kind := range schedule.Kinds {
-		s.topics[kind], s.settings[kind] = &topicPool{driver: d, kind: kind}, map[string][]string{}
+		s.settings[kind] = map[string][]string{}
+		for _, use := range []Use{{kind, false}, {kind, true}} {
+			s.topics[use] = &topicPool{driver: d, Use: use}
+		}
 	}
 	s.work.Go(s.keepTime)
 	return s

@@ -121,22 +121,22 @@ func splitValue(v string) (episode int64, id history.ID, ok bool) {
 	return episode, history.ID(n), err == nil
 }
 
-// topicPool hands out the topics of one kind, and deletes each after its last episode.
+// topicPool hands out the topics of one use, and deletes each after its last episode.
 type topicPool struct {
+	Use
 	driver Driver
-	kind   schedule.Kind
 
 	mu      sync.Mutex
 	current *sharedTopic
 }
 
 func (p *topicPool) create(ctx context.Context) (*sharedTopic, error) {
-	created, err := p.driver.NewTopic(ctx, p.kind)
+	created, err := p.driver.NewTopic(ctx, p.Use)
 	if err != nil {
 		return nil, fmt.Errorf("create a topic: %w", err)
 	}
 	t := &sharedTopic{Topic: created, initial: created.Partitions(), inboxes: map[int64][][]Record{}}
-	if p.kind == schedule.Consumer {
+	if p.Kind == schedule.Consumer {
 		t.openInbox(0)
 		for i := 0; i < backlog && err == nil; i++ {
 			err = t.append(ctx, t.initial, 2)
@@ -164,7 +164,7 @@ func (p *topicPool) acquire(ctx context.Context, dedicated bool) (*sharedTopic, 
 	}
 	t := p.current
 	t.users++
-	if t.served++; t.served == episodesPerTopic[p.kind] {
+	if t.served++; t.served == episodesPerTopic[p.Kind] {
 		p.current = nil
 	}
 	return t, nil

@@ -71,7 +71,7 @@ type Step struct {
 // The limits of a schedule.
 const (
 	Actors   = 3
-	maxText  = 2000
+	maxText  = 4000
 	maxTimes = 100
 	maxTime  = time.Minute
 )

@@ -35,7 +35,7 @@ func TestInvalidScheduleIsRejected(t *testing.T) {
 		"producer_1ms.close_a=b":     `write it as "producer_a=b_1ms.close"`,
 		"producer_01ms.close":        "write it as",
 		"producer_defaults_defaults": "write it as",
-		"producer" + strings.Repeat("_1ms.close", 200): "up to 2000 bytes",
+		"producer" + strings.Repeat("_1ms.close", 400): "up to 4000 bytes",
 	} {
 		_, err := Parse(text)
 		require.ErrorContains(t, err, want, text)

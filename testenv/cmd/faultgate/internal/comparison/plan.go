@@ -61,11 +61,14 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 }
 
 // stages returns the first runs in order. A stage starts when the differences of the previous one are settled.
-// After the suspects come the sweeps, which get the most verdicts out of one broker.
+// Explorations have a stage of their own, since they run only as many episodes as the machine has time for.
+// Of the rest, the sweeps come first, which get the most verdicts out of one broker.
 func (p *Plan) stages() [][]job {
-	var suspects, sweeps, others, failing gate.Catalogue
+	var suspects, explorations, sweeps, others, failing gate.Catalogue
 	for _, e := range p.Cases {
 		switch {
+		case e.IsExploration():
+			explorations = append(explorations, e)
 		case e.IsSweep():
 			sweeps = append(sweeps, e)
 		case slices.Contains(p.Suspects, e.ClaimID), p.Suspects == nil && p.Base.Cache == nil && p.isSuspect(e):
@@ -91,10 +94,11 @@ func (p *Plan) stages() [][]job {
 	rest := slices.Concat(
 		sides(job{cases: sweeps, small: true}, true), sides(job{cases: others}, p.Quick), []job{{side: &p.Base, cases: failing}},
 		sides(job{cases: p.Added, added: true}, true))
+	episodes := sides(job{cases: explorations}, true)
 	if p.FailFast {
-		return [][]job{first, rest}
+		return [][]job{first, episodes, rest}
 	}
-	return [][]job{slices.Concat(first, rest)}
+	return [][]job{episodes, slices.Concat(first, rest)}
 }
 
 // isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which

@@ -49,3 +49,13 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 	p.FailFast = true
 	require.Equal(t, []string{"new", "flaky", "open"}, on(&p.Base))
 }
+
+func TestExplorationsHaveTheMachineToThemselves(t *testing.T) {
+	exploration := gate.Entry{Case: "kafkatest/explore/franz-go"}
+	for _, failFast := range []bool{false, true} {
+		p := &Plan{Parallel: 2, FailFast: failFast, Cases: gate.Catalogue{{Case: "kafkatest/sweep/franz-go"}, exploration, {Case: "kafkatxn/zombie"}}}
+		explores := func(j job) bool { return j.cases.Named(exploration.Case) }
+		stages := slices.DeleteFunc(p.stages(), func(jobs []job) bool { return !slices.ContainsFunc(jobs, explores) })
+		require.Equal(t, [][]job{{{side: &p.Head, cases: gate.Catalogue{exploration}}}}, stages)
+	}
+}

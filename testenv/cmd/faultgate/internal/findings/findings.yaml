@@ -119,7 +119,8 @@
       impact: loss
       description: >-
         When a reader reconnects, it silently skips the rest of the batch that it was reading. The test missed 2 of 10
-        messages, and one message without batching.
+        messages, and one message without batching. It can also deliver messages again that it had dispatched but not yet
+        returned from `Next`.
       workaround: >-
         Use `Subscribe` instead of `CreateReader`, and acknowledge each message. A consumer missed no messages in the same
         test.
@@ -285,15 +286,15 @@
       workaround: >-
         Keep `MaxPendingMessages` above the number of chunks of all concurrent sends.
 
-    - title: An Ack that races with Close never returns
+    - title: An Ack or HasNext that races with Close never returns
       id: pulsar-client-go/ack-during-close
       impact: stall
       feature: v0.9.0
       seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
       description: >-
-        With `AckWithResponse`, `Ack` waits for the event loop that `Close` has ended.
+        `HasNext`, and `Ack` with `AckWithResponse`, wait for the event loop that `Close` has ended.
       workaround: >-
-        Call `Close` only after all calls of `Ack` have returned.
+        Call `Close` only after all calls of `Ack` and `HasNext` have returned.
 
     - title: A connection that is opened while the client closes stays open
       id: pulsar-client-go/connection-outlives-close
@@ -506,6 +507,18 @@
       workaround: >-
         Do not let a record's context end before the record is acknowledged.
 
+    - title: A committed transaction loses records after an earlier one gave up during a leader change
+      id: franz-go/sequence-reused-after-abort
+      impact: loss
+      brokers: {before: 4.0.0}
+      seen: {case: kafkatest/explore/franz-go/transactions_partitioner=first_start.warm-up_0ms.produce.applied-not-leader-or-follower.x6_1ms.commit.x1_hit5ms.cancel, with: v1.22.4}
+      description: >-
+        A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`. The records' context
+        ends, or `RecordRetries` is used up, and the transaction is aborted. The next one reuses the sequence numbers, so
+        the broker acknowledges its batch as a duplicate without storing it. The commit succeeds.
+      workaround: >-
+        Replace the client after a transaction in which a record has failed.
+
     - title: A consumer skips retained records after its offset falls out of range
       cases: [kafkaconsumer/retention]
       impact: loss
@@ -713,6 +726,18 @@
         The client does not validate that position (KIP-320), so it silently skips the new records below it.
       workaround: >-
         Keep `unclean.leader.election.enable=false`, the default.
+
+    - title: A producer that gets no producer ID leaks its client
+      id: sarama/constructor-leaks-client
+      impact: leak
+      feature: v1.20.0
+      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_start.init-producer-id.request-lost.x1, with: v1.62.0}
+      description: >-
+        If `InitProducerID` fails, the constructor of an idempotent producer returns an error and does not close the client
+        that it has created. Each attempt leaves connections and goroutines behind.
+      workaround: >-
+        Create the client yourself, pass it to `NewAsyncProducerFromClient` or `NewSyncProducerFromClient`, and close it
+        after an error.
 
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
