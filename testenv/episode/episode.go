@@ -81,7 +81,7 @@ type Producer struct {
 	Concurrent bool
 	// Once promises that an acknowledged value is stored once.
 	Once bool
-	// Ordered promises that a partition stores the values of one goroutine's SendAsync or Enqueue calls in order.
+	// Ordered promises that a partition stores the values of one goroutine's SendAsync, Enqueue or Transact calls in order.
 	Ordered bool
 	// MayLose says that an acknowledgement proves nothing, as with acks=0.
 	MayLose bool

@@ -81,7 +81,7 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 		}
 		usable = false
 	}
-	return episode.Producer{Once: true, Close: discard, Transact: func(ctx context.Context, values []string, commit bool) (err error) {
+	return episode.Producer{Once: true, Ordered: true, Close: discard, Transact: func(ctx context.Context, values []string, commit bool) (err error) {
 		if !usable {
 			if t, err = open(); err != nil {
 				return err

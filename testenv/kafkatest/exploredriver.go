@@ -17,13 +17,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-const (
-	// episodeBrokers are the fewest between which a client has to divide its partitions.
-	episodeBrokers    = 2
-	episodePartitions = 3
-)
+// episodeBrokers are the fewest between which a client has to divide its partitions.
+const episodeBrokers = 2
 
 // episodeCluster is the reference client of episodes.
 type episodeCluster struct {
@@ -31,6 +29,8 @@ type episodeCluster struct {
 	kafka     *testenv.Kafka
 	client    Client
 	reference *reference.Client
+	// groupTopics counts the topics of consumers.
+	groupTopics atomic.Int64
 }
 
 func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
@@ -47,7 +47,7 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 	if k.Before(1, 0) {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
 	}
-	e := &episodeCluster{env, k, c, &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
+	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
 	env.CloseAtEnd("the reference client", e.reference.Close)
 	return e
 }
@@ -74,9 +74,13 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 
 func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
 	t := &episodeTopic{episodeCluster: e, name: e.env.UniqueName("episodes")}
-	t.partitions.Store(episodePartitions)
+	t.initial = 3
+	if use.Kind == schedule.Consumer && e.groupTopics.Add(1)%3 == 0 {
+		t.initial = 1 // a second member gets none
+	}
+	t.partitions.Store(int32(t.initial))
 	var replicas [][]int
-	for p := range episodePartitions {
+	for p := range t.initial {
 		on := []int{1 + p%episodeBrokers}
 		if use.Failover {
 			on = append(on, otherBroker(on[0]))
@@ -91,6 +95,7 @@ func otherBroker(id int) int { return 1 + id%episodeBrokers }
 type episodeTopic struct {
 	*episodeCluster
 	name       string
+	initial    int
 	partitions atomic.Int32
 	cursors    []*reference.Cursor
 	// changing admits one change of the topic at a time.
@@ -165,7 +170,7 @@ func (t *episodeTopic) move(ctx context.Context) error {
 		ctx := context.WithoutCancel(ctx) // other episodes may wait for it
 		t.changing.Lock()
 		defer t.changing.Unlock()
-		p := rand.N(episodePartitions)
+		p := rand.N(t.initial)
 		return nil, explore.Persist(ctx, func() error { return t.elect(ctx, p) })
 	})
 	return err

@@ -58,6 +58,10 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.SyncGroup {
 		q.Errors = append(q.Errors, eviction(key))
 	}
+	// Before KIP-890, an EndTxn that arrives after its retry ends the next transaction, whatever the client does.
+	if key == kmsg.EndTxn {
+		q.Transport = slices.DeleteFunc(q.Transport, func(f explore.Fault) bool { return f.Name == "request-delayed" })
+	}
 	if key == kmsg.Produce {
 		q.Errors = append(q.Errors, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
 	}

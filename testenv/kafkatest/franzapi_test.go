@@ -39,7 +39,13 @@ func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 		return nil
 	}
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, time.Millisecond, 50*time.Millisecond)
-	return append(more, kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RequestTimeoutOverhead(time.Second),
+	retry := func(tries int) time.Duration { // the last of its 20 retries outlast any fault
+		if tries > 10 {
+			return 250 * time.Millisecond
+		}
+		return backoff
+	}
+	return append(more, kgo.RetryBackoffFn(retry), kgo.RequestTimeoutOverhead(time.Second),
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(franzRefresh(s)))
 }
 
@@ -101,7 +107,8 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 
 func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
 	limits := map[string][]kgo.Opt{"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)}, "timeout": {kgo.RecordDeliveryTimeout(time.Second)}}
-	all := slices.Concat(franzBatching(s), limits[episode.Pick(s, "limit", "none", "retries", "timeout")], []kgo.Opt{kgo.TransactionalID(s.Group)})
+	limit := episode.Pick(s, "limit", "none", "retries", "timeout")
+	all := slices.Concat(franzBatching(s), limits[limit], []kgo.Opt{kgo.TransactionalID(s.Group)})
 	async := episode.Pick(s, "async", false, true)
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
 		c, err := kgo.NewClient(options(at, all...)...)
@@ -136,7 +143,7 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 			return c.EndTransaction(ctx, kgo.TransactionEndTry(commit))
 		}}, nil
 	})
-	p.Releases = true
+	p.Releases, p.Retries, p.ByDesign = true, limit == "none", franzByDesign
 	return p, err
 }
 

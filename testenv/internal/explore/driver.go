@@ -136,7 +136,7 @@ func Bind[Cluster any](api episode.API[Cluster], at func() Cluster) Client {
 // Request is a kind of request with the ways in which it can fail.
 type Request struct {
 	Name string
-	// Weights says how often a kind of episode draws it. The faults of connections have 4 or 5.
+	// Weights says how often a kind of episode draws it. The faults of connections have 5 to 7.
 	Weights map[schedule.Kind]int
 	// AtStart says that a client sends it mostly when it connects.
 	AtStart bool

@@ -311,6 +311,20 @@ func TestFireAndForgetProducerMustStoreWhatItAcceptedBeforeClose(t *testing.T) {
 	}
 }
 
+func TestOrderOfTransactionsCountsOnlyIfItIsPromised(t *testing.T) {
+	for ordered, want := range map[bool][]string{true: {"topic/order: records violate topic/order"}, false: nil} {
+		s, b := newFakeSession(t)
+		b.newProducer = func(_ *Path, setup episode.Setup) (episode.Producer, error) {
+			var reversed []string
+			return episode.Producer{Ordered: ordered, Close: func() { b.topic(setup.Topic).store(reversed...) }, Transact: func(_ context.Context, values []string, _ bool) error {
+				reversed = slices.Concat(values, reversed)
+				return nil
+			}}, nil
+		}
+		require.Equal(t, want, keys(s.playAll([]schedule.Schedule{parse(t, "transactions_0ms.commit.x1")}, limits{until: t.Context()})[0]))
+	}
+}
+
 func TestOutageEndsBeforeACloseThatMayWaitForTheBroker(t *testing.T) {
 	s, b := newFakeSession(t, "producer-reconnects")
 	b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"regexp"
 	"strings"
@@ -60,7 +61,7 @@ func ErrorName(code string, applied bool) string {
 const unread = "connections.unread"
 
 // connections has the faults that every broker's links have.
-var connections = Request{Name: "connections", Weights: Weights(5, 4, 4), Transport: []Fault{
+var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Transport: []Fault{
 	onLinks("reset", (*link.Link).Reset, nil),
 	onLinks("closed", (*link.Link).End, nil),
 	onLinks("silent", (*link.Link).Silence, (*link.Link).ForgetSilent),
@@ -68,17 +69,7 @@ var connections = Request{Name: "connections", Weights: Weights(5, 4, 4), Transp
 		defer l.Cut()
 		return l.Open()
 	}, (*link.Link).Restore),
-	{Name: "refused-by-one", Timed: true, Inject: func(ctx context.Context, in Injection) error {
-		links := in.allLinks()
-		l := links[rand.N(len(links))]
-		if l.Open() > 0 {
-			in.Hit()
-		}
-		l.Cut()
-		defer l.Restore()
-		sleep(ctx, in.For)
-		return nil
-	}},
+	onHosts("down", setDown, false), onHosts("one-down", setDown, true), onHosts("unreachable", (*link.Link).SetUnreachable, false),
 	{Name: "unread", Timed: true, Inject: func(ctx context.Context, in Injection) error {
 		for _, l := range in.allLinks() {
 			defer l.StopReading()()
@@ -103,6 +94,36 @@ func onLinks(name string, apply func(*link.Link) int, heal func(*link.Link)) Fau
 		sleep(ctx, in.For)
 		return nil
 	}}
+}
+
+// onHosts returns a fault that decides the outcome of dials, for all links of a path or a random one.
+func onHosts(name string, set func(*link.Link, bool) error, one bool) Fault {
+	return Fault{Name: name, Timed: true, Inject: func(ctx context.Context, in Injection) (err error) {
+		links := in.allLinks()
+		if one {
+			links = []*link.Link{links[rand.N(len(links))]}
+		}
+		for _, l := range links {
+			if l.Open() > 0 {
+				in.Hit()
+			}
+			err = errors.Join(err, set(l, true))
+		}
+		sleep(ctx, in.For)
+		for _, l := range links {
+			err = errors.Join(err, set(l, false))
+		}
+		return err
+	}}
+}
+
+// setDown makes a link's address that of a dead process, or of a running one.
+func setDown(l *link.Link, down bool) error {
+	err := l.SetDown(down)
+	if down {
+		l.Reset()
+	}
+	return err
 }
 
 // sleep reports whether the time has passed before the context ended.

@@ -233,7 +233,7 @@ func (g generator) drawFault(r *rand.Rand, kind schedule.Kind) (step schedule.St
 	f := oneOf(r, faults...)
 	step.Action = q.Name + "." + f.Name
 	if f.Timed {
-		step.For = drawDuration(r)
+		step.For = oneOf(r, drawDuration(r), drawDuration(r), drawDuration(r), pastTimeouts)
 	}
 	if f.Counted {
 		step.Times = oneOf(r, 1, 1, 1, 1, 2, 3, 6)
@@ -244,9 +244,11 @@ func (g generator) drawFault(r *rand.Rand, kind schedule.Kind) (step schedule.St
 	return step, f.Counted && (r.IntN(5) == 0 || q.AtStart && r.IntN(3) > 0)
 }
 
-// drawDuration sometimes exceeds the timeouts of a client with short timers.
+// pastTimeouts exceeds the timeouts of a client with short timers.
+const pastTimeouts = 1500 * time.Millisecond
+
 func drawDuration(r *rand.Rand) time.Duration {
-	return milliseconds(oneOf(r, 3, 10, 10, 30, 30, 100, 100, 400, 1500))
+	return milliseconds(oneOf(r, 3, 10, 10, 30, 30, 100, 100, 400, int(pastTimeouts.Milliseconds())))
 }
 
 func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }

@@ -306,7 +306,11 @@ func (p *producerRun) transact(n int, commits bool) error {
 	if p.SingleTransactions {
 		n = 1
 	}
-	records, ctx := p.history.Send(0, n), c.context(p.ctx)
+	lane := 0
+	if !p.Ordered { // a broker may apply commits concurrently
+		lane = int(p.lanes.Add(1))
+	}
+	records, ctx := p.history.Send(lane, n), c.context(p.ctx)
 	var values []string
 	for id := range records.IDs() {
 		values = append(values, value(p.id, id, 0))
