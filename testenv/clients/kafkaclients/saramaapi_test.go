@@ -222,7 +222,7 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 }
 
 func drain[T any](c <-chan T) {
-	for range c { //nolint:revive // The values are not needed.
+	for range c {
 	}
 }
 
