@@ -203,10 +203,12 @@ func (ch *Change) kind() Kind {
 func (ch *Change) kindOfNewFailure() Kind {
 	n := ch.heaviest()
 	unknownOnBase := all(ch.BaseRuns.verdicts(), (*Cell).endedEarly) && !n.Symptom.Conclusive()
+	// Runs without a verdict have used up the repeats that would have cleared or confirmed it.
+	unproven := n.weight() == suspected && !n.Symptom.Conclusive() && n.Head < n.HeadRuns && ch.HeadRuns.All >= maxRuns
 	switch {
 	case unknownOnBase && ch.headFailsAsListed():
 		return Unchanged
-	case unknownOnBase, n.weight() == doubtful:
+	case unknownOnBase, unproven, n.weight() == doubtful:
 		return Environment
 	}
 	return Regressed

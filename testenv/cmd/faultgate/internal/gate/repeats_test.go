@@ -81,6 +81,7 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"one false start":                {"...", "b..", "allow", "1 flaky"},
 		"neither starts":                 {"b", "b", "undecided", "1 environment"},
 		"a repeat has no verdict":        {".e.", "sss", "block", "1 regressed"},
+		"a single stall in too few runs": {".....", "s...e", "undecided", "1 environment"},
 		"nothing passes":                 {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
 	} {
 		t.Run(name, func(t *testing.T) {
