@@ -731,7 +731,7 @@
       id: sarama/constructor-leaks-client
       impact: leak
       feature: v1.20.0
-      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_start.init-producer-id.request-lost.x1, with: v1.62.0}
+      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_start.init-producer-id.response-delayed.x1.1500ms, with: v1.62.0}
       description: >-
         If `InitProducerID` fails, the constructor of an idempotent producer returns an error and does not close the client
         that it has created. Each attempt leaves connections and goroutines behind.
