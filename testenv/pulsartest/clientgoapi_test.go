@@ -197,19 +197,13 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		return episode.Consumer{}, err
 	}
 	return episode.Consumer{
-		Run: func(ctx context.Context) error {
-			for {
-				m, err := consumer.Receive(ctx)
-				if err != nil {
-					return err
-				}
-				if app.Handle(string(m.Payload())) != nil {
-					consumer.Nack(m)
-				} else {
-					_ = consumer.Ack(m) // the message comes again
-				}
+		Run: clientGoLoop(consumer.Receive, func(m pulsar.Message) {
+			if app.Handle(string(m.Payload())) != nil {
+				consumer.Nack(m)
+			} else {
+				_ = consumer.Ack(m) // the message comes again
 			}
-		},
+		}),
 		Close:      func() { consumer.Close(); release() },
 		Redelivers: true, Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults, Exclusive: o.Type == pulsar.Exclusive,
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
@@ -228,17 +222,22 @@ func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Applicat
 		return episode.Consumer{}, err
 	}
 	return episode.Consumer{
-		Run: func(ctx context.Context) error {
-			for {
-				m, err := reader.Next(ctx)
-				if err != nil {
-					return err
-				}
-				_ = app.Handle(string(m.Payload())) // it fails only with Redelivers
-			}
-		},
+		Run:     clientGoLoop(reader.Next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
 		Others:  episode.Calls{"has-next": func(context.Context) { reader.HasNext() }},
 		Close:   func() { reader.Close(); release() },
 		Ordered: true, Reader: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
 	}, nil
+}
+
+// clientGoLoop returns the Run that handles messages until next fails.
+func clientGoLoop(next func(context.Context) (pulsar.Message, error), handle func(pulsar.Message)) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for {
+			m, err := next(ctx)
+			if err != nil {
+				return err
+			}
+			handle(m)
+		}
+	}
 }
