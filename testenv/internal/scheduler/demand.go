@@ -43,11 +43,10 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 	took := now.Sub(m.since).Seconds()
 	var demand Demand
 	for _, pid := range families {
-		threads, err := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*", "schedstat"))
-		if err != nil {
-			return Demand{}, err
-		}
-		for _, thread := range threads {
+		tasks := filepath.Join("/proc", strconv.Itoa(pid), "task")
+		threads, _ := numbersIn(tasks) // the process may have exited
+		for _, id := range threads {
+			thread := filepath.Join(tasks, strconv.Itoa(id), "schedstat")
 			if total, there := secondsOf(thread); there {
 				spent[thread] = total
 				demand.Used += (total.Used - m.spent[thread].Used) / took
@@ -74,17 +73,13 @@ func secondsOf(schedstat string) (total Demand, there bool) {
 
 // withDescendants adds the children of these processes, their children, and so on.
 func withDescendants(pids []int) ([]int, error) {
-	stats, err := filepath.Glob("/proc/[0-9]*/stat")
+	processes, err := numbersIn("/proc")
 	if err != nil {
 		return nil, err
 	}
 	children := map[int][]int{}
-	for _, stat := range stats {
-		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(stat)))
-		if err != nil {
-			return nil, err
-		}
-		text, err := os.ReadFile(stat)
+	for _, pid := range processes {
+		text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -105,4 +100,16 @@ func withDescendants(pids []int) ([]int, error) {
 		queue = append(queue, children[queue[0]]...)
 	}
 	return all, nil
+}
+
+// numbersIn returns the processes or threads in a directory of /proc. A glob would list the directory of each of them
+// too, which takes most of the time.
+func numbersIn(dir string) (ids []int, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		if id, err := strconv.Atoi(entry.Name()); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids, err
 }
