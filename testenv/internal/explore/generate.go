@@ -1,12 +1,10 @@
 package explore
 
 import (
-	"fmt"
 	"hash/fnv"
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -252,68 +250,3 @@ func drawDuration(r *rand.Rand) time.Duration {
 }
 
 func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
-
-// find returns the fault of an action.
-func (g generator) find(action string) (Fault, bool) {
-	request, name, _ := strings.Cut(action, ".")
-	for _, q := range g.requests {
-		if q.Name != request {
-			continue
-		}
-		for _, f := range slices.Concat(q.Transport, q.Errors) {
-			if f.Name == name {
-				return f, true
-			}
-		}
-	}
-	return Fault{}, false
-}
-
-// validate returns an error unless every step exists, and has the parts that its action takes.
-func (g generator) validate(s schedule.Schedule) error {
-	for _, step := range s.Steps {
-		var takesWho, takesTimes, takesFor bool
-		known := calls(s.Kind)
-		if strings.HasPrefix(step.Action, otherCall) && !step.IsFault() { // a replay reports one that the client lacks
-			known = calls(s.Kind, step.Action)
-		}
-		i := slices.IndexFunc(known, func(a action) bool { return a.name == step.Action })
-		switch f, isFault := g.find(step.Action); {
-		case isFault:
-			takesWho, takesTimes, takesFor = s.Kind == schedule.Consumer, f.Counted, f.Timed
-		case i >= 0 && step.From != schedule.Start:
-			a := known[i]
-			takesWho, takesTimes, takesFor = a.actors > 0, a.times > 0, a.timed
-		case step.Action != warmUp || step.From != schedule.Start:
-			return fmt.Errorf("a %s episode cannot have the step %q: %s", s.Kind, step, g.choices(s.Kind, step))
-		}
-		if takesWho != (step.Who > 0) || takesTimes != (step.Times > 0) || takesFor != (step.For > 0) {
-			parts := map[bool]string{true: "needs", false: "takes no"}
-			return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms", step, parts[takesWho], parts[takesTimes], parts[takesFor])
-		}
-	}
-	return nil
-}
-
-// choices lists what an unknown step could have meant.
-func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
-	var names, requests []string
-	request, _, _ := strings.Cut(step.Action, ".")
-	for _, q := range g.requests {
-		if requests = append(requests, q.Name); q.Name == request && step.IsFault() {
-			for _, f := range slices.Concat(q.Transport, q.Errors) {
-				names = append(names, f.Name)
-			}
-		}
-	}
-	if names != nil {
-		return fmt.Sprintf("the faults of %s are %s", request, strings.Join(names, ", "))
-	}
-	if step.IsFault() {
-		return "faults are those of " + strings.Join(slices.Compact(requests), ", ")
-	}
-	for _, a := range actions[kind] {
-		names = append(names, a.name)
-	}
-	return fmt.Sprintf("its calls are start.%s and, at a time, %s", warmUp, strings.Join(names, ", "))
-}
