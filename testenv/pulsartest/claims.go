@@ -148,7 +148,11 @@ func (d *driver) loseReceipts() testenv.Fault {
 
 // spec is the same for all claims, so that they can share a broker.
 func (c Client) spec() testenv.PulsarSpec {
-	return testenv.PulsarSpec{Security: c.Security, Config: map[string]string{"backlogQuotaCheckEnabled": "true", "backlogQuotaCheckIntervalInSeconds": "1"}}
+	return testenv.PulsarSpec{Security: c.Security, Config: map[string]string{
+		"backlogQuotaCheckEnabled": "true", "backlogQuotaCheckIntervalInSeconds": "1",
+		// Otherwise the broker ignores a client's acknowledgements of parts of a batch.
+		"acknowledgmentAtBatchIndexLevelEnabled": "true",
+	}}
 }
 
 func test(t testing.TB, env *testenv.Env, c claim, client Client) {
