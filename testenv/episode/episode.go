@@ -131,6 +131,8 @@ type Promises struct {
 	CloseAnytime bool
 	// ClosesInOutage promises that calls and Close complete although the broker stays unreachable.
 	ClosesInOutage bool
+	// Cancels promises that a send, a flush, a transaction or a commit returns promptly when its context ends.
+	Cancels bool
 	// Releases promises that no goroutine or connection outlives Close for long.
 	Releases bool
 }

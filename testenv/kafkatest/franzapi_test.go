@@ -178,7 +178,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 	}
 	consumer := episode.Consumer{
 		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Reader: commits == "no-group",
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
 		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
 		Others: episode.Calls{"refresh": func(context.Context) { c.ForceMetadataRefresh() }, "rebalance": func(context.Context) { c.ForceRebalance() }},
 	}

@@ -50,6 +50,9 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "with AckWithResponse, an Ack that races with Close waits forever for the event loop that Close has ended",
 			Helps:    "call Close only after all calls of Ack have returned",
 		}, {
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^the constructor does not return from pulsar\.\(\*partitionConsumer\)\.Close`, Open: "no public report is known",
+			Evidence: "a Subscribe that fails closes its other partitions, and one that is reconnecting waits for a dispatcher that has not started",
+		}, {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
 			Evidence: "a connection that is opened while the client closes stays open",
 		}, {
@@ -163,12 +166,17 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		SendAsync: func(ctx context.Context, value string, done func(error)) {
 			p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: []byte(value)}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { done(err) })
 		},
-		Flush:      func(context.Context) error { return p.Flush() }, //nolint:staticcheck // Old releases have only this one.
+		Flush: func(ctx context.Context) error {
+			if p, is := p.(interface{ FlushWithCtx(context.Context) error }); is {
+				return p.FlushWithCtx(ctx)
+			}
+			return p.Flush() //nolint:staticcheck // Old releases have only this one.
+		},
 		Close:      func() { p.Close(); release() },
 		Others:     episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }},
 		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none",
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
 	}, nil
 }
 

@@ -29,6 +29,10 @@ func saramaWithAPI() kafkatest.Client {
 			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*\.init-producer-id\.`, Open: unreported,
 			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
 			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
+		}, {
+			Client: "v1.62.0", Check: "calls/complete", Fails: `^Transact does not return from sarama\.waitResult.*\.init-producer-id\.`, Open: unreported,
+			Evidence: "a producer whose transaction is in an error state takes that error for a broken connection, and uses up all its retries",
+			Helps:    "keep Producer.Retry.Max low for a transactional producer",
 		}},
 	}}
 }

@@ -20,6 +20,10 @@ var (
 		ID: "calls/errors-hidden", Level: Advisory, Text: "no transient error reaches the application", Symptom: evidence.Violation,
 		Doc: "No transient error reaches the application (in episodes): a producer with `Retries` fails no send, and a consumer neither calls `Error` nor, once it has delivered records, returns from `Run`.",
 	})
+	CallsCancel = define(Check{
+		ID: "calls/cancel", Level: Advisory, Text: "a call returns when its context ends", Symptom: evidence.Violation,
+		Doc: "With `Cancels`, a call returns within half a second of the end of its context (in episodes).",
+	})
 	ProducerFlushes = define(Check{
 		ID: "producer/flushes", Text: "Flush waits for all earlier sends", Symptom: evidence.Violation,
 		Doc: "No earlier send is acknowledged after `Flush` has returned nil (in episodes).",

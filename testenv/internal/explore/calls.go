@@ -75,6 +75,20 @@ func (r *run) call(name string, who int, f func() error) error {
 	return err
 }
 
+// cancelPatience is how long a call may outlast its context. The longest faults last three times as long.
+const cancelPatience = 500 * time.Millisecond
+
+// callWith is call for a function that takes a context.
+func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who int, f func(context.Context) error) error {
+	var ended atomic.Pointer[time.Duration]
+	defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
+	err := r.call(name, who, func() error { return f(ctx) })
+	if at, limit := ended.Load(), time.Duration(float64(cancelPatience)*r.scale); p.Cancels && at != nil && r.now()-*at > limit {
+		r.fail(failure{check: check.CallsCancel, cause: name + " outlasts its context", detail: fmt.Sprint("by more than ", limit)})
+	}
+	return err
+}
+
 // invoke calls the client on a goroutine that is labeled as the episode's, as are all that the client starts.
 func (r *run) invoke(name string, who int, f func() error) (err error) {
 	defer func() {

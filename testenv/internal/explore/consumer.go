@@ -140,7 +140,7 @@ func (c *consumerRun) perform(step schedule.Step) {
 func (c *consumerRun) use(i *instance, step schedule.Step) {
 	switch {
 	case step.Action == commit && i.Commit != nil:
-		_ = c.call("Commit", step.Who, func() error { return i.Commit(c.members[step.Who].calls.context(c.ctx)) })
+		_ = c.callWith(c.members[step.Who].calls.context(c.ctx), i.Promises, "Commit", step.Who, i.Commit)
 	case step.Action == commitAsync && i.CommitAsync != nil:
 		_, done := c.callback("CommitAsync", step.Who, func(*call, error) {})
 		_ = c.call("CommitAsync", step.Who, noError(func() { i.CommitAsync(done) }))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -341,4 +342,29 @@ func TestUnsupportedConstructorEndsTheEpisodeWithoutAFailure(t *testing.T) {
 	o := s.playAll([]schedule.Schedule{parse(t, "producer")}, limits{until: t.Context()})[0]
 	require.ErrorIs(t, o.unsupported, errors.ErrUnsupported)
 	require.Empty(t, o.failures)
+}
+
+func TestCallMayOutlastItsContextOnlyWithoutThePromise(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			cancels      bool
+			before, late time.Duration
+			want         []string
+		}{
+			{true, 0, time.Second, []string{"calls/cancel: Send outlasts its context"}},
+			{true, time.Second, 400 * time.Millisecond, nil},
+			{false, 0, time.Second, nil},
+		} {
+			s, _ := newFakeSession(t)
+			r := s.newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
+			r.history = history.New(history.Promises{})
+			ctx, cancel := context.WithTimeout(t.Context(), c.before)
+			_ = r.callWith(ctx, episode.Promises{Cancels: c.cancels}, "Send", 1, func(ctx context.Context) error {
+				time.Sleep(c.before + c.late)
+				return ctx.Err()
+			})
+			cancel()
+			require.Equal(t, c.want, keys(&r.outcome), c)
+		}
+	})
 }

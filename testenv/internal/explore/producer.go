@@ -237,7 +237,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		}
 		return p.resolve("Enqueue", record, err)
 	case p.Send != nil && (wait || p.SendAsync == nil):
-		return p.resolve("Send", record, p.call("Send", who, func() error { return p.Send(ctx, v) }))
+		return p.resolve("Send", record, p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
 	}
 	outcome := make(chan error, 1)
 	callback, done := p.callback("SendAsync", who, func(c *call, err error) {
@@ -249,7 +249,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 			p.advance()
 		}
 	})
-	if err := p.call("SendAsync", who, noError(func() { p.SendAsync(ctx, v, done) })); err != nil {
+	if err := p.callWith(ctx, p.Promises, "SendAsync", who, func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
 		return err
 	}
 	p.acceptedMu.Lock()
@@ -288,8 +288,7 @@ func (p *producerRun) flush(who int) {
 		p.acceptedMu.Lock()
 		earlier := slices.Clone(p.accepted)
 		p.acceptedMu.Unlock()
-		ctx := p.callers[who].context(p.ctx)
-		if p.call("Flush", who, func() error { return p.Flush(ctx) }) == nil && !p.gate.isShut() {
+		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.gate.isShut() {
 			p.markOvertaken(earlier)
 		}
 	})
@@ -318,7 +317,7 @@ func (p *producerRun) transact(n int, commits bool) error {
 	if !commits {
 		p.history.Append(history.Event{Kind: history.Aborted, Span: records})
 	}
-	err := p.call("Transact", 0, func() error { return p.Transact(ctx, values, commits) })
+	err := p.callWith(ctx, p.Promises, "Transact", 0, func(ctx context.Context) error { return p.Transact(ctx, values, commits) })
 	if commits {
 		return p.resolve("Transact", records, err)
 	}

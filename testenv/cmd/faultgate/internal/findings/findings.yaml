@@ -296,6 +296,17 @@
       workaround: >-
         Call `Close` only after all calls of `Ack` and `HasNext` have returned.
 
+    - title: Subscribe never returns if one partition fails while another one reconnects
+      id: pulsar-client-go/subscribe-hangs
+      impact: stall
+      feature: v0.20.0
+      seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
+      description: >-
+        `Subscribe` closes the other partitions after one has failed. A partition that is reconnecting then waits for its
+        dispatcher, which starts only once all partitions have subscribed.
+      workaround: >-
+        None has been tested.
+
     - title: A connection that is opened while the client closes stays open
       id: pulsar-client-go/connection-outlives-close
       impact: leak
@@ -738,6 +749,17 @@
       workaround: >-
         Create the client yourself, pass it to `NewAsyncProducerFromClient` or `NewSyncProducerFromClient`, and close it
         after an error.
+
+    - title: A fenced producer uses up all its retries before a send fails
+      id: sarama/fenced-producer-retries
+      impact: stall
+      feature: v1.37.0
+      seen: {case: kafkaclients/explore/sarama/transactions_backoff=40ms_start.init-producer-id.request-delayed.x1.1500ms_start.warm-up_700ms.commit.x1, with: v1.62.0}
+      description: >-
+        Once a transaction is in an error state, the producer takes that error for a broken connection. It reconnects and
+        retries `Producer.Retry.Max` times, although none of those attempts can succeed.
+      workaround: >-
+        Keep `Producer.Retry.Max` low for a transactional producer, and replace the producer after an error.
 
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
