@@ -21,7 +21,8 @@ type CheckCount struct {
 
 	// example is one of the failures: of head if it has any, and no consequence if there is such a one.
 	example evidence.FailedCheck
-	// baseAsBad counts the runs of base with this failure, or a worse one in the same check.
+	// baseAsBad counts the runs of base with this failure, or a worse one in the same check, and those that
+	// another failure ended after fewer replays of a schedule than the head needed for this one.
 	baseAsBad int
 	// sometimes says that base is listed as failing this check in some runs.
 	sometimes bool
@@ -105,10 +106,11 @@ func countChecks(base, head []*Cell) []CheckCount {
 			}
 			return g.Check == f.Check && !f.Symptom.Conclusive() && (g.Symptom.Conclusive() || f.Follows != "")
 		}
+		needed := fewestReplays(head, same)
 		counts = append(counts, CheckCount{
 			Check: f.Check, Symptom: f.Symptom, example: f,
 			Base: count(base, same), BaseRuns: len(base), Head: count(head, same), HeadRuns: len(head),
-			baseAsBad: count(base, func(c *Cell) bool { return same(c) || c.has(worse) }),
+			baseAsBad: count(base, func(c *Cell) bool { return same(c) || c.has(worse) || len(c.checks()) > 0 && c.replays() < needed }),
 			sometimes: slices.ContainsFunc(base, func(c *Cell) bool { return c.listsSometimes(f) }),
 		})
 	}

@@ -92,3 +92,23 @@ func TestFlakyClientComparedWithItselfIsAllowed(t *testing.T) {
 		require.Equal(t, "allow", result.Decision(), result.Closing())
 	}
 }
+
+func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
+	runs := func(replays int64, check string) *Report {
+		r := NewReport()
+		for i := range decisiveRuns {
+			r.Cells = append(r.Cells, Cell{
+				Case: "k/explore/c/producer_0ms.close", Test: fmt.Sprint("#", i), Verdict: evidence.NotRecovered,
+				Evidence: map[string]int64{"replays": replays}, FailedChecks: []evidence.FailedCheck{{Check: check, Symptom: evidence.Stall}},
+			})
+		}
+		return r
+	}
+	base := runs(20, "producer/closes")
+	require.False(t, Compare("base", "head", base, runs(240, "calls/complete")).Blocks(), "the head has fixed one bug, and both may have a rare one")
+	require.True(t, Compare("base", "head", base, runs(20, "calls/complete")).Blocks())
+	found := runs(240, "calls/complete")
+	base.Cells, found.Cells = base.Cells[:1], found.Cells[:1]
+	_, repeats := Compare("base", "head", base, found).TrialRepeats("k/explore/c")
+	require.NotEmpty(t, repeats, "the exploration has replayed it past other failures")
+}

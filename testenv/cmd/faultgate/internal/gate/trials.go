@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
@@ -31,6 +32,20 @@ func (c Cell) Episodes() (n int64) {
 		n += c.Evidence[string(kind)+"_episodes"]
 	}
 	return n
+}
+
+// replays returns how often the cell has played its schedule, which it does until that has failed a few times.
+func (c *Cell) replays() int64 { return c.Evidence["replays"] }
+
+// fewestReplays returns the fewest replays of the runs that have a failure, or zero. It leaves out the first run: that of
+// an exploration continues past other failures.
+func fewestReplays(runs []*Cell, fails func(*Cell) bool) (fewest int64) {
+	for _, c := range runs[min(1, len(runs)):] {
+		if n := c.replays(); n > 0 && fails(c) {
+			fewest = min(cmp.Or(fewest, n), n)
+		}
+	}
+	return fewest
 }
 
 // splitTrial returns the listed case that a name belongs to, and the trial if the name is that of one.
