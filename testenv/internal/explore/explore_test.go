@@ -355,15 +355,16 @@ func TestCallMayOutlastItsContextOnlyWithoutThePromise(t *testing.T) {
 			{true, time.Second, 400 * time.Millisecond, nil},
 			{false, 0, time.Second, nil},
 		} {
-			s, _ := newFakeSession(t)
-			r := s.newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
+			r := (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
 			r.history = history.New(history.Promises{})
-			ctx, cancel := context.WithTimeout(t.Context(), c.before)
+			ctx, cancel := context.WithCancel(t.Context())
 			_ = r.callWith(ctx, episode.Promises{Cancels: c.cancels}, "Send", 1, func(ctx context.Context) error {
-				time.Sleep(c.before + c.late)
+				r.healthy.Add(int64(c.before))
+				cancel()
+				synctest.Wait()
+				r.healthy.Add(int64(c.late))
 				return ctx.Err()
 			})
-			cancel()
 			require.Equal(t, c.want, keys(&r.outcome), c)
 		}
 	})
