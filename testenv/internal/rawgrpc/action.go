@@ -19,7 +19,7 @@ func Wait(released <-chan struct{}, limit time.Duration) Action {
 	return func(client grpc.ServerStream, _ Call, proceed func() error) error {
 		select {
 		case <-client.Context().Done():
-			return status.FromContextError(client.Context().Err()).Err()
+			return endOf(client.Context())
 		case <-released:
 		case <-time.After(limit):
 		}
@@ -41,7 +41,16 @@ func Respond(response func(Call) ([]byte, error)) Action {
 // Drop lets the client wait until its deadline.
 func Drop(client grpc.ServerStream, _ Call, _ func() error) error {
 	<-client.Context().Done()
-	return status.FromContextError(client.Context().Err()).Err()
+	return endOf(client.Context())
+}
+
+// endOf returns the status of a call whose context has ended. At the deadline, gRPC may cancel the context before
+// it expires, and a client whose own timer is late would take that status.
+func endOf(ctx context.Context) error {
+	if deadline, has := ctx.Deadline(); has && !time.Now().Before(deadline) {
+		return status.FromContextError(context.DeadlineExceeded).Err()
+	}
+	return status.FromContextError(ctx.Err()).Err()
 }
 
 // Lose resets the client's connection.

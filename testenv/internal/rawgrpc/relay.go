@@ -243,7 +243,7 @@ func (r *Rule) apply(client grpc.ServerStream, call *Call, proceed func() error)
 	select {
 	case <-time.After(r.Delay):
 	case <-ctx.Done():
-		return status.FromContextError(ctx.Err()).Err()
+		return endOf(ctx)
 	}
 	switch {
 	case r.Fail != nil:

@@ -216,3 +216,13 @@ func TestRelayAcceptsClientsWithTLS(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "without", got)
 }
+
+func TestCallThatIsCanceledAtItsDeadlineHasExceededIt(t *testing.T) {
+	for left, want := range map[time.Duration]codes.Code{0: codes.DeadlineExceeded, time.Hour: codes.Canceled} {
+		canceled, cancel := context.WithCancel(t.Context())
+		cancel()
+		ctx, stop := context.WithTimeout(canceled, left)
+		require.Equal(t, want, status.Code(endOf(ctx)))
+		stop()
+	}
+}
