@@ -154,6 +154,9 @@ func (b *Broker) Latency(d time.Duration) Fault {
 			if took := time.Since(began); took < 2*d {
 				return fmt.Errorf("a round trip to %s took %v, not %v", at.name, took.Round(time.Microsecond), 2*d)
 			}
+			if delay, _ := at.link.Shape(); delay != d {
+				return at.onlySlow()
+			}
 			return nil
 		},
 	})
@@ -185,9 +188,17 @@ func (b *Broker) Throttle(bytesPerSecond int) Fault {
 			if least := time.Second * time.Duration(n) / time.Duration(rate); took < least*9/10 {
 				return fmt.Errorf("%d bytes took %v through the link to %s, not %v", n, took.Round(time.Microsecond), at.name, least)
 			}
+			if _, limit := at.link.Shape(); limit != rate {
+				return at.onlySlow()
+			}
 			return nil
 		},
 	})
+}
+
+// onlySlow is the error of a proof whose measurement a busy machine has met.
+func (at linkPort) onlySlow() error {
+	return fmt.Errorf("the link to %s is slow, but not because of the fault", at.name)
 }
 
 // ResetConnections returns a one-shot fault: each connection between clients and broker is

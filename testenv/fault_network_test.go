@@ -146,6 +146,21 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 	}
 }
 
+func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
+	for _, name := range []string{"latency", "throttle"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var proof error
+			scenario(t, func(tb testing.TB) {
+				b := echoBroker(t, New(tb, Case{}), "one")
+				b.links["one/client"].Delay(300 * time.Millisecond)
+				proof = linkFaults[name](b).Bites(t.Context())
+			})
+			require.ErrorContains(t, proof, "not because of the fault")
+		})
+	}
+}
+
 // The pairs that docs/reference/faults.md says can be combined, the first one first.
 func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 	all := maps.Clone(linkFaults)

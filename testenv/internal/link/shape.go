@@ -23,6 +23,12 @@ func (l *Link) Throttle(bytesPerSecond int64) {
 	l.reshape(func(s *shape) { s.rate = max(bytesPerSecond, 0) })
 }
 
+// Shape returns the link's delay and throttle, which are zero if it has none.
+func (l *Link) Shape() (delay time.Duration, bytesPerSecond int64) {
+	s := l.shape.Load()
+	return s.delay, s.rate
+}
+
 // reshape never blocks, whatever the connections do: it only notifies them of the change.
 func (l *Link) reshape(change func(*shape)) {
 	l.mu.Lock()
