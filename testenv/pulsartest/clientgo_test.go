@@ -77,6 +77,7 @@ var clientGo = pulsartest.Client{
 
 func TestPulsarClientGo(t *testing.T) {
 	startsBrokers(t)
+	t.Parallel() // with the other APIs, which would otherwise wait for the package's next turn
 	pulsartest.Test(t, clientGo)
 }
 
