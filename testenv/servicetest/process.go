@@ -9,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/procfs"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
@@ -110,8 +110,7 @@ func (p *process) status() string {
 func (p *process) busy() bool {
 	pids := supervisor.Marked(p.marker)
 	for _, pid := range pids {
-		threads, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/task/*/stat")
-		for _, thread := range threads {
+		for _, thread := range procfs.ThreadFiles(pid, "stat") {
 			stat, _ := os.ReadFile(thread)
 			if state := stat[bytes.LastIndexByte(stat, ')')+1:]; bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {
 				return true

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/procfs"
 )
 
 // Meter measures the CPU demand of processes between two calls of Measure.
@@ -43,10 +45,7 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 	took := now.Sub(m.since).Seconds()
 	var demand Demand
 	for _, pid := range families {
-		tasks := filepath.Join("/proc", strconv.Itoa(pid), "task")
-		threads, _ := numbersIn(tasks) // the process may have exited
-		for _, id := range threads {
-			thread := filepath.Join(tasks, strconv.Itoa(id), "schedstat")
+		for _, thread := range procfs.ThreadFiles(pid, "schedstat") {
 			if total, there := secondsOf(thread); there {
 				spent[thread] = total
 				demand.Used += (total.Used - m.spent[thread].Used) / took
@@ -73,7 +72,7 @@ func secondsOf(schedstat string) (total Demand, there bool) {
 
 // withDescendants adds the children of these processes, their children, and so on.
 func withDescendants(pids []int) ([]int, error) {
-	processes, err := numbersIn("/proc")
+	processes, err := procfs.Processes()
 	if err != nil {
 		return nil, err
 	}
@@ -100,16 +99,4 @@ func withDescendants(pids []int) ([]int, error) {
 		queue = append(queue, children[queue[0]]...)
 	}
 	return all, nil
-}
-
-// numbersIn returns the processes or threads in a directory of /proc. A glob would list the directory of each of them
-// too, which takes most of the time.
-func numbersIn(dir string) (ids []int, err error) {
-	entries, err := os.ReadDir(dir)
-	for _, entry := range entries {
-		if id, err := strconv.Atoi(entry.Name()); err == nil {
-			ids = append(ids, id)
-		}
-	}
-	return ids, err
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/procfs"
 )
 
 // Marked returns the processes whose environment has a [Command.Marker]. It finds none without /proc.
@@ -12,13 +14,9 @@ func Marked(marker string) (pids []int) {
 	if marker == "" {
 		return nil
 	}
-	entries, _ := os.ReadDir("/proc")
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
-		if environment, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")); bytes.Contains(environment, []byte(marker+"\x00")) {
+	processes, _ := procfs.Processes()
+	for _, pid := range processes {
+		if environment, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ")); bytes.Contains(environment, []byte(marker+"\x00")) {
 			pids = append(pids, pid)
 		}
 	}

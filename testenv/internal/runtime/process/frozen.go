@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strconv"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/procfs"
 )
 
 // freezeLimit is ample: a thread stops when it is next scheduled.
@@ -31,12 +32,9 @@ func awaitFrozen(ctx context.Context, pid int) error {
 	return nil
 }
 
+// frozen is also true without /proc, and for a process that has exited.
 func frozen(pid int) bool {
-	threads, err := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*", "stat"))
-	if err != nil || len(threads) == 0 {
-		return true // there is no /proc, or the process has exited
-	}
-	for _, stat := range threads {
+	for _, stat := range procfs.ThreadFiles(pid, "stat") {
 		text, err := os.ReadFile(stat)
 		// The state follows the name, which is in parentheses and may contain parentheses itself.
 		_, state, found := bytes.Cut(text[bytes.LastIndexByte(text, ')')+1:], []byte(" "))
