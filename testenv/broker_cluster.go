@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
 	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
@@ -28,6 +29,8 @@ type cluster struct {
 	// secrets are those of the plan that the cluster was started from.
 	secrets any
 	logDir  string
+	// borrowed is nil if this process runs the nodes itself.
+	borrowed *hosted.Cluster
 	// relays means that the runtime has a relay in front of the nodes.
 	relays bool
 	kept   sync.Once
@@ -64,7 +67,7 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 			if !port.Client {
 				continue
 			}
-			l, err := link.Listen(n.Name + "/" + port.Name)
+			l, err := link.ListenAt(n.Name+"/"+port.Name, c.advertisedPort(n.Name, port.Name))
 			if err != nil {
 				return err
 			}
@@ -73,7 +76,11 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, placeLimit)
 	defer cancel()
-	c.members, err = rt.Place(ctx, runtime.Placement{
+	place := rt.Place
+	if c.borrowed != nil {
+		place = c.borrowed.Place
+	}
+	c.members, err = place(ctx, runtime.Placement{
 		Nodes: c.specs, Advertised: c.advertisedAddress, LogDir: c.logDir, Died: c.exited, Progress: c.state.progress,
 	})
 	if err != nil {
@@ -145,16 +152,20 @@ func (c *cluster) keep(ctx context.Context) (errs error) {
 	return errs
 }
 
-// close kills the nodes, the last first, and closes the links.
+// close closes the links. It then returns borrowed nodes, or kills its own, the last first.
 func (c *cluster) close(ctx context.Context) (errs error) {
-	for _, n := range slices.Backward(c.members) {
-		errs = errors.Join(errs, n.Close(ctx))
-	}
 	for _, l := range c.advertised {
 		errs = errors.Join(errs, l.Close())
 	}
 	for _, l := range c.parked {
 		errs = errors.Join(errs, l.Close())
+	}
+	if c.borrowed != nil {
+		errs = errors.Join(errs, c.borrowed.Return(ctx))
+	} else {
+		for _, n := range slices.Backward(c.members) {
+			errs = errors.Join(errs, n.Close(ctx))
+		}
 	}
 	return errors.Join(errs, os.RemoveAll(c.logDir))
 }

@@ -86,7 +86,7 @@ func (e *Env) requireStart(p plan, err error) {
 func (e *Env) acquire(p plan) *Broker {
 	e.t.Helper()
 	defer e.timePhase(queueing)()
-	r := scheduler.Request{Key: fmt.Sprintf("%s %s %s %+v", e.runtime, p.name, p.release(), p.spec), Nodes: len(p.nodes), Test: e.t.Name()}
+	r := scheduler.Request{Key: e.runtime + " " + p.key(), Nodes: len(p.nodes), Test: e.t.Name()}
 	switch private := p.concurrent && (!p.secured || e.ofSuite); {
 	case e.c.Concurrent && private:
 		r.Mode = scheduler.Shared
@@ -113,7 +113,7 @@ func (b *Broker) attach() error {
 		b.logFrom[n.Name()] = size(n.LogFile())
 	}
 	b.plan.attach(b)
-	return b.openLinks()
+	return errors.Join(b.enterHost(b.env.ctx), b.openLinks())
 }
 
 // reuse attaches a running cluster, and reports whether it is usable. Joining other tests takes no request.
@@ -174,7 +174,9 @@ func (e *Env) stopBrokers() {
 		b.closeLinks(e.harmed || e.result.verdict == evidence.NotRecovered)
 		e.bounded("keep the head start of "+b.name, cleanupLimit, b.keep)
 		// Whatever happened to a Concurrent case, it happened to its own topics and links.
-		for _, c := range b.grant.Release(b.shared && !b.inCohort || e.leavesIntact() && !b.keepsClients()) {
+		reusable := b.shared && !b.inCohort || !e.harmed && e.clearsBroker() && !b.keepsClients()
+		b.leaveHost(reusable && e.clearsBroker()) // a repeat in another process must not inherit the cause of a failure
+		for _, c := range b.grant.Release(reusable) {
 			e.bounded("stop "+b.name, cleanupLimit, c.Stop)
 		}
 	}
@@ -198,10 +200,10 @@ func (b *Broker) keepsClients() bool {
 	return err != nil
 }
 
-// leavesIntact reports whether a later test can use the clusters that this test had to itself.
-func (e *Env) leavesIntact() bool {
+// clearsBroker reports whether the result rules out that the broker is to blame.
+func (e *Env) clearsBroker() bool {
 	r := e.result
-	return !e.harmed && (r.verdict == evidence.Recovered || r.verdict == evidence.NotRun || r.atFault == evidence.Client)
+	return r.verdict == evidence.Recovered || r.verdict == evidence.NotRun || r.atFault == evidence.Client
 }
 
 // isWaitedFor reports whether another test waits for a multi-node cluster like one of this test's.

@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
@@ -69,6 +70,9 @@ type plan struct {
 
 // release returns the version, and the image that has it if the user has named one.
 func (p plan) release() string { return release(p.version, p.image) }
+
+// key is equal for plans whose clusters are interchangeable.
+func (p plan) key() string { return fmt.Sprintf("%s %s %+v", p.name, p.release(), p.spec) }
 
 // node returns the node of a name; the zero value is of none.
 func (p plan) node(name string) broker.Node {

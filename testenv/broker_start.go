@@ -25,13 +25,17 @@ const (
 	readyLimit = 3 * time.Minute
 )
 
-// create starts a new cluster. It reports false if another test released a suitable one first.
+// create starts a new cluster, unless faultgate has an idle one. It reports false if that is unusable, or if another test
+// released a suitable one first.
 func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 	e, p := b.env, b.plan
 	e.t.Helper()
+	b.cluster, b.nodes, b.links = newCluster(p), nil, nil
+	if b.borrowed = b.borrow(rt); b.borrowed != nil && b.borrowed.Running() {
+		return b.takeOver(rt)
+	}
 	wait := evidence.Begun(p.name+" "+p.release()+" starts", 0)
 	e.sayWait(wait, "broker", "%s %s, runtime %s", p.name, p.release(), rt.Name())
-	b.cluster, b.nodes, b.links = newCluster(p), nil, nil
 	b.state.join(e)
 	prepared := e.timePhase(preparing)
 	err := b.place(e.ctx, rt)
@@ -138,9 +142,13 @@ var chosen = struct {
 	results map[auto.Choice]func() (runtime.Runtime, error)
 }{results: map[auto.Choice]func() (runtime.Runtime, error){}}
 
+func choiceOf(s settings.Settings) auto.Choice {
+	return auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
+}
+
 // runtimeOf returns the process's one runtime for these settings, chosen at the first call.
 func runtimeOf(ctx context.Context, s settings.Settings) (runtime.Runtime, error) {
-	key := auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
+	key := choiceOf(s)
 	chosen.Lock()
 	result, ok := chosen.results[key]
 	if !ok {

@@ -45,9 +45,11 @@ func newEchoRuntime(t *testing.T) *echoRuntime {
 func (*echoRuntime) Name() string { return "echo" }
 func (*echoRuntime) Relays() bool { return false }
 
-func (r *echoRuntime) Place(context.Context, runtime.Placement) ([]runtime.Node, error) {
+func (r *echoRuntime) Place(_ context.Context, p runtime.Placement) ([]runtime.Node, error) {
 	r.placed.Add(1)
-	return []runtime.Node{&echoNode{fakeNode: &fakeNode{}, address: linktest.Serve(r.t, linktest.Echo)}}, nil
+	at := broker.Site{Port: func(string) int { return 1 }, Peer: func(string, string) string { return "" }}
+	launch := func() broker.Launch { return p.Nodes[0].Launch(at) }
+	return []runtime.Node{&echoNode{fakeNode: &fakeNode{launch: launch}, address: linktest.Serve(r.t, linktest.Echo)}}, nil
 }
 
 // start leases a cluster of one node.
@@ -55,7 +57,7 @@ func (r *echoRuntime) start(e *Env, spec string) (b *Broker) {
 	e.scheduler = r.scheduler
 	e.startIn(r, scheduler.Turnstile{Dir: r.t.TempDir(), Places: 1}, plan{
 		name: "echo", spec: spec, concurrent: true,
-		nodes:      []broker.Node{{Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}}}},
+		nodes:      []broker.Node{{Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}}, Launch: func(broker.Site) broker.Launch { return broker.Launch{} }}},
 		handshakes: map[string]handshake{"client": echoes},
 		inspect:    func(string, *link.Link) {},
 		attach:     func(whole *Broker) { b = whole },

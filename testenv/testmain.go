@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	goruntime "runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -26,12 +25,8 @@ var maxBrokers int
 const unlimited = 1000
 
 func schedulerLimits() scheduler.Limits {
-	cpus := goruntime.GOMAXPROCS(0)
-	limits := scheduler.Limits{
-		Exclusive: 3, Dedicated: unlimited, CPUs: cpus, Overloaded: 6 * cpus, Patience: 20 * time.Second / time.Duration(cpus),
-		// After a minute, an idle cluster has used as much CPU time as another start would.
-		IdleNodes: 3 * cpus, IdleTime: time.Minute,
-	}
+	limits := scheduler.DefaultLimits()
+	limits.Exclusive, limits.Dedicated = 3, unlimited
 	if maxBrokers > 0 {
 		// All parallel tests have begun, so only a sequential one can still ask for an idle cluster.
 		limits.Exclusive, limits.Dedicated, limits.IdleTime = maxBrokers, maxBrokers, 5*time.Second

@@ -25,6 +25,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 )
 
@@ -54,7 +55,11 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	root.SetArgs(doubleDashed(root, args))
+	ctx, endClusters := suite.ShareClusters(ctx)
 	err := root.ExecuteContext(ctx)
+	if err := endClusters(); err != nil {
+		complain(stderr, fmt.Errorf("stop the brokers: %w", err))
+	}
 	var code exit
 	switch {
 	case err == nil:

@@ -62,7 +62,10 @@ type Link struct {
 
 // Listen opens the address on 127.0.0.1. Connections are reset until Forward is
 // called. The name appears in errors only.
-func Listen(name string) (*Link, error) {
+func Listen(name string) (*Link, error) { return ListenAt(name, 0) }
+
+// ListenAt is Listen on a port that package ports holds. Zero is any free port.
+func ListenAt(name string, number int) (*Link, error) {
 	life, end := context.WithCancel(context.Background())
 	l := &Link{
 		name:     name,
@@ -73,7 +76,7 @@ func Listen(name string) (*Link, error) {
 		sessions: map[*session]struct{}{},
 	}
 	l.shape.Store(&shape{})
-	p, err := openPort(l.accept)
+	p, err := openPort(number, l.accept)
 	if err != nil {
 		end()
 		return nil, fmt.Errorf("listen for link %q: %w", name, err)

@@ -31,8 +31,8 @@ type port struct {
 	loop    sync.WaitGroup
 }
 
-func openPort(handle func(*net.TCPConn)) (*port, error) {
-	listener, err := listen()
+func openPort(number int, handle func(*net.TCPConn)) (*port, error) {
+	listener, err := listen(number)
 	if err != nil {
 		return nil, err
 	}

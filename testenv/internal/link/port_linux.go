@@ -18,8 +18,23 @@ type socket struct {
 	filler   net.Conn
 }
 
-// listen binds a free port by its number: shutdown would release a port that the kernel chose.
-func listen() (*net.TCPListener, error) {
+func listen(number int) (*net.TCPListener, error) {
+	if number == 0 {
+		return listenAnywhere()
+	}
+	// Go listens with Multipath TCP by default, whose sockets treat shutdown and listen differently.
+	var config net.ListenConfig
+	config.SetMultipathTCP(false)
+	address := net.TCPAddr{IP: loopback, Port: number}
+	listener, err := config.Listen(context.Background(), "tcp4", address.String())
+	if err != nil {
+		return nil, err
+	}
+	return listener.(*net.TCPListener), nil
+}
+
+// listenAnywhere binds a free port by its number: shutdown would release a port that the kernel chose.
+func listenAnywhere() (*net.TCPListener, error) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
@@ -35,15 +50,7 @@ func listen() (*net.TCPListener, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Go listens with Multipath TCP by default, whose sockets treat shutdown and listen differently.
-	var config net.ListenConfig
-	config.SetMultipathTCP(false)
-	address := net.TCPAddr{IP: loopback, Port: name.(*unix.SockaddrInet4).Port}
-	listener, err := config.Listen(context.Background(), "tcp4", address.String())
-	if err != nil {
-		return nil, err
-	}
-	return listener.(*net.TCPListener), nil
+	return listen(name.(*unix.SockaddrInet4).Port)
 }
 
 func (p *port) enter(state portState) error {

@@ -14,7 +14,9 @@ type socket struct {
 	unbind   func()
 }
 
-func listen() (*net.TCPListener, error) { return net.ListenTCP("tcp4", &net.TCPAddr{IP: loopback}) }
+func listen(number int) (*net.TCPListener, error) {
+	return net.ListenTCP("tcp4", &net.TCPAddr{IP: loopback, Port: number})
+}
 
 // shrinkBuffers does nothing, so a client's writes block only after the system's usual buffers are full.
 func (s *socket) shrinkBuffers() error { return nil }

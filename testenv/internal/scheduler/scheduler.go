@@ -8,6 +8,7 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -65,6 +66,16 @@ type Limits struct {
 	IdleNodes int
 	// IdleTime is how long an idle cluster is kept while no test waits for it.
 	IdleTime time.Duration
+}
+
+// DefaultLimits returns the limits that follow from the number of CPUs. Exclusive and Dedicated are left to the caller.
+func DefaultLimits() Limits {
+	cpus := runtime.GOMAXPROCS(0)
+	return Limits{
+		CPUs: cpus, Overloaded: 6 * cpus, Patience: 20 * time.Second / time.Duration(cpus),
+		// After a minute, an idle cluster has used as much CPU time as another start would.
+		IdleNodes: 3 * cpus, IdleTime: time.Minute,
+	}
 }
 
 // Scheduler grants leases on clusters. It is safe for concurrent use.

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/headstart"
+	"github.com/brokerfault/brokerfault/testenv/internal/ports"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
@@ -27,7 +28,7 @@ type node struct {
 	home    string
 	log     string
 	site    broker.Site
-	ports   map[string]*port
+	ports   map[string]*ports.Port
 	died    func(string, error)
 
 	start   headstart.Store

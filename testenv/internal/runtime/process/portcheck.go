@@ -6,12 +6,14 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/ports"
 )
 
 // CheckPorts returns an error unless a broker can use a port of loopback here: it holds a port as
 // for a broker, listens on it as the broker does, and connects to it.
 func CheckPorts(ctx context.Context) error {
-	held, err := holdPort()
+	held, err := ports.Hold()
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/directory"
 	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/ports"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
@@ -110,7 +111,7 @@ func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*no
 		return nil, fmt.Errorf("make a directory for %q: %w", n.Name, err)
 	}
 	made := &node{
-		name: n.Name, node: n, runtime: r, jars: jars, home: home, ports: map[string]*port{},
+		name: n.Name, node: n, runtime: r, jars: jars, home: home, ports: map[string]*ports.Port{},
 		start: r.store(jars.Key, p.Progress),
 		log:   filepath.Join(p.LogDir, n.Name+".log"), died: p.Died,
 	}
@@ -125,7 +126,7 @@ func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*no
 		Advertised: func(port string) string { return p.Advertised(n.Name, port) },
 	}
 	for _, want := range n.Ports {
-		held, err := holdPort(want.Also...)
+		held, err := ports.Hold(want.Also...)
 		if err != nil {
 			return nil, errors.Join(err, made.Close(context.Background()))
 		}

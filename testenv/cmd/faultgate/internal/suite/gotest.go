@@ -25,7 +25,7 @@ const interruptGrace = 20 * time.Second
 func goTest(ctx context.Context, dir string, args, env []string, stdout, stderr io.Writer) (failed bool, err error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
-	cmd.Env = slices.Concat(os.Environ(), env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
+	cmd.Env = slices.Concat(os.Environ(), env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid()), hostSetting(ctx)})
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	cmd.SysProcAttr = ownGroup()
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }

@@ -1,4 +1,4 @@
-package process
+package ports
 
 import (
 	"testing"
@@ -10,7 +10,7 @@ func TestHeldPortsAreDistinctAndNotAmongThoseThatDockerPublishes(t *testing.T) {
 	const firstOfDocker = 32768
 	seen := map[int]bool{}
 	for range 300 { // enough for random choices to collide
-		p, err := holdPort(-2)
+		p, err := Hold(-2)
 		require.NoError(t, err)
 		t.Cleanup(p.Close)
 		require.Less(t, p.Number, firstOfDocker)

@@ -1,4 +1,4 @@
-package process
+package ports
 
 import (
 	"errors"
@@ -7,21 +7,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// port is a port of the loopback address, held from before the node starts until Close, over any
+// Port is a port of the loopback address, held from before its server starts until Close, over any
 // number of restarts.
 //
 // The port is bound, but not listened on. Linux assigns such a port to no other program that asks
 // for a free one, neither to bind nor to connect from, while a server that sets SO_REUSEADDR, as
 // every Java server does, can still bind it and listen.
-type port struct {
+type Port struct {
 	Number int
 	fds    []int
 }
 
-// holdPort holds a free port, and the ports at the given distances from it.
-func holdPort(also ...int) (*port, error) {
+// Hold holds a free port, and the ports at the given distances from it.
+func Hold(also ...int) (*Port, error) {
 	for try := 1; ; try++ {
-		p := &port{Number: randomPort()}
+		p := &Port{Number: randomPort()}
 		err := p.hold(p.Number)
 		for _, distance := range also {
 			if err == nil {
@@ -38,7 +38,7 @@ func holdPort(also ...int) (*port, error) {
 	}
 }
 
-func (p *port) hold(number int) error {
+func (p *Port) hold(number int) error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("hold a port: %w", err)
@@ -54,7 +54,8 @@ func (p *port) hold(number int) error {
 	return nil
 }
 
-func (p *port) Close() {
+// Close gives up the ports.
+func (p *Port) Close() {
 	for _, fd := range p.fds {
 		_ = unix.Close(fd)
 	}

@@ -1,4 +1,5 @@
-package process
+// Package ports reserves ports of the loopback address for servers that come and go.
+package ports
 
 import "math/rand/v2"
 

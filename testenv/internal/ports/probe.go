@@ -1,4 +1,4 @@
-package process
+package ports
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ func (p *probedPort) claim(distances []int) error {
 			return fmt.Errorf("port %d belongs to another node", number)
 		}
 		p.claimed = append(p.claimed, number)
-		l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.ParseIP(loopback), Port: number})
+		l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: number})
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,116 @@
+package testenv
+
+import (
+	"context"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+)
+
+// hostClusters makes this process the host of its own clusters until the test ends.
+func hostClusters(t *testing.T, newRuntime hosted.NewRuntime) {
+	t.Helper()
+	host, err := hosted.Listen(t.Context(), newRuntime)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, host.Close()) })
+	t.Setenv(hosted.Variable, host.Socket())
+}
+
+// inOwnBinary runs a scenario with a scheduler of its own, and then gives up its clusters as the end of a test binary does.
+func inOwnBinary(t *testing.T, c Case, run func(e *Env, s *scheduler.Scheduler)) *double {
+	t.Helper()
+	s := privateScheduler(t)
+	d, panicked := scenario(t, func(tb testing.TB) {
+		e := New(tb, c)
+		e.scheduler = s
+		run(e, s)
+	})
+	require.Nil(t, panicked)
+	for _, idle := range s.Drain() {
+		require.NoError(t, idle.Stop(t.Context()))
+	}
+	return d
+}
+
+func TestNextTestBinaryGetsAClusterThatNothingSpeaksAgainst(t *testing.T) {
+	shares, concurrent, nothing := Case{Shares: true}, Case{Concurrent: true}, func(*Env, *Broker) {}
+	for name, test := range map[string]struct {
+		first, next Case
+		do          func(e *Env, b *Broker)
+		starts      int32
+	}{
+		"unharmed":               {shares, concurrent, nothing, 1},
+		"killed and healed":      {shares, shares, func(e *Env, b *Broker) { e.Inject(b.Kill()).Heal() }, 1},
+		"first one dedicated":    {Case{}, shares, nothing, 2},
+		"second one dedicated":   {shares, Case{}, nothing, 2},
+		"left killed":            {shares, shares, func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, 2},
+		"unresponsive":           {shares, shares, func(e *Env, b *Broker) { _ = b.nodes[0].Kill(e.ctx) }, 2},
+		"shared, maybe at fault": {concurrent, concurrent, func(e *Env, _ *Broker) { e.t.FailNow() }, 2},
+		"at another address": {shares, shares, func(e *Env, b *Broker) {
+			killed := e.Inject(b.Kill())
+			for _, l := range b.links {
+				former, err := l.Move()
+				require.NoError(e.t, err)
+				require.NoError(e.t, former.Close())
+			}
+			killed.Heal()
+		}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rt := newEchoRuntime(t)
+			hostClusters(t, func(context.Context, auto.Choice) (runtime.Runtime, error) { return rt, nil })
+			play := func(c Case, do func(*Env, *Broker)) *double {
+				return inOwnBinary(t, c, func(e *Env, s *scheduler.Scheduler) {
+					rt.scheduler = s
+					b := rt.start(e, "")
+					e.Inject(b.Cut()).Heal()
+					do(e, b)
+					e.Recovers("the client recovers", time.Minute, succeeds)
+				})
+			}
+			play(test.first, test.do)
+			play(test.next, nothing).requireVerdict(t, "recovered")
+			require.Equal(t, test.starts, rt.placed.Load())
+		})
+	}
+}
+
+func TestEveryBrokerOutlivesItsTestBinary(t *testing.T) {
+	tier.Harness(t)
+	stopIdleBrokers(t)
+	wanted := maps.Clone(kinds)
+	delete(wanted, "kafka with zookeeper")
+	for _, place := range places(t) {
+		t.Run("in a "+place, func(t *testing.T) {
+			t.Setenv("BROKERFAULT_BACKEND", place)
+			requireRuntime(t)
+			t.Run("runs", func(t *testing.T) {
+				hostClusters(t, auto.New)
+				eachKind(t, place, wanted, outlivesItsTestBinary)
+			})
+			requireNothingLeft(t, place)
+		})
+	}
+}
+
+func outlivesItsTestBinary(t *testing.T, _ string, start func(*Env) subject) {
+	inOwnBinary(t, Case{Shares: true}, func(e *Env, _ *scheduler.Scheduler) {
+		s := start(e)
+		e.Inject(s.broker.Cut()).Heal()
+		e.Recovers("something is stored", 30*time.Second, s.put)
+	}).requireVerdict(t, "recovered")
+	inOwnBinary(t, Case{Shares: true}, func(e *Env, _ *scheduler.Scheduler) {
+		s := start(e)
+		e.Inject(s.broker.Pause()).Heal()
+		e.Inject(s.broker.Kill()).Heal()
+		e.Recovers("what the other binary stored is there", 30*time.Second, s.kept)
+	}).requireVerdict(t, "recovered")
+}
