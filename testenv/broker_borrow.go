@@ -4,10 +4,15 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
 )
+
+// askHostEvery is how often a test that waits for its turn to start a cluster asks for an idle one.
+const askHostEvery = 250 * time.Millisecond
 
 // borrow returns a cluster of the faultgate that runs this test, or nil if the cluster has to be this process's own.
 // Secrets stay in the process that made them.
@@ -21,9 +26,37 @@ func (b *Broker) borrow(rt runtime.Runtime) *hosted.Cluster {
 	return hosted.Borrow(e.ctx, choice, b.plan.key(), b.plan.nodes)
 }
 
+// untilHostHasOne calls wait with a context that ends when the host has a running cluster like the lease's, and returns that.
+func (b *Broker) untilHostHasOne(ctx context.Context, wait func(context.Context)) (idle *hosted.Cluster) {
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	if b.borrowed != nil {
+		asking.Go(func() {
+			defer cancel()
+			for ticks := time.Tick(askHostEvery); idle == nil; {
+				select {
+				case <-ticks:
+					idle = b.borrowed.BorrowIdle(b.env.ctx)
+				case <-ctx.Done():
+					return
+				}
+			}
+		})
+	}
+	wait(ctx)
+	cancel()
+	asking.Wait()
+	return idle
+}
+
 // takeOver attaches a borrowed cluster that another test has started, and reports whether it is usable.
-func (b *Broker) takeOver(rt runtime.Runtime) bool {
+func (b *Broker) takeOver(rt runtime.Runtime, idle *hosted.Cluster) bool {
 	b.env.t.Helper()
+	b.begin(idle)
+	if b.grant.Cluster() != nil { // this process has released one too
+		b.discard()
+		return false
+	}
 	if err := b.place(b.env.ctx, rt); err != nil {
 		b.env.say("broker", "an idle cluster cannot be used and is replaced: %v", err)
 		b.discard()

@@ -83,6 +83,31 @@ func TestNextTestBinaryGetsAClusterThatNothingSpeaksAgainst(t *testing.T) {
 	}
 }
 
+func TestTestThatWaitsToStartAClusterTakesOneThatAnotherBinaryReturns(t *testing.T) {
+	first := newEchoRuntime(t)
+	hostClusters(t, func(context.Context, auto.Choice) (runtime.Runtime, error) { return first, nil })
+	play := func(rt *echoRuntime) *double {
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := New(tb, Case{Shares: true})
+			b := rt.start(e, "")
+			e.Inject(b.Cut()).Heal()
+			e.Recovers("the broker responds", time.Minute, responds(b))
+		})
+		return d
+	}
+	play(first).requireVerdict(t, "recovered")
+
+	next := newEchoRuntime(t)
+	leave, err := next.turns.Enter(t.Context(), "a start that never ends", func(scheduler.Turn) {})
+	require.NoError(t, err)
+	defer leave()
+	result := make(chan *double)
+	go func() { result <- play(next) }()
+	require.Eventually(t, func() bool { return first.placed.Load() == 2 }, time.Minute, time.Millisecond)
+	require.NoError(t, first.scheduler.Drain()[0].Stop(t.Context()))
+	(<-result).requireVerdict(t, "recovered")
+}
+
 func TestEveryBrokerOutlivesItsTestBinary(t *testing.T) {
 	tier.Harness(t)
 	stopIdleBrokers(t)

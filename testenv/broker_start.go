@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
 	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -30,10 +31,11 @@ const (
 func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 	e, p := b.env, b.plan
 	e.t.Helper()
-	b.cluster, b.nodes, b.links = newCluster(p), nil, nil
-	if b.borrowed = b.borrow(rt); b.borrowed != nil && b.borrowed.Running() {
-		return b.takeOver(rt)
+	borrowed := b.borrow(rt)
+	if borrowed != nil && borrowed.Running() {
+		return b.takeOver(rt, borrowed)
 	}
+	b.begin(borrowed)
 	wait := evidence.Begun(p.name+" "+p.release()+" starts", 0)
 	e.sayWait(wait, "broker", "%s %s, runtime %s", p.name, p.release(), rt.Name())
 	b.state.join(e)
@@ -43,13 +45,16 @@ func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 	e.requireStart(p, err)
 	e.requireStart(p, b.attach())
 	var leave func()
-	b.grant.WhileNeeded(e.ctx, func(ctx context.Context) { leave, err = b.awaitTurn(ctx, among) })
-	if b.grant.Cluster() != nil {
+	var idle *hosted.Cluster
+	b.grant.WhileNeeded(e.ctx, func(ctx context.Context) {
+		idle = b.untilHostHasOne(ctx, func(ctx context.Context) { leave, err = b.awaitTurn(ctx, among) })
+	})
+	if b.grant.Cluster() != nil || idle != nil {
 		if err == nil {
 			leave()
 		}
 		b.discard()
-		return false
+		return idle != nil && b.takeOver(rt, idle)
 	}
 	e.requireStart(p, err)
 	began, started := time.Now(), e.timePhase(starting)
@@ -65,6 +70,12 @@ func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 	took := time.Since(began)
 	e.sayWait(wait.After(took), "broker", "%s %s is ready after %v", p.name, p.release(), took.Round(time.Millisecond))
 	return true
+}
+
+// begin gives the lease a cluster that is not placed yet. borrowed may be nil.
+func (b *Broker) begin(borrowed *hosted.Cluster) {
+	b.cluster, b.nodes, b.links = newCluster(b.plan), nil, nil
+	b.borrowed = borrowed
 }
 
 // start starts the nodes, side by side where none needs another one to be there, and waits

@@ -35,11 +35,12 @@ type echoRuntime struct {
 
 	t              *testing.T
 	scheduler      *scheduler.Scheduler
+	turns          scheduler.Turnstile
 	placed, probed atomic.Int32
 }
 
 func newEchoRuntime(t *testing.T) *echoRuntime {
-	return &echoRuntime{t: t, scheduler: privateScheduler(t)}
+	return &echoRuntime{t: t, scheduler: privateScheduler(t), turns: scheduler.Turnstile{Dir: t.TempDir(), Places: 1}}
 }
 
 func (*echoRuntime) Name() string { return "echo" }
@@ -55,7 +56,7 @@ func (r *echoRuntime) Place(_ context.Context, p runtime.Placement) ([]runtime.N
 // start leases a cluster of one node.
 func (r *echoRuntime) start(e *Env, spec string) (b *Broker) {
 	e.scheduler = r.scheduler
-	e.startIn(r, scheduler.Turnstile{Dir: r.t.TempDir(), Places: 1}, plan{
+	e.startIn(r, r.turns, plan{
 		name: "echo", spec: spec, concurrent: true,
 		nodes:      []broker.Node{{Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}}, Launch: func(broker.Site) broker.Launch { return broker.Launch{} }}},
 		handshakes: map[string]handshake{"client": echoes},

@@ -18,6 +18,7 @@ import (
 // Cluster is a cluster that this process has borrowed from a host.
 type Cluster struct {
 	socket string
+	wanted *wanted
 	conn   *connection
 	loan   reply
 	// placed is set by Place.
@@ -53,11 +54,20 @@ func Borrow(ctx context.Context, choice auto.Choice, key string, nodes []broker.
 		at.Node = n.Name
 		w.Nodes = append(w.Nodes, render(n, at))
 	}
-	conn, loan, err := ask(ctx, socket, request{Op: opBorrow, Wanted: w})
+	return borrow(ctx, socket, request{Op: opBorrow, Wanted: w})
+}
+
+// BorrowIdle returns a running cluster that can replace this one, or nil.
+func (c *Cluster) BorrowIdle(ctx context.Context) *Cluster {
+	return borrow(ctx, c.socket, request{Op: opBorrow, Wanted: c.wanted, IdleOnly: true})
+}
+
+func borrow(ctx context.Context, socket string, r request) *Cluster {
+	conn, loan, err := ask(ctx, socket, r)
 	if err != nil {
 		return nil
 	}
-	c := &Cluster{socket: socket, conn: conn, loan: loan, returned: make(chan struct{})}
+	c := &Cluster{socket: socket, wanted: r.Wanted, conn: conn, loan: loan, returned: make(chan struct{})}
 	go c.listen()
 	return c
 }

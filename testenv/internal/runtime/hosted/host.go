@@ -106,7 +106,7 @@ func (h *Host) serve(conn net.Conn) {
 		cancel()
 	}()
 	if r.Op == opBorrow && r.Wanted != nil {
-		_ = out.Encode(failure(h.lend(ctx, *r.Wanted, out)))
+		_ = out.Encode(failure(h.lend(ctx, *r.Wanted, r.IdleOnly, out)))
 		return
 	}
 	h.mu.Lock()
@@ -125,7 +125,7 @@ func (h *Host) serve(conn net.Conn) {
 }
 
 // lend lends a cluster until ctx ends.
-func (h *Host) lend(ctx context.Context, w wanted, events *json.Encoder) error {
+func (h *Host) lend(ctx context.Context, w wanted, idleOnly bool, events *json.Encoder) error {
 	if !slices.Equal(w.Env, runtimeEnv()) {
 		return errors.New("the borrower has another environment")
 	}
@@ -142,11 +142,15 @@ func (h *Host) lend(ctx context.Context, w wanted, events *json.Encoder) error {
 		_ = stop(c) // the supervisor removes any remains
 		grant.Discard()
 	}
-	if !idle {
-		if c, err = h.newCluster(w); err != nil {
-			grant.Fail(err)
-			return err
-		}
+	switch {
+	case !idle && idleOnly:
+		err = errors.New("no such cluster is idle")
+	case !idle:
+		c, err = h.newCluster(w)
+	}
+	if err != nil {
+		grant.Fail(err)
+		return err
 	}
 	grant.Ready(c)
 	l := &loan{ctx: ctx, cluster: c}

@@ -187,12 +187,15 @@ func TestClusterIsLentAgainOnlyIfEveryTestLeftItReusable(t *testing.T) {
 	}
 }
 
-func TestClusterInUseIsNotLent(t *testing.T) {
+func TestClusterIsNotLentUntilItIsReturned(t *testing.T) {
 	f := newFixture(t)
 	first, _ := f.use(nodeWith("a"))
 	require.NoError(t, first.Leave(t.Context(), true))
 	second, _ := f.use(nodeWith("a"))
 	require.False(t, second.Running())
+	require.Nil(t, second.BorrowIdle(t.Context()))
+	require.NoError(t, first.Return(t.Context()))
+	require.True(t, second.BorrowIdle(t.Context()).Running())
 }
 
 func TestHostRefusesWhatItWouldRunDifferently(t *testing.T) {

@@ -54,6 +54,8 @@ type request struct {
 	// Wanted is for opBorrow, and Loan for all other operations.
 	Wanted *wanted
 	Loan   int
+	// IdleOnly makes opBorrow fail unless there is a running cluster.
+	IdleOnly bool
 	// Node is the node as it is to be from now on. For opFetch, it has the bill to fetch.
 	Node *nodeSpec
 	// Reusable is for opLeave.
