@@ -89,7 +89,7 @@ func (b *Broker) shutDown(ctx context.Context) error {
 // startUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
 func (b *Broker) startUp(ctx context.Context) error {
 	if err := errors.Join(b.eachNodeLink((*link.Link).Follow), b.present().start(ctx)); err != nil {
-		return err
+		return b.explain(err)
 	}
 	return b.setLinksDown(false)
 }

@@ -111,3 +111,18 @@ func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 	})
 	d.requireVerdict(t, "recovered")
 }
+
+func TestRestartThatFailsShowsTheBrokersLog(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log")
+	require.NoError(t, os.WriteFile(log, []byte("waiting for the controller\n"), 0o600))
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		b := fakeBroker(e, "kafka", plan{}, &process{fakeNode: &fakeNode{log: log}, runs: true})
+		b.ready = NoRetry(func(context.Context) error { return errors.New("no coordinator") })
+		kill := b.Kill()
+		kill.Bites = succeeds
+		e.Inject(kill).Heal()
+	})
+	d.requireVerdict(t, "environment")
+	require.Contains(t, d.text(), "waiting for the controller")
+}
