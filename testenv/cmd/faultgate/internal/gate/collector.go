@@ -39,6 +39,7 @@ type test struct {
 	failedBuild string
 	paused      bool
 	announced   bool // Finished has its result
+	race        firstRace
 	// crash is the crash that a test caused. For a package it is what may be the report of one.
 	crash *crash
 	// lastFailed is a package's latest test to fail, not counting its parents.
@@ -224,6 +225,7 @@ func (t *test) say(line string) {
 	if strings.HasPrefix(line, "=== ") {
 		return
 	}
+	t.race.read(line)
 	// The first line about the process's end is the cause; a stack follows.
 	if t.died == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
 		t.died = line
@@ -239,13 +241,13 @@ func (t *test) say(line string) {
 	}
 }
 
-// tail is the last output of the test, after the line that says how it died, if that is not part of it.
+// tail is the last output of the test, after its first data race, and the line that says how it died if that is not part of it.
 func (t *test) tail() string {
 	lines := t.output
 	if t.died != "" && !slices.Contains(lines, t.died) {
 		lines = append([]string{t.died, "..."}, lines...)
 	}
-	return strings.TrimSpace(strings.Join(lines, "\n"))
+	return strings.TrimSpace(strings.Join(t.race.before(lines), "\n"))
 }
 
 // BuildFailed reports whether a package did not compile.

@@ -146,7 +146,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
 		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {
-			cell.Output = assertion(t.output)
+			cell.Output = assertion(t.race.before(t.output))
 		}
 	}
 	number := func(name, value string) *int64 {
