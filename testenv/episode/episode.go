@@ -129,7 +129,8 @@ type Promises struct {
 	// CloseAnytime allows Close while other calls are pending, a second Close, and calls after it. They
 	// may fail, but must complete.
 	CloseAnytime bool
-	// ClosesInOutage promises that calls and Close complete although the broker stays unreachable.
+	// ClosesInOutage promises that calls and Close complete although the broker keeps resetting connections,
+	// or keeps failing one kind of request.
 	ClosesInOutage bool
 	// Cancels promises that a send, a flush, a transaction or a commit returns promptly when its context ends.
 	Cancels bool

@@ -87,10 +87,10 @@ func hintStaleLeaders(ctx context.Context, in explore.Injection) error {
 		}
 		return err
 	})
-	if err == nil {
-		in.Rules.Add(framing.Match{Type: int(kmsg.Produce), First: int64(in.Times)}, framing.Edit(frames.HintLeaders(leaders)).Notifying(in.Hit))
+	if err != nil {
+		return err
 	}
-	return err
+	return explore.OnFrames("", int(kmsg.Produce), link.Up, explore.Always(framing.Edit(frames.HintLeaders(leaders)))).Inject(ctx, in)
 }
 
 func errorFaults(key kmsg.Key) (faults []explore.Fault) {

@@ -1,6 +1,7 @@
 package rocketmqtest
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/grpc"
@@ -85,15 +86,18 @@ func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bo
 // onCalls returns the fault that applies an action to the next calls of a method: before the proxy gets them, or after
 // they have succeeded.
 func onCalls(name, method string, applied bool, action func(explore.Injection) rawgrpc.Action) explore.Fault {
-	return explore.Fault{Name: name, Counted: true, Inject: func(_ context.Context, in explore.Injection) error {
-		in.Relay.Add(&rawgrpc.Rule{
-			Method: method, Unmade: !applied, Times: in.Times,
+	return explore.Fault{Name: name, Counted: true, Inject: func(ctx context.Context, in explore.Injection) error {
+		const everyCall = -1
+		rule := &rawgrpc.Rule{
+			Method: method, Unmade: !applied, Times: cmp.Or(in.Times, everyCall),
 			Matches: func(c rawgrpc.Call) bool { return !applied || rocketmq.Succeeded(c) },
 			Action: func(client grpc.ServerStream, c rawgrpc.Call, proceed func() error) error {
 				in.Hit()
 				return action(in)(client, c, proceed)
 			},
-		})
+		}
+		in.Relay.Add(rule)
+		context.AfterFunc(ctx, func() { in.Relay.Remove(rule) })
 		return nil
 	}}
 }

@@ -265,11 +265,14 @@ func (c *consumerRun) leave(step schedule.Step) {
 		return
 	}
 	// A member between two consumers is in a constructor, which may wait for its broker.
-	if i := m.current.Load(); step.Action == closeInOutage && i != nil && !i.gate.isShut() {
-		m.cutOff.Store(true)
-		defer m.cutOff.Store(false)
-		c.beginOutage(step, i.Promises)
-		defer c.retirePath(step.Who)
+	if i := m.current.Load(); i != nil && !i.gate.isShut() {
+		if step.Action == closeInOutage {
+			m.cutOff.Store(true)
+			defer m.cutOff.Store(false)
+			c.beginOutage(step, i.Promises)
+			defer c.retirePath(step.Who)
+		}
+		defer c.holdFaults(step.Who, i.Promises)()
 	}
 	if i := m.current.Load(); step.Action != leave && i != nil && i.CloseAnytime {
 		c.close(step.Who, i)

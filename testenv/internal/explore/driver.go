@@ -149,10 +149,11 @@ func Weights(producer, transactions, consumer int) map[schedule.Kind]int {
 	return map[schedule.Kind]int{schedule.Producer: producer, schedule.Transactions: transactions, schedule.Consumer: consumer}
 }
 
-// Fault is one way to fail. It must end by itself.
+// Fault is one way to fail. It must end by itself, or with its context.
 type Fault struct {
 	Name string
-	// Counted says that it takes [Injection.Times], and Timed that it takes [Injection.For].
+	// Counted says that it takes [Injection.Times], and Timed that it takes [Injection.For]. A fault that is only
+	// counted may get zero times, and then applies until the context of Inject ends.
 	Counted, Timed bool
 	// Failover is [episode.Setup.Failover].
 	Failover bool

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -61,9 +62,13 @@ func TestEachBugFailsItsCheck(t *testing.T) {
 
 		"producer-reconnects": {"producer_0ms.close-in-outage.3ms", "producer/closes: Close does not return"},
 		"member-reconnects":   {"consumer_start.warm-up_0ms.close-in-outage.a.3ms", "consumer/closes: Close does not return"},
+
+		"close-retries producer": {"producer_start.send.response-lost.3ms_0ms.close", "producer/closes: Close does not return"},
+		"close-retries consumer": {"consumer_start.send.response-lost.a.3ms", "consumer/closes: Close does not return"},
 	} {
 		all.Go(func() {
 			t.Run(bug, func(t *testing.T) {
+				bug, _, _ := strings.Cut(bug, " ")
 				faulty, _ := newFakeSession(t, bug)
 				var found []string
 				for i := 0; i < 30 && found == nil; i++ { // a busy machine may change the order of the steps
@@ -107,9 +112,10 @@ func TestSchedulesAreValidAndDependOnlyOnTheirSeed(t *testing.T) {
 		seen["defaults"] = seen["defaults"] || s.Defaults
 		for _, step := range s.Steps {
 			seen[step.Action] = true
+			seen["persistent"] = seen["persistent"] || step.Action == "send.response-lost" && step.Times == 0
 		}
 	}
-	for _, a := range slices.Concat(actions[schedule.Producer], actions[schedule.Transactions], actions[schedule.Consumer], []action{{name: unread}, {name: "defaults"}}) {
+	for _, a := range slices.Concat(actions[schedule.Producer], actions[schedule.Transactions], actions[schedule.Consumer], []action{{name: unread}, {name: "defaults"}, {name: "persistent"}}) {
 		require.True(t, seen[a.name], a.name)
 	}
 }
@@ -175,12 +181,13 @@ func TestOnlyEpisodesWithAFailoverShareTheTopicWhoseLeadersMove(t *testing.T) {
 
 func TestUnknownStepIsRejectedWithTheChoices(t *testing.T) {
 	for text, want := range map[string]string{
-		"producer_1ms.join.a":             "send, stream",
-		"producer_start.flush.a":          "at a time",
-		"producer_1ms.send.a":             "needs .xTIMES",
-		"producer_1ms.send.lost.x1":       "the faults of send are response-lost",
-		"producer_1ms.fetch.lost.x1":      "faults are those of send",
-		"consumer_1ms.send.response-lost": "needs .a",
+		"producer_1ms.join.a":                    "send, stream",
+		"producer_start.flush.a":                 "at a time",
+		"producer_1ms.send.a":                    "needs .xTIMES",
+		"producer_1ms.send.response-lost.x1.3ms": "takes no .DURATION",
+		"producer_1ms.send.lost.x1":              "the faults of send are response-lost",
+		"producer_1ms.fetch.lost.x1":             "faults are those of send",
+		"consumer_1ms.send.response-lost":        "needs .a",
 	} {
 		s, err := schedule.Parse(text)
 		require.NoError(t, err)

@@ -1,9 +1,11 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -35,9 +37,10 @@ type loss struct {
 	hit  func()
 }
 
-var fakeRequests = []Request{{Name: "send", Weights: Weights(1, 1, 1), Transport: []Fault{{Name: "response-lost", Counted: true, Inject: func(_ context.Context, in Injection) error {
+var fakeRequests = []Request{{Name: "send", Weights: Weights(1, 1, 1), Transport: []Fault{{Name: "response-lost", Counted: true, Inject: func(ctx context.Context, in Injection) error {
 	l := &loss{hit: in.Hit}
-	l.left.Store(int64(in.Times))
+	l.left.Store(int64(cmp.Or(in.Times, math.MaxInt32)))
+	context.AfterFunc(ctx, func() { l.left.Store(0) })
 	in.Topic.(*fakeTopic).broker.losses.Store(in.Path, l)
 	return nil
 }}}}}
@@ -53,7 +56,7 @@ func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 	return s, b
 }
 
-var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects"}
+var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects", "close-retries"}
 
 func parse(t testing.TB, text string) schedule.Schedule {
 	s, err := schedule.Parse(text)
@@ -122,6 +125,9 @@ func (b *fakeBroker) reconnect(p *Path) {
 		for p.Link("").Blocked() {
 			time.Sleep(100 * time.Millisecond)
 		}
+	}
+	for b.has("close-retries") && b.loses(p) {
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 

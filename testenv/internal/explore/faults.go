@@ -14,8 +14,9 @@ import (
 
 // OnFrames returns the fault that applies an action to the next frames of a type.
 func OnFrames(name string, frameType int, d link.Direction, action func(Injection) framing.Action) Fault {
-	return Fault{Name: name, Counted: true, Inject: func(_ context.Context, in Injection) error {
-		in.Rules.Add(framing.Match{Type: frameType, Direction: d, First: int64(in.Times)}, action(in).Notifying(in.Hit))
+	return Fault{Name: name, Counted: true, Inject: func(ctx context.Context, in Injection) error {
+		rule := in.Rules.Add(framing.Match{Type: frameType, Direction: d, First: int64(in.Times)}, action(in).Notifying(in.Hit))
+		context.AfterFunc(ctx, rule.Remove)
 		return nil
 	}}
 }

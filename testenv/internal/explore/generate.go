@@ -67,6 +67,9 @@ var spans = map[schedule.Kind][]int{
 // denseOneIn is how rare the episodes with many more faults and calls are.
 const denseOneIn = 3
 
+// persistentOneIn is how rare the faults of requests are that have a time in place of a count.
+const persistentOneIn = 4
+
 // generator draws schedules.
 type generator struct {
 	requests []Request
@@ -238,6 +241,10 @@ func (g generator) drawFault(r *rand.Rand, kind schedule.Kind) (step schedule.St
 	}
 	if f.Counted && step.For > 100*time.Millisecond {
 		step.Times = 1
+	}
+	// A fault that persists keeps the client in its retries, where calls meet it, or uses them up.
+	if f.Counted && !f.Timed && r.IntN(persistentOneIn) == 0 {
+		step.Times, step.For = 0, oneOf(r, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
 	}
 	return step, f.Counted && (r.IntN(5) == 0 || q.AtStart && r.IntN(3) > 0)
 }

@@ -1,13 +1,41 @@
 package explore
 
 import (
+	"context"
+	"sync"
+
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// beginOutage cuts a client off from its broker, and returns after the time of the step. The outage is the one fault
-// that outlasts its client, since a reconnect would free a Close that waits for it. A client without the promise
+// persist returns the context of a counted fault that has a time in place of a count, and the function that it calls when
+// it takes effect. The time begins with the first hit. Later hits are no progress.
+func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) {
+	ctx, end := context.WithCancel(r.ctx)
+	return ctx, sync.OnceFunc(func() {
+		hit()
+		go func() {
+			defer end()
+			for wait := step.For; sleep(ctx, wait) && r.closing[step.Who].Load() > 0; {
+				wait = tick
+			}
+		}()
+	})
+}
+
+// holdFaults keeps the persistent faults of a path from ending while its client closes, if that promises
+// [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent connections are not
+// held: a correct Close may wait out one timeout for each retry, which looks like a stall.
+func (r *run) holdFaults(who int, p episode.Promises) (release func()) {
+	if !p.ClosesInOutage {
+		return func() {}
+	}
+	r.closing[who].Add(1)
+	return func() { r.closing[who].Add(-1) }
+}
+
+// beginOutage cuts a client off from its broker for good, and returns after the time of the step. A client without the promise
 // ClosesInOutage may wait for its calls or its broker, so its outage ends here.
 func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 	path := r.path(step.Who)

@@ -158,6 +158,7 @@ func (p *producerRun) stop() bool {
 }
 
 func (p *producerRun) close() {
+	defer p.holdFaults(0, p.Promises)()
 	if p.gate.shut() {
 		_ = p.call("Close", 0, noError(p.Close)) // a panic is recorded
 	}

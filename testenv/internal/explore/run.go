@@ -103,6 +103,8 @@ type run struct {
 	markHit  func()
 	// steps counts those that have not finished.
 	steps atomic.Int64
+	// closing counts, for each path, the calls that its persistent faults have to outlast.
+	closing [schedule.Actors + 1]atomic.Int64
 
 	mu      sync.Mutex
 	paths   map[int]*Path
@@ -350,13 +352,19 @@ func (r *run) injectAtStart() {
 
 func (r *run) inject(step schedule.Step) {
 	f, _ := generator{requests: r.requests}.find(step.Action)
-	if p := r.path(step.Who); p != nil {
-		r.must(f.Inject(r.ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: func() {
-			r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
-			r.markHit()
-			r.advance()
-		}}))
+	p := r.path(step.Who)
+	if p == nil {
+		return
 	}
+	ctx, hit := r.ctx, func() {
+		r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
+		r.markHit()
+		r.advance()
+	}
+	if f.Counted && step.Times == 0 {
+		ctx, hit = r.persist(step, hit)
+	}
+	r.must(f.Inject(ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: hit}))
 }
 
 // schedule starts each step at its time, on a goroutine of its own.

@@ -36,6 +36,9 @@ func (g generator) validate(s schedule.Schedule) error {
 		switch f, isFault := g.find(step.Action); {
 		case isFault:
 			takesWho, takesTimes, takesFor = s.Kind == schedule.Consumer, f.Counted, f.Timed
+			if f.Counted && !f.Timed && step.Times == 0 && step.For > 0 {
+				takesTimes, takesFor = false, true
+			}
 		case i >= 0 && step.From != schedule.Start:
 			a := known[i]
 			takesWho, takesTimes, takesFor = a.actors > 0, a.times > 0, a.timed
