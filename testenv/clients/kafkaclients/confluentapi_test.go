@@ -25,7 +25,7 @@ func confluentWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: confluentClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: confluentProducer, Transactor: confluentTransactor, Consumer: confluentConsumer,
 		KnownBad: []testenv.Combination{{
-			Client: "v2.15.1", Check: "topic/no-loss", Fails: `_acks=idempotent.*\.produce\.`, Open: "https://github.com/confluentinc/confluent-kafka-go/issues/921",
+			Client: "v2.15.1", Check: "topic/no-loss", Fails: `(_acks=idempotent|: transactions).*\.produce\.`, Open: "https://github.com/confluentinc/confluent-kafka-go/issues/921",
 			Evidence: "a partition's first batch is rejected, the broker accepts the next one, and the client reports both as delivered",
 			Helps:    `"max.in.flight": 1`,
 		}, {

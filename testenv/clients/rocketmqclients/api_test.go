@@ -3,6 +3,7 @@ package rocketmqclients
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"testing"
 
 	rocketmq "github.com/apache/rocketmq-client-go/v2"
@@ -44,6 +45,10 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 					err = fmt.Errorf("message not acknowledged: send status %d", result.Status)
 				}
 				done(err)
+				// v2.1.2 panics once this callback returns, which would end the exploration. The case async-outage shows that.
+				if err != nil && err.Error() == "request timeout" {
+					runtime.Goexit()
+				}
 			}, primitive.NewMessage(s.Topic, []byte(value)))
 			if err != nil {
 				done(err)
