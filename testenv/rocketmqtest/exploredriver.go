@@ -31,8 +31,9 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 	return episodeCluster{newDriver(env, env.StartRocketMQ(c.spec()), c, episodeQueues)}
 }
 
+// Ping avoids the broker's runtime info, which takes it over 100 ms.
 func (e episodeCluster) Ping(ctx context.Context) error {
-	_, err := e.server().Version(ctx)
+	_, err := e.server().MaxOffset(ctx, e.topic, 0)
 	return err
 }
 

@@ -20,6 +20,8 @@ const (
 	// lagsPerPatience relates the lag that a ping may have to the client's timers: 12.5 ms for short ones. A client's request
 	// passes a link and queues behind its others, so it takes ten times as long as a ping, and a rebalance needs many.
 	lagsPerPatience = 800
+	// maxLag keeps the steps of an episode near their times, however patient its client is.
+	maxLag = 25 * time.Millisecond
 	// maxParked is how many paths stay open for clients that may still be running.
 	maxParked = 256
 )
@@ -91,7 +93,7 @@ func (s *session) keepTime() {
 			continue
 		}
 		lag := time.Since(due)
-		running.observe(lag > tolerated)
+		running.observe(lag > min(tolerated, maxLag))
 		if lag <= 2*tolerated {
 			s.healthy.Add(int64(tick + lag))
 		} else {
