@@ -12,6 +12,7 @@ package episode
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -39,6 +40,9 @@ type Setup struct {
 	Defaults bool
 	// Failover says that a partition may change its leader, which loses records that only the leader has acknowledged.
 	Failover bool
+	// Silent says that a request may never get a response, so that only a timeout ends it. In other episodes, a
+	// long timeout shows whether the client reacts to a fault or merely waits it out.
+	Silent bool
 	// Choose returns the index of one of a setting's values. Call it through [Pick].
 	Choose func(setting string, values []string) int
 }
@@ -89,6 +93,8 @@ type Producer struct {
 	// error for which ByDesign, which may be nil, returns true.
 	Retries  bool
 	ByDesign func(err error) bool
+	// Cooldown is how long sends may keep failing after a fault whatever the settings are, as with a circuit breaker.
+	Cooldown time.Duration
 	Promises
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,11 +14,14 @@ import (
 
 const badSchedule = "producer_buffer=1_1ms.close_1ms.send.a.x3"
 
-// explorations reports like an exploration. It finds one schedule that fails with the versions in BAD.
+// explorations reports like an exploration. It finds one schedule that fails with the versions in BAD. The schedules
+// in CRASH crash the versions in CRASHES.
 const explorations = `package cases
 
 import (
+	"context"
 	"os"
+	"runtime/pprof"
 	"strings"
 	"testing"
 
@@ -33,12 +37,24 @@ func begin(t *testing.T, name string) {
 	}
 }
 
+func play(t *testing.T, schedule string) {
+	if strings.Contains(os.Getenv("CRASHES"), client.Version) && strings.Contains(os.Getenv("CRASH"), schedule) {
+		pprof.Do(t.Context(), pprof.Labels("brokerfault.test", t.Name(), "brokerfault.schedule", schedule), func(context.Context) { go panic("closed twice") })
+		<-t.Context().Done()
+	}
+}
+
 func TestClientExplore(t *testing.T) {
 	trials, bad := os.Getenv("BROKERFAULT_TRIALS"), strings.Contains(os.Getenv("BAD"), client.Version)
 	if !strings.HasPrefix(trials, "producer") {
 		trials = ""
 		t.Run("explore", func(t *testing.T) {
 			begin(t, "explore/client")
+			for _, schedule := range strings.Fields(os.Getenv("CRASH")) {
+				if !strings.Contains(os.Getenv("BROKERFAULT_EXPLORE_AVOID"), schedule) {
+					play(t, schedule)
+				}
+			}
 			t.Attr("reason", os.Getenv("BROKERFAULT_EXPLORE_BUDGET")+" "+os.Getenv("BROKERFAULT_EXPLORE_SEED"))
 			t.Attr("evidence.producer_episodes", "4711")
 			t.Attr("verdict", "recovered")
@@ -50,6 +66,7 @@ func TestClientExplore(t *testing.T) {
 	for _, name := range strings.FieldsFunc(trials, func(r rune) bool { return r == ',' }) {
 		t.Run(name, func(t *testing.T) {
 			begin(t, "explore/client/"+name)
+			play(t, name)
 			if bad {
 				t.Attr("verdict", "not recovered")
 				t.Fatal("stalled")
@@ -68,7 +85,7 @@ func TestLater(t *testing.T) {
 func exploreModule(t *testing.T) {
 	t.Helper()
 	cases(t)
-	for _, name := range []string{"BROKERFAULT_TRIALS", "BROKERFAULT_EXPLORE_BUDGET", "BAD"} {
+	for _, name := range []string{"BROKERFAULT_TRIALS", "BROKERFAULT_EXPLORE_BUDGET", "BAD", "CRASHES"} {
 		t.Setenv(name, "")
 	}
 	writeFiles(t, map[string]string{"x_test.go": explorations})
@@ -108,6 +125,33 @@ func TestCompareBlocksOnAScheduleThatFailsOnlyOnTheHead(t *testing.T) {
 	require.Equal(t, "cases/explore/client/"+badSchedule, blocked.Case)
 	require.Equal(t, 9, blocked.BaseRuns.All)
 	require.Len(t, decision(t, gate.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
+}
+
+func TestCrashedEpisodeIsAScheduleOfItsOwnAndHidesNoOther(t *testing.T) {
+	exploreModule(t)
+	long := "producer" + strings.Repeat("_2ms.close", 150) // go test splits the line that names it
+	t.Setenv("CRASH", long)
+	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
+	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
+	decision(t, gate.ExitOK, upgrade...)
+	t.Setenv("BAD", "v1.1.0 v1.2.0")
+	cells := cellsByName(t, gate.ExitFailed, "explore")
+	require.Contains(t, cells, badSchedule)
+	require.Contains(t, cells[long].Reason, "the client crashed the test process: panic: closed twice")
+	require.Contains(t, cells[long].Replay, long)
+	require.EqualValues(t, 4711, cells["client"].Episodes())
+	t.Setenv("BAD", "")
+	t.Setenv("CRASHES", "v1.1.0")
+	require.Equal(t, "cases/explore/client/"+long, decision(t, gate.ExitFailed, upgrade...).Changes[0].Case)
+}
+
+func TestExplorationThatKeepsCrashingEnds(t *testing.T) {
+	exploreModule(t)
+	t.Setenv("CRASH", "producer_1ms.close producer_2ms.close producer_3ms.close producer_4ms.close producer_5ms.close producer_6ms.close")
+	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
+	cells := cellsByName(t, gate.ExitFailed, "explore")
+	require.Len(t, cells, 5)
+	require.Contains(t, cells["client"].Reason, "the client crashed")
 }
 
 func TestNewWritesAScheduleWithTheClientOfThePackagesExploration(t *testing.T) {

@@ -101,7 +101,7 @@ func (r *run) invoke(name string, who int, f func() error) (err error) {
 			r.fail(failure{check: check.CallsNoPanic, cause: fmt.Sprintf("%s panics at %s", name, at), detail: fmt.Sprint(value)})
 		}
 	}()
-	labels := pprof.Labels(episodeLabel, strconv.FormatInt(r.id, 10), scheduleLabel, r.name, callLabel, callOf(name, who))
+	labels := pprof.Labels(episodeLabel, strconv.FormatInt(r.id, 10), schedule.Label, r.name, callLabel, callOf(name, who))
 	pprof.Do(r.ctx, labels, func(context.Context) { err = f() })
 	return err
 }
@@ -134,6 +134,9 @@ func (r *run) oldestPending() *call {
 	defer r.mu.Unlock()
 	if len(r.pending) == 0 {
 		return nil
+	}
+	if i := slices.IndexFunc(r.pending, func(c *call) bool { return c.name == "Close" }); i >= 0 { // it would have ended the others
+		return r.pending[i]
 	}
 	return r.pending[max(0, slices.IndexFunc(r.pending, func(c *call) bool { return c.callback }))]
 }

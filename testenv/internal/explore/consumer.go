@@ -78,8 +78,7 @@ func (r *run) consume() {
 		r.stalled(check.ConsumerResumes, c.withLastError("the consumer handles no record"))
 		return
 	}
-	r.schedule(c.perform)
-	if r.finish(check.CallsComplete, because("a step does not finish")) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
+	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
 		r.idle()
 		c.judge()
 		r.checkReleased(c.promises.Load().Releases)
@@ -286,9 +285,14 @@ func (c *consumerRun) leave(step schedule.Step) {
 	}
 }
 
+// leaveAll stops members in the way that the schedule does: only one that has a close meets a running consumer with it.
 func (c *consumerRun) leaveAll(members []int) bool {
+	action := leave
+	if c.plan.Has(closeClient) {
+		action = closeClient
+	}
 	for _, who := range members {
-		c.spawn(func() { c.leave(schedule.Step{Action: leave, Who: who}) })
+		c.spawn(func() { c.leave(schedule.Step{Action: action, Who: who}) })
 	}
 	return c.finish(check.ConsumerCloses, because("a member does not stop"))
 }
@@ -373,6 +377,14 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	return nil
 }
 
+// resume is handlesAll for a group that may have no member left.
+func (c *consumerRun) resume() *check.Topic {
+	if len(c.active()) == 0 {
+		c.join(1)
+	}
+	return c.handlesAll("records are never handled")
+}
+
 // takesOver reports whether one member handles new records after the others have left. Until then, they would have
 // hidden that it is stuck.
 func (c *consumerRun) takesOver() bool {
@@ -387,10 +399,7 @@ func (c *consumerRun) takesOver() bool {
 // settle reports whether the group, with at least one member, handles and commits all records, and ends up
 // with one owner for each partition.
 func (c *consumerRun) settle() bool {
-	if len(c.active()) == 0 {
-		c.join(1)
-	}
-	topic := c.handlesAll("records are never handled")
+	topic := c.resume()
 	if topic == nil {
 		return false
 	}
@@ -408,7 +417,7 @@ func (c *consumerRun) settle() bool {
 			}
 		}
 		if pause >= 2*tick {
-			if probe = c.handlesAll("records are never handled"); probe == nil {
+			if probe = c.resume(); probe == nil {
 				return false
 			}
 		}

@@ -4,7 +4,7 @@
 // the schedule, lets the client settle, and judges its history with the rules of package check. Every fault ends
 // by itself or with Close, so a correct client completes every call. Hundreds of episodes share one broker and a few topics.
 //
-// generate.go draws schedules, producer.go and consumer.go play them, search.go groups their failures, shrink.go
+// generate.go and aim.go draw schedules, producer.go and consumer.go play them, search.go groups their failures, shrink.go
 // reduces them, and suite.go reports them as cases. A suite supplies a [Driver].
 package explore
 
@@ -140,6 +140,8 @@ type Request struct {
 	Weights map[schedule.Kind]int
 	// AtStart says that a client sends it mostly when it connects.
 	AtStart bool
+	// Causes are calls and faults that make a running client send it. Those that an episode cannot have are ignored.
+	Causes []string
 	// Transport and Errors are drawn equally often.
 	Transport, Errors []Fault
 }
@@ -157,6 +159,8 @@ type Fault struct {
 	Counted, Timed bool
 	// Failover is [episode.Setup.Failover].
 	Failover bool
+	// Silent is [episode.Setup.Silent]. Such a fault never persists while a client closes.
+	Silent bool
 	// Dedicated says that the episode needs the topic to itself.
 	Dedicated bool
 	// Inject may block. Its error is one of the harness.

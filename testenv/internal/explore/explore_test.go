@@ -115,7 +115,7 @@ func TestSchedulesAreValidAndDependOnlyOnTheirSeed(t *testing.T) {
 			seen["persistent"] = seen["persistent"] || step.Action == "send.response-lost" && step.Times == 0
 		}
 	}
-	for _, a := range slices.Concat(actions[schedule.Producer], actions[schedule.Transactions], actions[schedule.Consumer], []action{{name: unread}, {name: "defaults"}, {name: "persistent"}}) {
+	for _, a := range slices.Concat(actions[schedule.Producer], actions[schedule.Transactions], actions[schedule.Consumer], []action{{name: unread}, {name: rounds}, {name: "defaults"}, {name: "persistent"}}) {
 		require.True(t, seen[a.name], a.name)
 	}
 }
@@ -134,7 +134,7 @@ func TestMisbehavingHandlerMeetsRecordsAndAChangeOfItsGroup(t *testing.T) {
 					return slices.Contains(actions, step.Action) && step.From == handler.From && step.At >= handler.At && step.At <= handler.At+within
 				})
 			}
-			require.True(t, follows(0, appendRecords) && follows(60*time.Millisecond, leave, join), s)
+			require.True(t, follows(0, appendRecords) && follows(60*time.Millisecond, leave, closeClient, join), s)
 		}
 	}
 	require.NotZero(t, handlers)
@@ -153,7 +153,7 @@ func TestSchedulesAreDenseOrInterruptTheirFirstFaultOftenEnough(t *testing.T) {
 			interrupted++
 		}
 	}
-	require.Greater(t, dense, 250)
+	require.Greater(t, dense, 150)
 	require.Greater(t, interrupted, 85)
 }
 
@@ -183,6 +183,8 @@ func TestUnknownStepIsRejectedWithTheChoices(t *testing.T) {
 	for text, want := range map[string]string{
 		"producer_1ms.join.a":                    "send, stream",
 		"producer_start.flush.a":                 "at a time",
+		"producer_start.rounds":                  "needs .xTIMES",
+		"producer_hit-fetch-1ms.close":           "waits for an unknown request: faults are those of send",
 		"producer_1ms.send.a":                    "needs .xTIMES",
 		"producer_1ms.send.response-lost.x1.3ms": "takes no .DURATION",
 		"producer_1ms.send.lost.x1":              "the faults of send are response-lost",
@@ -341,6 +343,20 @@ func TestOutageEndsBeforeACloseThatMayWaitForTheBroker(t *testing.T) {
 		return p, nil
 	}
 	require.Empty(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer_0ms.close-in-outage.3ms")}, limits{until: t.Context()})[0]))
+}
+
+func TestSendsMayFailForTheCooldownOfTheProducer(t *testing.T) {
+	t.Parallel()
+	s, b := newFakeSession(t, "stays-broken")
+	b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
+		return episode.Producer{Cooldown: time.Minute, MayLose: true, Send: func(context.Context, string) error {
+			if s.now() < 2*s.Patience {
+				return errLost
+			}
+			return nil
+		}}, nil
+	}
+	require.Empty(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer")}, limits{until: t.Context()})[0]))
 }
 
 func TestUnsupportedConstructorEndsTheEpisodeWithoutAFailure(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 // The calls of schedules.
 const (
 	warmUp = "warm-up"
+	// rounds plays the steps several times with the same client.
+	rounds = "rounds"
 	// send sends records in a burst, stream one each millisecond, and sendSync one after the other's outcome.
 	send, stream, sendSync, sendLarge = "send", "stream", "send-sync", "send-large"
 	flush, cancel, closeClient        = "flush", "cancel", "close"
@@ -65,7 +67,7 @@ var spans = map[schedule.Kind][]int{
 }
 
 // denseOneIn is how rare the episodes with many more faults and calls are.
-const denseOneIn = 3
+const denseOneIn = 5
 
 // persistentOneIn is how rare the faults of requests are that have a time in place of a count.
 const persistentOneIn = 4
@@ -108,27 +110,38 @@ func weighted[T any](r *rand.Rand, values []T, weight func(T) int) T {
 // not always hidden by common ones (swarm testing).
 func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
-	d := draft{Schedule: schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}, r: r, span: oneOf(r, spans[kind]...), actors: oneOf(r, 1, 2, 2, 3)}
+	d := draft{generator: g, Schedule: schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}, r: r, span: oneOf(r, spans[kind]...), actors: oneOf(r, 1, 2, 2, 3)}
 	if !d.Defaults {
 		d.Settings = g.drawSettings(seed, oneOf(r, 4, 2, 2))
 	}
-	faults, steps := oneOf(r, 0, 1, 1, 1, 2, 2, 3, 4), 2+r.IntN(oneOf(r, 4, 12))
+	aimed, scattered, steps := oneOf(r, 0, 1, 1, 1, 1, 1, 2), oneOf(r, 0, 0, 0, 1, 2), r.IntN(oneOf(r, 3, 10))
 	// Connecting is most of an episode's cost, while the coincidences grow with the square of its steps.
-	if !d.Defaults && r.IntN(denseOneIn) == 0 {
-		faults, steps, d.span = 5+r.IntN(6), 10+r.IntN(14), 3*d.span
+	switch {
+	case aimed == 0:
+		steps += 6
+	case !d.Defaults && r.IntN(denseOneIn) == 0:
+		aimed, scattered, steps, d.span = 2+r.IntN(2), 3+r.IntN(4), 8+r.IntN(10), 3*d.span
 	}
-	for range faults {
-		d.addFault(g.drawFault(r, kind))
+	for range aimed {
+		d.addAimedFault()
+	}
+	for range scattered {
+		d.addScatteredFault()
 	}
 	enabled := slices.DeleteFunc(calls(kind, g.others...), func(a action) bool { return a != actions[kind][0] && r.IntN(2) == 0 })
 	for range steps {
-		d.addCall(d.place(d.drawCall(enabled), faults > 0))
+		d.addCall(d.place(d.drawCall(enabled)))
 	}
-	if faults > 0 && r.IntN(2) == 0 {
-		d.interruptRecovery()
-	}
-	if r.IntN(4) > 0 {
+	// A warm-up would outlast the faults of the start, and no call would meet them.
+	if !d.cold && r.IntN(6) > 0 {
 		d.Steps = append(d.Steps, schedule.Step{Action: warmUp})
+	}
+	// Many bugs show only in a later recovery: a counter is not reset, or a permit is not returned.
+	if !d.Defaults && !d.cold && len(d.Steps) < 16 && r.IntN(4) == 0 {
+		d.Steps = append(d.Steps, schedule.Step{Action: rounds, Times: oneOf(r, 2, 2, 3, 4)})
+	}
+	for !d.Fits() {
+		d.Steps = d.Steps[1:]
 	}
 	d.Sort()
 	return d.Schedule
@@ -136,35 +149,49 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 
 // draft is a schedule that is being drawn.
 type draft struct {
+	generator
 	schedule.Schedule
 	r *rand.Rand
 	// span is one of spans, and actors the number of callers or members.
 	span, actors int
+	// cold says that calls are aimed at a fault of the start.
+	cold bool
 }
 
 // place gives a step its time.
-func (d *draft) place(step schedule.Step, afterHit bool) schedule.Step {
+func (d *draft) place(step schedule.Step) schedule.Step {
+	faults := slices.DeleteFunc(slices.Clone(d.Steps), func(s schedule.Step) bool { return !s.IsFault() })
 	switch n := d.r.IntN(10); {
 	case n < 3 && len(d.Steps) > 0: // a race needs two steps at the same moment
 		other := oneOf(d.r, d.Steps...)
-		step.From, step.At = max(other.From, schedule.Ready), other.At
-	case n < 6 && afterHit:
-		step.From, step.At = schedule.Hit, milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(d.span)))
+		step = after(other, 0, step)
+	case n < 6 && len(faults) > 0:
+		step.From, step.Request, step.At = schedule.Hit, oneOf(d.r, faults...).Target(), milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(d.span)))
 	default:
 		step.From, step.At = schedule.Ready, milliseconds(d.r.IntN(d.span))
 	}
 	return step
 }
 
-func (d *draft) addFault(step schedule.Step, atStart bool) {
-	if d.Kind == schedule.Consumer {
-		step.Who = oneOf(d.r, 1, 1+d.r.IntN(d.actors))
+// after returns a step that follows another one by a delay.
+func after(other schedule.Step, delay time.Duration, step schedule.Step) schedule.Step {
+	step.From, step.Request, step.At = max(other.From, schedule.Ready), other.Request, other.At+delay
+	return step
+}
+
+// addScatteredFault adds a fault that meets whatever the client happens to do.
+func (d *draft) addScatteredFault() {
+	q, f := d.drawFault()
+	step := d.drawExtent(q, f)
+	if atStart := f.Counted && (d.r.IntN(5) == 0 || q.AtStart && d.r.IntN(3) > 0); !atStart {
+		step = d.place(step)
 	}
-	if !atStart {
-		step = d.place(step, len(d.Steps) > 0)
-	}
+	d.addFault(step)
+}
+
+func (d *draft) addFault(step schedule.Step) {
 	if d.Steps = append(d.Steps, step); step.Action == unread && d.Kind == schedule.Producer { // small records never fill a socket
-		d.Steps = append(d.Steps, schedule.Step{From: max(step.From, schedule.Ready), At: step.At + time.Millisecond, Action: sendLarge, Who: 1, Times: 8})
+		d.Steps = append(d.Steps, after(step, time.Millisecond, schedule.Step{Action: sendLarge, Who: 1, Times: 8}))
 	}
 }
 
@@ -187,25 +214,17 @@ func (d *draft) addCall(step schedule.Step) {
 	if d.Steps = append(d.Steps, step); step.Action == failHandler || step.Action == blockHandler {
 		d.Steps = append(d.Steps, meetHandler(d.r, step)...)
 	}
-}
-
-// interruptRecovery adds a call that meets the client while it deals with its first fault, which takes it only milliseconds.
-func (d *draft) interruptRecovery() {
-	step := d.drawCall(slices.DeleteFunc(calls(d.Kind), func(a action) bool { return !a.interrupts }))
-	step.From, step.At = schedule.Hit, milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(20)))
-	if step.Action == join {
-		step.Who = 2
-	} else if d.Kind == schedule.Consumer {
-		step.Who = d.Steps[0].Who
+	if step.Action == closeClient && d.r.IntN(2) == 0 { // a call that races with Close, or follows it
+		call := d.drawCall(slices.DeleteFunc(calls(d.Kind, d.others...), func(a action) bool { return a.name == join || a.name == appendRecords }))
+		d.addCall(after(step, milliseconds(oneOf(d.r, 0, 0, 2, 30)), d.aimAt(step, call)))
 	}
-	d.addCall(step)
 }
 
 // meetHandler returns the steps that give a misbehaving handler records, and change its group meanwhile. Steps at
 // random times seldom do both.
 func meetHandler(r *rand.Rand, handler schedule.Step) []schedule.Step {
-	records := schedule.Step{From: handler.From, At: handler.At, Action: appendRecords, Times: 3}
-	change := schedule.Step{From: handler.From, At: handler.At + milliseconds(oneOf(r, 3, 10, 30, 60)), Action: leave, Who: handler.Who}
+	records := after(handler, 0, schedule.Step{Action: appendRecords, Times: 3})
+	change := after(handler, milliseconds(oneOf(r, 3, 10, 30, 60)), schedule.Step{Action: oneOf(r, leave, leave, closeClient), Who: handler.Who})
 	if r.IntN(3) == 0 {
 		change.Action, change.Who = join, 3
 	}
@@ -225,14 +244,20 @@ func (g generator) drawSettings(seed uint64, oneIn int) (settings []schedule.Set
 	return settings
 }
 
-func (g generator) drawFault(r *rand.Rand, kind schedule.Kind) (step schedule.Step, atStart bool) {
-	q := weighted(r, g.requests, func(q Request) int { return q.Weights[kind] })
-	faults := q.Transport
-	if len(faults) == 0 || len(q.Errors) > 0 && r.IntN(2) == 0 {
-		faults = q.Errors
+func (d *draft) drawFault() (Request, Fault) {
+	q := weighted(d.r, d.requests, func(q Request) int { return q.Weights[d.Kind] })
+	if len(q.Transport) == 0 || len(q.Errors) > 0 && d.r.IntN(2) == 0 {
+		return q, oneOf(d.r, q.Errors...)
 	}
-	f := oneOf(r, faults...)
-	step.Action = q.Name + "." + f.Name
+	return q, oneOf(d.r, q.Transport...)
+}
+
+// drawExtent returns the step of a fault, without its time.
+func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
+	r, step := d.r, schedule.Step{Action: q.Name + "." + f.Name}
+	if d.Kind == schedule.Consumer {
+		step.Who = oneOf(r, 1, 1, 1+r.IntN(d.actors))
+	}
 	if f.Timed {
 		step.For = oneOf(r, drawDuration(r), drawDuration(r), drawDuration(r), pastTimeouts)
 	}
@@ -246,7 +271,7 @@ func (g generator) drawFault(r *rand.Rand, kind schedule.Kind) (step schedule.St
 	if f.Counted && !f.Timed && r.IntN(persistentOneIn) == 0 {
 		step.Times, step.For = 0, oneOf(r, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
 	}
-	return step, f.Counted && (r.IntN(5) == 0 || q.AtStart && r.IntN(3) > 0)
+	return step
 }
 
 // pastTimeouts exceeds the timeouts of a client with short timers.

@@ -15,9 +15,8 @@ import (
 
 // The pprof labels of a client's goroutines. A crash prints them with GODEBUG=tracebacklabels=1, as faultgate sets it.
 const (
-	episodeLabel  = "brokerfault.episode"
-	scheduleLabel = "brokerfault.schedule"
-	callLabel     = "brokerfault.call"
+	episodeLabel = "brokerfault.episode"
+	callLabel    = "brokerfault.call"
 )
 
 // callOf returns the value of callLabel. Several members can be in the same call, of which only one is stuck.

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -25,10 +24,10 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 }
 
 // holdFaults keeps the persistent faults of a path from ending while its client closes, if that promises
-// [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent connections are not
+// [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent faults are not
 // held: a correct Close may wait out one timeout for each retry, which looks like a stall.
 func (r *run) holdFaults(who int, p episode.Promises) (release func()) {
-	if !p.ClosesInOutage {
+	if !p.ClosesInOutage || r.setup.Silent {
 		return func() {}
 	}
 	r.closing[who].Add(1)
@@ -47,8 +46,7 @@ func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 			defer l.Restore()
 		}
 	}
-	r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
-	r.markHit()
+	r.markHit(step)
 	sleep(r.ctx, step.For)
 }
 

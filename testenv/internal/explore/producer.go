@@ -84,8 +84,7 @@ func (r *run) produce() {
 	if r.plan.Has(warmUp) && !p.resume() {
 		return
 	}
-	r.schedule(p.perform)
-	if r.finish(check.CallsComplete, because("a step does not finish")) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
+	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
 		r.idle()
 		p.judge()
 		r.checkReleased(p.Releases)
@@ -149,7 +148,7 @@ func (p *producerRun) resume() bool {
 			return p.sendOne(0, 0, true)
 		})
 	})
-	return p.finish(check.ProducerResumes, p.keepsFailing("a send"))
+	return p.finishWithin(p.limit()+p.Cooldown, check.ProducerResumes, p.keepsFailing("a send"))
 }
 
 func (p *producerRun) stop() bool {

@@ -25,8 +25,6 @@ const (
 	shortPatience = 10 * time.Second
 	// longPatience lets a group with default timers wait out two rebalance timeouts.
 	longPatience = 150 * time.Second
-	// hitWait is how long the steps after a hit wait for it, once all others have begun.
-	hitWait = 200 * time.Millisecond
 	// lookPause lets one evaluation of a condition serve a burst of events.
 	lookPause = 3 * time.Millisecond
 	maxLog    = 128 << 10
@@ -99,8 +97,7 @@ type run struct {
 	// changed wakes the episode's goroutine, and progress is the time of the latest step forward.
 	changed  chan struct{}
 	progress atomic.Int64
-	hit      chan struct{}
-	markHit  func()
+	triggers triggers
 	// steps counts those that have not finished.
 	steps atomic.Int64
 	// closing counts, for each path, the calls that its persistent faults have to outlast.
@@ -119,9 +116,8 @@ type run struct {
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle,
-		changed: make(chan struct{}, 1), hit: make(chan struct{}), paths: map[int]*Path{},
+		changed: make(chan struct{}, 1), paths: map[int]*Path{},
 	}
-	r.markHit = sync.OnceFunc(func() { close(r.hit) })
 	r.ctx, r.end = context.WithCancel(l.until)
 	return r
 }
@@ -133,7 +129,7 @@ func (r *run) play() *outcome {
 	dedicated := false
 	for _, step := range r.plan.Steps {
 		f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated, r.setup.Failover = dedicated || f.Dedicated, r.setup.Failover || f.Failover
+		dedicated, r.setup.Failover, r.setup.Silent = dedicated || f.Dedicated, r.setup.Failover || f.Failover, r.setup.Silent || f.Silent
 	}
 	pool := r.topics[Use{r.plan.Kind, r.setup.Failover}]
 	// The topic outlives this episode, so it is not created with its context.
@@ -174,22 +170,13 @@ func (r *run) conclude() *outcome {
 	}
 	o.plan = r.plan
 	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return !slices.Contains(asked, s.Name) })
-	if o.hit = isClosed(r.hit); o.hit {
+	if o.hit = r.triggers.fired.Load(); o.hit {
 		r.hits.Add(1)
 	}
 	if len(o.failures) > 0 {
 		o.history, o.log = r.history, r.log.String()
 	}
 	return &o
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }
 
 // must reports whether the harness has succeeded. Otherwise it ends the session, unless the episode is over.
@@ -332,7 +319,11 @@ func (r *run) spawn(f func()) {
 // finish waits for all steps and calls, and reports whether they have completed. Otherwise it records a stall: that
 // of a pending call, or else of the check.
 func (r *run) finish(c check.Check, cause func() string) bool {
-	if r.await(func() bool { return r.steps.Load() == 0 && r.oldestPending() == nil }) {
+	return r.finishWithin(r.limit(), c, cause)
+}
+
+func (r *run) finishWithin(limit time.Duration, c check.Check, cause func() string) bool {
+	if r.awaitFor(limit, func() bool { return r.steps.Load() == 0 && r.oldestPending() == nil }) {
 		return true
 	}
 	r.stalled(c, cause())
@@ -340,62 +331,6 @@ func (r *run) finish(c check.Check, cause func() string) bool {
 }
 
 func because(cause string) func() string { return func() string { return cause } }
-
-// injectAtStart applies the faults that precede the client.
-func (r *run) injectAtStart() {
-	for _, step := range r.plan.Steps {
-		if step.From == schedule.Start && step.IsFault() {
-			r.inject(step)
-		}
-	}
-}
-
-func (r *run) inject(step schedule.Step) {
-	f, _ := generator{requests: r.requests}.find(step.Action)
-	p := r.path(step.Who)
-	if p == nil {
-		return
-	}
-	ctx, hit := r.ctx, func() {
-		r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
-		r.markHit()
-		r.advance()
-	}
-	if f.Counted && step.Times == 0 {
-		ctx, hit = r.persist(step, hit)
-	}
-	r.must(f.Inject(ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: hit}))
-}
-
-// schedule starts each step at its time, on a goroutine of its own.
-func (r *run) schedule(perform func(schedule.Step)) {
-	var last time.Duration
-	for _, step := range r.plan.Steps {
-		if step.From == schedule.Ready {
-			last = max(last, step.At)
-		}
-	}
-	for _, step := range r.plan.Steps {
-		if step.From == schedule.Start {
-			continue
-		}
-		r.spawn(func() {
-			if step.From == schedule.Hit {
-				select {
-				case <-r.hit:
-				case <-time.After(last + hitWait):
-				}
-			}
-			switch {
-			case !sleep(r.ctx, step.At):
-			case step.IsFault():
-				r.inject(step)
-			default:
-				perform(step)
-			}
-		})
-	}
-}
 
 // retry calls try, with growing pauses, until it succeeds or ctx ends. It returns the last error.
 func retry(ctx context.Context, try func() error) error {

@@ -4,12 +4,10 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -42,30 +40,20 @@ type finding struct {
 	known, shrunk bool
 }
 
-// covers reports whether a schedule has all the kinds of steps that the finding needs, and so may fail for its cause.
-func (f *finding) covers(s schedule.Schedule) bool {
-	family := func(step schedule.Step) string {
-		request, _, _ := strings.Cut(step.Action, ".")
-		if slices.Contains([]string{stream, sendSync, sendLarge}, request) {
-			return send
-		}
-		return request
-	}
-	return s.Kind == f.plan.Kind && !slices.ContainsFunc(f.plan.Steps, func(needed schedule.Step) bool {
-		return needed.Action != warmUp && !slices.ContainsFunc(s.Steps, func(step schedule.Step) bool { return family(step) == family(needed) })
-	})
-}
-
 // search draws episodes, and groups and shrinks their failures.
 type search struct {
 	*session
 	isKnown func(failure, schedule.Schedule) bool
+	// crashed are the schedules that have ended earlier attempts.
+	crashed []schedule.Schedule
 	// announce is called with each new finding, so that it outlasts a crash. It may be nil.
 	announce func(*finding)
 	// drawing ends with the budget. shrinking ends the shrinking, and shrinkers limits how much of the budget it takes.
 	drawing, shrinking context.Context
 	shrinkers          chan struct{}
-	tasks              sync.WaitGroup
+	// shrinkAfter is how long a finding waits while episodes are drawn.
+	shrinkAfter time.Duration
+	tasks       sync.WaitGroup
 
 	mu       sync.Mutex
 	findings []*finding
@@ -81,7 +69,8 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 	defer abandon()
 	shrinking, stopShrinking := context.WithTimeout(s.ctx, budget+s.longestStall(kinds...)+overtime)
 	defer stopShrinking()
-	s.drawing, s.shrinking = drawing, shrinking
+	// Shrinking one finding takes as many episodes as a short budget has.
+	s.drawing, s.shrinking, s.shrinkAfter = drawing, shrinking, time.Minute
 	var episodes sync.WaitGroup
 	for r := rand.New(rand.NewPCG(seed, 1)); drawing.Err() == nil; {
 		kind := weighted(r, kinds, func(k schedule.Kind) int { return kindWeights[k] })
@@ -91,7 +80,9 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 		} else if plan.Defaults {
 			l.until = defaults
 		}
-		if exempt || !s.avoids(plan) {
+		if mayCrash(plan, s.crashed) {
+			sleep(drawing, time.Millisecond) // it may be all that there are
+		} else if exempt || !s.avoids(plan) {
 			s.start(drawing, &episodes, plan, l, s.record)
 		}
 	}
@@ -109,15 +100,6 @@ func (s *session) longestStall(kinds ...schedule.Kind) (longest time.Duration) {
 		longest = max(longest, s.patienceFor(schedule.Schedule{Kind: kind}))
 	}
 	return longest
-}
-
-// avoids reports whether a schedule is likely to run into a stall that has been seen often enough.
-func (s *search) avoids(plan schedule.Schedule) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.findings, func(f *finding) bool {
-		return f.shrunk && f.symptom == evidence.Stall && f.count >= frequent && f.covers(plan)
-	})
 }
 
 func (s *search) record(o *outcome) {
@@ -149,7 +131,7 @@ func (s *search) record(o *outcome) {
 }
 
 func (s *search) shrink(f *finding) {
-	if f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
+	if sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
 		<-s.drawing.Done()
 	}
 	if acquire(s.drawing, s.shrinkers) {

@@ -224,6 +224,12 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 		return listed && evidence.Combination(bad).Covers(version)
 	}
 	s.announce = func(f *finding) { env.Note("found %s in %s", f.key(), f.plan) }
+	for text := range strings.SplitSeq(e.settings.ExploreAvoid, ",") {
+		if plan, err := schedule.Parse(text); err == nil { // only an empty setting is invalid
+			s.crashed = append(s.crashed, plan)
+			env.Note("episodes like %s are skipped", plan)
+		}
+	}
 	var kinds []schedule.Kind
 	for _, o := range e.warmUp(env, s.session, schedule.Kinds) {
 		kinds = append(kinds, o.plan.Kind)

@@ -27,6 +27,9 @@ func (g generator) find(action string) (Fault, bool) {
 // validate returns an error unless every step exists, and has the parts that its action takes.
 func (g generator) validate(s schedule.Schedule) error {
 	for _, step := range s.Steps {
+		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {
+			return fmt.Errorf("the step %q waits for an unknown request: %s", step, g.choices(s.Kind, schedule.Step{Action: step.Request + "."}))
+		}
 		var takesWho, takesTimes, takesFor bool
 		known := calls(s.Kind)
 		if strings.HasPrefix(step.Action, otherCall) && !step.IsFault() { // a replay reports one that the client lacks
@@ -42,6 +45,8 @@ func (g generator) validate(s schedule.Schedule) error {
 		case i >= 0 && step.From != schedule.Start:
 			a := known[i]
 			takesWho, takesTimes, takesFor = a.actors > 0, a.times > 0, a.timed
+		case step.Action == rounds && step.From == schedule.Start:
+			takesTimes = true
 		case step.Action != warmUp || step.From != schedule.Start:
 			return fmt.Errorf("a %s episode cannot have the step %q: %s", s.Kind, step, g.choices(s.Kind, step))
 		}
@@ -56,16 +61,15 @@ func (g generator) validate(s schedule.Schedule) error {
 // choices lists what an unknown step could have meant.
 func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	var names, requests []string
-	request, _, _ := strings.Cut(step.Action, ".")
 	for _, q := range g.requests {
-		if requests = append(requests, q.Name); q.Name == request && step.IsFault() {
+		if requests = append(requests, q.Name); q.Name == step.Target() && step.IsFault() {
 			for _, f := range slices.Concat(q.Transport, q.Errors) {
 				names = append(names, f.Name)
 			}
 		}
 	}
 	if names != nil {
-		return fmt.Sprintf("the faults of %s are %s", request, strings.Join(names, ", "))
+		return fmt.Sprintf("the faults of %s are %s", step.Target(), strings.Join(names, ", "))
 	}
 	if step.IsFault() {
 		return "faults are those of " + strings.Join(slices.Compact(requests), ", ")
@@ -73,5 +77,5 @@ func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	for _, a := range actions[kind] {
 		names = append(names, a.name)
 	}
-	return fmt.Sprintf("its calls are start.%s and, at a time, %s", warmUp, strings.Join(names, ", "))
+	return fmt.Sprintf("its calls are start.%s, start.%s and, at a time, %s", warmUp, rounds, strings.Join(names, ", "))
 }

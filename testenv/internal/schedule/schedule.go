@@ -17,6 +17,9 @@ import (
 	"time"
 )
 
+// Label is the key of the pprof label with which a client's goroutines name their schedule.
+const Label = "brokerfault.schedule"
+
 // Kind is what an episode tests.
 type Kind string
 
@@ -58,7 +61,9 @@ const (
 // Step is a call or a fault.
 type Step struct {
 	From Origin
-	At   time.Duration
+	// Request narrows Hit to the faults of one request, unless it is empty.
+	Request string
+	At      time.Duration
 	// Action is a call, such as "flush", or a request and its fault, such as "produce.response-lost".
 	Action string
 	// Who is the caller or the member, from 1 to Actors, or zero if the action has none.
@@ -79,11 +84,21 @@ const (
 // IsFault reports whether the step is a fault and not a call.
 func (s Step) IsFault() bool { return strings.Contains(s.Action, ".") }
 
+// Target returns the request of a fault, and the action of a call.
+func (s Step) Target() string {
+	request, _, _ := strings.Cut(s.Action, ".")
+	return request
+}
+
 // Actor returns "a", "b" or "c", or "" if the step has no caller or member.
 func (s Step) Actor() string { return [...]string{"", "a", "b", "c"}[s.Who] }
 
 func (s Step) String() string {
-	parts := []string{[...]string{"start", millis(s.At), "hit" + millis(s.At)}[s.From], s.Action}
+	hit := "hit"
+	if s.Request != "" {
+		hit += "-" + s.Request + "-"
+	}
+	parts := []string{[...]string{"start", millis(s.At), hit + millis(s.At)}[s.From], s.Action}
 	if s.Who > 0 {
 		parts = append(parts, s.Actor())
 	}
@@ -114,9 +129,14 @@ func (s Schedule) String() string {
 
 // Sort orders the steps by time, and the settings by name.
 func (s Schedule) Sort() {
-	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.At, b.At)) })
+	slices.SortStableFunc(s.Steps, func(a, b Step) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Request, b.Request), cmp.Compare(a.At, b.At))
+	})
 	slices.SortFunc(s.Settings, func(a, b Setting) int { return strings.Compare(a.Name, b.Name) })
 }
+
+// Fits reports whether [Parse] accepts the length of the schedule's text.
+func (s Schedule) Fits() bool { return len(s.String()) <= maxText }
 
 // Has reports whether a step has this action.
 func (s Schedule) Has(action string) bool {
@@ -144,7 +164,8 @@ func (s Schedule) Lines() []string {
 		if step.For > 0 {
 			text += fmt.Sprint(", for ", step.For)
 		}
-		lines = append(lines, fmt.Sprintf("%-12s%s", [...]string{"start", millis(step.At), "hit+" + millis(step.At)}[step.From], text))
+		hit := strings.TrimSpace(step.Request + " hit+")
+		lines = append(lines, fmt.Sprintf("%-11s %s", [...]string{"start", millis(step.At), hit + millis(step.At)}[step.From], text))
 	}
 	return lines
 }
@@ -152,7 +173,7 @@ func (s Schedule) Lines() []string {
 var (
 	notWord     = regexp.MustCompile(`[^a-z0-9-]+`)
 	settingForm = regexp.MustCompile(`^([a-z0-9-]+)=([a-z0-9-]+)$`)
-	stepForm    = regexp.MustCompile(`^(?:start|(hit)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
+	stepForm    = regexp.MustCompile(`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
 )
 
 // Word returns text as the name or the value of a setting.
@@ -203,7 +224,7 @@ func parseStep(text string) (Step, bool) {
 	s := Step{At: time.Duration(number(m[2])) * time.Millisecond, Action: m[3], Times: number(m[5]), For: time.Duration(number(m[6])) * time.Millisecond}
 	switch {
 	case m[1] != "":
-		s.From = Hit
+		s.From, s.Request = Hit, strings.Trim(strings.TrimPrefix(m[1], "hit"), "-")
 	case m[2] != "":
 		s.From = Ready
 	}

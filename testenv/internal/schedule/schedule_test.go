@@ -24,6 +24,13 @@ func TestScheduleIsReadFromItsName(t *testing.T) {
 	}, s.Lines())
 }
 
+func TestStepCanWaitForTheFaultsOfOneRequest(t *testing.T) {
+	s, err := Parse("consumer_hit-join-group-2ms.leave.a")
+	require.NoError(t, err)
+	require.Equal(t, []Step{{From: Hit, Request: "join-group", At: 2 * time.Millisecond, Action: "leave", Who: 1}}, s.Steps)
+	require.Equal(t, "join-group hit+2ms (a) leave", s.Lines()[1])
+}
+
 func TestInvalidScheduleIsRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                           "begin with",
@@ -44,6 +51,7 @@ func TestInvalidScheduleIsRejected(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add(example)
+	f.Add("consumer_hit-join-group-2ms.leave.a")
 	safe := regexp.MustCompile(`^[a-z0-9._=-]+$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, err := Parse(text); err == nil {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -51,6 +52,8 @@ type Settings struct {
 	// ExploreBudget is zero if it is not set.
 	ExploreBudget time.Duration
 	ExploreSeed   uint64
+	// ExploreAvoid has valid schedules, separated by commas.
+	ExploreAvoid string
 }
 
 // BrokerVersion is the name of a broker and a version, or an image, in the notation of its setting.
@@ -96,6 +99,7 @@ var Table = []Setting{
 	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences", seed(func(s *Settings) *uint64 { return &s.SweepSeed })},
 	{"BROKERFAULT_EXPLORE_BUDGET", "10s, unless the test names schedules", "a duration of up to 24h, such as 10m", "how long Explore keeps starting episodes", budget(func(s *Settings) *time.Duration { return &s.ExploreBudget })},
 	{"BROKERFAULT_EXPLORE_SEED", "0", "a non-negative integer", "the seed of those episodes", seed(func(s *Settings) *uint64 { return &s.ExploreSeed })},
+	{"BROKERFAULT_EXPLORE_AVOID", "none", "schedules, separated by commas", "schedules that have crashed the process; Explore skips the episodes that have all that those of their kind have in common", avoided},
 }
 
 // FromEnvironment reads the process's environment.
@@ -215,6 +219,16 @@ func trials(s *Settings, value string) error {
 		}
 	}
 	s.Trials = value
+	return nil
+}
+
+func avoided(s *Settings, value string) error {
+	for text := range strings.SplitSeq(value, ",") {
+		if _, err := schedule.Parse(text); err != nil {
+			return err
+		}
+	}
+	s.ExploreAvoid = value
 	return nil
 }
 

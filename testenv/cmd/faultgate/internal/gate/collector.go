@@ -171,7 +171,7 @@ func (c *Collector) event(t *test, e event) {
 		if c.Echo != nil && !strings.HasPrefix(line, "=== ATTR") {
 			c.Echo(line)
 		}
-		c.watch(t, line)
+		c.watch(t, line, strings.HasSuffix(e.Output, "\n"))
 		t.say(line)
 		c.finishEarly(t, line)
 	case "pause", "cont":

@@ -12,10 +12,15 @@ import (
 // maxCrashLines holds the longest stack that the runtime prints for one goroutine.
 const maxCrashLines = 300
 
+// maxHeaderBytes holds the labels of a goroutine, among which a schedule can occur twice.
+const maxHeaderBytes = 16 << 10
+
 // crash is the end of a package's test process by a panic or a fatal error.
 type crash struct {
 	traceback
 	pkg string
+	// partial says that the last line is the beginning of a goroutine's header. go test splits long lines.
+	partial bool
 	// suspects are the tests that may have caused it. A single one is the culprit.
 	suspects []*test
 	// printedUnder is the test to which go test assigned the report, and before its output until then.
@@ -24,7 +29,7 @@ type crash struct {
 }
 
 // watch collects what may be the report of a crash. go test assigns it to whichever test logged last.
-func (c *Collector) watch(t *test, line string) {
+func (c *Collector) watch(t *test, line string, complete bool) {
 	p := c.tests[key{pkg: t.pkg}]
 	if p == nil {
 		return
@@ -32,8 +37,11 @@ func (c *Collector) watch(t *test, line string) {
 	if crashLine.MatchString(line) {
 		p.crash = &crash{pkg: t.pkg, printedUnder: t, before: slices.Clone(t.output)}
 	}
-	if p.crash != nil && len(p.crash.lines) < maxCrashLines {
-		p.crash.lines = append(p.crash.lines, line)
+	if cr := p.crash; cr != nil && len(cr.lines) < maxCrashLines {
+		if last := len(cr.lines) - 1; cr.partial {
+			line, cr.lines = cr.lines[last]+line, cr.lines[:last]
+		}
+		cr.lines, cr.partial = append(cr.lines, line), !complete && strings.HasPrefix(line, "goroutine ") && len(line) < maxHeaderBytes
 	}
 }
 
@@ -50,7 +58,8 @@ func (c *Collector) attribute(p *test) {
 	c.crashes = append(c.crashes, cr)
 	if len(cr.suspects) == 1 {
 		cr.printedUnder.output, cr.printedUnder.died = cr.before, ""
-		t := cr.suspects[0]
+		t := c.episodeOf(cr.suspects[0], cr.schedule)
+		cr.suspects[0] = t
 		reported := t.result == failed
 		t.crash, t.died, t.result, t.output = cr, cr.lines[0], failed, slices.Concat(t.output, cr.lines)
 		if !reported {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 var (
@@ -15,17 +16,14 @@ var (
 	crashLine = regexp.MustCompile(`^(panic|fatal error|SIG(SEGV|ABRT|BUS|FPE|ILL)): `)
 	// outsideCause matches the ends of a process for which no test is to blame.
 	outsideCause = regexp.MustCompile(`^(signal: |panic: test timed out|fatal error: (runtime: )?(out of memory|cannot allocate memory))`)
-	// testLabel finds the label's value in a goroutine's header. Go 1.26 quotes all keys and values, and
-	// Go 1.27 only those with characters other than letters, digits, dots, slashes and underscores.
-	testLabel = regexp.MustCompile(`[{ ]"?` + regexp.QuoteMeta(panicking.TestLabel) + `"?: (?:("(?:[^"\\]|\\.)*")|([\w./]+))`)
 )
 
 // traceback is the runtime's report of a crash.
 type traceback struct {
 	// lines run from the message to the end of the crashed goroutine's stack.
 	lines []string
-	// test is the goroutine's test according to its label, or empty.
-	test string
+	// test and schedule are the goroutine's test and episode according to its labels, or empty.
+	test, schedule string
 	// frames exclude the standard library. The innermost is first.
 	frames []frame
 	// onTestGoroutine reports whether package testing started the goroutine.
@@ -44,10 +42,7 @@ func parseTraceback(lines []string) traceback {
 	if first < 0 || slices.Contains(lines[:first], "non-Go function") && !strings.Contains(lines[first], "[syscall") {
 		return tb
 	}
-	if m := testLabel.FindStringSubmatch(lines[first]); m != nil {
-		quoted, _ := strconv.Unquote(m[1])
-		tb.test = quoted + m[2]
-	}
+	tb.test, tb.schedule = label(lines[first], panicking.TestLabel), label(lines[first], schedule.Label)
 	end := first + 1
 	for ; end < len(lines) && lines[end] != "" && !strings.HasPrefix(lines[end], "FAIL\t"); end++ {
 		position, isPosition := strings.CutPrefix(lines[end], "\t")
@@ -60,6 +55,17 @@ func parseTraceback(lines []string) traceback {
 	}
 	tb.lines = lines[:end]
 	return tb
+}
+
+// label returns a label's value in a goroutine's header, or "". Go 1.26 quotes all keys and values, and
+// Go 1.27 only those with characters other than letters, digits, dots, slashes and underscores.
+func label(header, key string) string {
+	m := regexp.MustCompile(`[{ ]"?` + regexp.QuoteMeta(key) + `"?: (?:("(?:[^"\\]|\\.)*")|([\w./]+))`).FindStringSubmatch(header)
+	if m == nil {
+		return ""
+	}
+	quoted, _ := strconv.Unquote(m[1])
+	return quoted + m[2]
 }
 
 func (f frame) in(module string) bool {

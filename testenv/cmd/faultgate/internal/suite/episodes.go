@@ -2,6 +2,8 @@ package suite
 
 import (
 	"fmt"
+	"os"
+	"strings"
 	"time"
 )
 
@@ -12,11 +14,16 @@ type Episodes struct {
 }
 
 // episodeSettings returns none without an exploration, because versions of testenv that have no episodes reject them.
-func (s *Suite) episodeSettings() []string {
+func (s *Suite) episodeSettings(crashed []string) []string {
 	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", s.Episodes.Budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
+	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", s.Episodes.Budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
+	if len(crashed) > 0 && len(s.sweep.Trials) == 0 {
+		const avoid = "BROKERFAULT_EXPLORE_AVOID"
+		all = append(all, avoid+"="+strings.TrimPrefix(os.Getenv(avoid)+","+strings.Join(crashed, ","), ","))
+	}
+	return all
 }
 
 // budgets returns the time that the random sequences and episodes of a run may take.

@@ -234,15 +234,15 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
 	cover := s.coverFlags(ctx, env, set.Coverage)
-	test := func(packages, flags []string, spent time.Duration) (bool, error) {
-		return goTest(ctx, s.Dir, slices.Concat(args, cover(), packages, s.selects, verbose(flags)), slices.Concat(env, s.sweepSettings(spent), s.episodeSettings()), &out, s.Stderr)
+	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
+		return goTest(ctx, s.Dir, slices.Concat(args, cover(), packages, s.selects, verbose(flags)), slices.Concat(env, s.sweepSettings(spent), s.episodeSettings(crashed)), &out, s.Stderr)
 	}
 	began := time.Now()
 	out.Begin()
 	failed, err := test(s.Packages, s.Flags, 0)
 	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
 		err = s.rerunCrashed(ctx, &out, func(pkg, skip string) error {
-			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began))
+			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began), out.CrashedSchedules(pkg)...)
 			return err
 		})
 	}
