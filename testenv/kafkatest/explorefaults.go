@@ -3,6 +3,7 @@ package kafkatest
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"time"
@@ -17,50 +18,58 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// episodeRequests has the weights of each request for producers, transactions and consumers.
+// episodeRequests has the weights of each request for producers, transactions and consumers, and its causes.
 func episodeRequests() []explore.Request {
 	const atStart, later = true, false
 	w := explore.Weights
 	all := []explore.Request{
-		faultsOf("api-versions", kmsg.ApiVersions, w(1, 1, 1), atStart),
-		faultsOf("metadata", kmsg.Metadata, w(4, 1, 3), atStart),
-		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 1, 2), atStart),
-		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart),
-		faultsOf("produce", kmsg.Produce, w(22, 8, 0), later),
-		faultsOf("add-partitions-to-txn", kmsg.AddPartitionsToTxn, w(0, 4, 0), later),
-		faultsOf("end-txn", kmsg.EndTxn, w(0, 6, 0), later),
-		faultsOf("join-group", kmsg.JoinGroup, w(0, 0, 3), later),
-		faultsOf("sync-group", kmsg.SyncGroup, w(0, 0, 3), later),
+		faultsOf("api-versions", kmsg.ApiVersions, w(1, 1, 1), atStart, "connections.reset", "connections.closed"),
+		faultsOf("metadata", kmsg.Metadata, w(5, 2, 4), atStart, "produce.not-leader-or-follower", "produce.request-lost", "fetch.not-leader-or-follower", "fetch.response-lost", "join"),
+		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 1, 2), atStart, "heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
+		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart, "produce.response-lost"),
+		faultsOf("produce", kmsg.Produce, w(16, 8, 0), later, "send", "stream", "commit", "abort"),
+		faultsOf("add-partitions-to-txn", kmsg.AddPartitionsToTxn, w(0, 4, 0), later, "commit", "abort"),
+		faultsOf("end-txn", kmsg.EndTxn, w(0, 6, 0), later, "commit", "abort"),
+		faultsOf("join-group", kmsg.JoinGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
+		faultsOf("sync-group", kmsg.SyncGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
 		faultsOf("heartbeat", kmsg.Heartbeat, w(0, 0, 4), later),
-		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart),
+		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart, "join", "heartbeat.member-evicted"),
 		faultsOf("list-offsets", kmsg.ListOffsets, w(0, 0, 2), atStart),
-		faultsOf("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, w(0, 0, 1), later),
-		faultsOf("fetch", kmsg.Fetch, w(0, 0, 5), later),
-		faultsOf("offset-commit", kmsg.OffsetCommit, w(0, 0, 5), later),
-		faultsOf("leave-group", kmsg.LeaveGroup, w(0, 0, 1), later),
+		faultsOf("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, w(0, 0, 1), later, "topic.leader-moves", "fetch.fenced-leader-epoch"),
+		faultsOf("fetch", kmsg.Fetch, w(0, 0, 5), later, "append"),
+		faultsOf("offset-commit", kmsg.OffsetCommit, w(0, 0, 5), later, "append"),
+		faultsOf("add-offsets-to-txn", kmsg.AddOffsetsToTxn, w(0, 0, 1), later, "append"),
+		faultsOf("txn-offset-commit", kmsg.TxnOffsetCommit, w(0, 0, 1), later, "append"),
+		faultsOf("leave-group", kmsg.LeaveGroup, w(0, 0, 1), later, "leave", "close"),
 	}
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producers draw it.
-	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Transport: []explore.Fault{
+	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Transport: []explore.Fault{
 		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
 	}}
 	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)}
 	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
+	traffic := []string{"stream", "commit", "append"}
 	return append(all, stale,
-		explore.Request{Name: "topic", Weights: w(1, 1, 1), Transport: []explore.Fault{grow}},
-		explore.Request{Name: "topic", Weights: w(4, 2, 4), Transport: []explore.Fault{move}})
+		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Transport: []explore.Fault{grow}},
+		explore.Request{Name: "topic", Weights: w(3, 1, 3), Causes: traffic, Transport: []explore.Fault{move}})
 }
 
-func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool) explore.Request {
+func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	q := explore.Request{
-		Name: name, Weights: weights, AtStart: atStart,
+		Name: name, Weights: weights, AtStart: atStart, Causes: causes,
 		Transport: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key))), Errors: errorFaults(key),
 	}
-	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.SyncGroup {
+	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
 		q.Errors = append(q.Errors, eviction(key))
 	}
 	// Before KIP-890, an EndTxn that arrives after its retry ends the next transaction, whatever the client does.
 	if key == kmsg.EndTxn {
 		q.Transport = slices.DeleteFunc(q.Transport, func(f explore.Fault) bool { return f.Name == "request-delayed" })
+	}
+	if key == kmsg.Metadata {
+		q.Errors = append(q.Errors, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
+			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
+		}))
 	}
 	if key == kmsg.Produce {
 		q.Errors = append(q.Errors, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})

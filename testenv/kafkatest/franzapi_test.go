@@ -2,7 +2,9 @@ package kafkatest_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,7 +47,7 @@ func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 		}
 		return backoff
 	}
-	return append(more, kgo.RetryBackoffFn(retry), kgo.RequestTimeoutOverhead(time.Second),
+	return append(more, kgo.RetryBackoffFn(retry), kgo.RetryTimeout(4*time.Second), kgo.RequestTimeoutOverhead(episode.Pick(s, "timeouts", time.Second, time.Minute)),
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(franzRefresh(s)))
 }
 
@@ -79,7 +81,10 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 		all = append(all, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(required[acks]))
 		p.Once, p.MayLose = false, acks == "none" || acks == "leader" && s.Failover
 	}
-	switch episode.Pick(s, "limit", "none", "retries", "timeout", "bytes") {
+	produce := (*kgo.Client).Produce
+	switch episode.Pick(s, "limit", "none", "retries", "timeout", "bytes", "full-buffer") {
+	case "full-buffer":
+		produce, p.Retries = (*kgo.Client).TryProduce, false
 	case "retries":
 		all, p.Retries = append(all, kgo.RecordRetries(2)), false
 	case "timeout":
@@ -100,7 +105,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 		return c.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
 	}
 	p.SendAsync = func(ctx context.Context, value string, done func(error)) {
-		c.Produce(ctx, kgo.StringRecord(value), func(_ *kgo.Record, err error) { done(err) })
+		produce(c, ctx, kgo.StringRecord(value), func(_ *kgo.Record, err error) { done(err) })
 	}
 	return p, nil
 }
@@ -109,7 +114,7 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	limits := map[string][]kgo.Opt{"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)}, "timeout": {kgo.RecordDeliveryTimeout(time.Second)}}
 	limit := episode.Pick(s, "limit", "none", "retries", "timeout")
 	all := slices.Concat(franzBatching(s), limits[limit], []kgo.Opt{kgo.TransactionalID(s.Group)})
-	async := episode.Pick(s, "async", false, true)
+	async, pace := episode.Pick(s, "async", false, true), episode.Pick(s, "pace", time.Millisecond, 15*time.Millisecond)
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
 		c, err := kgo.NewClient(options(at, all...)...)
 		if err != nil {
@@ -122,7 +127,7 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 				outcome := make(chan error, 1)
 				outcomes = append(outcomes, outcome)
 				c.Produce(ctx, kgo.StringRecord(v), func(_ *kgo.Record, err error) { outcome <- err })
-				<-time.After(time.Millisecond) // some are in flight when the transaction ends
+				<-time.After(pace) // some are in flight when the transaction ends
 			}
 			return nil
 		}
@@ -147,13 +152,16 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	return p, err
 }
 
-func franzGroup(s episode.Setup) []kgo.Opt {
+func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 	balancers := map[string]func() kgo.GroupBalancer{
 		"cooperative": kgo.CooperativeStickyBalancer, "sticky": kgo.StickyBalancer, "range": kgo.RangeBalancer, "round-robin": kgo.RoundRobinBalancer,
 	}
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
 	if !s.Defaults {
 		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.HeartbeatInterval(30*time.Millisecond), kgo.AutoCommitInterval(100*time.Millisecond))
+	}
+	if episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3) { // each member has its own addresses
+		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
 	}
 	if episode.Pick(s, "block-rebalance", false, true) {
 		all = append(all, kgo.BlockRebalanceOnPoll())
@@ -165,12 +173,53 @@ func franzGroup(s episode.Setup) []kgo.Opt {
 	return all
 }
 
-func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
-	all := append(franzTimers(s, kgo.FetchMaxWait(100*time.Millisecond)), kgo.ConsumeTopics(s.Topic),
+func franzFetching(s episode.Setup) []kgo.Opt {
+	all := append(franzTimers(s, kgo.FetchMaxWait(episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond))),
 		kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(episode.Pick(s, "fetches", 100, 1)))
-	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group"), episode.Pick(s, "poll", 0, 1, 4)
+	if episode.Pick(s, "read-committed", false, true) {
+		all = append(all, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
+	if franzRefresh(s) < time.Second && episode.Pick(s, "regex", false, true) { // only a refresh finds a topic that was missing
+		return append(all, kgo.ConsumeRegex(), kgo.ConsumeTopics("^"+regexp.QuoteMeta(s.Topic)+"$"))
+	}
+	return append(all, kgo.ConsumeTopics(s.Topic))
+}
+
+// franzSession commits its offsets in transactions.
+func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application, limit int) (episode.Consumer, error) {
+	session, err := kgo.NewGroupTransactSession(options(at, slices.Concat(franzFetching(s), franzGroup(at, s), []kgo.Opt{
+		kgo.TransactionalID(rand.Text()), kgo.TransactionTimeout(3 * time.Second), kgo.RequireStableFetchOffsets(), //nolint:staticcheck // Old releases need it.
+	})...)...)
+	if err != nil {
+		return episode.Consumer{}, err
+	}
+	run := func(ctx context.Context) error {
+		for ctx.Err() == nil {
+			records := session.PollRecords(ctx, limit).Records()
+			err := session.Begin()
+			if err == nil {
+				failed := slices.ContainsFunc(records, func(r *kgo.Record) bool { return app.Handle(string(r.Value)) != nil })
+				_, err = session.End(ctx, kgo.TransactionEndTry(!failed))
+			}
+			if session.Client().AllowRebalance(); err != nil {
+				return err
+			}
+		}
+		return ctx.Err()
+	}
+	return episode.Consumer{
+		Run: run, Close: session.Client().CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Promises: episode.Promises{Releases: true},
+	}, nil
+}
+
+func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+	all := franzFetching(s)
+	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group", "transactions"), episode.Pick(s, "poll", 0, 1, 4)
+	if commits == "transactions" {
+		return franzSession(at, s, app, limit)
+	}
 	if commits != "no-group" {
-		all = slices.Concat(all, franzGroup(s), map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits])
+		all = slices.Concat(all, franzGroup(at, s), map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits])
 	}
 	c, err := kgo.NewClient(options(at, all...)...)
 	if err != nil {
@@ -181,6 +230,12 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
 		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
 		Others: episode.Calls{"refresh": func(context.Context) { c.ForceMetadataRefresh() }, "rebalance": func(context.Context) { c.ForceRebalance() }},
+	}
+	if !consumer.Reader { // a reader would begin again
+		consumer.Others["resubscribe"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic); c.AddConsumeTopics(s.Topic) }
+	}
+	if episode.Pick(s, "leave-first", false, true) {
+		consumer.Close = func() { c.AllowRebalance(); c.LeaveGroup(); c.CloseAllowingRebalance() }
 	}
 	if episode.Pick(s, "pause", "topic", "partition") == "partition" {
 		first := map[string][]int32{s.Topic: {0}}

@@ -34,7 +34,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "a send that races with Close panics: Close closes the channel on which the send hands over its message",
 			Helps:    "call Close only after all calls of Send and SendAsync have returned",
 		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does)` + whileClosing, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*: producer_[^a]` + whileClosing, Open: "no public report is known",
 			Evidence: "a send or Flush that comes just before or during Close is never completed",
 			Helps:    "call Close only after all sends and flushes have completed",
 		}, {
@@ -46,20 +46,23 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "a send takes one place in the queue for each of its chunks before it sends any, so it waits forever if MaxPendingMessages is too low",
 			Helps:    "keep MaxPendingMessages above the number of chunks of all concurrent sends",
 		}, {
-			Client: "v0.21.0", Check: "consumer/closes", Fails: `ackIDCommon.*ack-response=true`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "consumer/closes", Fails: `ckID(Common|List|Cumulative).*ack-response=true`, Open: "no public report is known",
 			Evidence: "with AckWithResponse, an Ack that races with Close waits forever for the event loop that Close has ended",
 			Helps:    "call Close only after all calls of Ack have returned",
 		}, {
 			Client: "v0.21.0", Check: "calls/complete", Fails: `^the constructor does not return from pulsar\.\(\*partitionConsumer\)\.Close`, Open: "no public report is known",
 			Evidence: "a Subscribe that fails closes its other partitions, and one that is reconnecting waits for a dispatcher that has not started",
 		}, {
+			Client: "v0.21.0", Check: "goroutines/released", Fails: `dlqRouter.*\.(connect|connections|metadata|lookup|subscribe|topic)\.`, Open: "no public report is known",
+			Evidence: "a Subscribe that fails leaves the goroutine of its dead-letter policy running",
+		}, {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
 			Evidence: "a connection that is opened while the client closes stays open",
 		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `_ack-response=true.*subscribe\.consumer-busy`, Open: "no public report is known",
-			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy, and an Ack that races with that waits forever",
+			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*subscribe\.consumer-busy`, Open: "no public report is known",
+			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy, and an Ack that races with that waits forever, as does Receive with several topics",
 		}, {
-			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `ConsumerClosed.*subscribe\.consumer-busy`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
 		},
 			clientGoHasNext("calls/complete"), clientGoHasNext("goroutines/released"),
@@ -105,15 +108,32 @@ func (b clientGoBackoff) Next() time.Duration     { return time.Duration(b) }
 func (clientGoBackoff) IsMaxBackoffReached() bool { return false }
 func (clientGoBackoff) Reset()                    {}
 
+func clientGoTimeout(s episode.Setup) time.Duration {
+	timeout := episode.Pick(s, "timeouts", time.Second, 300*time.Millisecond, time.Minute)
+	if s.Silent {
+		return min(timeout, time.Second)
+	}
+	return timeout
+}
+
+// clientGoPromises allows for a Close that waits out the operation timeout in an outage.
+func clientGoPromises(s episode.Setup) episode.Promises {
+	return episode.Promises{CloseAnytime: true, ClosesInOutage: clientGoTimeout(s) <= time.Second, Cancels: true, Releases: true}
+}
+
 // clientGoConnect makes a client, and shortens its timers and the back-off in the options of a producer or consumer.
 // release is called after that has been closed, or has failed to start. A client that a service keeps shows what they leave behind.
 func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pulsar.Client, release func(), err error) {
 	o := clientOptions(at)
 	if o.KeepAliveInterval = 0; !s.Defaults {
-		o.ConnectionTimeout, o.OperationTimeout = time.Second, time.Second
+		o.ConnectionTimeout, o.OperationTimeout = time.Second, clientGoTimeout(s)
 		backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond))
-		_ = clientGoSet(options, "BackOffPolicyFunc", backoff) || clientGoSet(options, "BackoffPolicy", backoff)
+		for _, name := range []string{"BackOffPolicyFunc", "BackoffPolicyFunc", "BackoffPolicy"} {
+			clientGoSet(options, name, backoff)
+		}
 	}
+	o.MaxConnectionsPerBroker = episode.Pick(s, "connections", 1, 1, 2)
+	clientGoSet(&o, "MemoryLimitBytes", episode.Pick(s, "memory", 0, 0, 30))
 	if c, err = pulsar.NewClient(o); err != nil {
 		return nil, nil, err
 	}
@@ -145,6 +165,9 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	if episode.Pick(s, "named", false, true) {
 		o.Name = s.Group
 	}
+	if !o.DisableBatching && episode.Pick(s, "key-batches", false, true) {
+		o.BatcherBuilderType = pulsar.KeyBasedBatchBuilder
+	}
 	if o.DisableBatching && episode.Pick(s, "chunks", false, true) {
 		clientGoSet(&o, "EnableChunking", true)
 		clientGoSet(&o, "ChunkMaxMessageSize", 24_000)
@@ -158,7 +181,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		release()
 		return episode.Producer{}, err
 	}
-	return episode.Producer{
+	made := episode.Producer{
 		Send: func(ctx context.Context, value string) error {
 			_, err := p.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(value)})
 			return err
@@ -176,8 +199,22 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		Others:     episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }},
 		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none",
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
-	}, nil
+		Promises: clientGoPromises(s),
+	}
+	// Calls that race with Close have open bugs, which would hide those of any other Close.
+	if episode.Pick(s, "api", "anytime", "orderly") == "orderly" {
+		made.CloseAnytime, made.ClosesInOutage = false, false
+		made.Close = func() {
+			ctx, cancel := context.WithTimeout(context.Background(), 300*time.Millisecond)
+			defer cancel()
+			if made.Flush(ctx) != nil {
+				<-ctx.Done() // the other partitions send their batches meanwhile
+			}
+			p.Close()
+			release()
+		}
+	}
+	return made, nil
 }
 
 func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
@@ -192,6 +229,20 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	}
 	clientGoSet(&o, "EnableBatchIndexAcknowledgment", episode.Pick(s, "batch-index-acks", false, true))
 	clientGoSet(&o, "EnableAutoScaledReceiverQueueSize", episode.Pick(s, "scaled-queue", false, true))
+	if episode.Pick(s, "dead-letters", false, false, true) {
+		o.DLQ = &pulsar.DLQPolicy{MaxDeliveries: 1000, DeadLetterTopic: s.Topic + "-dead"}
+	}
+	s.Silent = s.Silent || o.AckWithResponse // a broker ignores the acknowledgements of a consumer that it has closed
+	switch episode.Pick(s, "topics", "one", "one", "list", "pattern") {
+	case "pattern":
+		o.Topic, o.TopicsPattern = "", s.Topic+".*"
+	case "list":
+		o.Topic, o.Topics = "", []string{s.Topic + "-partition-0", s.Topic + "-partition-1"}
+	}
+	ack := episode.Pick(s, "ack", "message", "id", "list", "cumulative")
+	if ack == "cumulative" && (o.Type != pulsar.Exclusive || o.Topic == "") {
+		ack = "message"
+	}
 	if !s.Defaults {
 		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, episode.Pick(s, "refresh", 300*time.Millisecond, 20*time.Millisecond)
 	}
@@ -209,13 +260,29 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 			if app.Handle(string(m.Payload())) != nil {
 				consumer.Nack(m)
 			} else {
-				_ = consumer.Ack(m) // the message comes again
+				_ = clientGoAck(consumer, m, ack) // the message comes again
 			}
 		}),
 		Close:      func() { consumer.Close(); release() },
-		Redelivers: true, Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults, Exclusive: o.Type == pulsar.Exclusive,
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults && o.Topics == nil, Exclusive: o.Type == pulsar.Exclusive,
+		Promises: clientGoPromises(s),
 	}, nil
+}
+
+// clientGoAck acknowledges a message in one of several ways. Old releases lack some of them.
+func clientGoAck(c pulsar.Consumer, m pulsar.Message, how string) error {
+	if c, is := c.(interface{ AckCumulative(pulsar.Message) error }); is && how == "cumulative" {
+		return c.AckCumulative(m)
+	}
+	if c, is := c.(interface {
+		AckIDList([]pulsar.MessageID) error
+	}); is && how == "list" {
+		return c.AckIDList([]pulsar.MessageID{m.ID()})
+	}
+	if how == "id" {
+		return c.AckID(m.ID())
+	}
+	return c.Ack(m)
 }
 
 func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
@@ -233,7 +300,7 @@ func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Applicat
 		Run:     clientGoLoop(reader.Next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
 		Others:  episode.Calls{"has-next": func(context.Context) { reader.HasNext() }},
 		Close:   func() { reader.Close(); release() },
-		Ordered: true, Reader: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
+		Ordered: true, Reader: true, Promises: clientGoPromises(s),
 	}, nil
 }
 

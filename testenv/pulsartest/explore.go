@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -75,26 +76,26 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 	return api
 }
 
-// episodeRequests has the weights of each command for producers and consumers.
+// episodeRequests has the weights of each command for producers and consumers, and its causes.
 func episodeRequests() []explore.Request {
 	const atStart, later = true, false
 	w := func(producer, consumer int) map[schedule.Kind]int {
 		return explore.Weights(producer, producer, consumer)
 	}
 	return []explore.Request{
-		faultsOf("connect", "CONNECT", "CONNECTED", w(1, 1), atStart),
-		faultsOf("metadata", "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE", w(2, 2), atStart),
-		faultsOf("lookup", "LOOKUP", "LOOKUP_RESPONSE", w(2, 2), atStart),
-		faultsOf("producer", "PRODUCER", "PRODUCER_SUCCESS", w(4, 0), later),
-		faultsOf("send", "SEND", "SEND_RECEIPT", w(14, 0), later),
-		faultsOf("close-producer", "CLOSE_PRODUCER", "SUCCESS", w(1, 0), later),
-		faultsOf("subscribe", "SUBSCRIBE", "SUCCESS", w(0, 5), later),
-		faultsOf("flow", "FLOW", "", w(0, 2), later),
-		faultsOf("message", "", "MESSAGE", w(0, 5), later),
-		faultsOf("ack", "ACK", "", w(0, 5), later),
-		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later),
-		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later),
-		{Name: "topic", Weights: w(1, 2), Transport: []explore.Fault{
+		faultsOf("connect", "CONNECT", "CONNECTED", w(1, 1), atStart, "connections.reset"),
+		faultsOf("metadata", "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE", w(2, 2), atStart, "stream", "append"),
+		faultsOf("lookup", "LOOKUP", "LOOKUP_RESPONSE", w(3, 3), atStart, "connections.reset", "send.close-producer", "ack.close-consumer"),
+		faultsOf("producer", "PRODUCER", "PRODUCER_SUCCESS", w(6, 0), atStart, "connections.reset", "send.response-lost", "send.close-producer", "topic.partition-added"),
+		faultsOf("send", "SEND", "SEND_RECEIPT", w(12, 0), later, "send", "stream", "send-sync"),
+		faultsOf("close-producer", "CLOSE_PRODUCER", "SUCCESS", w(1, 0), later, "close"),
+		faultsOf("subscribe", "SUBSCRIBE", "SUCCESS", w(0, 6), atStart, "connections.reset", "message.response-lost", "ack.close-consumer", "topic.partition-added"),
+		faultsOf("flow", "FLOW", "", w(0, 2), later, "connections.reset"),
+		faultsOf("message", "", "MESSAGE", w(0, 5), later, "append"),
+		faultsOf("ack", "ACK", "", w(0, 5), later, "append"),
+		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later, "fail-handler"),
+		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later, "leave", "close"),
+		{Name: "topic", Weights: w(1, 2), Causes: []string{"stream", "append"}, Transport: []explore.Fault{
 			{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)},
 			{Name: "unloaded", Dedicated: true, Inject: changeTopic((*episodeTopic).unloadFirst)},
 		}},
@@ -102,8 +103,8 @@ func episodeRequests() []explore.Request {
 }
 
 // faultsOf returns a request with all its faults. The command or the response may be empty.
-func faultsOf(name, command, response string, weights map[schedule.Kind]int, atStart bool) explore.Request {
-	q := explore.Request{Name: name, Weights: weights, AtStart: atStart}
+func faultsOf(name, command, response string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
+	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes}
 	for d, sent := range [...]string{link.Up: command, link.Down: response} {
 		number, known := frames.Type(sent)
 		if !known {
@@ -116,7 +117,14 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 		q.Transport = slices.Concat(q.Transport, network)
 		for _, code := range frames.AllCodes(sent, fromBroker) {
 			action, _ := frames.Fail(sent, fromBroker, code, "") // the code is valid
-			q.Errors = append(q.Errors, explore.OnFrames(explore.ErrorName(code, fromBroker), number, link.Direction(d), explore.Always(action)))
+			f := explore.OnFrames(explore.ErrorName(code, fromBroker), number, link.Direction(d), explore.Always(action))
+			f.Silent = code == "CLOSE_TO_LOST_BROKER"
+			q.Errors = append(q.Errors, f)
+		}
+		if frames.NamesTopic(sent) { // a broker that waits for its metadata store keeps serving the connection
+			ignored := explore.OnFrames("request-ignored", number, link.Up, explore.Always(framing.Drop()))
+			ignored.Silent = true
+			q.Transport = append(q.Transport, ignored)
 		}
 	}
 	return q

@@ -61,7 +61,10 @@ func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 
 func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	if episode.Pick(s, "api", "push", "simple") == "push" {
-		run := func(ctx context.Context) error { return consume(ctx, at, s.Topic, s.Group, app.Handle) }
+		limits := []rmq.PushConsumerOption{
+			rmq.WithPushMaxCacheMessageCount(episode.Pick[int32](s, "cache", 1024, 4)), rmq.WithPushConsumptionThreadCount(episode.Pick[int32](s, "threads", 20, 1)),
+		}
+		run := func(ctx context.Context) error { return consumeWith(ctx, at, s.Topic, s.Group, app.Handle, limits...) }
 		return episode.Consumer{Run: run, Redelivers: true}, nil
 	}
 	c, err := simple(at, s.Topic, s.Group)
@@ -78,6 +81,8 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 			for _, m := range messages {
 				if app.Handle(string(m.GetBody())) == nil {
 					_ = c.Ack(ctx, m) // the message comes again
+				} else {
+					_ = c.ChangeInvisibleDuration(m, time.Second) // otherwise it comes again later
 				}
 			}
 		}

@@ -21,14 +21,14 @@ func grpcFaults() []explore.Request {
 	w := explore.Weights
 	return []explore.Request{
 		methodFaults("route", "QueryRoute", w(2, 1, 2), atStart),
-		methodFaults("telemetry", rocketmq.Telemetry, w(2, 1, 2), atStart),
-		methodFaults("send", rocketmq.SendMessage, w(16, 6, 0), later),
-		methodFaults("end-transaction", "EndTransaction", w(0, 10, 0), later),
+		methodFaults("telemetry", rocketmq.Telemetry, w(2, 1, 2), atStart, "connections.reset"),
+		methodFaults("send", rocketmq.SendMessage, w(16, 6, 0), later, "send", "send-sync", "commit"),
+		methodFaults("end-transaction", "EndTransaction", w(0, 10, 0), later, "commit", "abort"),
 		methodFaults("assignment", "QueryAssignment", w(0, 0, 2), atStart),
-		methodFaults("receive", rocketmq.ReceiveMessage, w(0, 0, 6), later),
-		methodFaults("ack", rocketmq.AckMessage, w(0, 0, 5), later),
-		methodFaults("change-invisible-duration", "ChangeInvisibleDuration", w(0, 0, 2), later),
-		methodFaults("termination", "NotifyClientTermination", w(1, 1, 1), later),
+		methodFaults("receive", rocketmq.ReceiveMessage, w(0, 0, 6), later, "append"),
+		methodFaults("ack", rocketmq.AckMessage, w(0, 0, 5), later, "append"),
+		methodFaults("change-invisible-duration", "ChangeInvisibleDuration", w(0, 0, 2), later, "fail-handler"),
+		methodFaults("termination", "NotifyClientTermination", w(1, 1, 1), later, "close"),
 	}
 }
 
@@ -38,19 +38,19 @@ func remotingFaults() []explore.Request {
 	return []explore.Request{
 		frameFaults("route", "GET_ROUTEINFO_BY_TOPIC", w(3, 2, 2), atStart),
 		frameFaults("heartbeat", "HEART_BEAT", w(1, 1, 2), atStart),
-		frameFaults("send", "SEND_MESSAGE", w(16, 10, 0), later),
+		frameFaults("send", "SEND_MESSAGE", w(16, 10, 0), later, "send", "send-sync", "commit"),
 		frameFaults("consumer-list", "GET_CONSUMER_LIST_BY_GROUP", w(0, 0, 2), atStart),
 		frameFaults("query-offset", "QUERY_CONSUMER_OFFSET", w(0, 0, 2), atStart),
-		frameFaults("pull", "PULL_MESSAGE", w(0, 0, 6), later),
+		frameFaults("pull", "PULL_MESSAGE", w(0, 0, 6), later, "append"),
 		frameFaults("update-offset", "UPDATE_CONSUMER_OFFSET", w(0, 0, 2), later),
-		frameFaults("send-back", "CONSUMER_SEND_MSG_BACK", w(0, 0, 2), later),
-		frameFaults("unregister", "UNREGISTER_CLIENT", w(1, 1, 1), later),
+		frameFaults("send-back", "CONSUMER_SEND_MSG_BACK", w(0, 0, 2), later, "fail-handler"),
+		frameFaults("unregister", "UNREGISTER_CLIENT", w(1, 1, 1), later, "close"),
 	}
 }
 
-func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bool) explore.Request {
+func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	frameType, _, _ := frames.Type(request)
-	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Transport: append(explore.RequestFaults(frameType), explore.ResponseFaults(frameType)...)}
+	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes, Transport: append(explore.RequestFaults(frameType), explore.ResponseFaults(frameType)...)}
 	for _, d := range []link.Direction{link.Up, link.Down} {
 		for _, code := range frames.Errors(request, d == link.Down) {
 			q.Errors = append(q.Errors, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d, explore.Always(framing.Edit(frames.Fail(code)))))
@@ -59,8 +59,8 @@ func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bo
 	return q
 }
 
-func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bool) explore.Request {
-	q := explore.Request{Name: name, Weights: weights, AtStart: atStart}
+func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
+	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes}
 	always := func(a rawgrpc.Action) func(explore.Injection) rawgrpc.Action {
 		return func(explore.Injection) rawgrpc.Action { return a }
 	}
@@ -73,7 +73,9 @@ func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bo
 		delayed.Timed = true
 		q.Transport = append(q.Transport, onCalls(part+"-lost", method, applied, always(rawgrpc.Lose)), delayed)
 		if applied {
-			q.Transport = append(q.Transport, onCalls("response-truncated", method, true, always(rawgrpc.Truncate)), onCalls("response-dropped", method, true, always(rawgrpc.Drop)))
+			dropped := onCalls("response-dropped", method, true, always(rawgrpc.Drop))
+			dropped.Silent = true
+			q.Transport = append(q.Transport, onCalls("response-truncated", method, true, always(rawgrpc.Truncate)), dropped)
 		}
 		for _, code := range rocketmq.CallErrors(method, applied) {
 			respond := rawgrpc.Respond(func(c rawgrpc.Call) ([]byte, error) { return rocketmq.FailCall(c, code) })

@@ -7,6 +7,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -40,6 +41,9 @@ func saramaWithAPI() kafkatest.Client {
 // saramaRetries outlasts the faults of an episode.
 const saramaRetries = 300
 
+// saramaCooldown is how long the circuit breaker of a topic or partition stays open.
+const saramaCooldown = 10 * time.Second
+
 func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	c := saramaConfig(at)
 	c.ChannelBufferSize = episode.Pick(s, "buffer", c.ChannelBufferSize, 0, 1)
@@ -51,9 +55,15 @@ func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	setField(c, "Producer.Transaction.Retry.Backoff", backoff)
 	c.Metadata.Retry.Max, c.Consumer.Group.Rebalance.Retry.Max = saramaRetries, saramaRetries
 	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 20*time.Millisecond)
-	c.Net.DialTimeout, c.Net.ReadTimeout, c.Net.WriteTimeout = time.Second, time.Second, time.Second
+	timeout := episode.Pick(s, "timeouts", time.Second, time.Minute)
+	c.Net.DialTimeout, c.Net.ReadTimeout, c.Net.WriteTimeout = time.Second, timeout, timeout
 	c.Producer.Timeout = 500 * time.Millisecond
 	return c
+}
+
+// saramaSeeds returns the addresses to start with. The client treats them differently from those in the metadata.
+func saramaSeeds(at kafkatest.Cluster, s episode.Setup) []string {
+	return at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]
 }
 
 func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
@@ -61,6 +71,9 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	c.Producer.Compression = episode.Pick(s, "compression", sarama.CompressionNone, sarama.CompressionSnappy, sarama.CompressionLZ4)
 	c.Producer.Flush.Frequency = episode.Pick(s, "linger", 0, 2*time.Millisecond, 30*time.Millisecond)
 	c.Producer.Flush.MaxMessages = episode.Pick(s, "batch", 0, 1, 3)
+	if c.Producer.Flush.Frequency > 0 && c.Producer.Flush.MaxMessages == 0 {
+		c.Producer.Flush.Messages = episode.Pick(s, "flush-messages", 0, 3)
+	}
 	if episode.Pick(s, "partitioner", "hash", "first") == "first" {
 		c.Producer.Partitioner = sarama.NewManualPartitioner
 	}
@@ -88,17 +101,34 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	}
 	p := episode.Producer{
 		Concurrent: true, Once: c.Producer.Idempotent, Ordered: c.Net.MaxOpenRequests == 1, Retries: c.Producer.Retry.Max == saramaRetries,
+		Cooldown: saramaCooldown,
 		MayLose:  c.Producer.RequiredAcks == sarama.NoResponse || c.Producer.RequiredAcks == sarama.WaitForLocal && s.Failover,
 		Promises: episode.Promises{ClosesInOutage: c.Producer.Retry.Max != saramaRetries, Releases: true},
 	}
 	if episode.Pick(s, "api", "async", "async", "sync") == "sync" {
-		producer, err := sarama.NewSyncProducer(at.Addresses, c)
+		producer, err := sarama.NewSyncProducer(saramaSeeds(at, s), c)
 		p.Send = func(ctx context.Context, value string) error { return saramaSend(producer)(ctx, s.Topic, value) }
 		p.Close = func() { _ = producer.Close() }
 		return p, err
 	}
-	producer, err := sarama.NewAsyncProducer(at.Addresses, c)
+	open, release := sarama.NewAsyncProducer, func() {}
+	if episode.Pick(s, "client", "own", "shared") == "shared" {
+		client, err := sarama.NewClient(saramaSeeds(at, s), c)
+		if err != nil {
+			return p, err
+		}
+		open = func([]string, *sarama.Config) (sarama.AsyncProducer, error) {
+			return sarama.NewAsyncProducerFromClient(client)
+		}
+		release = func() { _ = client.Close() }
+		p.Others = episode.Calls{
+			"refresh": func(context.Context) { _ = client.RefreshMetadata(s.Topic) },
+			"offset":  func(context.Context) { _, _ = client.GetOffset(s.Topic, 0, sarama.OffsetNewest) },
+		}
+	}
+	producer, err := open(saramaSeeds(at, s), c)
 	if err != nil {
+		release()
 		return p, err
 	}
 	var readers sync.WaitGroup
@@ -122,6 +152,7 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	p.Close = func() { // Close would take results from the readers
 		producer.AsyncClose()
 		readers.Wait()
+		release()
 	}
 	return p, nil
 }
@@ -132,7 +163,7 @@ func saramaTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, 
 		saramaIdempotent(c)
 	})
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) { return set.transact(at, s.Group) })
-	p.Releases = true
+	p.Releases, p.Cooldown = true, saramaCooldown
 	return p, err
 }
 
@@ -141,7 +172,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	c.Consumer.Offsets.Initial = sarama.OffsetOldest
 	c.Consumer.Fetch.Default = episode.Pick(s, "fetch-bytes", c.Consumer.Fetch.Default, 100)
 	if !s.Defaults {
-		c.Net.ReadTimeout = 2500 * time.Millisecond // it also limits a rebalance
+		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // it also limits a rebalance
 		c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout, c.Consumer.Group.Heartbeat.Interval = 2*time.Second, 2*time.Second, 30*time.Millisecond
 		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 50*time.Millisecond, 100*time.Millisecond
 		c.Consumer.MaxProcessingTime = episode.Pick(s, "max-processing", c.Consumer.MaxProcessingTime, 2*time.Millisecond)
@@ -157,16 +188,23 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	case "sticky": // it has state, and old releases have no constructor
 		c.Consumer.Group.Rebalance.Strategy = reflect.New(reflect.TypeOf(sarama.BalanceStrategySticky).Elem()).Interface().(sarama.BalanceStrategy) //nolint:staticcheck // The same.
 	}
+	if episode.Pick(s, "read-committed", false, true) {
+		c.Consumer.IsolationLevel = sarama.ReadCommitted
+	}
 	c.Consumer.Return.Errors = episode.Pick(s, "errors", "logged", "returned") == "returned"
 	if episode.Pick(s, "api", "group", "group", "partitions") == "partitions" {
 		return saramaReader(at, s, c, app, givesUp)
 	}
-	g, err := sarama.NewConsumerGroup(at.Addresses, s.Group, c)
+	if episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0) { // each member has its own addresses
+		setField(c, "Consumer.Group.InstanceId", strings.ReplaceAll(at.Addresses[0], ":", "-"))
+	}
+	c.Consumer.Offsets.AutoCommit.Enable = episode.Pick(s, "commits", "auto", "auto", "manual") == "auto"
+	g, err := sarama.NewConsumerGroup(saramaSeeds(at, s), s.Group, c)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	go drain(g.Errors())
-	h := &saramaMember{app: app}
+	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable}
 	consumer := episode.Consumer{
 		Close: func() { _ = g.Close() }, Redelivers: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: givesUp, Releases: true},
@@ -196,7 +234,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 
 // saramaReader reads all partitions without a group.
 func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, app episode.Application, givesUp bool) (episode.Consumer, error) {
-	c, err := sarama.NewConsumer(at.Addresses, config)
+	c, err := sarama.NewConsumer(saramaSeeds(at, s), config)
 	run := func(ctx context.Context) error {
 		partitions, err := c.Partitions(s.Topic)
 		if err != nil {
@@ -240,6 +278,8 @@ func saramaReturnsByDesign(err error) bool {
 // saramaMember handles the claims of one consumer.
 type saramaMember struct {
 	app episode.Application
+	// commits says that each claim commits the records before the one that it has handled.
+	commits bool
 	// mu keeps a commit within its session.
 	mu      sync.RWMutex
 	session sarama.ConsumerGroupSession
@@ -266,6 +306,9 @@ func (m *saramaMember) commit() {
 func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
 	return saramaHandler(func(value string) {
 		for m.app.Handle(value) != nil { // The handler takes its time.
+		}
+		if m.commits {
+			m.commit()
 		}
 	}).ConsumeClaim(s, c)
 }

@@ -18,3 +18,20 @@ func TestStaleMetadataLacksTheNewestPartitionButNeverTheOnlyOne(t *testing.T) {
 	stale, _ = OmitNewestPartition(request, always).Opposite(metadata(0))
 	require.Equal(t, metadata(0), stale)
 }
+
+func TestMissingBrokerLeavesOnlyItsPartitionsWithoutALeader(t *testing.T) {
+	request := encode(&kmsg.MetadataRequest{Version: 9})
+	x := decodeRequest(request)
+	type partition = kmsg.MetadataResponseTopicPartition
+	metadata := func(brokers []kmsg.MetadataResponseBroker, first partition) []byte {
+		return x.encodeResponse(&kmsg.MetadataResponse{Version: 9, Brokers: brokers, ControllerID: brokers[0].NodeID, Topics: []kmsg.MetadataResponseTopic{
+			{Topic: new("t"), Partitions: []partition{first, {Partition: 1, Leader: 2}}},
+		}})
+	}
+	brokers := []kmsg.MetadataResponseBroker{{NodeID: 1}, {NodeID: 2}}
+	want := metadata(brokers[1:], partition{Leader: -1, ErrorCode: leaderNotAvailable, OfflineReplicas: []int32{1}})
+	got, _ := OmitBroker(1)(request, always).Opposite(metadata(brokers, partition{Leader: 1}))
+	require.Equal(t, want, got)
+	got, _ = OmitBroker(2)(request, always).Opposite(want)
+	require.Equal(t, want, got, "the only broker stays")
+}
