@@ -217,6 +217,8 @@
 //		a duration of up to 24h, such as 10m: how long Explore keeps starting episodes
 //	BROKERFAULT_EXPLORE_SEED (0)
 //		a non-negative integer: the seed of those episodes
+//	BROKERFAULT_EXPLORE_AVOID (none)
+//		schedules, separated by commas: schedules that have crashed the process; Explore skips the episodes that have all that those of their kind have in common
 //
 // BROKERFAULT_SCALE multiplies the budgets of waits, of faults and of a broker's start, not the
 // limits of the clean-up and of a download, not the time that something has to hold, and not

@@ -119,6 +119,8 @@ type Consumer struct {
 	Ordered bool
 	// Discovers promises that partitions which are added to the topic are consumed.
 	Discovers bool
+	// Drains promises that no call of [Application.Handle] is under way, or begins, once Run and Close have returned.
+	Drains bool
 	// Exclusive says that the group cannot have a second member.
 	Exclusive bool
 	// Reader says that the consumer has no group: it begins at the start of the topic, commits nothing, and gets each record once.

@@ -25,12 +25,16 @@ func TestFranzGoExplore(t *testing.T) {
 }
 
 func franzWithAPI() kafkatest.Client {
+	const (
+		unsure   = `(produce\.(response-|closed-inside|request-delayed)|connections\.)`
+		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader)`
+	)
 	return kafkatest.Client{Client: franzGo, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: franzProducer, Transactor: franzTransactor, Consumer: franzConsumer,
 		KnownBad: []testenv.Combination{{
 			Client: "v1.22.4", Check: "topic/no-loss", Open: "no public report is known",
-			Fails:    `: transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves)`,
-			Evidence: "a batch that is given up after NOT_LEADER_OR_FOLLOWER may be stored, and the next transaction reuses its sequence numbers",
+			Fails:    `: transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves|` + unsure + ".*" + rejected + "|" + rejected + ".*" + unsure + ")",
+			Evidence: "a batch that is given up after a rejection such as NOT_LEADER_OR_FOLLOWER may be stored, and the next transaction reuses its sequence numbers",
 			Helps:    "replace the client after a transaction in which a record has failed",
 		}},
 	}}

@@ -65,7 +65,7 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 			rmq.WithPushMaxCacheMessageCount(episode.Pick[int32](s, "cache", 1024, 4)), rmq.WithPushConsumptionThreadCount(episode.Pick[int32](s, "threads", 20, 1)),
 		}
 		run := func(ctx context.Context) error { return consumeWith(ctx, at, s.Topic, s.Group, app.Handle, limits...) }
-		return episode.Consumer{Run: run, Redelivers: true}, nil
+		return episode.Consumer{Run: run, Redelivers: true, Drains: true}, nil
 	}
 	c, err := simple(at, s.Topic, s.Group)
 	if err != nil {

@@ -31,7 +31,7 @@ func saramaWithAPI() kafkatest.Client {
 			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
 			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
 		}, {
-			Client: "v1.62.0", Check: "calls/complete", Fails: `^Transact does not return from sarama\.waitResult.*\.init-producer-id\.`, Open: unreported,
+			Client: "v1.62.0", Check: "calls/complete", Fails: `^Transact does not return from sarama\.waitResult.*\.(init-producer-id\.|(produce\.request-delayed\.x1|connections\.unread)\.1500ms)`, Open: unreported,
 			Evidence: "a producer whose transaction is in an error state takes that error for a broken connection, and uses up all its retries",
 			Helps:    "keep Producer.Retry.Max low for a transactional producer",
 		}},
@@ -206,7 +206,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	go drain(g.Errors())
 	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable}
 	consumer := episode.Consumer{
-		Close: func() { _ = g.Close() }, Redelivers: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
+		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: givesUp, Releases: true},
 		Commit:   func(context.Context) error { h.commit(); return nil },
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
@@ -21,8 +22,10 @@ func TestRocketMQClientGoExplore(t *testing.T) {
 
 // clientGoWithAPI has no transactions: the client commits them with a one-way request, so a call proves nothing.
 func clientGoWithAPI() rocketmqtest.Client {
+	lost := ignoresRejection[0]
+	lost.Check, lost.Fails = "consumer/complete", `\.send-back\.(system-|no-permission)`
 	return rocketmqtest.Client{Client: underTest, Remoting: true, Instances: true, Strict: true, API: episode.API[rocketmqtest.Cluster]{
-		Producer: clientGoProducer, Consumer: clientGoConsumer,
+		Producer: clientGoProducer, Consumer: clientGoConsumer, KnownBad: []testenv.Combination{lost},
 	}}
 }
 
@@ -45,7 +48,7 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 					err = fmt.Errorf("message not acknowledged: send status %d", result.Status)
 				}
 				done(err)
-				// v2.1.2 panics once this callback returns, which would end the exploration. The case async-outage shows that.
+				// v2.1.2 panics once this callback returns, which would restart the exploration. The case async-outage shows that.
 				if err != nil && err.Error() == "request timeout" {
 					runtime.Goexit()
 				}

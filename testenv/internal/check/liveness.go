@@ -124,7 +124,7 @@ var (
 	})
 	ConsumerStopsHandling = define(Check{
 		ID: "consumer/stops-handling", Level: Expected, Text: "no records are handled after Consume has returned", Symptom: evidence.Violation,
-		Doc: "After `Consume` has returned, the handler is called at most 32 more times (Kafka, Pulsar).",
+		Doc: "After `Consume` has returned, the handler is called at most 32 more times (Kafka, Pulsar). In episodes, a consumer with `Drains` has no call under way.",
 	})
 	// One request may get lost, and static members stay on purpose.
 	ConsumerLeaves = define(Check{

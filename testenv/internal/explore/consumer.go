@@ -191,12 +191,15 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 			c.history.Append(history.Event{Kind: history.Resumed, Actor: actor, Offsets: offsets})
 		}
 	}
-	var delivered atomic.Bool
+	var delivered, drained atomic.Bool
 	var handled sync.Map
 	app := episode.Application{
 		Handle: func(value string) error {
 			delivered.Store(true)
 			err := c.handle(m, actor, value)
+			if drained.Load() {
+				c.fail(failure{check: check.ConsumerStopsHandling, cause: "the handler runs after the consumer has stopped"})
+			}
 			if err == nil && c.isReader() {
 				if _, again := handled.LoadOrStore(value, true); again {
 					c.fail(failure{check: check.ConsumerNoReplay, cause: "a reader gets a record twice", detail: value})
@@ -242,7 +245,9 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	} else if err != nil {
 		c.lastError.Store(&err)
 	}
+	closedElsewhere := i.gate.isShut() // that Close may still be waiting for the handler
 	c.close(who, i)
+	drained.Store(i.Drains && !closedElsewhere)
 	if ctx.Err() != nil {
 		return nil //nolint:nilerr // The end of the context is the regular way to stop.
 	}

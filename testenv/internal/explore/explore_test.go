@@ -58,6 +58,8 @@ func TestEachBugFailsItsCheck(t *testing.T) {
 		"stats-panic":     {"producer_0ms.call-get-stats.a", "calls/no-panic: call-get-stats panics"},
 		"two-owners":      {group, "consumer/delivers-once"},
 		"rereads":         {"consumer_reader=true_start.warm-up_0ms.join.b_9ms.leave.a", "consumer/no-replay: a reader gets a record twice"},
+		"handles-late":    {"consumer_start.warm-up_0ms.join.b", "consumer/stops-handling"},
+		"close-waits":     {"consumer_0ms.close.b", "consumer/closes: Close does not return"},
 		"rest-hangs":      {"producer", "producer/closes: Close does not return"},
 
 		"producer-reconnects": {"producer_0ms.close-in-outage.3ms", "producer/closes: Close does not return"},

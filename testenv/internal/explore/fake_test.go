@@ -56,7 +56,7 @@ func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 	return s, b
 }
 
-var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects", "close-retries"}
+var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects", "close-retries", "close-waits"}
 
 func parse(t testing.TB, text string) schedule.Schedule {
 	s, err := schedule.Parse(text)
@@ -260,6 +260,7 @@ func (b *fakeBroker) producer(path *Path, s episode.Setup) episode.Producer {
 // consumer owns the partition while no other member does.
 func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Application) episode.Consumer {
 	t, me, at, stuck := b.topic(s.Topic), new(int), int64(-1), false
+	var running sync.Mutex
 	next := func() (r Record, ok bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -279,7 +280,9 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		}
 		return r, ok
 	}
-	return episode.Consumer{Redelivers: true, Ordered: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true}, Run: func(ctx context.Context) error {
+	return episode.Consumer{Redelivers: true, Ordered: true, Drains: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true}, Run: func(ctx context.Context) error {
+		running.Lock()
+		defer running.Unlock()
 		for ctx.Err() == nil {
 			if r, ok := next(); !ok {
 				sleep(ctx, 5*time.Millisecond)
@@ -294,6 +297,16 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		return nil
 	}, Close: func() {
 		b.reconnect(path)
+		if b.has("close-waits") {
+			running.Lock()
+			defer running.Unlock()
+		}
+		if b.has("handles-late") {
+			t.mu.Lock()
+			last := t.log[len(t.log)-1].Value
+			t.mu.Unlock()
+			go app.Handle(last) //nolint:errcheck // The bug is that nothing waits for it.
+		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.owners[s.Group] == me {

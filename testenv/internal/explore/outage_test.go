@@ -29,10 +29,11 @@ func TestTimeOfAPersistentFaultBeginsWithItsFirstHit(t *testing.T) {
 func TestPersistentFaultOutlastsOnlyAPromisedCloseOnItsOwnPath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {
-			who            int
-			promised, held bool
-		}{{1, true, true}, {1, false, false}, {2, true, false}} {
+			who                    int
+			promised, silent, held bool
+		}{{1, true, false, true}, {1, false, false, false}, {2, true, false, false}, {1, true, true, false}} {
 			r := (&session{}).newRun(parse(t, "consumer"), limits{until: t.Context()}, func() {})
+			r.setup.Silent = c.silent
 			ctx, hit := r.persist(schedule.Step{Who: 1, For: time.Second}, func() {})
 			hit()
 			release := r.holdFaults(c.who, episode.Promises{ClosesInOutage: c.promised})

@@ -296,6 +296,16 @@
       workaround: >-
         Call `Close` only after all calls of `Ack` and `HasNext` have returned.
 
+    - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
+      id: pulsar-client-go/dead-letter-router-leak
+      impact: leak
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_dead-letters=true_start.subscribe.service-not-ready.a.x1, with: v0.21.0}
+      description: >-
+        `Subscribe` starts the router of `DLQ` before it contacts the broker, and only the consumer's `Close` ends it.
+        A service that repeats `Subscribe` during an outage gains a goroutine with each attempt.
+      workaround: >-
+        None has been tested.
+
     - title: Subscribe never returns if one partition fails while another one reconnects
       id: pulsar-client-go/subscribe-hangs
       impact: stall
@@ -524,7 +534,8 @@
       brokers: {before: 4.0.0}
       seen: {case: kafkatest/explore/franz-go/transactions_partitioner=first_start.warm-up_0ms.produce.applied-not-leader-or-follower.x6_1ms.commit.x1_hit5ms.cancel, with: v1.22.4}
       description: >-
-        A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`. The records' context
+        A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`; or its response is lost,
+        and the retry gets that error. The records' context
         ends, or `RecordRetries` is used up, and the transaction is aborted. The next one reuses the sequence numbers, so
         the broker acknowledges its batch as a duplicate without storing it. The commit succeeds.
       workaround: >-
@@ -757,7 +768,8 @@
       seen: {case: kafkaclients/explore/sarama/transactions_backoff=40ms_start.init-producer-id.request-delayed.x1.1500ms_start.warm-up_700ms.commit.x1, with: v1.62.0}
       description: >-
         Once a transaction is in an error state, the producer takes that error for a broken connection. It reconnects and
-        retries `Producer.Retry.Max` times, although none of those attempts can succeed.
+        retries `Producer.Retry.Max` times, although none of those attempts can succeed. The same happens after
+        `OUT_OF_ORDER_SEQUENCE_NUMBER`, which can follow a produce request that has timed out.
       workaround: >-
         Keep `Producer.Retry.Max` low for a transactional producer, and replace the producer after an error.
 
