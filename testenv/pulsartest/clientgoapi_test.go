@@ -87,19 +87,17 @@ func clientGoReconnects(check string) testenv.Combination {
 	}
 }
 
-// clientGoSet sets an option that old releases lack, so that the test compiles with them. It reports whether the option exists.
-func clientGoSet(options any, name string, value any) bool {
+// clientGoSet sets an option that old releases lack, so that the test compiles with them.
+func clientGoSet(options any, name string, value any) {
 	field := reflect.ValueOf(options).Elem().FieldByName(name)
 	switch {
 	case !field.IsValid():
-		return false
 	case field.Kind() == reflect.Func: // its result has a type that old releases lack
 		result := reflect.ValueOf(value).Convert(field.Type().Out(0))
 		field.Set(reflect.MakeFunc(field.Type(), func([]reflect.Value) []reflect.Value { return []reflect.Value{result} }))
 	default:
 		field.Set(reflect.ValueOf(value).Convert(field.Type()))
 	}
-	return true
 }
 
 type clientGoBackoff time.Duration

@@ -238,7 +238,9 @@ func (g generator) drawSettings(seed uint64, oneIn int) (settings []schedule.Set
 		hash.Write([]byte(name))
 		r := rand.New(rand.NewPCG(seed, hash.Sum64()))
 		if values := g.settings[name]; len(values) > 1 && r.IntN(oneIn) == 0 {
-			settings = append(settings, schedule.Setting{Name: name, Value: oneOf(r, values[1:]...)})
+			if value := oneOf(r, values[1:]...); value != values[0] { // a repeated value has more weight
+				settings = append(settings, schedule.Setting{Name: name, Value: value})
+			}
 		}
 	}
 	return settings

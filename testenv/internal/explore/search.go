@@ -19,7 +19,7 @@ const (
 	frequent = 10
 	// shrinkTime is how long shrinking may continue after the budget is spent.
 	shrinkTime = 30 * time.Second
-	// overtime ends what is still running after the budget, and a replay. Clients in a busy loop can all but stop
+	// overtime ends what is still running after the budget, and the waves of a replay. Clients in a busy loop can all but stop
 	// the clock of stalls. It is counted from the limit of a stall.
 	overtime = 90 * time.Second
 	// shrinkPatience shortens the wait for a stall while shrinking. The result is replayed with the full limit.
@@ -152,32 +152,6 @@ func (s *search) shrink(f *finding) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.plan, f.shrunk = plan, true
-}
-
-// replays are the sizes of the waves in which a schedule is played again, until it has failed three times.
-var replays = map[schedule.Kind][]int{
-	schedule.Producer: {20, 60, 160}, schedule.Transactions: {12, 36, 48}, schedule.Consumer: {12, 24, 44},
-}
-
-// replay plays a schedule many times, and returns the outcomes. wanted says which failures count.
-func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome) {
-	until, stop := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime)
-	defer stop()
-	failed := 0
-	for _, n := range replays[plan.Kind] {
-		for _, o := range s.playAll(slices.Repeat([]schedule.Schedule{plan}, n), limits{until: until}) {
-			if o == nil {
-				continue
-			}
-			if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
-				failed++
-			}
-		}
-		if failed >= 3 {
-			break
-		}
-	}
-	return outcomes
 }
 
 func acquire(ctx context.Context, room chan<- struct{}) bool {

@@ -158,10 +158,10 @@ func (s *session) park(p *Path) {
 
 // start waits for room, and then plays a schedule in the background. It starts nothing if ctx ends
 // first. The episode is abandoned when limits.until ends, and done is called unless it was.
-func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome)) {
+func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome)) (started bool) {
 	leave := running.enter(ctx)
 	if leave == nil {
-		return
+		return false
 	}
 	episodes.Go(func() {
 		r := s.newRun(plan, l, leave)
@@ -171,6 +171,7 @@ func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan sche
 			s.abandoned.Add(1)
 		}
 	})
+	return true
 }
 
 // playAll plays schedules concurrently, and returns their outcomes in the same order. That of an abandoned one is nil.

@@ -298,11 +298,12 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		seen = append(seen, &observation{failure: f.failure, example: f.first, found: f})
 	}
 	var outcomes []*outcome
+	var undecided int
 	if found == nil {
 		e.warmUp(env, s, []schedule.Kind{plan.Kind})
 	}
 	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
-		outcomes = s.replay(plan, func(f failure) bool {
+		outcomes, undecided = s.replay(plan, func(f failure) bool {
 			return found == nil || slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
 		})
 		requireHarness(env, s)
@@ -324,6 +325,11 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	env.RecordCount("replays", len(outcomes))
 	prove(env, strings.Join(strings.Fields(strings.Join(plan.Lines(), "; ")), " "), nil)
 	e.judge(env, plan, seen, len(outcomes))
+	if undecided > 0 {
+		env.Named(check.ReferenceWorks.ID).Check("every replay has a verdict", func(context.Context) error {
+			return evidence.OfHarness(fmt.Errorf("%d replays have not ended in time: the machine is overloaded, or the client is in a busy loop", undecided))
+		})
+	}
 	conclude(env, s.driver)
 }
 

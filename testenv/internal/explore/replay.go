@@ -1,0 +1,56 @@
+package explore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+)
+
+// replays are the sizes of the waves in which a schedule is played again, until it has failed three times.
+var replays = map[schedule.Kind][]int{
+	schedule.Producer: {20, 60, 160}, schedule.Transactions: {12, 36, 48}, schedule.Consumer: {12, 24, 44},
+}
+
+// replayGrace is how long the episodes of a replay may continue after the overtime. On a busy machine the clock of
+// stalls is slow, so the episodes that are left then are those that matter.
+const replayGrace = 3 * time.Minute
+
+// replay plays a schedule many times, and returns the outcomes. wanted says which failures count.
+func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
+	starting, stop := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime)
+	defer stop()
+	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime+replayGrace)
+	defer abandon()
+	return s.playWaves(starting, until, plan, wanted)
+}
+
+// playWaves starts the later waves only until starting ends, and abandons all episodes when until does. undecided counts
+// the abandoned ones, unless enough others have failed.
+func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
+	var mu sync.Mutex
+	owed, failed := 0, 0
+	record := func(o *outcome) {
+		mu.Lock()
+		defer mu.Unlock()
+		if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
+			failed++
+		}
+	}
+	admitting := until
+	for wave, n := range replays[plan.Kind] {
+		var episodes sync.WaitGroup
+		for range n {
+			if s.start(admitting, &episodes, plan, limits{until: until}, record) || wave == 0 {
+				owed++
+			}
+		}
+		if episodes.Wait(); failed >= 3 {
+			return outcomes, 0
+		}
+		admitting = starting
+	}
+	return outcomes, owed - len(outcomes)
+}
