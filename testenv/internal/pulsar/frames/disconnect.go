@@ -62,6 +62,8 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 	down := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame)
 		switch {
+		case notified && r.receives == wire.Message && next.Type == wire.Message && next.Uint(wire.Handle) == id && time.Since(began) <= keepAlive:
+			return nil, false // the broker was still dispatching it, and it would overtake those that were dropped
 		case notified:
 			isBack = next.Type == r.registered && slices.Contains(registrations, next.Uint(wire.RequestID[r.registered]))
 			return frame, isBack || time.Since(began) > keepAlive

@@ -114,6 +114,23 @@ func TestNoMessageOvertakesOneThatACloseReplaces(t *testing.T) {
 	require.Equal(t, numbered(wire.Message, 2, 1), w.Client())
 }
 
+func TestNoMessageFollowsACloseUntilTheConsumerIsBack(t *testing.T) {
+	first, err := wire.Parse(numbered(wire.Message, 1, 1))
+	require.NoError(t, err)
+	o := consumers.disconnect(first, nil, nil)
+	closing, err := wire.Parse(o.Reply)
+	require.NoError(t, err)
+	success := func(request uint64) []byte {
+		return wire.Command{Type: wire.Success, Fields: wire.Fields{}.WithUint(wire.RequestID[wire.Success], request)}.Frame()
+	}
+	o.Following(success(closing.Uint(wire.RequestID[wire.CloseConsumer])))
+	late, _ := o.Following(numbered(wire.Message, 1, 2))
+	require.Empty(t, late)
+	o.Opposite(wire.Command{Type: wire.Subscribe, Fields: wire.Fields{}.WithUint(wire.SubscribeConsumer, 1).WithUint(wire.RequestID[wire.Subscribe], 7)}.Frame())
+	_, done := o.Following(success(7))
+	require.True(t, done)
+}
+
 func TestSendsAreCorruptedUntilTheFirstIsResent(t *testing.T) {
 	w, _ := failing(t, "SEND", false, "ChecksumError", "")
 	w.Up.Pass(bytes.Repeat(slices.Concat(numbered(send, 1, 5), numbered(send, 1, 6)), 2))
