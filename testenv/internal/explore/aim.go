@@ -2,7 +2,6 @@ package explore
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -44,10 +43,9 @@ func (d *draft) provoke(q Request, fault schedule.Step) {
 			d.addCall(after(fault, time.Millisecond, d.aimAt(fault, d.drawCall(call))))
 			return
 		}
-		request, _, _ := strings.Cut(cause, ".")
-		if j := slices.IndexFunc(d.requests, func(q Request) bool { return q.Name == request && q.Weights[d.Kind] > 0 }); j >= 0 && request != cause {
+		step := after(fault, time.Millisecond, schedule.Step{Action: cause, Who: fault.Who})
+		if j := slices.IndexFunc(d.requests, func(q Request) bool { return q.Name == step.Target() && q.Weights[d.Kind] > 0 }); j >= 0 && step.IsFault() {
 			f, _ := d.find(cause)
-			step := after(fault, time.Millisecond, schedule.Step{Action: cause, Who: fault.Who})
 			if f.Counted {
 				step.Times = 1
 			}
