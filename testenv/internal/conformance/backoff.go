@@ -17,8 +17,8 @@ func Last(d time.Duration) Step { return func(r *Run) { r.BacksOff(d, nil) } }
 // requests that the fault hits, if those are metered too. It may be nil.
 func (r *Run) BacksOff(d time.Duration, failing func() int) {
 	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
-	if w, ok := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note); ok {
-		r.Verify(check.RetriesBackOff, w.NoStorm)
+	if w, ok := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note); ok && !r.Verify(check.RetriesBackOff, w.NoStorm) {
+		r.busy.Excuse()
 	}
 	awaitBusyLoops(r)
 }

@@ -108,7 +108,7 @@ func (c *connection) request(ctx context.Context, kind Request, apply func() err
 		if c.resets != b.resets && c.Bug == KeepsOldConnection {
 			b.open++
 		}
-		c.resets, b.spinning = b.resets, b.spinning || err != nil && c.Bug == SpinsAfterError
+		c.resets, b.spinning = b.resets, b.spinning || err != nil && (c.Bug == SpinsAfterError || c.Bug == NoBackOff)
 	})
 	if err != nil && ctx.Err() == nil {
 		c.firstError.CompareAndSwap(nil, new(time.Now()))

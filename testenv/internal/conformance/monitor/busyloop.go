@@ -19,13 +19,25 @@ type BusyLoops struct {
 	mu     sync.Mutex
 	scores map[string]int
 	// found describes those that have reached busySamples.
-	found map[string]string
+	found   map[string]string
+	excused bool
+}
+
+// Excuse discards all samples, also later ones. The goroutines of a retry storm are running in some
+// profiles and waiting for a response in others, so chance would decide whether it also counts as a busy loop.
+func (b *BusyLoops) Excuse() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.scores, b.found, b.excused = nil, nil, true
 }
 
 // Sample takes the result of [Owner.RunningIn]. It raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
 func (b *BusyLoops) Sample(running map[string]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.excused {
+		return
+	}
 	if b.scores == nil {
 		b.scores, b.found = map[string]int{}, map[string]string{}
 	}
