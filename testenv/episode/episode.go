@@ -43,6 +43,9 @@ type Setup struct {
 	// Silent says that a request may never get a response, so that only a timeout ends it. In other episodes, a
 	// long timeout shows whether the client reacts to a fault or merely waits it out.
 	Silent bool
+	// Fatal says that a request may be rejected for good, as when a permission is missing. A producer may then fail all
+	// later sends. A consumer has to resume, or return from Run.
+	Fatal bool
 	// Choose returns the index of one of a setting's values. Call it through [Pick].
 	Choose func(setting string, values []string) int
 }
@@ -93,6 +96,8 @@ type Producer struct {
 	// error for which ByDesign, which may be nil, returns true.
 	Retries  bool
 	ByDesign func(err error) bool
+	// RetriesFor is Retries with a limit: the first failure comes only after sends have been pending for this long.
+	RetriesFor time.Duration
 	// Cooldown is how long sends may keep failing after a fault whatever the settings are, as with a circuit breaker.
 	Cooldown time.Duration
 	Promises
@@ -121,6 +126,8 @@ type Consumer struct {
 	Discovers bool
 	// Drains promises that no call of [Application.Handle] is under way, or begins, once Run and Close have returned.
 	Drains bool
+	// StaysPaused promises that Pause holds for all partitions, also through rebalances and reconnects.
+	StaysPaused bool
 	// Exclusive says that the group cannot have a second member.
 	Exclusive bool
 	// Reader says that the consumer has no group: it begins at the start of the topic, commits nothing, and gets each record once.
@@ -144,6 +151,8 @@ type Promises struct {
 	Cancels bool
 	// Releases promises that no goroutine or connection outlives Close for long.
 	Releases bool
+	// Retains excepts from Releases all connections, and the goroutines whose stacks contain one of these texts.
+	Retains []string
 }
 
 // Application is what a consumer delivers to. Its functions are safe for concurrent use.

@@ -69,7 +69,7 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 	if key == kmsg.Metadata {
 		q.Errors = append(q.Errors, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
 			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
-		}))
+		}), explore.OnFrames("empty", int(key), link.Up, explore.Always(framing.Edit(frames.OmitCluster))))
 	}
 	if key == kmsg.Produce {
 		q.Errors = append(q.Errors, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
@@ -103,11 +103,14 @@ func hintStaleLeaders(ctx context.Context, in explore.Injection) error {
 }
 
 func errorFaults(key kmsg.Key) (faults []explore.Fault) {
-	for _, f := range frames.AllFailures(key) {
+	fatal := frames.FatalFailures(key)
+	for _, f := range slices.Concat(frames.AllFailures(key), fatal) {
 		add := func(suffix string, partition int) {
-			faults = append(faults, explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
+			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
 				return framing.Edit(f.Editor(partition))
-			}))
+			})
+			fault.Fatal = slices.Contains(fatal, f)
+			faults = append(faults, fault)
 		}
 		if add("", frames.AllPartitions); f.OfPartition() {
 			add("-for-one-partition", frames.FirstPartition)

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,10 @@ func franzWithAPI() kafkatest.Client {
 			Fails:    `: transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves|` + unsure + ".*" + rejected + "|" + rejected + ".*" + unsure + ")",
 			Evidence: "a batch that is given up after a rejection such as NOT_LEADER_OR_FOLLOWER may be stored, and the next transaction reuses its sequence numbers",
 			Helps:    "replace the client after a transaction in which a record has failed",
+		}, {
+			Client: "v1.22.4", Check: "consumer/complete", Fails: `_block-rebalance=true_commits=transactions`, Open: "no public report is known",
+			Evidence: "End waits for a heartbeat of a member that has lost its session, or for OnPartitionsLost, which BlockRebalanceOnPoll holds back",
+			Helps:    "do not use BlockRebalanceOnPoll with a GroupTransactSession",
 		}},
 	}}
 }
@@ -92,7 +97,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	case "retries":
 		all, p.Retries = append(all, kgo.RecordRetries(2)), false
 	case "timeout":
-		all, p.Retries = append(all, kgo.RecordDeliveryTimeout(time.Second)), false
+		all, p.Retries, p.RetriesFor = append(all, kgo.RecordDeliveryTimeout(time.Second)), false, 900*time.Millisecond
 	case "bytes": // a larger record is rejected
 		all, p.Retries = append(all, kgo.MaxBufferedBytes(40)), false
 	}
@@ -101,7 +106,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 		return p, err
 	}
 	p.Flush, p.Close = c.Flush, c.Close
-	p.Others = episode.Calls{"refresh": func(context.Context) { c.ForceMetadataRefresh() }}
+	p.Others = franzNeighbors(c, s)
 	if !p.Retries {
 		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }
 	}
@@ -112,6 +117,25 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 		produce(c, ctx, kgo.StringRecord(value), func(_ *kgo.Record, err error) { done(err) })
 	}
 	return p, nil
+}
+
+// franzNeighbors are the calls of other users of the same client. They fail or give up, which must not affect the episode's topic.
+func franzNeighbors(c *kgo.Client, s episode.Setup) episode.Calls {
+	return episode.Calls{
+		"refresh": func(context.Context) { c.ForceMetadataRefresh() },
+		"missing-topic": func(ctx context.Context) {
+			ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+			defer cancel()
+			c.ProduceSync(ctx, &kgo.Record{Topic: s.Topic + "-missing"})
+		},
+		"impatient-requests": func(ctx context.Context) {
+			for id := range 8 { // most of these brokers are unknown
+				ctx, cancel := context.WithTimeout(ctx, 2*time.Millisecond)
+				_, _ = c.Broker(id).Request(ctx, kmsg.NewPtrApiVersionsRequest())
+				cancel()
+			}
+		},
+	}
 }
 
 func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
@@ -220,10 +244,20 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 	all := franzFetching(s)
 	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group", "transactions"), episode.Pick(s, "poll", 0, 1, 4)
 	if commits == "transactions" {
-		return franzSession(at, s, app, limit)
+		return franzSession(at, s, app, 16*limit) // a transaction for each record would take too long
 	}
 	if commits != "no-group" {
 		all = slices.Concat(all, franzGroup(at, s), map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits])
+	}
+	var polled atomic.Bool
+	blocks := commits != "no-group" && episode.Pick(s, "block-rebalance", false, true)
+	if blocks {
+		all = append(all, kgo.OnPartitionsRevoked(func(ctx context.Context, c *kgo.Client, _ map[string][]int32) {
+			if polled.Load() {
+				app.Error(errors.New("partitions are revoked between a poll and AllowRebalance"))
+			}
+			_ = c.CommitMarkedOffsets(ctx) // the next owner repeats the records
+		}))
 	}
 	c, err := kgo.NewClient(options(at, all...)...)
 	if err != nil {
@@ -233,8 +267,9 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Reader: commits == "no-group",
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
 		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
-		Others: episode.Calls{"refresh": func(context.Context) { c.ForceMetadataRefresh() }, "rebalance": func(context.Context) { c.ForceRebalance() }},
+		Others: franzNeighbors(c, s), StaysPaused: true,
 	}
+	consumer.Others["rebalance"] = func(context.Context) { c.ForceRebalance() }
 	if !consumer.Reader { // a reader would begin again
 		consumer.Others["resubscribe"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic); c.AddConsumeTopics(s.Topic) }
 	}
@@ -243,6 +278,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 	}
 	if episode.Pick(s, "pause", "topic", "partition") == "partition" {
 		first := map[string][]int32{s.Topic: {0}}
+		consumer.StaysPaused = false
 		consumer.Pause, consumer.Resume = func() { c.PauseFetchPartitions(first) }, func() { c.ResumeFetchPartitions(first) }
 	}
 	timeout := episode.Pick(s, "poll-timeout", time.Hour, 5*time.Millisecond)
@@ -253,6 +289,9 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 			cancel()
 			if fetches.IsClientClosed() {
 				return kgo.ErrClientClosed
+			}
+			if polled.Store(len(fetches) > 0); blocks {
+				<-time.After(5 * time.Millisecond) // the application flushes its output
 			}
 			fetches.EachError(func(_ string, _ int32, err error) {
 				if !franzByDesign(err) && !errors.Is(err, context.DeadlineExceeded) {
@@ -267,6 +306,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 			if commits == "manual" && fetches.NumRecords() > 0 {
 				_ = c.CommitRecords(ctx, fetches.Records()...) // the next one makes up for an error
 			}
+			polled.Store(false)
 			c.AllowRebalance()
 		}
 		return ctx.Err()
@@ -284,5 +324,5 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 // its first response for a sign of wrong settings. Old releases have no type for that error.
 func franzByDesign(err error) bool {
 	return strings.Contains(err.Error(), "broker closed the connection immediately") ||
-		slices.ContainsFunc([]error{context.Canceled, kerr.UnknownMemberID, kerr.IllegalGeneration}, func(target error) bool { return errors.Is(err, target) })
+		slices.ContainsFunc([]error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}, func(target error) bool { return errors.Is(err, target) })
 }

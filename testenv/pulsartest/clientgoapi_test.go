@@ -19,8 +19,8 @@ func TestPulsarClientGoExplore(t *testing.T) {
 	pulsartest.Explore(t, clientGoWithAPI(), "producer_start.warm-up_0ms.send.response-lost.x1_1ms.send.a.x3")
 }
 
-// whileClosing matches the rest of a schedule with a step that closes the client, and no fault that has "close" in its name.
-const whileClosing = `.*ms\.close(-in-outage|\.|_|$)`
+// whileClosing matches the rest of a schedule with a step that closes the producer, or makes it close itself.
+const whileClosing = `.*(ms\.close(-in-outage|\.|_|$)|\.topic-not-found)`
 
 func clientGoWithAPI() pulsartest.Client {
 	return pulsartest.Client{Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}, Strict: true, API: episode.API[pulsartest.Cluster]{
@@ -34,7 +34,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "a send that races with Close panics: Close closes the channel on which the send hands over its message",
 			Helps:    "call Close only after all calls of Send and SendAsync have returned",
 		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*: producer_[^a]` + whileClosing, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*(\.topic-not-found|: producer_[^a]` + whileClosing + ")", Open: "no public report is known",
 			Evidence: "a send or Flush that comes just before or during Close is never completed",
 			Helps:    "call Close only after all sends and flushes have completed",
 		}, {
@@ -50,7 +50,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "with AckWithResponse, an Ack that races with Close waits forever for the event loop that Close has ended",
 			Helps:    "call Close only after all calls of Ack have returned",
 		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^the constructor does not return from pulsar\.\(\*partitionConsumer\)\.Close`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^the constructor does not return from pulsar\.(\(\*partitionConsumer\)\.Close|new(Regex|MultiTopic)Consumer)`, Open: "no public report is known",
 			Evidence: "a Subscribe that fails closes its other partitions, and one that is reconnecting waits for a dispatcher that has not started",
 		}, {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `dlqRouter.*\.(connect|connections|metadata|lookup|subscribe|topic)\.`, Open: "no public report is known",
@@ -59,8 +59,11 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
 			Evidence: "a connection that is opened while the client closes stays open",
 		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*subscribe\.consumer-busy`, Open: "no public report is known",
-			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy, and an Ack that races with that waits forever, as does Receive with several topics",
+			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
+			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy or for good, and an Ack that races with that waits forever, as does Receive with several topics",
+		}, {
+			Client: "v0.21.0", Check: "goroutines/released", Fails: `partitionProducer\)\.runEventsLoop.*\.topic-not-found`, Open: "no public report is known",
+			Evidence: "a producer that has closed itself leaves the goroutine that reconnects it running",
 		}, {
 			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
@@ -195,7 +198,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		},
 		Close:      func() { p.Close(); release() },
 		Others:     episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }},
-		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none",
+		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none", RetriesFor: o.SendTimeout,
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
 		Promises: clientGoPromises(s),
 	}
@@ -220,6 +223,9 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		return clientGoReader(at, s, app)
 	}
 	types := map[string]pulsar.SubscriptionType{"exclusive": pulsar.Exclusive, "failover": pulsar.Failover, "shared": pulsar.Shared, "key-shared": pulsar.KeyShared}
+	if at.Version < "4" { // Pulsar 3.0.2 stops dispatching to such a subscription when its members change; 4.2.4 does not
+		types["key-shared"] = pulsar.Shared
+	}
 	o := pulsar.ConsumerOptions{
 		Topic: s.Topic, SubscriptionName: s.Group, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
 		Type:              types[episode.Pick(s, "type", "exclusive", "failover", "shared", "key-shared")],
@@ -244,6 +250,10 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	if !s.Defaults {
 		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, episode.Pick(s, "refresh", 300*time.Millisecond, 20*time.Millisecond)
 	}
+	// With the other settings, a consumer that closes itself has open bugs.
+	if o.Topic != "" && !o.AckWithResponse && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
+		o.MaxReconnectToBroker = new(uint(1))
+	}
 	c, release, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Consumer{}, err
@@ -253,14 +263,20 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		release()
 		return episode.Consumer{}, err
 	}
+	loop := clientGoLoop(consumer.Receive, func(m pulsar.Message) {
+		if app.Handle(string(m.Payload())) != nil {
+			consumer.Nack(m)
+		} else {
+			_ = clientGoAck(consumer, m, ack) // the message comes again
+		}
+	})
 	return episode.Consumer{
-		Run: clientGoLoop(consumer.Receive, func(m pulsar.Message) {
-			if app.Handle(string(m.Payload())) != nil {
-				consumer.Nack(m)
-			} else {
-				_ = clientGoAck(consumer, m, ack) // the message comes again
+		Run: func(ctx context.Context) error {
+			if err := loop(ctx); o.MaxReconnectToBroker == nil {
+				return err
 			}
-		}),
+			return nil // it may give up, and the service starts again
+		},
 		Close:      func() { consumer.Close(); release() },
 		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults && o.Topics == nil, Exclusive: o.Type == pulsar.Exclusive,
 		Promises: clientGoPromises(s),

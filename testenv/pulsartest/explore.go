@@ -121,7 +121,13 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 			f.Silent = code == "CLOSE_TO_LOST_BROKER"
 			q.Errors = append(q.Errors, f)
 		}
-		if frames.NamesTopic(sent) { // a broker that waits for its metadata store keeps serving the connection
+		if frames.NamesTopic(sent) {
+			for _, code := range frames.FatalCodes {
+				f := explore.OnFrames(explore.ErrorName(code, false), number, link.Up, explore.Always(frames.Reject(code)))
+				f.Fatal = true
+				q.Errors = append(q.Errors, f)
+			}
+			// A broker that waits for its metadata store keeps serving the connection.
 			ignored := explore.OnFrames("request-ignored", number, link.Up, explore.Always(framing.Drop()))
 			ignored.Silent = true
 			q.Transport = append(q.Transport, ignored)

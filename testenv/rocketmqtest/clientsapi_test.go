@@ -24,7 +24,9 @@ func officialWithAPI() rocketmqtest.Client {
 	}}
 }
 
-// officialProducer promises no release: a stopped producer keeps its connection.
+// officialPromises allows for the connection and the timers that a stopped client keeps.
+var officialPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"google.golang.org/grpc", "ticker.Tick", "(*defaultClientManager)"}}
+
 func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
 	// The broker asks only after a minute. By then an episode has ended its transactions, or does not know their outcome.
 	checker := &rmq.TransactionChecker{Check: func(*rmq.MessageView) rmq.TransactionResolution { return rmq.ROLLBACK }}
@@ -55,7 +57,7 @@ func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 			}
 			return t.RollBack()
 		},
-		Close: stop, Concurrent: true, Promises: episode.Promises{CloseAnytime: true},
+		Close: stop, Concurrent: true, Promises: officialPromises,
 	}, nil
 }
 
@@ -65,14 +67,14 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 			rmq.WithPushMaxCacheMessageCount(episode.Pick[int32](s, "cache", 1024, 4)), rmq.WithPushConsumptionThreadCount(episode.Pick[int32](s, "threads", 20, 1)),
 		}
 		run := func(ctx context.Context) error { return consumeWith(ctx, at, s.Topic, s.Group, app.Handle, limits...) }
-		return episode.Consumer{Run: run, Redelivers: true, Drains: true}, nil
+		return episode.Consumer{Run: run, Redelivers: true, Drains: true, Promises: episode.Promises{Releases: true, Retains: officialPromises.Retains}}, nil
 	}
 	c, err := simple(at, s.Topic, s.Group)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	batch := episode.Pick[int32](s, "batch", 16, 1)
-	return episode.Consumer{Redelivers: true, Close: func() { _ = c.GracefulStop() }, Promises: episode.Promises{CloseAnytime: true}, Run: func(ctx context.Context) error {
+	return episode.Consumer{Redelivers: true, Close: func() { _ = c.GracefulStop() }, Promises: officialPromises, Run: func(ctx context.Context) error {
 		for ctx.Err() == nil {
 			messages, err := c.Receive(ctx, batch, 2*time.Second)
 			if err != nil {

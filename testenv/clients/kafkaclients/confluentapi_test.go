@@ -32,6 +32,9 @@ func confluentWithAPI() kafkatest.Client {
 			Client: "v2.15.1", Check: "topic/order", Fails: `: producer(_acks=1)?(_[b-h][^_]*)*_in-flight=1.*\.produce\.`, Open: unreported,
 			Evidence: "without idempotence, a later batch overtakes a rejected one although max.in.flight is 1",
 			Helps:    `"enable.idempotence": true`,
+		}, {
+			Client: "v2.15.1", Check: "topic/no-duplicates", Fails: `_acks=idempotent.*\.produce\.(message-too-large|topic-authorization-failed)`, Open: unreported,
+			Evidence: "after one batch is rejected for good, another one whose response is lost is stored twice",
 		}, confluentUnfetched("consumer/resumes"), confluentUnfetched("consumer/complete")},
 	}}
 }
@@ -127,7 +130,7 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 		Run: func(ctx context.Context) error {
 			for ctx.Err() == nil {
 				m, err := c.ReadMessage(20 * time.Millisecond)
-				if reported := (kafka.Error{}); errors.As(err, &reported) && reported.IsFatal() {
+				if reported := (kafka.Error{}); errors.As(err, &reported) && (reported.IsFatal() || s.Fatal && reported.Code() != kafka.ErrTimedOut) {
 					return err
 				} else if err != nil {
 					continue // a timeout, or an error that the client recovers from

@@ -30,7 +30,7 @@ func kafkaGoWithAPI() kafkatest.Client {
 
 func kafkaGoUnassigned(check string) testenv.Combination {
 	return testenv.Combination{
-		Client: "v0.4.51", Check: check, Fails: `\.metadata\.unknown-topic-or-partition`, Open: "https://github.com/segmentio/kafka-go/issues/800",
+		Client: "v0.4.51", Check: check, Fails: `\.metadata\.(unknown-topic-or-partition|empty)`, Open: "https://github.com/segmentio/kafka-go/issues/800",
 		Evidence: "a group's leader that is told that the topic is unknown assigns no partitions, and nothing starts another rebalance",
 	}
 }

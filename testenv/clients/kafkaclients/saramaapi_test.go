@@ -80,6 +80,9 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	if !s.Defaults {
 		c.Producer.Retry.Max = episode.Pick(s, "retries", saramaRetries, 3, 1)
 		c.Metadata.Retry.Max = c.Producer.Retry.Max
+		if c.Producer.Retry.Max < saramaRetries { // a pause that is longer than a request shows when it is skipped
+			c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff = 200*time.Millisecond, 200*time.Millisecond
+		}
 	}
 	return c
 }
@@ -101,7 +104,7 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	}
 	p := episode.Producer{
 		Concurrent: true, Once: c.Producer.Idempotent, Ordered: c.Net.MaxOpenRequests == 1, Retries: c.Producer.Retry.Max == saramaRetries,
-		Cooldown: saramaCooldown,
+		Cooldown: saramaCooldown, RetriesFor: c.Producer.Retry.Backoff,
 		MayLose:  c.Producer.RequiredAcks == sarama.NoResponse || c.Producer.RequiredAcks == sarama.WaitForLocal && s.Failover,
 		Promises: episode.Promises{ClosesInOutage: c.Producer.Retry.Max != saramaRetries, Releases: true},
 	}
@@ -120,7 +123,8 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 		open = func([]string, *sarama.Config) (sarama.AsyncProducer, error) {
 			return sarama.NewAsyncProducerFromClient(client)
 		}
-		release = func() { _ = client.Close() }
+		stop := saramaNeighbor(client, s)
+		release = func() { stop(); _ = client.Close() }
 		p.Others = episode.Calls{
 			"refresh": func(context.Context) { _ = client.RefreshMetadata(s.Topic) },
 			"offset":  func(context.Context) { _, _ = client.GetOffset(s.Topic, 0, sarama.OffsetNewest) },
@@ -157,10 +161,25 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	return p, nil
 }
 
+// saramaNeighbor is another user of a client, whose errors must not affect the episode's topic.
+func saramaNeighbor(client sarama.Client, s episode.Setup) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for i := 0; i < 100 && ctx.Err() == nil; i++ { // later refreshes would hide a stall
+			_ = client.RefreshMetadata(s.Topic, "illegal name")
+			pause(ctx, 5*time.Millisecond)
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}
+
 func saramaTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
 	set := saramaSettings(func(c *sarama.Config) {
 		*c = *saramaBatching(at, s)
-		saramaIdempotent(c)
+		if saramaIdempotent(c); s.Fatal { // it would use them all up, as listed above
+			c.Producer.Retry.Max = min(c.Producer.Retry.Max, 3)
+		}
 	})
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) { return set.transact(at, s.Group) })
 	p.Releases, p.Cooldown = true, saramaCooldown
@@ -180,7 +199,10 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	// Close and Commit wait for all retries.
 	givesUp := s.Defaults || episode.Pick(s, "retries", saramaRetries, 3) != saramaRetries
 	if givesUp {
-		c.Metadata.Retry.Max, c.Consumer.Group.Rebalance.Retry.Max = 3, 4 // the defaults
+		c.Metadata.Retry.Max = 3 // the default
+	}
+	if givesUp && !s.Defaults { // these retries end with the context
+		c.Consumer.Group.Rebalance.Retry.Max = episode.Pick(s, "join-retries", 100_000, 4)
 	}
 	switch episode.Pick(s, "balancer", "range", "round-robin", "sticky") {
 	case "round-robin":
@@ -198,23 +220,29 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	if episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0) { // each member has its own addresses
 		setField(c, "Consumer.Group.InstanceId", strings.ReplaceAll(at.Addresses[0], ":", "-"))
 	}
-	c.Consumer.Offsets.AutoCommit.Enable = episode.Pick(s, "commits", "auto", "auto", "manual") == "auto"
+	c.Consumer.Offsets.AutoCommit.Enable = episode.Pick(s, "commits", "auto", "auto", "manual") == "auto" ||
+		!reflect.TypeFor[sarama.ConsumerGroupSession]().Implements(reflect.TypeFor[saramaCommitter]())
 	g, err := sarama.NewConsumerGroup(saramaSeeds(at, s), s.Group, c)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
-	go drain(g.Errors())
+	go func() {
+		for err := range g.Errors() {
+			if !givesUp && (errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrLeaderNotAvailable)) {
+				app.Error(err)
+			}
+		}
+	}()
 	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable}
+	h.pauses.claims = map[sarama.ConsumerGroupClaim]context.Context{}
 	consumer := episode.Consumer{
 		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: givesUp, Releases: true},
+		Promises: episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
 		Commit:   func(context.Context) error { h.commit(); return nil },
 	}
-	if pauser, is := g.(interface { // old releases lack these methods
-		PauseAll()
-		ResumeAll()
-	}); is {
-		consumer.Pause, consumer.Resume = pauser.PauseAll, pauser.ResumeAll
+	if pauser, is := g.(saramaPauser); is {
+		h.pauses.group = pauser
+		consumer.Pause, consumer.Resume, consumer.StaysPaused = h.pauses.begin, h.pauses.end, true
 	}
 	consumer.Run = func(ctx context.Context) error {
 		for ctx.Err() == nil { // Consume returns after each rebalance
@@ -275,11 +303,45 @@ func saramaReturnsByDesign(err error) bool {
 		slices.ContainsFunc([]error{io.EOF, io.ErrUnexpectedEOF, sarama.ErrNotConnected}, func(target error) bool { return errors.Is(err, target) })
 }
 
+// Old releases lack these methods.
+type (
+	saramaCommitter interface{ Commit() }
+	saramaPauser    interface {
+		Pause(partitions map[string][]int32)
+		ResumeAll()
+	}
+)
+
+// saramaPauses pauses each partition once. The library pauses only those that the member has at the time.
+type saramaPauses struct {
+	group saramaPauser
+	mu    sync.Mutex
+	// claims has the contexts of the running claims. paused is nil between pauses.
+	claims map[sarama.ConsumerGroupClaim]context.Context
+	paused map[int32]bool
+}
+
+func (p *saramaPauses) begin() { p.change(func() { p.paused = map[int32]bool{} }) }
+func (p *saramaPauses) end()   { p.change(func() { p.paused = nil; p.group.ResumeAll() }) }
+
+func (p *saramaPauses) change(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f()
+	for c, session := range p.claims {
+		if p.paused != nil && !p.paused[c.Partition()] {
+			p.group.Pause(map[string][]int32{c.Topic(): {c.Partition()}})
+			p.paused[c.Partition()] = session.Err() == nil
+		}
+	}
+}
+
 // saramaMember handles the claims of one consumer.
 type saramaMember struct {
 	app episode.Application
 	// commits says that each claim commits the records before the one that it has handled.
 	commits bool
+	pauses  saramaPauses
 	// mu keeps a commit within its session.
 	mu      sync.RWMutex
 	session sarama.ConsumerGroupSession
@@ -298,12 +360,14 @@ func (m *saramaMember) enter(s sarama.ConsumerGroupSession) error {
 func (m *saramaMember) commit() {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	if s, is := m.session.(interface{ Commit() }); is { // old releases lack it
+	if s, is := m.session.(saramaCommitter); is {
 		s.Commit()
 	}
 }
 
 func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
+	m.pauses.change(func() { m.pauses.claims[c] = s.Context() })
+	defer m.pauses.change(func() { delete(m.pauses.claims, c) })
 	return saramaHandler(func(value string) {
 		for m.app.Handle(value) != nil { // The handler takes its time.
 		}

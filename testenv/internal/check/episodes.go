@@ -18,7 +18,11 @@ var (
 	})
 	CallsErrorsHidden = define(Check{
 		ID: "calls/errors-hidden", Level: Advisory, Text: "no transient error reaches the application", Symptom: evidence.Violation,
-		Doc: "No transient error reaches the application (in episodes): a producer with `Retries` fails no send, and a consumer neither calls `Error` nor, once it has delivered records, returns from `Run`.",
+		Doc: "No transient error reaches the application (in episodes): a producer with `Retries` fails no send, one with `RetriesFor` none early, and a consumer neither calls `Error` nor, once it has delivered records, returns from `Run`.",
+	})
+	ConsumerPauses = define(Check{
+		ID: "consumer/pauses", Level: Advisory, Text: "a paused consumer stops fetching", Symptom: evidence.Violation,
+		Doc: "With `StaysPaused`, at most three fetches for each partition return new records during a pause (in episodes).",
 	})
 	CallsCancel = define(Check{
 		ID: "calls/cancel", Level: Advisory, Text: "a call returns when its context ends", Symptom: evidence.Violation,

@@ -143,13 +143,15 @@ func (r *run) oldestPending() *call {
 
 // stalled records that the client has made no progress. A call that has been pending all the while is the cause, if
 // there is one.
-func (r *run) stalled(c check.Check, cause string) {
+func (r *run) stalled(c check.Check, cause string) { r.stalledFor(r.limit(), c, cause) }
+
+func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 	if r.broken() {
 		return
 	}
 	suspect, stacks := r.oldestPending(), stacksOf(r.id)
 	r.keepStacks(stacks)
-	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", r.limit())}
+	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", limit)}
 	switch {
 	case suspect == nil || r.now()-suspect.began < r.limit()/2: // those of a retry loop come and go
 	case suspect.callback:
@@ -178,7 +180,7 @@ func gist(err error) string {
 
 // surfaced records an error that the client should have hidden.
 func (r *run) surfaced(name string, err error) {
-	if err != nil && !errors.As(err, new(*panicking.Client)) {
+	if err != nil && !r.setup.Fatal && !errors.As(err, new(*panicking.Client)) {
 		r.fail(failure{check: check.CallsErrorsHidden, cause: fmt.Sprintf("%s fails with %q", name, gist(err))})
 	}
 }

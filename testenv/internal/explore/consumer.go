@@ -59,6 +59,9 @@ type member struct {
 type instance struct {
 	episode.Consumer
 	gate gate
+	// pausing admits one pause at a time, and newest is the highest record that was delivered.
+	pausing sync.Mutex
+	newest  atomic.Int64
 }
 
 func (r *run) consume() {
@@ -81,7 +84,7 @@ func (r *run) consume() {
 	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
 		r.idle()
 		c.judge()
-		r.checkReleased(c.promises.Load().Releases)
+		r.checkReleased(c.promises.Load().Promises)
 	}
 }
 
@@ -144,9 +147,7 @@ func (c *consumerRun) use(i *instance, step schedule.Step) {
 		_, done := c.callback("CommitAsync", step.Who, func(*call, error) {})
 		_ = c.call("CommitAsync", step.Who, noError(func() { i.CommitAsync(done) }))
 	case step.Action == pause && i.Pause != nil && i.Resume != nil:
-		_ = c.call("Pause", step.Who, noError(i.Pause))
-		sleep(c.ctx, step.For)
-		_ = c.call("Resume", step.Who, noError(i.Resume))
+		c.pause(i, step)
 	default:
 		c.callOther(i.Others, step)
 	}
@@ -196,6 +197,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	app := episode.Application{
 		Handle: func(value string) error {
 			delivered.Store(true)
+			i.received(value)
 			err := c.handle(m, actor, value)
 			if drained.Load() {
 				c.fail(failure{check: check.ConsumerStopsHandling, cause: "the handler runs after the consumer has stopped"})

@@ -161,6 +161,8 @@ type Fault struct {
 	Failover bool
 	// Silent is [episode.Setup.Silent]. Such a fault never persists while a client closes.
 	Silent bool
+	// Fatal is [episode.Setup.Fatal].
+	Fatal bool
 	// Dedicated says that the episode needs the topic to itself.
 	Dedicated bool
 	// Inject may block. Its error is one of the harness.

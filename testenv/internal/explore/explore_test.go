@@ -59,6 +59,7 @@ func TestEachBugFailsItsCheck(t *testing.T) {
 		"two-owners":      {group, "consumer/delivers-once"},
 		"rereads":         {"consumer_reader=true_start.warm-up_0ms.join.b_9ms.leave.a", "consumer/no-replay: a reader gets a record twice"},
 		"handles-late":    {"consumer_start.warm-up_0ms.join.b", "consumer/stops-handling"},
+		"ignores-pause":   {"consumer_start.warm-up_0ms.pause.a.400ms", "consumer/pauses"},
 		"close-waits":     {"consumer_0ms.close.b", "consumer/closes: Close does not return"},
 		"rest-hangs":      {"producer", "producer/closes: Close does not return"},
 

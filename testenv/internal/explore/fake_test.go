@@ -261,6 +261,7 @@ func (b *fakeBroker) producer(path *Path, s episode.Setup) episode.Producer {
 func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Application) episode.Consumer {
 	t, me, at, stuck := b.topic(s.Topic), new(int), int64(-1), false
 	var running sync.Mutex
+	var paused atomic.Bool
 	next := func() (r Record, ok bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -275,7 +276,7 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		} else if at < 0 {
 			at = t.committed[s.Group]
 		}
-		if ok = at < int64(len(t.log)) && !path.Link("").Blocked() && (at < 3 || !b.has("stops-reading")); ok {
+		if ok = at < int64(len(t.log)) && !paused.Load() && !path.Link("").Blocked() && (at < 3 || !b.has("stops-reading")); ok {
 			r = t.log[at]
 		}
 		return r, ok
@@ -295,7 +296,7 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 			}
 		}
 		return nil
-	}, Close: func() {
+	}, StaysPaused: true, Pause: func() { paused.Store(!b.has("ignores-pause")) }, Resume: func() { paused.Store(false) }, Close: func() {
 		b.reconnect(path)
 		if b.has("close-waits") {
 			running.Lock()

@@ -56,7 +56,7 @@ var actions = map[schedule.Kind][]action{
 	schedule.Consumer: {
 		{name: appendRecords, weight: 2, times: 3}, {name: join, weight: 4, actors: 3, interrupts: true}, {name: leave, weight: 3, actors: 3, interrupts: true},
 		{name: closeClient, weight: 1, actors: 3, interrupts: true}, {name: commit, weight: 2, actors: 2}, {name: commitAsync, weight: 2, actors: 2},
-		{name: pause, weight: 1, actors: 2, timed: true}, {name: blockHandler, weight: 1, actors: 2, timed: true}, {name: failHandler, weight: 1, actors: 2, times: 3},
+		{name: pause, weight: 2, actors: 2, timed: true}, {name: blockHandler, weight: 1, actors: 2, timed: true}, {name: failHandler, weight: 1, actors: 2, times: 3},
 		{name: closeInOutage, weight: 1, actors: 2, timed: true, interrupts: true}, {name: cancel, weight: 1, actors: 2},
 	},
 }
@@ -207,12 +207,18 @@ func (d *draft) drawCall(among []action) schedule.Step {
 	if a.timed {
 		step.For = drawDuration(d.r)
 	}
+	if a.name == pause && d.r.IntN(3) == 0 {
+		step.For = pastTimeouts
+	}
 	return step
 }
 
 func (d *draft) addCall(step schedule.Step) {
 	if d.Steps = append(d.Steps, step); step.Action == failHandler || step.Action == blockHandler {
 		d.Steps = append(d.Steps, meetHandler(d.r, step)...)
+	}
+	if step.Action == pause && step.For == pastTimeouts { // it outlasts a rebalance
+		d.addCall(after(step, milliseconds(5), schedule.Step{Action: join, Who: 3}))
 	}
 	if step.Action == closeClient && d.r.IntN(2) == 0 { // a call that races with Close, or follows it
 		call := d.drawCall(slices.DeleteFunc(calls(d.Kind, d.others...), func(a action) bool { return a.name == join || a.name == appendRecords }))

@@ -17,6 +17,9 @@ import (
 // largePadding makes eight records overflow the buffers of a connection that is not read.
 const largePadding = 64 << 10
 
+// fatalAttempts is how many sends follow a fatal error before the producer counts as rightly broken.
+const fatalAttempts = 8
+
 var errClosed = errors.New("the producer is closed")
 
 // producerRun is an episode of a producer, with or without transactions.
@@ -32,6 +35,7 @@ type producerRun struct {
 	// padded has the records with largePadding.
 	padded    sync.Map
 	lastError atomic.Pointer[error]
+	busy      busyTime
 
 	// accepted has the callbacks of the sends that have returned.
 	acceptedMu sync.Mutex
@@ -87,7 +91,7 @@ func (r *run) produce() {
 	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
 		r.idle()
 		p.judge()
-		r.checkReleased(p.Releases)
+		r.checkReleased(p.Promises)
 	}
 }
 
@@ -107,6 +111,7 @@ func (p *producerRun) start() bool {
 			}
 			return p.note(err)
 		})
+		p.MayLose = p.MayLose || p.Enqueue != nil && p.setup.Fatal
 		p.Others = p.learnCalls(p.plan.Kind, p.Others)
 		if p.gate.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
 			p.close()
@@ -138,10 +143,15 @@ func (p *producerRun) keepsFailing(what string) func() string {
 	}
 }
 
-// resume reports whether the producer sends a record, after as many attempts as it takes.
+// resume reports whether the producer sends a record, after as many attempts as it takes. After a fatal error they only
+// have to complete.
 func (p *producerRun) resume() bool {
 	p.spawn(func() {
+		attempts := 0
 		_ = retry(p.ctx, func() error { // finish reports it
+			if attempts++; p.setup.Fatal && attempts > fatalAttempts {
+				return nil
+			}
 			if p.plan.Kind == schedule.Transactions {
 				return p.transact(1, true)
 			}
@@ -229,6 +239,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		p.padded.Store(record.First, true)
 	}
 	v := value(p.id, record.First, padding)
+	p.busy.begin()
 	switch {
 	case p.Enqueue != nil:
 		err := p.call("Enqueue", who, func() error { return p.Enqueue(v) })
@@ -268,10 +279,10 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 
 // resolve records the outcome of a send, and returns it.
 func (p *producerRun) resolve(name string, records history.Span, err error) error {
-	switch {
+	switch early := p.busy.end(err, p.RetriesFor); {
 	case err != nil:
 		p.history.Append(history.Event{Kind: history.Failed, Span: records, Text: text(err)})
-		if p.Retries && !p.cancelled.Load() && !p.gate.isShut() && (p.ByDesign == nil || !p.ByDesign(err)) {
+		if (p.Retries || early) && !p.cancelled.Load() && !p.gate.isShut() && (p.ByDesign == nil || !p.ByDesign(err)) {
 			p.surfaced(name, err)
 		}
 	case !p.MayLose:
@@ -317,10 +328,12 @@ func (p *producerRun) transact(n int, commits bool) error {
 	if !commits {
 		p.history.Append(history.Event{Kind: history.Aborted, Span: records})
 	}
+	p.busy.begin()
 	err := p.callWith(ctx, p.Promises, "Transact", 0, func(ctx context.Context) error { return p.Transact(ctx, values, commits) })
 	if commits {
 		return p.resolve("Transact", records, err)
 	}
+	p.busy.end(err, 0)
 	return err
 }
 

@@ -129,7 +129,8 @@ func (r *run) play() *outcome {
 	dedicated := false
 	for _, step := range r.plan.Steps {
 		f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated, r.setup.Failover, r.setup.Silent = dedicated || f.Dedicated, r.setup.Failover || f.Failover, r.setup.Silent || f.Silent
+		dedicated = dedicated || f.Dedicated
+		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
 	}
 	pool := r.topics[Use{r.plan.Kind, r.setup.Failover}]
 	// The topic outlives this episode, so it is not created with its context.
@@ -294,7 +295,7 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 		if done() {
 			return true
 		}
-		if r.now()-time.Duration(r.progress.Load()) > limit {
+		if r.now()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
 			return false
 		}
 		sleep(r.ctx, lookPause)
@@ -326,7 +327,7 @@ func (r *run) finishWithin(limit time.Duration, c check.Check, cause func() stri
 	if r.awaitFor(limit, func() bool { return r.steps.Load() == 0 && r.oldestPending() == nil }) {
 		return true
 	}
-	r.stalled(c, cause())
+	r.stalledFor(limit, c, cause())
 	return false
 }
 
@@ -380,41 +381,6 @@ func (r *run) closeRest(c check.Check) bool {
 		}
 	}
 	return r.finish(c, because("Close does not return"))
-}
-
-// checkReleased waits for the goroutines of a closed client to end.
-func (r *run) checkReleased(promised bool) {
-	if r.idle(); !promised || r.firstUse || r.broken() {
-		return
-	}
-	var left []stack
-	if r.await(func() bool { left = stacksOf(r.id); return len(left) == 0 && r.openConnections() == 0 }) {
-		r.mu.Lock()
-		r.released = true
-		r.mu.Unlock()
-		return
-	}
-	var origins []string
-	for _, s := range left {
-		origins = append(origins, s.origin())
-	}
-	if slices.Sort(origins); len(origins) > 0 {
-		r.keepStacks(left)
-		r.fail(failure{check: check.GoroutinesReleased, cause: "a goroutine of " + origins[0] + " outlives Close", detail: strings.Join(slices.Compact(origins), ", ")})
-	} else if r.openConnections() > 0 {
-		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close"})
-	}
-}
-
-func (r *run) openConnections() (open int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, p := range r.allPaths() {
-		for _, l := range p.allLinks() {
-			open += l.Open()
-		}
-	}
-	return open
 }
 
 func (r *run) keepStacks(stacks []stack) {

@@ -21,6 +21,8 @@ var hitWaits = map[schedule.Kind]time.Duration{
 type triggers struct {
 	// fired says that one has taken effect, in any round.
 	fired atomic.Bool
+	// first and latest are the times of those hits, on the clock of stalls.
+	first, latest atomic.Int64
 	// byRequest has a *trigger for each request, and under "" the one for all.
 	byRequest sync.Map
 }
@@ -35,10 +37,18 @@ func (t *triggers) of(request string) *trigger {
 	return one.(*trigger)
 }
 
+// backOff returns the pause that a client may have reached which doubles it after each hit, with room for jitter.
+func (t *triggers) backOff() time.Duration {
+	return time.Duration(t.latest.Load()-t.first.Load()) * 3 / 2
+}
+
 // markHit records that a step's fault has taken effect.
 func (r *run) markHit(step schedule.Step) {
 	r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
-	r.triggers.fired.Store(true)
+	if !r.triggers.fired.Swap(true) {
+		r.triggers.first.Store(int64(r.now()))
+	}
+	r.triggers.latest.Store(int64(r.now()))
 	for _, request := range []string{"", step.Target()} {
 		t := r.triggers.of(request)
 		t.once.Do(func() { close(t.done) })

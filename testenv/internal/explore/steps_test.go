@@ -59,3 +59,23 @@ func TestStuckCloseExplainsTheCallbacksThatItOwes(t *testing.T) {
 	r.begin("SendAsync", 1, true)
 	require.Same(t, r.begin("Close", 0, false), r.oldestPending())
 }
+
+func TestPauseAfterALongSeriesOfHitsIsNoStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for series, passes := range map[time.Duration]bool{13 * time.Second: true, time.Second: false} {
+			r := (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
+			r.history = history.New(history.Promises{})
+			for _, gap := range []time.Duration{time.Minute, series} {
+				r.healthy.Add(int64(gap))
+				r.markHit(schedule.Step{Action: "send.response-lost"})
+			}
+			retries := r.now() + 14*time.Second
+			require.Equal(t, passes, r.await(func() bool { return r.healthy.Add(int64(time.Second)) >= int64(retries) }), series)
+		}
+	})
+}
+
+func TestUnknownCauseIsRejected(t *testing.T) {
+	g := generator{requests: append(slices.Clone(fakeRequests), Request{Name: "lookup", Causes: []string{join, "send.response-lost", "send.lost"}})}
+	require.EqualError(t, g.validateCauses(), `the request lookup has the unknown cause "send.lost"`)
+}

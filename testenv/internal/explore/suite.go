@@ -96,7 +96,7 @@ func (s Suite) explorer(t testing.TB) *explorer {
 		}
 		e.patterns = append(e.patterns, pattern)
 	}
-	if err = errors.Join(settingsErr, err); err != nil {
+	if err = errors.Join(settingsErr, err, generator{requests: e.Requests}.validateCauses()); err != nil {
 		t.Fatal(err)
 	}
 	return e
@@ -307,7 +307,9 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 			return found == nil || slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
 		})
 		requireHarness(env, s)
-		e.requireReached(t, env, s, plan, outcomes, found == nil)
+	}
+	if found == nil && len(outcomes) > 0 {
+		e.requireReached(t, env, s, plan, outcomes)
 	}
 	for _, o := range outcomes {
 		for _, f := range o.failures {
@@ -334,15 +336,8 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 }
 
 // requireReached ends the test if a schedule that the user has named was not played as it is written.
-func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, plan schedule.Schedule, outcomes []*outcome, named bool) {
+func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, plan schedule.Schedule, outcomes []*outcome) {
 	t.Helper()
-	if !named {
-		return
-	}
-	if len(outcomes) == 0 {
-		s.abort(errors.New("no replay has ended in time: the machine is overloaded, or the client is in a busy loop"))
-		requireHarness(env, s)
-	}
 	if err := outcomes[0].unsupported; err != nil {
 		env.Unsupported("%v", err)
 	}

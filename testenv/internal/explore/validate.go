@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -53,6 +54,19 @@ func (g generator) validate(s schedule.Schedule) error {
 		if takesWho != (step.Who > 0) || takesTimes != (step.Times > 0) || takesFor != (step.For > 0) {
 			parts := map[bool]string{true: "needs", false: "takes no"}
 			return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms", step, parts[takesWho], parts[takesTimes], parts[takesFor])
+		}
+	}
+	return nil
+}
+
+// validateCauses returns an error for a cause that is neither a call nor a fault, which would never be drawn.
+func (g generator) validateCauses() error {
+	known := slices.Concat(slices.Collect(maps.Values(actions))...)
+	for _, q := range g.requests {
+		for _, cause := range q.Causes {
+			if _, isFault := g.find(cause); !isFault && !slices.ContainsFunc(known, func(a action) bool { return a.name == cause }) {
+				return fmt.Errorf("the request %s has the unknown cause %q", q.Name, cause)
+			}
 		}
 	}
 	return nil

@@ -78,7 +78,7 @@ type Failure struct {
 	Applied bool
 }
 
-// AllFailures returns all that a broker can send for a request.
+// AllFailures returns all transient ones that a broker can send for a request.
 func AllFailures(key kmsg.Key) []Failure {
 	all := Failures(key)
 	for _, code := range rare[key] {
@@ -137,7 +137,7 @@ func (f Failure) Check() error {
 func (f Failure) OfPartition() bool {
 	switch f.Key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch:
-		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID && f.Code != serverError
+		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID && f.Code != serverError && f.Code != topicDenied
 	case kmsg.Metadata:
 		return f.Code == leaderNotAvailable
 	}

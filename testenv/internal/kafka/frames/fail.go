@@ -79,8 +79,8 @@ func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
 	case *kmsg.JoinGroupResponse:
 		r.MemberID = x.request.(*kmsg.JoinGroupRequest).MemberID
 	case *kmsg.MetadataResponse:
-		if e.Code == unknownTopic && len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
-			r.Topics = nil // a list of all topics leaves out the unknown ones
+		if !e.OfPartition() && len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
+			r.Topics = nil // a list of all topics leaves out the unknown and the denied ones
 		}
 	}
 	return spoiled
@@ -90,7 +90,7 @@ func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
 func (e *editor) targets(response kmsg.Response) []reflect.Value {
 	top := fieldsOf(response)
 	switch {
-	case e.Key == kmsg.Metadata && e.Code == unknownTopic:
+	case e.Key == kmsg.Metadata && !e.OfPartition():
 		return children("Topics", top)
 	case e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && e.Code != unknownTopicID && response.GetVersion() >= 2,
 		e.Key == kmsg.Fetch && e.Code == serverError,

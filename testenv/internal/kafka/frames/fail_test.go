@@ -109,7 +109,8 @@ func FuzzFail(f *testing.F) {
 		if x == nil {
 			return
 		}
-		for _, failure := range AllFailures(kmsg.Key(x.request.Key())) {
+		key := kmsg.Key(x.request.Key())
+		for _, failure := range slices.Concat(AllFailures(key), FatalFailures(key)) {
 			for _, partition := range []int{AllPartitions, FirstPartition} {
 				o := failure.Editor(partition)(frameOf(request), always)
 				if o == nil || o.Opposite == nil {

@@ -47,6 +47,22 @@ func OmitBroker(id int32) framing.Editor {
 	}
 }
 
+// OmitCluster edits Metadata requests. Their response has no broker and knows no topic, as that of a broker with
+// ZooKeeper does until its controller has sent it the first update.
+func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
+	x := decodeRequest(frame)
+	return editMetadata(frame, take, func(response *kmsg.MetadataResponse) bool {
+		if response.Brokers, response.ControllerID = nil, -1; len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
+			response.Topics = nil
+		}
+		for i := range response.Topics {
+			response.Topics[i].ErrorCode, response.Topics[i].Partitions = unknownTopic, nil
+			response.Topics[i].TopicID = [16]byte{}
+		}
+		return true
+	})
+}
+
 // editMetadata replaces the response to a request if change reports that it has changed it.
 func editMetadata(frame []byte, take func() bool, change func(*kmsg.MetadataResponse) bool) *framing.Outcome {
 	x := decodeRequest(frame)

@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 )
 
 func TestStaleMetadataLacksTheNewestPartitionButNeverTheOnlyOne(t *testing.T) {
@@ -34,4 +36,21 @@ func TestMissingBrokerLeavesOnlyItsPartitionsWithoutALeader(t *testing.T) {
 	require.Equal(t, want, got)
 	got, _ = OmitBroker(2)(request, always).Opposite(want)
 	require.Equal(t, want, got, "the only broker stays")
+}
+
+func TestHiddenTopicHasAnErrorOnlyIfItWasAskedFor(t *testing.T) {
+	for code, edit := range map[int16]framing.Editor{unknownTopic: OmitCluster, topicDenied: FatalFailures(kmsg.Metadata)[0].Editor(AllPartitions)} {
+		for _, asked := range [][]kmsg.MetadataRequestTopic{nil, {{Topic: new("t")}}} {
+			request := encode(&kmsg.MetadataRequest{Version: 9, Topics: asked})
+			x := decodeRequest(request)
+			edited, _ := edit(request, always).Opposite(x.encodeResponse(withPartitions(&kmsg.MetadataResponse{Version: 9, Brokers: []kmsg.MetadataResponseBroker{{}}}, 0)))
+			got := x.decodeResponse(edited).(*kmsg.MetadataResponse)
+			require.Equal(t, code == unknownTopic, len(got.Brokers) == 0)
+			require.Len(t, got.Topics, len(asked))
+			for _, topic := range got.Topics {
+				require.Equal(t, code, topic.ErrorCode)
+				require.Empty(t, topic.Partitions)
+			}
+		}
+	}
 }

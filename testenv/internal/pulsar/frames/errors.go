@@ -13,7 +13,7 @@ import (
 // serverErrors has the values of ServerError that can be injected.
 var serverErrors = map[string]uint64{
 	"UnknownError": 0, "MetadataError": 1, "PersistenceError": 2, "ConsumerBusy": 5, "ServiceNotReady": 6, "ProducerBlockedQuotaExceededError": 7,
-	"ProducerBlockedQuotaExceededException": 8, "TooManyRequests": 14, "ProducerBusy": 16,
+	"ProducerBlockedQuotaExceededException": 8, "TooManyRequests": 14, "ProducerBusy": 16, "AuthorizationError": 4, "TopicNotFound": 11,
 }
 
 const injectedText = "injected by brokerfault"
@@ -82,6 +82,16 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 	case topic != "" && !NamesTopic(command):
 		return framing.Action{}, fmt.Errorf("%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
 	}
+	return fail(code, topic), nil
+}
+
+// FatalCodes are the rejections after which a client may give up. Any command that names a topic can get them.
+var FatalCodes = []string{"AuthorizationError", "TopicNotFound"}
+
+// Reject returns the action that responds with one of FatalCodes.
+func Reject(code string) framing.Action { return fail(code, "") }
+
+func fail(code, topic string) framing.Action {
 	return framing.Edit(func(frame []byte, take func() bool) *framing.Outcome {
 		c, err := wire.Parse(frame)
 		if err != nil || topic != "" && wire.FullName(c.Text(wire.Topic)) != wire.FullName(topic) {
@@ -91,7 +101,7 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 			return o
 		}
 		return nil
-	}), nil
+	})
 }
 
 // outcome returns nil if the command cannot have the error.

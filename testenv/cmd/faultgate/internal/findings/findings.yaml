@@ -306,6 +306,26 @@
       workaround: >-
         None has been tested.
 
+    - title: A consumer of several topics silently stops reading one whose reconnect is rejected
+      id: pulsar-client-go/one-topic-given-up
+      impact: stall
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_topics=list_start.warm-up_0ms.subscribe.topic-not-found.a.x1_1ms.connections.reset.a, with: v0.21.0}
+      description: >-
+        After an error such as `TopicNotFound`, the client closes its consumer of that topic. `Receive` returns no error,
+        and the topic is never read again.
+      workaround: >-
+        Use one consumer for each topic, and subscribe again when `Receive` fails.
+
+    - title: A producer that closes itself leaks a goroutine
+      id: pulsar-client-go/self-close-leak
+      impact: leak
+      seen: {case: pulsartest/explore/pulsar-client-go/producer_start.warm-up_0ms.producer.topic-not-found.x2_1ms.connections.reset, with: v0.21.0}
+      description: >-
+        A reconnect is rejected with `TopicNotFound`, and the partition's producer closes itself. Its reconnecting goroutine
+        outlives `Close`. A send at that moment can panic or never complete, as one does that races with `Close`.
+      workaround: >-
+        None has been tested.
+
     - title: Subscribe never returns if one partition fails while another one reconnects
       id: pulsar-client-go/subscribe-hangs
       impact: stall
@@ -540,6 +560,17 @@
         the broker acknowledges its batch as a duplicate without storing it. The commit succeeds.
       workaround: >-
         Replace the client after a transaction in which a record has failed.
+
+    - title: GroupTransactSession.End never returns with BlockRebalanceOnPoll once the member is evicted
+      id: franz-go/end-blocks-rebalance
+      impact: stall
+      seen: {case: kafkatest/explore/franz-go/consumer_block-rebalance=true_commits=transactions_start.txn-offset-commit.response-delayed.a.x1.400ms_hit0ms.heartbeat.member-evicted.a.3ms, with: v1.22.4}
+      description: >-
+        The member loses its session while `End` commits its offsets. `End` then waits for a heartbeat or for
+        `OnPartitionsLost`. The heartbeats have stopped, and the callback waits for `AllowRebalance`, which follows `End`.
+        Only the end of its context frees `End`.
+      workaround: >-
+        Do not use `BlockRebalanceOnPoll` with a `GroupTransactSession`.
 
     - title: A consumer skips retained records after its offset falls out of range
       cases: [kafkaconsumer/retention]
@@ -960,6 +991,16 @@
         The broker rejects a batch with a transient error. A later batch of the same partition is stored before the retry.
       workaround: >-
         Set `enable.idempotence`.
+
+    - title: An idempotent producer stores a record twice after another one was rejected
+      id: confluent-kafka-go/duplicate-after-rejection
+      impact: duplicates
+      seen: {case: kafkaclients/explore/confluent-kafka-go/producer_acks=idempotent_batch=1_in-flight=1_linger=0_start.warm-up_0ms.produce.message-too-large.x1_0ms.produce.request-delayed.x1.30ms_1ms.send.a.x8_hit11ms.produce.response-truncated.x1, with: v2.15.1, sometimes: true}
+      description: >-
+        The broker rejects a batch with `MESSAGE_TOO_LARGE`, and the response to the next one is lost. That batch is
+        acknowledged and stored twice. Without the rejection it is stored once.
+      workaround: >-
+        None has been tested.
 
     - title: An unclean election is fatal for an idempotent producer
       cases: [kafkaclients/unclean-election/confluent-kafka-go]
