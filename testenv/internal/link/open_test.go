@@ -72,3 +72,17 @@ func TestLinkClosesWithEndedAndSilentConnections(t *testing.T) {
 	l.End()
 	require.NoError(t, l.Close())
 }
+
+// A Kafka broker does not read a connection on which it owes a response.
+func TestEndedConnectionIsOpenOnlyUntilItsClientCloses(t *testing.T) {
+	l := open(t, linktest.Serve(t, func(conn *net.TCPConn) {
+		_, _ = io.CopyN(conn, conn, 4)
+		<-t.Context().Done()
+	}))
+	conn := dial(t, l.Address())
+	roundTrip(t, conn)
+	l.End()
+	require.Equal(t, 1, l.Open())
+	require.NoError(t, conn.Close())
+	require.Eventually(t, func() bool { return l.Open() == 0 }, patience, time.Millisecond)
+}

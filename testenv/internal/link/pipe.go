@@ -69,6 +69,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 			p.session.awaitReading()
 		}
 		if p.session.ended.Load() {
+			p.ended.Store(p.direction == Up) // it counts as open while the client keeps it, whatever the target does
 			p.leave(source, n)
 			first.End()
 			last.End()
