@@ -43,6 +43,8 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 		"min.insync.replicas": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
 		"replica.fetch.backoff.ms": "20", "replica.fetch.wait.max.ms": "50", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
+		// Only full segments are compacted, and these have 100 MiB by default.
+		"offsets.topic.segment.bytes": "1048576", "transaction.state.log.segment.bytes": "1048576",
 	}})
 	if k.Before(1, 0) {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())

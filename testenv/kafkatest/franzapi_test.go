@@ -28,7 +28,7 @@ func TestFranzGoExplore(t *testing.T) {
 func franzWithAPI() kafkatest.Client {
 	const (
 		unsure   = `(produce\.(response-|closed-inside|request-delayed)|connections\.)`
-		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader)`
+		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|topic-authorization)`
 	)
 	return kafkatest.Client{Client: franzGo, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: franzProducer, Transactor: franzTransactor, Consumer: franzConsumer,

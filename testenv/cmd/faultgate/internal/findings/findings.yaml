@@ -557,7 +557,8 @@
         A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`; or its response is lost,
         and the retry gets that error. The records' context
         ends, or `RecordRetries` is used up, and the transaction is aborted. The next one reuses the sequence numbers, so
-        the broker acknowledges its batch as a duplicate without storing it. The commit succeeds.
+        the broker acknowledges its batch as a duplicate without storing it. The commit succeeds. A retry that gets
+        `MESSAGE_TOO_LARGE` has the same effect.
       workaround: >-
         Replace the client after a transaction in which a record has failed.
 
