@@ -25,7 +25,7 @@ func officialWithAPI() rocketmqtest.Client {
 }
 
 // officialPromises allows for the connection and the timers that a stopped client keeps.
-var officialPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"google.golang.org/grpc", "ticker.Tick", "(*defaultClientManager)"}}
+var officialPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"golang.org/grpc", "ticker.Tick", "(*defaultClientManager)"}}
 
 func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
 	// The broker asks only after a minute. By then an episode has ended its transactions, or does not know their outcome.
