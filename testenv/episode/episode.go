@@ -34,6 +34,8 @@ type API[Cluster any] struct {
 // Setup has the names and the settings of an episode.
 type Setup struct {
 	Topic, Group string
+	// IdleTopic has no records. A Kafka consumer may subscribe to it as well, in some or all of its members.
+	IdleTopic string
 	// Defaults asks for the library's own timers. Otherwise a constructor must shorten them, so that the
 	// client gets over any fault within five seconds. Leave periodic refreshes long in some episodes: they
 	// would hide that the client fails to react to a fault.
@@ -159,7 +161,8 @@ type Promises struct {
 type Application struct {
 	// Handle processes a record. After an error, the record must not be committed or acknowledged.
 	Handle func(value string) error
-	// Error takes an error that reaches the application although the library should have hidden it. Leave out
-	// those that it returns by design.
+	// Error takes an error that reaches the application although the library should have hidden it.
 	Error func(err error)
+	// ByDesign takes any other error of the library, or nil. It counts only if the base version has none in its place.
+	ByDesign func(err error)
 }

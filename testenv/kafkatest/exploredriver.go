@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
@@ -31,6 +32,9 @@ type episodeCluster struct {
 	reference *reference.Client
 	// groupTopics counts the topics of consumers.
 	groupTopics atomic.Int64
+	// idleTopic is [episode.Setup.IdleTopic]. createIdle creates it once.
+	idleTopic  string
+	createIdle func() error
 }
 
 func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
@@ -50,6 +54,8 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
 	}
 	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
+	e.idleTopic = env.UniqueName("idle")
+	e.createIdle = sync.OnceValue(func() error { return k.CreateTopicOn(env.Context(), e.idleTopic, []int{1}, []int{2}) })
 	env.CloseAtEnd("the reference client", e.reference.Close)
 	return e
 }
@@ -71,14 +77,24 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 			TLS: k.TLSConfig(), SASL: e.client.Security.SASL, User: user, Password: password, Token: k.Token,
 		}
 	})
+	consumer := p.Consumer
+	p.Consumer = func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
+		s.IdleTopic = e.idleTopic
+		return consumer(s, app)
+	}
 	return p, nil
 }
 
 func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
 	t := &episodeTopic{episodeCluster: e, name: e.env.UniqueName("episodes")}
 	t.initial = 3
-	if use.Kind == schedule.Consumer && e.groupTopics.Add(1)%3 == 0 {
-		t.initial = 1 // a second member gets none
+	if use.Kind == schedule.Consumer {
+		if err := e.createIdle(); err != nil {
+			return nil, err
+		}
+		if e.groupTopics.Add(1)%3 == 0 {
+			t.initial = 1 // a second member gets none
+		}
 	}
 	t.partitions.Store(int32(t.initial))
 	var replicas [][]int

@@ -49,18 +49,24 @@ func episodeRequests() []explore.Request {
 	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)}
 	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
 	traffic := []string{"stream", "commit", "append"}
-	return append(all, stale,
+	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Transport: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
+	return append(all, stale, fenced,
 		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Transport: []explore.Fault{grow}},
 		explore.Request{Name: "topic", Weights: w(3, 1, 3), Causes: traffic, Transport: []explore.Fault{move}})
 }
 
 func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	q := explore.Request{
-		Name: name, Weights: weights, AtStart: atStart, Causes: causes,
+		Name: name, Weights: weights, AtStart: atStart, Causes: causes, Sent: explore.SentFrames(int(key)),
 		Transport: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key))), Errors: errorFaults(key),
 	}
 	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
 		q.Errors = append(q.Errors, eviction(key))
+	}
+	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {
+		throttled := explore.OnFrames("throttled", int(key), link.Up, func(in explore.Injection) framing.Action { return framing.Edit(frames.Throttle(in.For)) })
+		throttled.Timed = true
+		q.Transport = append(q.Transport, throttled)
 	}
 	// Before KIP-890, an EndTxn that arrives after its retry ends the next transaction, whatever the client does.
 	if key == kmsg.EndTxn {
@@ -135,6 +141,13 @@ func eviction(key kmsg.Key) explore.Fault {
 		}))
 		return nil
 	}}
+}
+
+// fence takes over the producer's transactional ID, as another instance of its service does.
+func fence(ctx context.Context, in explore.Injection) error {
+	defer in.Hit()
+	_, err := in.Topic.(*episodeTopic).reference.Fence(ctx, in.Group)
+	return err
 }
 
 func changeTopic(change func(*episodeTopic, context.Context) error) func(context.Context, explore.Injection) error {

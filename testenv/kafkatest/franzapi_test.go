@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	mrand "math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 		return backoff
 	}
 	return append(more, kgo.RetryBackoffFn(retry), kgo.RetryTimeout(4*time.Second), kgo.RequestTimeoutOverhead(episode.Pick(s, "timeouts", time.Second, time.Minute)),
-		kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(franzRefresh(s)))
+		kgo.MetadataMinAge(min(franzRefresh(s), episode.Pick(s, "min-age", 10*time.Millisecond, time.Second))), kgo.MetadataMaxAge(franzRefresh(s)))
 }
 
 func franzRefresh(s episode.Setup) time.Duration {
@@ -142,6 +143,9 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	limits := map[string][]kgo.Opt{"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)}, "timeout": {kgo.RecordDeliveryTimeout(time.Second)}}
 	limit := episode.Pick(s, "limit", "none", "retries", "timeout")
 	all := slices.Concat(franzBatching(s), limits[limit], []kgo.Opt{kgo.TransactionalID(s.Group)})
+	if episode.Pick(s, "expires", false, true) { // the longest faults outlast a transaction
+		all, limit = append(all, kgo.TransactionTimeout(300*time.Millisecond)), "expiry"
+	}
 	async, pace := episode.Pick(s, "async", false, true), episode.Pick(s, "pace", time.Millisecond, 15*time.Millisecond)
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
 		c, err := kgo.NewClient(options(at, all...)...)
@@ -186,7 +190,8 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 	}
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
 	if !s.Defaults {
-		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.HeartbeatInterval(30*time.Millisecond), kgo.AutoCommitInterval(100*time.Millisecond))
+		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond),
+			kgo.HeartbeatInterval(episode.Pick(s, "heartbeat", 60*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond)))
 	}
 	if episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3) { // each member has its own addresses
 		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
@@ -204,11 +209,17 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 func franzFetching(s episode.Setup) []kgo.Opt {
 	all := append(franzTimers(s, kgo.FetchMaxWait(episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond))),
 		kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(episode.Pick(s, "fetches", 100, 1)))
+	if episode.Pick(s, "start", "earliest", "exact") == "exact" { // the client checks it against both ends of the partition
+		all = append(all, kgo.ConsumeResetOffset(kgo.NewOffset().At(0)))
+	}
 	if episode.Pick(s, "read-committed", false, true) {
 		all = append(all, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
 	if franzRefresh(s) < time.Second && episode.Pick(s, "regex", false, true) { // only a refresh finds a topic that was missing
 		return append(all, kgo.ConsumeRegex(), kgo.ConsumeTopics("^"+regexp.QuoteMeta(s.Topic)+"$"))
+	}
+	if topics := episode.Pick(s, "topics", "one", "two", "differing"); topics == "two" || topics == "differing" && mrand.N(2) == 0 {
+		return append(all, kgo.ConsumeTopics(s.Topic, s.IdleTopic))
 	}
 	return append(all, kgo.ConsumeTopics(s.Topic))
 }
@@ -223,7 +234,9 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 	}
 	run := func(ctx context.Context) error {
 		for ctx.Err() == nil {
-			records := session.PollRecords(ctx, limit).Records()
+			fetches := session.PollRecords(ctx, limit)
+			app.ByDesign(fetches.Err())
+			records := fetches.Records()
 			err := session.Begin()
 			if err == nil {
 				failed := slices.ContainsFunc(records, func(r *kgo.Record) bool { return app.Handle(string(r.Value)) != nil })
@@ -294,7 +307,11 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 				<-time.After(5 * time.Millisecond) // the application flushes its output
 			}
 			fetches.EachError(func(_ string, _ int32, err error) {
-				if !franzByDesign(err) && !errors.Is(err, context.DeadlineExceeded) {
+				switch {
+				case errors.Is(err, context.DeadlineExceeded):
+				case franzByDesign(err):
+					app.ByDesign(err)
+				default:
 					app.Error(err)
 				}
 			})
@@ -304,7 +321,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 				c.MarkCommitRecords(r)
 			}
 			if commits == "manual" && fetches.NumRecords() > 0 {
-				_ = c.CommitRecords(ctx, fetches.Records()...) // the next one makes up for an error
+				app.ByDesign(c.CommitRecords(ctx, fetches.Records()...)) // the next one makes up for an error
 			}
 			polled.Store(false)
 			c.AllowRebalance()

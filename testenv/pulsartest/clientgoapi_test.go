@@ -128,9 +128,11 @@ func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pul
 	o := clientOptions(at)
 	if o.KeepAliveInterval = 0; !s.Defaults {
 		o.ConnectionTimeout, o.OperationTimeout = time.Second, clientGoTimeout(s)
-		backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond))
-		for _, name := range []string{"BackOffPolicyFunc", "BackoffPolicyFunc", "BackoffPolicy"} {
-			clientGoSet(options, name, backoff)
+		// Zero keeps the library's own, which doubles.
+		if backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond, 0, 0)); backoff > 0 {
+			for _, name := range []string{"BackOffPolicyFunc", "BackoffPolicyFunc", "BackoffPolicy"} {
+				clientGoSet(options, name, backoff)
+			}
 		}
 	}
 	o.MaxConnectionsPerBroker = episode.Pick(s, "connections", 1, 1, 2)
@@ -267,14 +269,16 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		if app.Handle(string(m.Payload())) != nil {
 			consumer.Nack(m)
 		} else {
-			_ = clientGoAck(consumer, m, ack) // the message comes again
+			app.ByDesign(clientGoAck(consumer, m, ack)) // the message comes again
 		}
 	})
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {
-			if err := loop(ctx); o.MaxReconnectToBroker == nil {
+			err := loop(ctx)
+			if o.MaxReconnectToBroker == nil {
 				return err
 			}
+			app.ByDesign(err)
 			return nil // it may give up, and the service starts again
 		},
 		Close:      func() { consumer.Close(); release() },

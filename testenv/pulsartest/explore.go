@@ -105,6 +105,9 @@ func episodeRequests() []explore.Request {
 // faultsOf returns a request with all its faults. The command or the response may be empty.
 func faultsOf(name, command, response string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes}
+	if number, known := frames.Type(command); known {
+		q.Sent = explore.SentFrames(number)
+	}
 	for d, sent := range [...]string{link.Up: command, link.Down: response} {
 		number, known := frames.Type(sent)
 		if !known {

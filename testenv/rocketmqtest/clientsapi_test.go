@@ -3,6 +3,7 @@ package rocketmqtest_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,14 +78,17 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	return episode.Consumer{Redelivers: true, Close: func() { _ = c.GracefulStop() }, Promises: officialPromises, Run: func(ctx context.Context) error {
 		for ctx.Err() == nil {
 			messages, err := c.Receive(ctx, batch, 2*time.Second)
+			if err != nil && !strings.Contains(err.Error(), "MESSAGE_NOT_FOUND") {
+				app.ByDesign(err)
+			}
 			if err != nil {
 				<-time.After(20 * time.Millisecond)
 			}
 			for _, m := range messages {
 				if app.Handle(string(m.GetBody())) == nil {
-					_ = c.Ack(ctx, m) // the message comes again
+					app.ByDesign(c.Ack(ctx, m)) // the message comes again
 				} else {
-					_ = c.ChangeInvisibleDuration(m, time.Second) // otherwise it comes again later
+					app.ByDesign(c.ChangeInvisibleDuration(m, time.Second)) // otherwise it comes again later
 				}
 			}
 		}

@@ -51,6 +51,7 @@ func remotingFaults() []explore.Request {
 func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	frameType, _, _ := frames.Type(request)
 	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes, Transport: append(explore.RequestFaults(frameType), explore.ResponseFaults(frameType)...)}
+	q.Sent = explore.SentFrames(frameType)
 	for _, d := range []link.Direction{link.Up, link.Down} {
 		for _, code := range frames.Errors(request, d == link.Down) {
 			q.Errors = append(q.Errors, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d, explore.Always(framing.Edit(frames.Fail(code)))))
@@ -61,6 +62,7 @@ func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bo
 
 func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes}
+	q.Sent = func(p *explore.Path) int { return p.Relay.Count(method, func(rawgrpc.Call) bool { return true }) }
 	always := func(a rawgrpc.Action) func(explore.Injection) rawgrpc.Action {
 		return func(explore.Injection) rawgrpc.Action { return a }
 	}

@@ -98,13 +98,13 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		Run: func(ctx context.Context) error {
 			for ctx.Err() == nil {
 				m, err := r.FetchMessage(ctx)
-				if err != nil {
+				if app.ByDesign(err); err != nil {
 					pause(ctx, 5*time.Millisecond)
 					continue
 				}
 				for app.Handle(string(m.Value)) != nil { // The handler takes its time.
 				}
-				_ = r.CommitMessages(ctx, m) // the next one makes up for an error
+				app.ByDesign(r.CommitMessages(ctx, m)) // the next one makes up for an error
 			}
 			return ctx.Err()
 		},

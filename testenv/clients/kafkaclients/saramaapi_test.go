@@ -3,7 +3,9 @@ package kafkaclients
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"reflect"
 	"slices"
@@ -192,7 +194,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	c.Consumer.Fetch.Default = episode.Pick(s, "fetch-bytes", c.Consumer.Fetch.Default, 100)
 	if !s.Defaults {
 		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // it also limits a rebalance
-		c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout, c.Consumer.Group.Heartbeat.Interval = 2*time.Second, 2*time.Second, 30*time.Millisecond
+		c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout = 2*time.Second, 2*time.Second
+		c.Consumer.Group.Heartbeat.Interval = episode.Pick(s, "heartbeat", 60*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond)
 		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 50*time.Millisecond, 100*time.Millisecond
 		c.Consumer.MaxProcessingTime = episode.Pick(s, "max-processing", c.Consumer.MaxProcessingTime, 2*time.Millisecond)
 	}
@@ -213,7 +216,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	if episode.Pick(s, "read-committed", false, true) {
 		c.Consumer.IsolationLevel = sarama.ReadCommitted
 	}
-	c.Consumer.Return.Errors = episode.Pick(s, "errors", "logged", "returned") == "returned"
+	c.Consumer.Return.Errors = episode.Pick(s, "errors", "returned", "logged") == "returned"
 	if episode.Pick(s, "api", "group", "group", "partitions") == "partitions" {
 		return saramaReader(at, s, c, app, givesUp)
 	}
@@ -230,6 +233,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		for err := range g.Errors() {
 			if !givesUp && (errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrLeaderNotAvailable)) {
 				app.Error(err)
+			} else {
+				app.ByDesign(err)
 			}
 		}
 	}()
@@ -244,14 +249,20 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		h.pauses.group = pauser
 		consumer.Pause, consumer.Resume, consumer.StaysPaused = h.pauses.begin, h.pauses.end, true
 	}
+	topics := []string{s.Topic}
+	if choice := episode.Pick(s, "topics", "one", "two", "differing"); choice == "two" || choice == "differing" && rand.N(2) == 0 {
+		topics = append(topics, s.IdleTopic)
+	}
 	consumer.Run = func(ctx context.Context) error {
 		for ctx.Err() == nil { // Consume returns after each rebalance
-			err := g.Consume(ctx, []string{s.Topic}, h)
+			err := g.Consume(ctx, topics, h)
 			if errors.Is(err, sarama.ErrClosedConsumerGroup) {
 				return err
 			}
 			if err != nil && !saramaReturnsByDesign(err) && !givesUp {
 				app.Error(err)
+			} else {
+				app.ByDesign(err)
 			}
 			pause(ctx, 5*time.Millisecond)
 		}
@@ -265,7 +276,7 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 	c, err := sarama.NewConsumer(saramaSeeds(at, s), config)
 	run := func(ctx context.Context) error {
 		partitions, err := c.Partitions(s.Topic)
-		if err != nil {
+		if app.ByDesign(err); err != nil {
 			return nil // the service starts again
 		}
 		ctx, stop := context.WithCancel(ctx)
@@ -274,11 +285,15 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 		defer stop()
 		for _, partition := range partitions {
 			p, err := c.ConsumePartition(s.Topic, partition, sarama.OffsetOldest)
-			if err != nil {
+			if app.ByDesign(err); err != nil {
 				return nil
 			}
 			context.AfterFunc(ctx, p.AsyncClose)
-			readers.Go(func() { drain(p.Errors()) })
+			readers.Go(func() {
+				for err := range p.Errors() {
+					app.ByDesign(err)
+				}
+			})
 			readers.Go(func() {
 				for m := range p.Messages() {
 					_ = app.Handle(string(m.Value)) // it fails only with Redelivers
@@ -289,11 +304,6 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 		return ctx.Err()
 	}
 	return episode.Consumer{Run: run, Close: func() { _ = c.Close() }, Ordered: true, Reader: true, Promises: episode.Promises{ClosesInOutage: givesUp, Releases: true}}, err
-}
-
-func drain[T any](c <-chan T) {
-	for range c {
-	}
 }
 
 // saramaReturnsByDesign reports whether Consume leaves it to its caller to retry after an error: one of the network,
@@ -318,10 +328,10 @@ type saramaPauses struct {
 	mu    sync.Mutex
 	// claims has the contexts of the running claims. paused is nil between pauses.
 	claims map[sarama.ConsumerGroupClaim]context.Context
-	paused map[int32]bool
+	paused map[string]bool
 }
 
-func (p *saramaPauses) begin() { p.change(func() { p.paused = map[int32]bool{} }) }
+func (p *saramaPauses) begin() { p.change(func() { p.paused = map[string]bool{} }) }
 func (p *saramaPauses) end()   { p.change(func() { p.paused = nil; p.group.ResumeAll() }) }
 
 func (p *saramaPauses) change(f func()) {
@@ -329,9 +339,9 @@ func (p *saramaPauses) change(f func()) {
 	defer p.mu.Unlock()
 	f()
 	for c, session := range p.claims {
-		if p.paused != nil && !p.paused[c.Partition()] {
+		if partition := fmt.Sprint(c.Topic(), "/", c.Partition()); p.paused != nil && !p.paused[partition] {
 			p.group.Pause(map[string][]int32{c.Topic(): {c.Partition()}})
-			p.paused[c.Partition()] = session.Err() == nil
+			p.paused[partition] = session.Err() == nil
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 const badSchedule = "producer_buffer=1_1ms.close_1ms.send.a.x3"
 
 // explorations reports like an exploration. It finds one schedule that fails with the versions in BAD. The schedules
-// in CRASH crash the versions in CRASHES.
+// in CRASH crash the versions in CRASHES. With SUSPECT, that schedule passes every screening, and fails the versions in COSTLY.
 const explorations = `package cases
 
 import (
@@ -44,6 +44,24 @@ func play(t *testing.T, schedule string) {
 	}
 }
 
+// passOn adds the version to the settings of the suspect, which so records the order of the runs.
+func passOn(t *testing.T) {
+	const file = "/cases%2Fexplore%2Fclient"
+	suspect := os.Getenv("SUSPECT")
+	if suspect == "" {
+		return
+	}
+	line := "{\"schedule\":\"" + suspect + "\"}"
+	if in := os.Getenv("FAULTGATE_SUSPECTS_IN"); in != "" {
+		text, _ := os.ReadFile(in + file)
+		line = strings.Replace(string(text), "_max", "_by="+strings.ReplaceAll(client.Version, ".", "-")+"_max", 1)
+		if os.Getenv("BROKEN") == client.Version {
+			t.Fatal("broken")
+		}
+	}
+	os.WriteFile(os.Getenv("FAULTGATE_SUSPECTS_OUT")+file, []byte(line), 0o600)
+}
+
 func TestClientExplore(t *testing.T) {
 	trials, bad := os.Getenv("BROKERFAULT_TRIALS"), strings.Contains(os.Getenv("BAD"), client.Version)
 	if !strings.HasPrefix(trials, "producer") {
@@ -55,6 +73,7 @@ func TestClientExplore(t *testing.T) {
 					play(t, schedule)
 				}
 			}
+			passOn(t)
 			t.Attr("reason", os.Getenv("BROKERFAULT_EXPLORE_BUDGET")+" "+os.Getenv("BROKERFAULT_EXPLORE_SEED"))
 			t.Attr("evidence.producer_episodes", "4711")
 			t.Attr("verdict", "recovered")
@@ -67,7 +86,7 @@ func TestClientExplore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			begin(t, "explore/client/"+name)
 			play(t, name)
-			if bad {
+			if bad || strings.Contains(os.Getenv("COSTLY"), client.Version) {
 				t.Attr("verdict", "not recovered")
 				t.Fatal("stalled")
 			}
@@ -85,7 +104,7 @@ func TestLater(t *testing.T) {
 func exploreModule(t *testing.T) {
 	t.Helper()
 	cases(t)
-	for _, name := range []string{"BROKERFAULT_TRIALS", "BROKERFAULT_EXPLORE_BUDGET", "BAD", "CRASHES"} {
+	for _, name := range []string{"BROKERFAULT_TRIALS", "BROKERFAULT_EXPLORE_BUDGET", "BAD", "CRASHES", "SUSPECT", "COSTLY", "BROKEN"} {
 		t.Setenv(name, "")
 	}
 	writeFiles(t, map[string]string{"x_test.go": explorations})
@@ -125,6 +144,21 @@ func TestCompareBlocksOnAScheduleThatFailsOnlyOnTheHead(t *testing.T) {
 	require.Equal(t, "cases/explore/client/"+badSchedule, blocked.Case)
 	require.Equal(t, 9, blocked.BaseRuns.All)
 	require.Len(t, decision(t, gate.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
+}
+
+func TestCompareBlocksOnACostThatOnlyTheHeadExceeds(t *testing.T) {
+	exploreModule(t)
+	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
+	t.Setenv("SUSPECT", "producer_max.close-ms.500")
+	t.Setenv("COSTLY", "v1.1.0")
+	blocked := decision(t, gate.ExitFailed, upgrade...).Changes[0]
+	require.Equal(t, "cases/explore/client/producer_by=v1-2-0_by=v1-1-0_max.close-ms.500", blocked.Case)
+	require.Equal(t, 9, blocked.BaseRuns.All)
+	t.Setenv("COSTLY", "v1.1.0 v1.2.0")
+	decision(t, gate.ExitOK, upgrade...)
+	t.Setenv("BROKEN", "v1.2.0")
+	_, words := says(t, gate.ExitOK, append([]string{"compare"}, upgrade...)...)
+	require.Contains(t, words, "the costs of episodes were not all compared: cases/explore/client did not complete with example.com/client v1.2.0")
 }
 
 func TestCrashedEpisodeIsAScheduleOfItsOwnAndHidesNoOther(t *testing.T) {

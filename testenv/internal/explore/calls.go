@@ -50,6 +50,9 @@ func (r *run) begin(name string, who int, callback bool) *call {
 // complete ends a call, and reports whether it was pending.
 func (r *run) complete(c *call, err error) bool {
 	r.history.Append(history.Event{Kind: history.Returned, Ref: c.seq, Text: text(err)})
+	if cost, counts := callTimes[c.name]; counts {
+		r.countTime(cost, c.began)
+	}
 	r.mu.Lock()
 	i := slices.Index(r.pending, c)
 	if i >= 0 {

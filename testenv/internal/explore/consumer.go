@@ -77,8 +77,7 @@ func (r *run) consume() {
 		r.stalled(check.ConsumerStarts, c.withLastError("the constructor does not succeed"))
 		return
 	}
-	if r.plan.Has(warmUp) && !r.await(c.hasHandledAny) {
-		r.stalled(check.ConsumerResumes, c.withLastError("the consumer handles no record"))
+	if r.plan.Has(warmUp) && !c.warmUp() {
 		return
 	}
 	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
@@ -86,6 +85,14 @@ func (r *run) consume() {
 		c.judge()
 		r.checkReleased(c.promises.Load().Promises)
 	}
+}
+
+func (c *consumerRun) warmUp() bool {
+	defer c.countTime(recoveryTime, c.now())
+	if !c.await(c.hasHandledAny) {
+		c.stalled(check.ConsumerResumes, c.withLastError("the consumer handles no record"))
+	}
+	return !c.broken()
 }
 
 func (c *consumerRun) isReader() bool {
@@ -140,11 +147,18 @@ func (c *consumerRun) perform(step schedule.Step) {
 
 // use makes a call whose errors are the application's to handle: the group may be rebalancing.
 func (c *consumerRun) use(i *instance, step schedule.Step) {
+	m := &c.members[step.Who]
+	ctx := m.calls.context(c.ctx)
+	committed := func(_ *call, err error) {
+		if ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() {
+			c.countError(commitErrors, err)
+		}
+	}
 	switch {
 	case step.Action == commit && i.Commit != nil:
-		_ = c.callWith(c.members[step.Who].calls.context(c.ctx), i.Promises, "Commit", step.Who, i.Commit)
+		committed(nil, c.callWith(ctx, i.Promises, "Commit", step.Who, i.Commit))
 	case step.Action == commitAsync && i.CommitAsync != nil:
-		_, done := c.callback("CommitAsync", step.Who, func(*call, error) {})
+		_, done := c.callback("CommitAsync", step.Who, committed)
 		_ = c.call("CommitAsync", step.Who, noError(func() { i.CommitAsync(done) }))
 	case step.Action == pause && i.Pause != nil && i.Resume != nil:
 		c.pause(i, step)
@@ -194,6 +208,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	}
 	var delivered, drained atomic.Bool
 	var handled sync.Map
+	inUse := func() bool { return ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() }
 	app := episode.Application{
 		Handle: func(value string) error {
 			delivered.Store(true)
@@ -210,9 +225,15 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 			return err
 		},
 		Error: func(err error) {
-			if err != nil && ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() {
+			if err != nil && inUse() {
 				c.lastError.Store(&err)
+				c.countError(consumerErrors, err)
 				c.surfaced("the consumer", err)
+			}
+		},
+		ByDesign: func(err error) {
+			if inUse() {
+				c.countError(consumerErrors, err)
 			}
 		},
 	}
@@ -246,6 +267,9 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 		app.Error(err)
 	} else if err != nil {
 		c.lastError.Store(&err)
+	}
+	if inUse() && !errors.Is(err, errHandler) {
+		c.countError(runErrors, err)
 	}
 	closedElsewhere := i.gate.isShut() // that Close may still be waiting for the handler
 	c.close(who, i)
@@ -372,6 +396,7 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	if !c.append(1) {
 		return nil
 	}
+	defer c.countTime(recoveryTime, c.now())
 	topic := c.read()
 	c.owed.Store(int64(c.history.Len()))
 	if c.await(func() bool { return topic.Evaluate(check.ConsumerComplete).Err() == nil }) {
@@ -406,6 +431,7 @@ func (c *consumerRun) takesOver() bool {
 // settle reports whether the group, with at least one member, handles and commits all records, and ends up
 // with one owner for each partition.
 func (c *consumerRun) settle() bool {
+	defer c.countTime(settleTime, c.now())
 	topic := c.resume()
 	if topic == nil {
 		return false

@@ -142,6 +142,8 @@ type Request struct {
 	AtStart bool
 	// Causes are calls and faults that make a running client send it. Those that an episode cannot have are ignored.
 	Causes []string
+	// Sent returns how many the client has sent on a path. It may be nil.
+	Sent func(*Path) int
 	// Transport and Errors are drawn equally often.
 	Transport, Errors []Fault
 }

@@ -146,6 +146,7 @@ func (p *producerRun) keepsFailing(what string) func() string {
 // resume reports whether the producer sends a record, after as many attempts as it takes. After a fatal error they only
 // have to complete.
 func (p *producerRun) resume() bool {
+	defer p.countTime(recoveryTime, p.now())
 	p.spawn(func() {
 		attempts := 0
 		_ = retry(p.ctx, func() error { // finish reports it
@@ -282,7 +283,10 @@ func (p *producerRun) resolve(name string, records history.Span, err error) erro
 	switch early := p.busy.end(err, p.RetriesFor); {
 	case err != nil:
 		p.history.Append(history.Event{Kind: history.Failed, Span: records, Text: text(err)})
-		if (p.Retries || early) && !p.cancelled.Load() && !p.gate.isShut() && (p.ByDesign == nil || !p.ByDesign(err)) {
+		if p.cancelled.Load() || p.gate.isShut() {
+			break
+		}
+		if p.countError(sendErrors, err); (p.Retries || early) && (p.ByDesign == nil || !p.ByDesign(err)) {
 			p.surfaced(name, err)
 		}
 	case !p.MayLose:

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -24,7 +25,24 @@ func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (out
 	defer stop()
 	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime+replayGrace)
 	defer abandon()
-	return s.playWaves(starting, until, plan, wanted)
+	if plan.Bound.Cost == "" {
+		return s.playWaves(starting, until, plan, wanted)
+	}
+	stop() // A bound is about a rate, which the first wave shows.
+	outcomes, undecided = s.playWaves(starting, until, plan, wanted)
+	excuseRareExcess(outcomes)
+	return outcomes, undecided
+}
+
+// excuseRareExcess drops the failures of a bound unless a quarter of the episodes have one. Costs vary with the interleaving.
+func excuseRareExcess(outcomes []*outcome) {
+	isExcess := func(f failure) bool { return f.check.ID == check.CostsBounded.ID }
+	within := slices.DeleteFunc(slices.Clone(outcomes), func(o *outcome) bool { return slices.ContainsFunc(o.failures, isExcess) })
+	if 4*(len(outcomes)-len(within)) < len(outcomes) {
+		for _, o := range outcomes {
+			o.failures = slices.DeleteFunc(o.failures, isExcess)
+		}
+	}
 }
 
 // playWaves starts the later waves only until starting ends, and abandons all episodes when until does. undecided counts

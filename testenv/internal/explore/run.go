@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -65,7 +66,8 @@ type outcome struct {
 	// unsupported is the constructor's error if the client cannot run this kind of episode.
 	unsupported error
 	// hit says that a fault took effect.
-	hit bool
+	hit   bool
+	costs costs.Costs
 	// The evidence is kept only after a failure.
 	history         *history.History
 	log, goroutines string
@@ -108,6 +110,7 @@ type run struct {
 	retired []*Path
 	pending []*call
 	asked   []string
+	costs   costs.Costs
 	outcome outcome
 	// released says that the client is known to have no goroutines left.
 	released bool
@@ -116,7 +119,7 @@ type run struct {
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle,
-		changed: make(chan struct{}, 1), paths: map[int]*Path{},
+		changed: make(chan struct{}, 1), paths: map[int]*Path{}, costs: costs.Costs{},
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
 	return r
@@ -169,7 +172,8 @@ func (r *run) conclude() *outcome {
 	if abandoned {
 		return nil
 	}
-	o.plan = r.plan
+	o.plan, o.costs = r.plan, r.totalCosts(paths)
+	o.failures = append(o.failures, exceeded(r.plan.Bound, o.costs)...)
 	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return !slices.Contains(asked, s.Name) })
 	if o.hit = r.triggers.fired.Load(); o.hit {
 		r.hits.Add(1)
@@ -344,7 +348,11 @@ func retry(ctx context.Context, try func() error) error {
 
 // create calls a constructor until it succeeds, as a service does that is restarted.
 func (r *run) create(ctx context.Context, name string, who int, construct func() error) bool {
-	err := retry(ctx, func() error { return r.call(name, who, construct) })
+	err := retry(ctx, func() error {
+		err := r.call(name, who, construct)
+		r.countError(constructorErrors, err)
+		return err
+	})
 	if errors.Is(err, errors.ErrUnsupported) {
 		r.mu.Lock()
 		r.outcome.unsupported = err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -48,6 +49,8 @@ type search struct {
 	crashed []schedule.Schedule
 	// announce is called with each new finding, so that it outlasts a crash. It may be nil.
 	announce func(*finding)
+	// keep is called with each episode whose costs are worth a comparison. It may be nil.
+	keep func(costs.Suspect)
 	// drawing ends with the budget. shrinking ends the shrinking, and shrinkers limits how much of the budget it takes.
 	drawing, shrinking context.Context
 	shrinkers          chan struct{}
@@ -106,6 +109,9 @@ func (s *search) record(o *outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.played[o.plan.Kind]++
+	if suspect, is := o.suspect(); is && s.keep != nil {
+		s.keep(suspect)
+	}
 	for _, f := range o.failures {
 		known, variants := s.isKnown(f, o.plan), 0
 		i := slices.IndexFunc(s.findings, func(other *finding) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
@@ -230,11 +232,22 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 			env.Note("episodes like %s are skipped", plan)
 		}
 	}
+	if dir := os.Getenv(costs.Out); dir != "" {
+		s.keep = func(suspect costs.Suspect) {
+			if err := costs.Append(dir, name, suspect); err != nil {
+				s.abort(err)
+			}
+		}
+	}
 	var kinds []schedule.Kind
 	for _, o := range e.warmUp(env, s.session, schedule.Kinds) {
 		kinds = append(kinds, o.plan.Kind)
 	}
 	budget := cmp.Or(e.settings.ExploreBudget, defaultBudget)
+	if dir := os.Getenv(costs.In); dir != "" && s.keep != nil {
+		s.screenFile(env, dir, name, budget)
+		return nil
+	}
 	env.Note("episodes for %v with BROKERFAULT_EXPLORE_SEED=%d", budget, e.settings.ExploreSeed)
 	s.explore(kinds, budget, e.settings.ExploreSeed)
 	requireHarness(env, s.session)
@@ -252,6 +265,22 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 	prove(env, "random calls and faults", proof)
 	conclude(env, s.driver)
 	return s.findings
+}
+
+// screenFile screens the suspects that an earlier run of the exploration has written.
+func (s *search) screenFile(env *testenv.Env, dir, name string, budget time.Duration) {
+	suspects, err := costs.Read(dir, name)
+	if err != nil {
+		s.abort(err)
+	}
+	suspects = slices.DeleteFunc(suspects, func(suspect costs.Suspect) bool {
+		plan, err := schedule.Parse(suspect.Schedule)
+		return err == nil && mayCrash(plan, s.crashed)
+	})
+	env.RecordCount("compared episodes", s.screen(suspects, budget, s.keep))
+	requireHarness(env, s.session)
+	prove(env, "the calls and faults of earlier episodes", nil)
+	conclude(env, s.driver)
 }
 
 // entry returns the entry of KnownBad that describes a failure, preferably one for the client's version.

@@ -27,6 +27,9 @@ func (g generator) find(action string) (Fault, bool) {
 
 // validate returns an error unless every step exists, and has the parts that its action takes.
 func (g generator) validate(s schedule.Schedule) error {
+	if names := g.costNames(); s.Bound.Cost != "" && !slices.Contains(names, s.Bound.Cost) {
+		return fmt.Errorf("unknown cost %q: there are %s", s.Bound.Cost, strings.Join(names, ", "))
+	}
 	for _, step := range s.Steps {
 		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {
 			return fmt.Errorf("the step %q waits for an unknown request: %s", step, g.choices(s.Kind, schedule.Step{Action: step.Request + "."}))

@@ -41,6 +41,14 @@ type Schedule struct {
 	// Settings are those that do not have their usual value.
 	Settings []Setting
 	Steps    []Step
+	// Bound is zero if the episode may cost anything.
+	Bound Bound
+}
+
+// Bound is the most that an episode may have of one cost, such as "close-ms". It is the last part: "max.close-ms.500".
+type Bound struct {
+	Cost string
+	Max  int
 }
 
 // Setting is a setting of the client. Both parts are results of [Word].
@@ -124,6 +132,9 @@ func (s Schedule) String() string {
 	for _, step := range s.Steps {
 		parts = append(parts, step.String())
 	}
+	if s.Bound.Cost != "" {
+		parts = append(parts, fmt.Sprintf("max.%s.%d", s.Bound.Cost, s.Bound.Max))
+	}
 	return strings.Join(parts, "_")
 }
 
@@ -143,7 +154,7 @@ func (s Schedule) Has(action string) bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == action })
 }
 
-// Lines returns the schedule for reading: the settings, and a line for each step.
+// Lines returns the schedule for reading: the settings, a line for each step, and the bound.
 func (s Schedule) Lines() []string {
 	var settings []string
 	if s.Defaults {
@@ -167,12 +178,16 @@ func (s Schedule) Lines() []string {
 		hit := strings.TrimSpace(step.Request + " hit+")
 		lines = append(lines, fmt.Sprintf("%-11s %s", [...]string{"start", millis(step.At), hit + millis(step.At)}[step.From], text))
 	}
+	if s.Bound.Cost != "" {
+		lines = append(lines, fmt.Sprintf("%-12s%d %s", "at most", s.Bound.Max, s.Bound.Cost))
+	}
 	return lines
 }
 
 var (
 	notWord     = regexp.MustCompile(`[^a-z0-9-]+`)
 	settingForm = regexp.MustCompile(`^([a-z0-9-]+)=([a-z0-9-]+)$`)
+	boundForm   = regexp.MustCompile(`^max\.([a-z][a-z-]+)\.(\d{1,9})$`)
 	stepForm    = regexp.MustCompile(`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
 )
 
@@ -199,10 +214,13 @@ func Parse(text string) (Schedule, error) {
 			s.Settings = append(s.Settings, Setting{set[1], set[2]})
 		} else if part == "defaults" {
 			s.Defaults = true
+		} else if bound := boundForm.FindStringSubmatch(part); bound != nil {
+			s.Bound.Cost = bound[1]
+			s.Bound.Max, _ = strconv.Atoi(bound[2]) // they are digits
 		} else if step, ok := parseStep(part); ok {
 			s.Steps = append(s.Steps, step)
 		} else {
-			return Schedule{}, fmt.Errorf("invalid part %.200q of a schedule: want NAME=VALUE or WHEN.ACTION[.a|.b|.c][.xTIMES][.DURATIONms], with up to %d times and %v",
+			return Schedule{}, fmt.Errorf("invalid part %.200q of a schedule: want NAME=VALUE, max.COST.N or WHEN.ACTION[.a|.b|.c][.xTIMES][.DURATIONms], with up to %d times and %v",
 				part, maxTimes, maxTime)
 		}
 	}

@@ -83,17 +83,24 @@ func (c *Client) produce(ctx context.Context, topic string, partition int, id *s
 	return throttle, err
 }
 
+// Fence takes over a transactional ID, which aborts its open transaction. It returns the header of the new epoch's batches.
+func (c *Client) Fence(ctx context.Context, id string) (kmsg.RecordBatch, error) {
+	header := kmsg.RecordBatch{Attributes: transactional}
+	begin := &kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}
+	err := retry(ctx, c, target{role: transactionCoordinator, name: id}, begin, func(r *kmsg.InitProducerIDResponse) error {
+		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	return header, err
+}
+
 // Transact appends records to each partition in one transaction. Calls for one topic share a producer
 // ID, and must not overlap.
 func (c *Client) Transact(ctx context.Context, topic string, byPartition [][]Record, commit bool) error {
-	id, header := "reference-"+topic, kmsg.RecordBatch{Attributes: transactional}
+	id := "reference-" + topic
 	to := target{role: transactionCoordinator, name: id}
-	// A new epoch restarts the sequence numbers.
-	begin := &kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}
-	if err := retry(ctx, c, to, begin, func(r *kmsg.InitProducerIDResponse) error {
-		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
-		return kerr.ErrorForCode(r.ErrorCode)
-	}); err != nil {
+	header, err := c.Fence(ctx, id) // A new epoch restarts the sequence numbers.
+	if err != nil {
 		return err
 	}
 	add := &kmsg.AddPartitionsToTxnRequest{

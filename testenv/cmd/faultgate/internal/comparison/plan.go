@@ -4,11 +4,13 @@ package comparison
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // Side is the base or the head of a comparison.
@@ -36,6 +38,8 @@ type Plan struct {
 	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
+	// Note is called with what a reader of the result has to know about the run.
+	Note func(string)
 }
 
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
@@ -46,8 +50,8 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 	r := &runner{Plan: p, onBase: map[string]bool{}, repeats: map[string]int{}, announced: map[string]bool{}, news: make(chan struct{}, 1)}
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
-	for _, jobs := range p.stages() {
-		r.stage(ctx, jobs)
+	if err := r.runStages(ctx); err != nil {
+		p.Note(fmt.Sprint("the costs of episodes were not compared: ", err))
 	}
 	base, head := r.reports()
 	head.Interrupted = head.Interrupted || ctx.Err() != nil && !r.stopped
@@ -58,6 +62,27 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 	}
 	base.Add(head)
 	return result, base, base.Refused()
+}
+
+// runStages ends with the costs of episodes, unless a regression is certain by then. The error is only about those.
+func (r *runner) runStages(ctx context.Context) (err error) {
+	if r.comparesCosts() {
+		var remove func()
+		if r.suspectDir, remove, err = supervisor.TempDir("", "faultgate-"); err == nil {
+			defer remove()
+		}
+	}
+	for _, jobs := range r.stages() {
+		r.stage(ctx, jobs)
+	}
+	if r.suspectDir == "" || len(r.judge(r.reports()).Confirmed()) > 0 {
+		return err
+	}
+	jobs, err := r.compareCosts(ctx, r.suspectDir)
+	if len(jobs) > 0 {
+		r.stage(ctx, jobs)
+	}
+	return err
 }
 
 // stages returns the first runs in order. A stage starts when the differences of the previous one are settled.

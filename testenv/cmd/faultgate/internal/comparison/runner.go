@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 )
 
 // maxRepeats limits the repeats of a case, even if they yield no results.
@@ -45,6 +46,8 @@ type runner struct {
 	stop context.CancelFunc
 	// news signals results that may need a follow-up.
 	news chan struct{}
+	// suspectDir is where the head's explorations write the costs of their episodes, or empty.
+	suspectDir string
 
 	// These belong to the goroutine of Run. onBase has the cases that a follow-up ran on the base.
 	onBase, announced map[string]bool
@@ -232,6 +235,9 @@ func (r *runner) run(ctx context.Context, j job) bool {
 	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
 	if j.times > 0 {
 		s = s.Times(j.times)
+	}
+	if r.suspectDir != "" && j.side == &r.Head && len(j.cases.Explorations()) > 0 {
+		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
 	}
 	if j.paired {
 		s = s.BesideAnother()

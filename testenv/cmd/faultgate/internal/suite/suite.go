@@ -159,6 +159,13 @@ func (s *Suite) Times(n int) *Suite {
 	return &one
 }
 
+// WithEnv returns the suite with more environment variables.
+func (s *Suite) WithEnv(env ...string) *Suite {
+	one := *s
+	one.Env = slices.Concat(s.Env, env)
+	return &one
+}
+
 // runModule runs the tests of one module.
 func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 	set.Clients = s.withPinned(set.Clients)

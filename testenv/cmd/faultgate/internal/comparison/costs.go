@@ -1,0 +1,77 @@
+package comparison
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+)
+
+// maxBounded is the most schedules of a client that become trials because of their costs.
+const maxBounded = 12
+
+// comparesCosts reports whether the sides have episodes and the same brokers. With another broker, a client rightly
+// sends other requests.
+func (p *Plan) comparesCosts() bool {
+	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
+}
+
+// compareCosts takes the suspects that the head's explorations have written to dir through the further runs of package
+// costs. It returns the jobs for those that remain.
+func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
+	for _, side := range []*Side{&r.Base, &r.Head} {
+		suspects, err := r.suspects(dir)
+		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
+			return nil, err
+		}
+		var cases gate.Catalogue
+		for _, j := range suspects {
+			cases = append(cases, j.cases...)
+		}
+		next := filepath.Join(dir, "next")
+		if err := os.Mkdir(next, 0o700); err != nil {
+			return nil, err
+		}
+		_, _ = fmt.Fprintln(r.Suite.Stderr, "compare the errors, times and requests of episodes")
+		// This run only selects trials. Its own results are not those of the side.
+		s := r.Suite.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
+		s.Finished = nil
+		report := s.Run(ctx, side.Set)
+		for _, e := range cases {
+			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c gate.Cell) bool { return c.Case == e.Case && c.Outcome() == gate.Held }) {
+				r.Note(fmt.Sprintf("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name))
+			}
+		}
+		dir = next
+	}
+	jobs, err := r.suspects(dir)
+	for i := range jobs {
+		trials := &jobs[i].sweep.Trials
+		slices.SortStableFunc(*trials, func(a, b string) int { return len(a) - len(b) })
+		*trials = (*trials)[:min(len(*trials), maxBounded)]
+	}
+	return jobs, err
+}
+
+// suspects returns a job on the head for each exploration that has suspects in dir.
+func (r *runner) suspects(dir string) (jobs []job, err error) {
+	for _, e := range r.Cases.Explorations() {
+		suspects, err := costs.Read(dir, e.Case)
+		if err != nil {
+			return nil, err
+		}
+		var trials []string
+		for _, s := range suspects {
+			trials = append(trials, s.Schedule)
+		}
+		if trials != nil {
+			jobs = append(jobs, job{side: &r.Head, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+		}
+	}
+	return jobs, nil
+}

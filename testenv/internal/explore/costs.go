@@ -1,0 +1,102 @@
+package explore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+)
+
+// The costs that are not those of one call or request.
+const (
+	constructorErrors, sendErrors, commitErrors = "constructor" + costs.Errors, "send" + costs.Errors, "commit" + costs.Errors
+	// consumerErrors are those that a consumer reports, and runErrors those that end it.
+	consumerErrors, runErrors = "consumer" + costs.Errors, "run" + costs.Errors
+	// recoveryTime ends when a new record is sent or handled, and settleTime when a group has also committed it.
+	recoveryTime, settleTime = "recovery" + costs.Time, "settle" + costs.Time
+	deliveredTwice           = "delivery" + costs.Duplicates
+)
+
+// callTimes has the cost that each call's duration counts towards.
+var callTimes = map[string]string{
+	"the constructor": "constructor" + costs.Time, "Close": "close" + costs.Time, "Run": "stop" + costs.Time, "Flush": "flush" + costs.Time,
+	"Send": "send" + costs.Time, "SendAsync": "send" + costs.Time, "Enqueue": "send" + costs.Time, "Transact": "send" + costs.Time,
+	"Commit": "commit" + costs.Time, "CommitAsync": "commit" + costs.Time,
+}
+
+// costNames returns all costs that an episode can have.
+func (g generator) costNames() []string {
+	names := []string{constructorErrors, sendErrors, commitErrors, consumerErrors, runErrors, recoveryTime, settleTime, deliveredTwice}
+	names = slices.AppendSeq(names, maps.Values(callTimes))
+	for _, q := range g.requests {
+		if q.Sent != nil {
+			names = append(names, q.Name+costs.Requests)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// countError counts an error that a transient fault may have caused, whether or not the client returns it by design.
+func (r *run) countError(cost string, err error) {
+	if err != nil && !r.setup.Fatal && r.triggers.fired.Load() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.costs[cost]++
+	}
+}
+
+// countTime keeps the longest time that something has taken. began is on the clock of stalls.
+func (r *run) countTime(cost string, began time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.costs[cost] = max(r.costs[cost], int((r.now() - began).Milliseconds()))
+}
+
+// totalCosts returns those of an episode that is over.
+func (r *run) totalCosts(paths []*Path) costs.Costs {
+	r.mu.Lock()
+	total := maps.Clone(r.costs)
+	r.mu.Unlock()
+	for _, p := range paths {
+		for _, q := range r.requests {
+			if q.Sent != nil {
+				total[q.Name+costs.Requests] += q.Sent(p)
+			}
+		}
+	}
+	total[deliveredTwice] = history.Query(r.history, func(s *history.State) (n int) {
+		for id := range s.All().IDs() {
+			n += max(0, len(s.Record(id).Deliveries)-1)
+		}
+		return n
+	})
+	maps.DeleteFunc(total, func(_ string, n int) bool { return n == 0 })
+	return total
+}
+
+// exceeded returns the failure of an episode that has cost more than its schedule allows, or none.
+func exceeded(b schedule.Bound, total costs.Costs) []failure {
+	if b.Cost == "" || total[b.Cost] <= b.Max {
+		return nil
+	}
+	return []failure{{check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: fmt.Sprint("it is ", total[b.Cost])}}
+}
+
+// SentFrames returns [Request.Sent] for a type of frames.
+func SentFrames(frameType int) func(*Path) int {
+	return func(p *Path) int { return int(p.Rules.Seen(frameType, link.Up)) }
+}
+
+func dials(p *Path) (n int) {
+	for _, l := range p.allLinks() {
+		n += int(l.Counts().Accepted)
+	}
+	return n
+}

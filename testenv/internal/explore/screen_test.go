@@ -1,0 +1,119 @@
+package explore
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+)
+
+const oneLoss = "producer_start.send.response-lost.x1"
+
+// givingUp returns a session whose producer promises no retries, and fails the sends that givesUp selects among those
+// whose response is lost.
+func givingUp(t *testing.T, givesUp func(n int64) bool) *session {
+	s, b := newFakeSession(t)
+	var losses atomic.Int64
+	b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {
+		return episode.Producer{Send: func(_ context.Context, value string) error {
+			if b.loses(path) && givesUp(losses.Add(1)) {
+				return errLost
+			}
+			b.topic(setup.Topic).store(value)
+			return nil
+		}}, nil
+	}
+	return s
+}
+
+func screened(s *session, suspects ...costs.Suspect) (left []costs.Suspect) {
+	var mu sync.Mutex
+	s.screen(suspects, time.Minute, func(suspect costs.Suspect) {
+		mu.Lock()
+		defer mu.Unlock()
+		left = append(left, suspect)
+	})
+	return left
+}
+
+func TestErrorBecomesABoundOnlyIfTheBaseNeverHasItAndTheHeadRepeatsIt(t *testing.T) {
+	t.Parallel()
+	never, always := func(int64) bool { return false }, func(int64) bool { return true }
+	for name, c := range map[string]struct {
+		base, head func(int64) bool
+		want       []string
+	}{
+		"regression":       {never, always, []string{oneLoss + "_max.send-errors.0"}},
+		"flaky regression": {never, func(n int64) bool { return n%2 == 1 }, []string{oneLoss + "_max.send-errors.0"}},
+		"same version":     {always, always, nil},
+		"rare on the base": {func(n int64) bool { return n == screenings }, always, nil},
+		"accident":         {never, func(n int64) bool { return n == 1 }, nil},
+		"repeated once":    {never, func(n int64) bool { return n <= 2 }, nil},
+	} {
+		head := givingUp(t, c.head)
+		suspect, is := head.playAll([]schedule.Schedule{parse(t, oneLoss)}, limits{until: t.Context()})[0].suspect()
+		require.True(t, is, name)
+		unknown := costs.Suspect{Schedule: "producer_1ms.fetch.lost.x1", Head: suspect.Head}
+		var got []string
+		for _, s := range screened(head, screened(givingUp(t, c.base), suspect, unknown)...) {
+			got = append(got, s.Schedule)
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}
+
+func TestBoundFailsIfAQuarterOfTheReplaysExceedIt(t *testing.T) {
+	t.Parallel()
+	for exceeding, want := range map[int64]int{4: 0, 5: 5} {
+		s := givingUp(t, func(n int64) bool { return n <= exceeding })
+		outcomes, undecided := s.replay(parse(t, oneLoss+"_max.send-errors.0"), func(failure) bool { return true })
+		require.Zero(t, undecided)
+		require.Len(t, outcomes, 20)
+		require.Len(t, slices.DeleteFunc(outcomes, func(o *outcome) bool { return !o.has("costs/bounded: send-errors exceeds 0") }), want)
+	}
+}
+
+func TestEpisodeCountsWhatItCosts(t *testing.T) {
+	t.Parallel()
+	costOf := func(s *session, plan string) costs.Costs {
+		return s.playAll([]schedule.Schedule{parse(t, plan)}, limits{until: t.Context()})[0].costs
+	}
+	s, b := newFakeSession(t)
+	s.requests = append(slices.Clone(fakeRequests), Request{Name: "ping", Sent: func(*Path) int { return 7 }})
+	b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
+		return episode.Producer{MayLose: true, Send: func(context.Context, string) error { return nil }, Close: func() {
+			for began := s.now(); s.now()-began < 200*time.Millisecond; {
+				time.Sleep(time.Millisecond)
+			}
+		}}, nil
+	}
+	slow := costOf(s, "producer")
+	require.GreaterOrEqual(t, slow["close-ms"], 200)
+	require.Equal(t, 7, slow["ping-requests"])
+	group := costOf(s, "consumer_start.warm-up_0ms.fail-handler.a.x2")
+	require.Equal(t, 2, group["delivery-duplicates"])
+	require.Subset(t, s.generator(schedule.Consumer).costNames(), slices.Collect(maps.Keys(group.Max(slow))))
+}
+
+func TestErrorCountsOnlyAfterATransientFault(t *testing.T) {
+	for _, c := range []struct {
+		hit, fatal bool
+		want       int
+	}{{true, false, 1}, {false, false, 0}, {true, true, 0}} {
+		r := new(session).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
+		r.triggers.fired.Store(c.hit)
+		r.setup.Fatal = c.fatal
+		r.countError(sendErrors, errLost)
+		r.countError(sendErrors, nil)
+		require.Equal(t, c.want, r.costs[sendErrors], c)
+	}
+}
