@@ -13,7 +13,10 @@ import (
 
 // In and Out are the environment variables with the directories from which an exploration reads suspects, and to which it
 // writes them. With In, it draws no episodes. They are no BROKERFAULT_ settings, because only faultgate sets them.
-const In, Out = "FAULTGATE_SUSPECTS_IN", "FAULTGATE_SUSPECTS_OUT"
+const (
+	In  = "FAULTGATE_SUSPECTS_IN"
+	Out = "FAULTGATE_SUSPECTS_OUT"
+)
 
 // Suspect is an episode that may cost the head far more than the base.
 type Suspect struct {
