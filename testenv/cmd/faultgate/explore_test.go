@@ -155,7 +155,7 @@ func TestCompareBlocksOnACostThatOnlyTheHeadExceeds(t *testing.T) {
 	require.Equal(t, "cases/explore/client/producer_by=v1-2-0_by=v1-1-0_max.close-ms.500", blocked.Case)
 	require.Equal(t, 9, blocked.BaseRuns.All)
 	t.Setenv("COSTLY", "v1.1.0 v1.2.0")
-	decision(t, gate.ExitOK, upgrade...)
+	require.Len(t, decision(t, gate.ExitOK, upgrade...).Changes, 2, "a bound that the base exceeds too is no failure")
 	t.Setenv("BROKEN", "v1.2.0")
 	_, words := says(t, gate.ExitOK, append([]string{"compare"}, upgrade...)...)
 	require.Contains(t, words, "the costs of episodes were not all compared: cases/explore/client did not complete with example.com/client v1.2.0")

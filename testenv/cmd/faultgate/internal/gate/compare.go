@@ -143,6 +143,9 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		if (b.Interrupted || h.Interrupted) && ch.Kind == Regressed && ch.unsettled() && !ch.heaviest().Symptom.Conclusive() {
 			ch.Kind = Environment // The repeats that would confirm it were cut off.
 		}
+		if ch.Kind == Unchanged && ch.hasBound() {
+			continue // The comparison has guessed that bound, and nobody has promised it.
+		}
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
 			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), func(c *Cell) bool { return c.holds() || leftOut(c) })

@@ -80,6 +80,12 @@ func (ch Change) Trial() string {
 	return trial
 }
 
+// hasBound reports whether the change is about a schedule that limits a cost.
+func (ch Change) hasBound() bool {
+	plan, err := schedule.Parse(ch.Trial())
+	return err == nil && plan.Bound.Cost != ""
+}
+
 // TrialsRan reports whether any trial reached its fault and has a verdict.
 func (r *Report) TrialsRan() bool {
 	return count(r.Cells, func(c Cell) bool { return reached(&c) && c.Trial() != "" }) > 0
