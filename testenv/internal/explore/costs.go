@@ -30,10 +30,14 @@ var callTimes = map[string]string{
 	"Commit": "commit" + costs.Time, "CommitAsync": "commit" + costs.Time,
 }
 
-// costNames returns all costs that an episode can have.
-func (g generator) costNames() []string {
-	names := []string{constructorErrors, sendErrors, commitErrors, consumerErrors, runErrors, recoveryTime, settleTime, deliveredTwice}
-	names = slices.AppendSeq(names, maps.Values(callTimes))
+// costNames returns all costs that a kind of episode can have.
+func (g generator) costNames(kind schedule.Kind) []string {
+	names := []string{constructorErrors, recoveryTime, callTimes["the constructor"], callTimes["Close"]}
+	if kind == schedule.Consumer {
+		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
+	} else {
+		names = append(names, sendErrors, callTimes["Send"], callTimes["Flush"])
+	}
 	for _, q := range g.requests {
 		if q.Sent != nil {
 			names = append(names, q.Name+costs.Requests)
@@ -48,7 +52,9 @@ func (r *run) countError(cost string, err error) {
 	if err != nil && !r.setup.Fatal && r.triggers.fired.Load() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.costs[cost]++
+		if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
+			r.outcome.boundedError = err
+		}
 	}
 }
 
@@ -81,12 +87,17 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 	return total
 }
 
-// exceeded returns the failure of an episode that has cost more than its schedule allows, or none.
-func exceeded(b schedule.Bound, total costs.Costs) []failure {
-	if b.Cost == "" || total[b.Cost] <= b.Max {
+// excess returns the failure of an episode that has cost more than its schedule allows, or none.
+func (o *outcome) excess() []failure {
+	b := o.plan.Bound
+	if b.Cost == "" || o.costs[b.Cost] <= b.Max {
 		return nil
 	}
-	return []failure{{check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: fmt.Sprint("it is ", total[b.Cost])}}
+	detail := fmt.Sprint("it is ", o.costs[b.Cost])
+	if o.boundedError != nil {
+		detail += fmt.Sprintf(", and the first is %.200q", o.boundedError)
+	}
+	return []failure{{check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: detail}}
 }
 
 // SentFrames returns [Request.Sent] for a type of frames.

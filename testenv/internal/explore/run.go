@@ -68,6 +68,8 @@ type outcome struct {
 	// hit says that a fault took effect.
 	hit   bool
 	costs costs.Costs
+	// boundedError is the first that counts towards the bound of the schedule.
+	boundedError error
 	// The evidence is kept only after a failure.
 	history         *history.History
 	log, goroutines string
@@ -173,7 +175,7 @@ func (r *run) conclude() *outcome {
 		return nil
 	}
 	o.plan, o.costs = r.plan, r.totalCosts(paths)
-	o.failures = append(o.failures, exceeded(r.plan.Bound, o.costs)...)
+	o.failures = append(o.failures, o.excess()...)
 	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return !slices.Contains(asked, s.Name) })
 	if o.hit = r.triggers.fired.Load(); o.hit {
 		r.hits.Add(1)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -78,7 +79,9 @@ func TestBoundFailsIfAQuarterOfTheReplaysExceedIt(t *testing.T) {
 		outcomes, undecided := s.replay(parse(t, oneLoss+"_max.send-errors.0"), func(failure) bool { return true })
 		require.Zero(t, undecided)
 		require.Len(t, outcomes, 20)
-		require.Len(t, slices.DeleteFunc(outcomes, func(o *outcome) bool { return !o.has("costs/bounded: send-errors exceeds 0") }), want)
+		require.Len(t, slices.DeleteFunc(outcomes, func(o *outcome) bool {
+			return !o.has("costs/bounded: send-errors exceeds 0") || !strings.Contains(o.failures[0].detail, errLost.Error())
+		}), want)
 	}
 }
 
@@ -101,7 +104,9 @@ func TestEpisodeCountsWhatItCosts(t *testing.T) {
 	require.Equal(t, 7, slow["ping-requests"])
 	group := costOf(s, "consumer_start.warm-up_0ms.fail-handler.a.x2")
 	require.Equal(t, 2, group["delivery-duplicates"])
-	require.Subset(t, s.generator(schedule.Consumer).costNames(), slices.Collect(maps.Keys(group.Max(slow))))
+	for kind, counted := range map[schedule.Kind]costs.Costs{schedule.Producer: slow, schedule.Consumer: group} {
+		require.Subset(t, s.generator(kind).costNames(kind), slices.Collect(maps.Keys(counted)))
+	}
 }
 
 func TestErrorCountsOnlyAfterATransientFault(t *testing.T) {

@@ -27,8 +27,8 @@ func (g generator) find(action string) (Fault, bool) {
 
 // validate returns an error unless every step exists, and has the parts that its action takes.
 func (g generator) validate(s schedule.Schedule) error {
-	if names := g.costNames(); s.Bound.Cost != "" && !slices.Contains(names, s.Bound.Cost) {
-		return fmt.Errorf("unknown cost %q: there are %s", s.Bound.Cost, strings.Join(names, ", "))
+	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !slices.Contains(names, s.Bound.Cost) {
+		return fmt.Errorf("a %s episode has no cost %q: there are %s", s.Kind, s.Bound.Cost, strings.Join(names, ", "))
 	}
 	for _, step := range s.Steps {
 		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {
