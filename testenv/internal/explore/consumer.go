@@ -55,6 +55,11 @@ type member struct {
 	cutOff atomic.Bool
 }
 
+// uses reports whether the member still relies on a consumer. Otherwise it has caused that consumer's errors itself.
+func (m *member) uses(ctx context.Context, i *instance) bool {
+	return ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load()
+}
+
 // instance is one consumer.
 type instance struct {
 	episode.Consumer
@@ -150,7 +155,7 @@ func (c *consumerRun) use(i *instance, step schedule.Step) {
 	m := &c.members[step.Who]
 	ctx := m.calls.context(c.ctx)
 	committed := func(_ *call, err error) {
-		if ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() {
+		if m.uses(ctx, i) {
 			c.countError(commitErrors, err)
 		}
 	}
@@ -208,7 +213,6 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	}
 	var delivered, drained atomic.Bool
 	var handled sync.Map
-	inUse := func() bool { return ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load() }
 	app := episode.Application{
 		Handle: func(value string) error {
 			delivered.Store(true)
@@ -225,14 +229,14 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 			return err
 		},
 		Error: func(err error) {
-			if err != nil && inUse() {
+			if err != nil && m.uses(ctx, i) {
 				c.lastError.Store(&err)
 				c.countError(consumerErrors, err)
 				c.surfaced("the consumer", err)
 			}
 		},
 		ByDesign: func(err error) {
-			if inUse() {
+			if m.uses(ctx, i) {
 				c.countError(consumerErrors, err)
 			}
 		},
@@ -268,7 +272,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	} else if err != nil {
 		c.lastError.Store(&err)
 	}
-	if inUse() && !errors.Is(err, errHandler) {
+	if m.uses(ctx, i) && !errors.Is(err, errHandler) {
 		c.countError(runErrors, err)
 	}
 	closedElsewhere := i.gate.isShut() // that Close may still be waiting for the handler

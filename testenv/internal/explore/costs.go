@@ -44,7 +44,7 @@ func (g generator) costNames(kind schedule.Kind) []string {
 		}
 	}
 	slices.Sort(names)
-	return slices.Compact(names)
+	return names
 }
 
 // countError counts an error that a transient fault may have caused, whether or not the client returns it by design.

@@ -109,8 +109,10 @@ func (s *search) record(o *outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.played[o.plan.Kind]++
-	if suspect, is := o.suspect(); is && s.keep != nil {
-		s.keep(suspect)
+	if s.keep != nil {
+		if suspect, is := o.suspect(); is {
+			s.keep(suspect)
+		}
 	}
 	for _, f := range o.failures {
 		known, variants := s.isKnown(f, o.plan), 0

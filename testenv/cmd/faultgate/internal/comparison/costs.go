@@ -44,7 +44,7 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 		report := s.Run(ctx, side.Set)
 		for _, e := range cases {
 			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c gate.Cell) bool { return c.Case == e.Case && c.Outcome() == gate.Held }) {
-				r.Note(fmt.Sprintf("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name))
+				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
 			}
 		}
 		dir = next

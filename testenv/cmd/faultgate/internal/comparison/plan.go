@@ -38,7 +38,7 @@ type Plan struct {
 	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
-	// Note is called with what a reader of the result has to know about the run.
+	// Note is called with what a reader of the result has to know about the run. It may be nil.
 	Note func(string)
 }
 
@@ -51,7 +51,7 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
 	if err := r.runStages(ctx); err != nil {
-		p.Note(fmt.Sprint("the costs of episodes were not compared: ", err))
+		p.note("the costs of episodes were not compared: %v", err)
 	}
 	base, head := r.reports()
 	head.Interrupted = head.Interrupted || ctx.Err() != nil && !r.stopped
@@ -62,6 +62,12 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 	}
 	base.Add(head)
 	return result, base, base.Refused()
+}
+
+func (p *Plan) note(format string, args ...any) {
+	if p.Note != nil {
+		p.Note(fmt.Sprintf(format, args...))
+	}
 }
 
 // runStages ends with the costs of episodes, unless a regression is certain by then. The error is only about those.

@@ -34,7 +34,7 @@ func (m *Meter) Measure(ctx context.Context, bug Bug) (*gate.Comparison, error) 
 		if err != nil {
 			return nil, err
 		}
-		plan = comparison.Plan{Suite: &s, Cases: general(cases.Of(bug.Module)), Parallel: m.Parallel, Quick: true, FailFast: true, Note: func(string) {}}
+		plan = comparison.Plan{Suite: &s, Cases: general(cases.Of(bug.Module)), Parallel: m.Parallel, Quick: true, FailFast: true}
 		if m.plans == nil {
 			m.plans = map[string]comparison.Plan{}
 		}
