@@ -36,6 +36,8 @@ type Setup struct {
 	Topic, Group string
 	// IdleTopic has no records. A Kafka consumer may subscribe to it as well, in some or all of its members.
 	IdleTopic string
+	// OutputTopic takes what a Kafka consumer produces, as in a transaction with its offsets. No check reads it.
+	OutputTopic string
 	// Defaults asks for the library's own timers. Otherwise a constructor must shorten them, so that the
 	// client gets over any fault within five seconds. Leave periodic refreshes long in some episodes: they
 	// would hide that the client fails to react to a fault.

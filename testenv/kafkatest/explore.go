@@ -90,7 +90,7 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 		}
 		if err = t.Begin(); err != nil {
 			discard()
-			return err
+			return explore.ReplacedError{Err: err}
 		}
 		if err = t.Send(ctx, s.Topic, values...); err == nil && commit {
 			if err = t.End(ctx, true); err == nil {
@@ -99,7 +99,7 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 		}
 		if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
 			discard()
-			return errors.Join(err, aborted)
+			return explore.ReplacedError{Err: errors.Join(err, aborted)}
 		}
 		return err
 	}}, err

@@ -16,8 +16,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -30,14 +32,19 @@ type episodeCluster struct {
 	kafka     *testenv.Kafka
 	client    Client
 	reference *reference.Client
+	// versions spares the brokers their longest response, with which every connection begins.
+	versions *framing.Cache
+	// vacated is an address at which no broker listens.
+	vacated *link.Link
 	// groupTopics counts the topics of consumers.
 	groupTopics atomic.Int64
-	// idleTopic is [episode.Setup.IdleTopic]. createIdle creates it once.
-	idleTopic  string
-	createIdle func() error
+	// idleTopic and outputTopic are those of [episode.Setup]. createShared creates them once.
+	idleTopic, outputTopic string
+	createShared           func() error
 }
 
-func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
+func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
+	t.Helper()
 	if c.hasFixedNames() {
 		env.Unsupported("episodes need topics and groups of their own, but Client.Topic or Client.Group is set")
 	}
@@ -46,7 +53,7 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 	k := env.StartKafka(testenv.KafkaSpec{Brokers: episodeBrokers, Security: c.Security, Config: map[string]string{
 		"min.insync.replicas": "1", "offsets.topic.replication.factor": "1",
 		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
-		"replica.fetch.backoff.ms": "20", "replica.fetch.wait.max.ms": "50", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
+		"replica.fetch.backoff.ms": "20", "replica.fetch.wait.max.ms": "100", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
 		// Only full segments are compacted, and these have 100 MiB by default.
 		"offsets.topic.segment.bytes": "1048576", "transaction.state.log.segment.bytes": "1048576",
 	}})
@@ -54,9 +61,20 @@ func (c Client) startEpisodes(_ testing.TB, env *testenv.Env) explore.Driver {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
 	}
 	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
-	e.idleTopic = env.UniqueName("idle")
-	e.createIdle = sync.OnceValue(func() error { return k.CreateTopicOn(env.Context(), e.idleTopic, []int{1}, []int{2}) })
+	e.idleTopic, e.outputTopic, e.versions = env.UniqueName("idle"), env.UniqueName("output"), frames.NewVersionCache()
+	e.versions.Use()
+	e.createShared = sync.OnceValue(func() error {
+		return errors.Join(k.CreateTopicOn(env.Context(), e.idleTopic, []int{1}, []int{2}), k.CreateTopicOn(env.Context(), e.outputTopic, []int{1}))
+	})
 	env.CloseAtEnd("the reference client", e.reference.Close)
+	var err error
+	if e.vacated, err = link.Listen("a former address"); err == nil {
+		env.CloseAtEnd("the former address", func() { _ = e.vacated.Close() })
+		err = e.vacated.SetDown(true)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	return e
 }
 
@@ -66,7 +84,7 @@ func (e *episodeCluster) Ping(ctx context.Context) error {
 
 func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	k := e.kafka
-	p, err := explore.NewPath(k, frames.New())
+	p, err := explore.NewPath(k, frames.New(), e.versions)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +97,7 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	})
 	consumer := p.Consumer
 	p.Consumer = func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
-		s.IdleTopic = e.idleTopic
+		s.IdleTopic, s.OutputTopic = e.idleTopic, e.outputTopic
 		return consumer(s, app)
 	}
 	return p, nil
@@ -89,7 +107,7 @@ func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore
 	t := &episodeTopic{episodeCluster: e, name: e.env.UniqueName("episodes")}
 	t.initial = 3
 	if use.Kind == schedule.Consumer {
-		if err := e.createIdle(); err != nil {
+		if err := e.createShared(); err != nil {
 			return nil, err
 		}
 		if e.groupTopics.Add(1)%3 == 0 {

@@ -24,22 +24,22 @@ func episodeRequests() []explore.Request {
 	w := explore.Weights
 	all := []explore.Request{
 		faultsOf("api-versions", kmsg.ApiVersions, w(1, 1, 1), atStart, "connections.reset", "connections.closed"),
-		faultsOf("metadata", kmsg.Metadata, w(5, 2, 4), atStart, "produce.not-leader-or-follower", "produce.request-lost", "fetch.not-leader-or-follower", "fetch.response-lost", "join"),
-		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 1, 2), atStart, "heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
-		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart, "produce.response-lost"),
+		faultsOf("metadata", kmsg.Metadata, w(6, 2, 5), atStart, "produce.not-leader-or-follower", "produce.request-lost", "fetch.not-leader-or-follower", "fetch.response-lost", "join"),
+		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 2, 3), atStart, "heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
+		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart, "produce.response-lost", "produce.unknown-producer-id"),
 		faultsOf("produce", kmsg.Produce, w(16, 8, 0), later, "send", "stream", "commit", "abort"),
 		faultsOf("add-partitions-to-txn", kmsg.AddPartitionsToTxn, w(0, 4, 0), later, "commit", "abort"),
-		faultsOf("end-txn", kmsg.EndTxn, w(0, 6, 0), later, "commit", "abort"),
+		faultsOf("end-txn", kmsg.EndTxn, w(0, 6, 1), later, "commit", "abort", "append"),
 		faultsOf("join-group", kmsg.JoinGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
 		faultsOf("sync-group", kmsg.SyncGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
 		faultsOf("heartbeat", kmsg.Heartbeat, w(0, 0, 4), later),
 		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart, "join", "heartbeat.member-evicted"),
-		faultsOf("list-offsets", kmsg.ListOffsets, w(0, 0, 2), atStart),
+		faultsOf("list-offsets", kmsg.ListOffsets, w(0, 0, 3), atStart, "fetch.offset-out-of-range", "join"),
 		faultsOf("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, w(0, 0, 1), later, "topic.leader-moves", "fetch.fenced-leader-epoch"),
-		faultsOf("fetch", kmsg.Fetch, w(0, 0, 5), later, "append"),
+		faultsOf("fetch", kmsg.Fetch, w(0, 0, 6), later, "append"),
 		faultsOf("offset-commit", kmsg.OffsetCommit, w(0, 0, 5), later, "append"),
 		faultsOf("add-offsets-to-txn", kmsg.AddOffsetsToTxn, w(0, 0, 1), later, "append"),
-		faultsOf("txn-offset-commit", kmsg.TxnOffsetCommit, w(0, 0, 1), later, "append"),
+		faultsOf("txn-offset-commit", kmsg.TxnOffsetCommit, w(0, 0, 2), later, "append"),
 		faultsOf("leave-group", kmsg.LeaveGroup, w(0, 0, 1), later, "leave", "close"),
 	}
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producers draw it.
@@ -50,9 +50,12 @@ func episodeRequests() []explore.Request {
 	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
 	traffic := []string{"stream", "commit", "append"}
 	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Transport: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
+	former := explore.OnFrames("former-leader", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.FormerLeaders)))
+	former.Failover = true
 	return append(all, stale, fenced,
+		explore.Request{Name: stale.Name, Weights: w(1, 0, 1), Causes: []string{"topic.leader-moves"}, Transport: []explore.Fault{former}},
 		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Transport: []explore.Fault{grow}},
-		explore.Request{Name: "topic", Weights: w(3, 1, 3), Causes: traffic, Transport: []explore.Fault{move}})
+		explore.Request{Name: "topic", Weights: w(2, 1, 2), Causes: traffic, Transport: []explore.Fault{move}})
 }
 
 func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
@@ -60,7 +63,7 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 		Name: name, Weights: weights, AtStart: atStart, Causes: causes, Sent: explore.SentFrames(int(key)),
 		Transport: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key))), Errors: errorFaults(key),
 	}
-	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
+	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.JoinGroup || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
 		q.Errors = append(q.Errors, eviction(key))
 	}
 	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {
@@ -75,13 +78,31 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 	if key == kmsg.Metadata {
 		q.Errors = append(q.Errors, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
 			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
-		}), explore.OnFrames("empty", int(key), link.Up, explore.Always(framing.Edit(frames.OmitCluster))))
+		}), explore.OnFrames("empty", int(key), link.Up, explore.Always(framing.Edit(frames.OmitCluster))), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
+	}
+	if key == kmsg.FindCoordinator {
+		q.Errors = append(q.Errors, explore.OnFrames("former-coordinator", int(key), link.Up, formerCoordinator))
 	}
 	if key == kmsg.Produce {
 		q.Errors = append(q.Errors, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
 	}
 	return q
 }
+
+// formerAddress always moves the same broker, so that a client can still ask the other one.
+func formerAddress(in explore.Injection) framing.Action {
+	return framing.Edit(frames.FormerAddress(episodeBrokers, portOf(in.Topic.(*episodeTopic).vacated.Address())))
+}
+
+func formerCoordinator(in explore.Injection) framing.Action {
+	addresses := in.Addresses(in.Topic.(*episodeTopic).kafka.Addresses()...)
+	return framing.Edit(frames.FormerCoordinator(func(coordinator int32) (id, port int32) {
+		other := otherBroker(int(coordinator))
+		return int32(other), portOf(addresses[other-1])
+	}))
+}
+
+func portOf(address string) int32 { return int32(netip.MustParseAddrPort(address).Port()) }
 
 // hintStaleLeaders rejects sends as a broker does that is about to lead: it names itself, with an epoch that the client knows.
 func hintStaleLeaders(ctx context.Context, in explore.Injection) error {
@@ -115,7 +136,7 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
 				return framing.Edit(f.Editor(partition))
 			})
-			fault.Fatal = slices.Contains(fatal, f)
+			fault.Fatal, fault.Forgets = slices.Contains(fatal, f), f.Forgets()
 			faults = append(faults, fault)
 		}
 		if add("", frames.AllPartitions); f.OfPartition() {

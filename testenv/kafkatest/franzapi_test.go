@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
@@ -29,7 +30,7 @@ func TestFranzGoExplore(t *testing.T) {
 func franzWithAPI() kafkatest.Client {
 	const (
 		unsure   = `(produce\.(response-|closed-inside|request-delayed)|connections\.)`
-		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|topic-authorization)`
+		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|corrupt|unknown-server|topic-authorization)`
 	)
 	return kafkatest.Client{Client: franzGo, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: franzProducer, Transactor: franzTransactor, Consumer: franzConsumer,
@@ -52,17 +53,20 @@ func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 	}
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, time.Millisecond, 50*time.Millisecond)
 	retry := func(tries int) time.Duration { // the last of its 20 retries outlast any fault
-		if tries > 10 {
+		if tries > 6 {
 			return 250 * time.Millisecond
 		}
 		return backoff
+	}
+	if episode.Pick(s, "protocol", "newest", "newest", "old") == "old" { // no topic IDs, batched lookups or leader hints
+		more = append(more, kgo.MaxVersions(kversion.V2_6_0()))
 	}
 	return append(more, kgo.RetryBackoffFn(retry), kgo.RetryTimeout(4*time.Second), kgo.RequestTimeoutOverhead(episode.Pick(s, "timeouts", time.Second, time.Minute)),
 		kgo.MetadataMinAge(min(franzRefresh(s), episode.Pick(s, "min-age", 10*time.Millisecond, time.Second))), kgo.MetadataMaxAge(franzRefresh(s)))
 }
 
 func franzRefresh(s episode.Setup) time.Duration {
-	return episode.Pick(s, "refresh", 5*time.Minute, 500*time.Millisecond, 20*time.Millisecond)
+	return episode.Pick(s, "refresh", 5*time.Minute, 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond, 20*time.Millisecond)
 }
 
 func franzBatching(s episode.Setup) []kgo.Opt {
@@ -110,6 +114,9 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	p.Others = franzNeighbors(c, s)
 	if !p.Retries {
 		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }
+	}
+	if !p.Retries && p.RetriesFor == 0 && !p.Once {
+		p.Ordered, p.Others["purge"] = false, func(context.Context) { c.PurgeTopicsFromClient(s.Topic) }
 	}
 	p.Send = func(ctx context.Context, value string) error {
 		return c.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
@@ -191,7 +198,7 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
 	if !s.Defaults {
 		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond),
-			kgo.HeartbeatInterval(episode.Pick(s, "heartbeat", 60*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond)))
+			kgo.HeartbeatInterval(episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)))
 	}
 	if episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3) { // each member has its own addresses
 		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
@@ -207,8 +214,11 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 }
 
 func franzFetching(s episode.Setup) []kgo.Opt {
-	all := append(franzTimers(s, kgo.FetchMaxWait(episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond))),
-		kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(episode.Pick(s, "fetches", 100, 1)))
+	fetches, wait := episode.Pick(s, "fetches", 100, 100, 1), episode.Pick(s, "fetch-wait", 800*time.Millisecond, 100*time.Millisecond, 800*time.Millisecond)
+	if fetches == 1 { // each fetch of an idle broker delays the other one
+		wait = 100 * time.Millisecond
+	}
+	all := append(franzTimers(s, kgo.FetchMaxWait(wait)), kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(fetches))
 	if episode.Pick(s, "start", "earliest", "exact") == "exact" { // the client checks it against both ends of the partition
 		all = append(all, kgo.ConsumeResetOffset(kgo.NewOffset().At(0)))
 	}
@@ -232,6 +242,7 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 	if err != nil {
 		return episode.Consumer{}, err
 	}
+	produces := episode.Pick(s, "output", false, true)
 	run := func(ctx context.Context) error {
 		for ctx.Err() == nil {
 			fetches := session.PollRecords(ctx, limit)
@@ -240,7 +251,11 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 			err := session.Begin()
 			if err == nil {
 				failed := slices.ContainsFunc(records, func(r *kgo.Record) bool { return app.Handle(string(r.Value)) != nil })
-				_, err = session.End(ctx, kgo.TransactionEndTry(!failed))
+				if produces && !failed && len(records) > 0 {
+					err = session.ProduceSync(ctx, &kgo.Record{Topic: s.OutputTopic}).FirstErr()
+					app.ByDesign(err)
+				}
+				_, err = session.End(ctx, kgo.TransactionEndTry(!failed && err == nil))
 			}
 			if session.Client().AllowRebalance(); err != nil {
 				return err

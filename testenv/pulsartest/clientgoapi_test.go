@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,8 +20,11 @@ func TestPulsarClientGoExplore(t *testing.T) {
 	pulsartest.Explore(t, clientGoWithAPI(), "producer_start.warm-up_0ms.send.response-lost.x1_1ms.send.a.x3")
 }
 
+// closesItself matches the rejections of a reconnect after which a producer closes itself.
+const closesItself = `\.(topic-not-found|topic-terminated-error|producer-fenced)`
+
 // whileClosing matches the rest of a schedule with a step that closes the producer, or makes it close itself.
-const whileClosing = `.*(ms\.close(-in-outage|\.|_|$)|\.topic-not-found)`
+const whileClosing = `.*(ms\.close(-in-outage|\.|_|$)|` + closesItself + ")"
 
 func clientGoWithAPI() pulsartest.Client {
 	return pulsartest.Client{Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}, Strict: true, API: episode.API[pulsartest.Cluster]{
@@ -34,7 +38,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "a send that races with Close panics: Close closes the channel on which the send hands over its message",
 			Helps:    "call Close only after all calls of Send and SendAsync have returned",
 		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*(\.topic-not-found|: producer_[^a]` + whileClosing + ")", Open: "no public report is known",
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*(` + closesItself + `|: producer_[^a]` + whileClosing + ")", Open: "no public report is known",
 			Evidence: "a send or Flush that comes just before or during Close is never completed",
 			Helps:    "call Close only after all sends and flushes have completed",
 		}, {
@@ -62,13 +66,13 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy or for good, and an Ack that races with that waits forever, as does Receive with several topics",
 		}, {
-			Client: "v0.21.0", Check: "goroutines/released", Fails: `partitionProducer\)\.runEventsLoop.*\.topic-not-found`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "goroutines/released", Fails: `partitionProducer\)\.runEventsLoop.*` + closesItself, Open: "no public report is known",
 			Evidence: "a producer that has closed itself leaves the goroutine that reconnects it running",
 		}, {
 			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
 		},
-			clientGoHasNext("calls/complete"), clientGoHasNext("goroutines/released"),
+			clientGoHasNext("calls/complete"), clientGoHasNext("consumer/closes"), clientGoHasNext("goroutines/released"),
 			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
 		},
 	}}
@@ -84,7 +88,7 @@ func clientGoHasNext(check string) testenv.Combination {
 
 func clientGoReconnects(check string) testenv.Combination {
 	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `_api=reader.*(ms|start)\.(connections|topic|message|flow|ack)\.`, Open: "no public report is known",
+		Client: "v0.21.0", Check: check, Fails: `_api=reader.*(ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.`, Open: "no public report is known",
 		Evidence: "a reader that reconnects ignores the messages that it is dispatching, so it skips or repeats some",
 		Helps:    "use Subscribe, and acknowledge each message",
 	}
@@ -117,10 +121,17 @@ func clientGoTimeout(s episode.Setup) time.Duration {
 	return timeout
 }
 
+func clientGoRefresh(s episode.Setup) time.Duration {
+	return episode.Pick(s, "refresh", 500*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 20*time.Millisecond)
+}
+
 // clientGoPromises allows for a Close that waits out the operation timeout in an outage.
 func clientGoPromises(s episode.Setup) episode.Promises {
 	return episode.Promises{CloseAnytime: true, ClosesInOutage: clientGoTimeout(s) <= time.Second, Cancels: true, Releases: true}
 }
+
+// clientGoKept has the clients with which services make all their attempts, by group and URL.
+var clientGoKept sync.Map
 
 // clientGoConnect makes a client, and shortens its timers and the back-off in the options of a producer or consumer.
 // release is called after that has been closed, or has failed to start. A client that a service keeps shows what they leave behind.
@@ -128,6 +139,7 @@ func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pul
 	o := clientOptions(at)
 	if o.KeepAliveInterval = 0; !s.Defaults {
 		o.ConnectionTimeout, o.OperationTimeout = time.Second, clientGoTimeout(s)
+		o.KeepAliveInterval = episode.Pick(s, "keep-alive", 0, 500*time.Millisecond)
 		// Zero keeps the library's own, which doubles.
 		if backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond, 0, 0)); backoff > 0 {
 			for _, name := range []string{"BackOffPolicyFunc", "BackoffPolicyFunc", "BackoffPolicy"} {
@@ -137,11 +149,16 @@ func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pul
 	}
 	o.MaxConnectionsPerBroker = episode.Pick(s, "connections", 1, 1, 2)
 	clientGoSet(&o, "MemoryLimitBytes", episode.Pick(s, "memory", 0, 0, 30))
+	key := s.Group + at.URL
+	if kept, exists := clientGoKept.Load(key); exists {
+		return kept.(pulsar.Client), func() {}, nil
+	}
 	if c, err = pulsar.NewClient(o); err != nil {
 		return nil, nil, err
 	}
 	if episode.Pick(s, "client", "closed", "kept") == "kept" {
-		at.CloseAtEnd("the client", c.Close)
+		clientGoKept.Store(key, c)
+		at.CloseAtEnd("the client", func() { clientGoKept.Delete(key); c.Close() })
 		return c, func() {}, nil
 	}
 	return c, c.Close, nil
@@ -157,7 +174,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	}
 	limit := episode.Pick(s, "limit", "none", "timeout", "timeout", "full-queue")
 	if !s.Defaults {
-		o.SendTimeout, o.PartitionsAutoDiscoveryInterval = -1, episode.Pick(s, "refresh", 300*time.Millisecond, 20*time.Millisecond)
+		o.SendTimeout, o.PartitionsAutoDiscoveryInterval = -1, clientGoRefresh(s)
 	}
 	switch limit {
 	case "timeout":
@@ -250,7 +267,7 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		ack = "message"
 	}
 	if !s.Defaults {
-		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, episode.Pick(s, "refresh", 300*time.Millisecond, 20*time.Millisecond)
+		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, clientGoRefresh(s)
 	}
 	// With the other settings, a consumer that closes itself has open bugs.
 	if o.Topic != "" && !o.AckWithResponse && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
@@ -314,8 +331,15 @@ func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Applicat
 		release()
 		return episode.Consumer{}, err
 	}
+	asks := episode.Pick(s, "has-next", false, false, true)
+	next := func(ctx context.Context) (pulsar.Message, error) {
+		if asks {
+			reader.HasNext()
+		}
+		return reader.Next(ctx)
+	}
 	return episode.Consumer{
-		Run:     clientGoLoop(reader.Next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
+		Run:     clientGoLoop(next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
 		Others:  episode.Calls{"has-next": func(context.Context) { reader.HasNext() }},
 		Close:   func() { reader.Close(); release() },
 		Ordered: true, Reader: true, Promises: clientGoPromises(s),

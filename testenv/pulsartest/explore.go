@@ -94,6 +94,7 @@ func episodeRequests() []explore.Request {
 		faultsOf("message", "", "MESSAGE", w(0, 5), later, "append"),
 		faultsOf("ack", "ACK", "", w(0, 5), later, "append"),
 		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later, "fail-handler"),
+		faultsOf("last-message-id", "GET_LAST_MESSAGE_ID", "GET_LAST_MESSAGE_ID_RESPONSE", w(0, 1), later, "append"),
 		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later, "leave", "close"),
 		{Name: "topic", Weights: w(1, 2), Causes: []string{"stream", "append"}, Transport: []explore.Fault{
 			{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)},
@@ -125,7 +126,7 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 			q.Errors = append(q.Errors, f)
 		}
 		if frames.NamesTopic(sent) {
-			for _, code := range frames.FatalCodes {
+			for _, code := range frames.FatalCodes(sent) {
 				f := explore.OnFrames(explore.ErrorName(code, false), number, link.Up, explore.Always(frames.Reject(code)))
 				f.Fatal = true
 				q.Errors = append(q.Errors, f)

@@ -33,7 +33,7 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 func (e episodeCluster) Ping(ctx context.Context) error { return e.reference.Handshake(ctx) }
 
 func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
-	p, err := explore.NewPath(e.broker, frames.New())
+	p, err := explore.NewPath(e.broker, frames.New(), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package rocketmqtest_test
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"time"
 
@@ -37,6 +36,7 @@ func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 	}
 	stop := func() { _ = p.GracefulStop() }
 	if err := p.Start(); err != nil {
+		stop()
 		return episode.Producer{}, err
 	}
 	message := func(value string) *rmq.Message { return &rmq.Message{Topic: s.Topic, Body: []byte(value)} }
@@ -78,7 +78,7 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	return episode.Consumer{Redelivers: true, Close: func() { _ = c.GracefulStop() }, Promises: officialPromises, Run: func(ctx context.Context) error {
 		for ctx.Err() == nil {
 			messages, err := c.Receive(ctx, batch, 2*time.Second)
-			if err != nil && !strings.Contains(err.Error(), "MESSAGE_NOT_FOUND") {
+			if err != nil && !isEmpty(err) {
 				app.ByDesign(err)
 			}
 			if err != nil {

@@ -38,7 +38,7 @@ func (e episodeCluster) Ping(ctx context.Context) error {
 }
 
 func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
-	p, err := explore.NewPath(e.broker, frames.New())
+	p, err := explore.NewPath(e.broker, frames.New(), nil)
 	if err != nil {
 		return nil, err
 	}

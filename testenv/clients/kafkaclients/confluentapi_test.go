@@ -52,7 +52,7 @@ func confluentTimers(s episode.Setup, more confluentSettings) confluentSettings 
 	}
 	maps.Copy(more, confluentSettings{
 		"socket.timeout.ms": 1500, "reconnect.backoff.ms": 10, "reconnect.backoff.max.ms": 50, "topic.metadata.refresh.fast.interval.ms": 10,
-		"topic.metadata.refresh.interval.ms": episode.Pick(s, "refresh", 500, 50),
+		"topic.metadata.refresh.interval.ms": episode.Pick(s, "refresh", 500, 50, 2000, 2000),
 	})
 	return more
 }
@@ -111,8 +111,8 @@ func confluentTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Produce
 
 func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	set := confluentTimers(s, confluentSettings{
-		"session.timeout.ms": 2000, "max.poll.interval.ms": 3000, "heartbeat.interval.ms": 30, "auto.commit.interval.ms": 50,
-		"fetch.wait.max.ms": 100, "fetch.error.backoff.ms": 10, "coordinator.query.interval.ms": 500,
+		"session.timeout.ms": 2000, "max.poll.interval.ms": 3000, "heartbeat.interval.ms": 200, "auto.commit.interval.ms": 100,
+		"fetch.wait.max.ms": 400, "fetch.error.backoff.ms": 10, "coordinator.query.interval.ms": 500,
 	})
 	c, err := kafka.NewConsumer(set.config(at, kafka.ConfigMap{
 		"group.id": s.Group, "auto.offset.reset": "earliest", "enable.auto.offset.store": false,
@@ -129,7 +129,7 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {
 			for ctx.Err() == nil {
-				m, err := c.ReadMessage(20 * time.Millisecond)
+				m, err := c.ReadMessage(50 * time.Millisecond)
 				if reported := (kafka.Error{}); errors.As(err, &reported) && (reported.IsFatal() || s.Fatal && reported.Code() != kafka.ErrTimedOut) {
 					return err
 				} else if err != nil {

@@ -89,10 +89,11 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 	}
 	if !s.Defaults {
 		c.Dialer = &kafka.Dialer{Timeout: time.Second}
-		c.SessionTimeout, c.RebalanceTimeout, c.HeartbeatInterval, c.JoinGroupBackoff = 2*time.Second, 2*time.Second, 30*time.Millisecond, 20*time.Millisecond
-		c.MaxWait, c.ReadBackoffMin, c.ReadBackoffMax = 200*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond
+		c.SessionTimeout, c.RebalanceTimeout, c.HeartbeatInterval, c.JoinGroupBackoff = 2*time.Second, 2*time.Second, 200*time.Millisecond, 20*time.Millisecond
+		c.MaxWait, c.ReadBackoffMin, c.ReadBackoffMax = 500*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond
 		setField(&c, "ReadBatchTimeout", time.Second)
 	}
+	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, true), 300*time.Millisecond
 	r := kafka.NewReader(c)
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {

@@ -52,11 +52,14 @@ func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	if s.Defaults {
 		return c
 	}
+	if v, err := sarama.ParseKafkaVersion(at.Version); episode.Pick(s, "protocol", "default", "newest") == "newest" && err == nil && sarama.MaxVersion.IsAtLeast(v) {
+		c.Version = v
+	}
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, 40*time.Millisecond)
 	c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff, c.Consumer.Retry.Backoff, c.Consumer.Group.Rebalance.Retry.Backoff = backoff, backoff, backoff, backoff
 	setField(c, "Producer.Transaction.Retry.Backoff", backoff)
 	c.Metadata.Retry.Max, c.Consumer.Group.Rebalance.Retry.Max = saramaRetries, saramaRetries
-	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 20*time.Millisecond)
+	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond, 20*time.Millisecond)
 	timeout := episode.Pick(s, "timeouts", time.Second, time.Minute)
 	c.Net.DialTimeout, c.Net.ReadTimeout, c.Net.WriteTimeout = time.Second, timeout, timeout
 	c.Producer.Timeout = 500 * time.Millisecond
@@ -195,8 +198,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	if !s.Defaults {
 		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // it also limits a rebalance
 		c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout = 2*time.Second, 2*time.Second
-		c.Consumer.Group.Heartbeat.Interval = episode.Pick(s, "heartbeat", 60*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond)
-		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 50*time.Millisecond, 100*time.Millisecond
+		c.Consumer.Group.Heartbeat.Interval = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)
+		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 100*time.Millisecond, episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond)
 		c.Consumer.MaxProcessingTime = episode.Pick(s, "max-processing", c.Consumer.MaxProcessingTime, 2*time.Millisecond)
 	}
 	// Close and Commit wait for all retries.
@@ -223,8 +226,11 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	if episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0) { // each member has its own addresses
 		setField(c, "Consumer.Group.InstanceId", strings.ReplaceAll(at.Addresses[0], ":", "-"))
 	}
-	c.Consumer.Offsets.AutoCommit.Enable = episode.Pick(s, "commits", "auto", "auto", "manual") == "auto" ||
-		!reflect.TypeFor[sarama.ConsumerGroupSession]().Implements(reflect.TypeFor[saramaCommitter]())
+	commits := episode.Pick(s, "commits", "auto", "auto", "manual", "transactions")
+	if commits == "transactions" && !reflect.TypeFor[sarama.SyncProducer]().Implements(reflect.TypeFor[saramaTransactions]()) {
+		commits = "manual"
+	}
+	c.Consumer.Offsets.AutoCommit.Enable = commits == "auto" || !reflect.TypeFor[sarama.ConsumerGroupSession]().Implements(reflect.TypeFor[saramaCommitter]())
 	g, err := sarama.NewConsumerGroup(saramaSeeds(at, s), s.Group, c)
 	if err != nil {
 		return episode.Consumer{}, err
@@ -238,12 +244,16 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 			}
 		}
 	}()
-	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable}
+	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable, retries: episode.Pick(s, "handler", "retries", "returns") == "retries"}
 	h.pauses.claims = map[sarama.ConsumerGroupClaim]context.Context{}
 	consumer := episode.Consumer{
 		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
 		Promises: episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
 		Commit:   func(context.Context) error { h.commit(); return nil },
+	}
+	if commits == "transactions" {
+		h.offsets = &saramaOffsets{at: at, setup: s, id: fmt.Sprint(s.Group, "-", rand.Int())}
+		consumer.Close, consumer.CloseAnytime, consumer.ClosesInOutage = func() { _ = g.Close(); h.offsets.close() }, false, false
 	}
 	if pauser, is := g.(saramaPauser); is {
 		h.pauses.group = pauser
@@ -295,6 +305,9 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 				}
 			})
 			readers.Go(func() {
+				if s.Fatal { // a partition consumer closes itself if its offset is out of range
+					defer stop()
+				}
 				for m := range p.Messages() {
 					_ = app.Handle(string(m.Value)) // it fails only with Redelivers
 				}
@@ -315,8 +328,14 @@ func saramaReturnsByDesign(err error) bool {
 
 // Old releases lack these methods.
 type (
-	saramaCommitter interface{ Commit() }
-	saramaPauser    interface {
+	saramaCommitter    interface{ Commit() }
+	saramaTransactions interface {
+		BeginTxn() error
+		AddMessageToTxn(m *sarama.ConsumerMessage, group string, metadata *string) error
+		CommitTxn() error
+		AbortTxn() error
+	}
+	saramaPauser interface {
 		Pause(partitions map[string][]int32)
 		ResumeAll()
 	}
@@ -349,8 +368,12 @@ func (p *saramaPauses) change(f func()) {
 // saramaMember handles the claims of one consumer.
 type saramaMember struct {
 	app episode.Application
-	// commits says that each claim commits the records before the one that it has handled.
+	// commits says that each claim commits whenever it has caught up.
 	commits bool
+	// retries says that a claim repeats a record that has failed. Otherwise it returns, which ends the session.
+	retries bool
+	// offsets is nil unless transactions commit them.
+	offsets *saramaOffsets
 	pauses  saramaPauses
 	// mu keeps a commit within its session.
 	mu      sync.RWMutex
@@ -378,11 +401,70 @@ func (m *saramaMember) commit() {
 func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
 	m.pauses.change(func() { m.pauses.claims[c] = s.Context() })
 	defer m.pauses.change(func() { delete(m.pauses.claims, c) })
-	return saramaHandler(func(value string) {
-		for m.app.Handle(value) != nil { // The handler takes its time.
+	for record := range c.Messages() {
+		for m.app.Handle(string(record.Value)) != nil { // The handler takes its time.
+			if !m.retries {
+				return nil
+			}
 		}
-		if m.commits {
+		if m.offsets == nil {
+			s.MarkMessage(record, "")
+		}
+		switch {
+		case s.Context().Err() != nil:
+			return nil
+		case record.Offset+1 < c.HighWaterMarkOffset():
+		case m.offsets != nil:
+			m.app.ByDesign(m.offsets.commit(record)) // the next one makes up for an error
+		case m.commits:
 			m.commit()
 		}
-	}).ConsumeClaim(s, c)
+	}
+	return nil
+}
+
+// saramaOffsets commits a member's offsets in transactions. It replaces a producer that cannot abort one.
+type saramaOffsets struct {
+	at    kafkatest.Cluster
+	setup episode.Setup
+	id    string
+
+	mu       sync.Mutex
+	producer sarama.SyncProducer
+}
+
+func (o *saramaOffsets) commit(record *sarama.ConsumerMessage) (err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.producer == nil {
+		c := saramaTimers(o.at, o.setup)
+		saramaIdempotent(c)
+		setField(c, "Producer.Transaction.ID", o.id)
+		setField(c, "Producer.Transaction.Timeout", 3*time.Second)
+		if o.producer, err = sarama.NewSyncProducer(o.at.Addresses, c); err != nil {
+			return err
+		}
+	}
+	t := o.producer.(saramaTransactions)
+	if err = t.BeginTxn(); err == nil {
+		err = t.AddMessageToTxn(record, o.setup.Group, nil)
+	}
+	if err == nil { // in old releases, a transaction without records commits no offsets
+		_, _, err = o.producer.SendMessage(&sarama.ProducerMessage{Topic: o.setup.OutputTopic, Value: sarama.ByteEncoder(record.Value)})
+	}
+	if err == nil {
+		err = t.CommitTxn()
+	}
+	if err != nil && t.AbortTxn() != nil {
+		_, o.producer = o.producer.Close(), nil
+	}
+	return err
+}
+
+func (o *saramaOffsets) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.producer != nil {
+		_ = o.producer.Close()
+	}
 }

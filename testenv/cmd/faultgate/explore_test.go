@@ -55,6 +55,7 @@ func passOn(t *testing.T) {
 	if in := os.Getenv("FAULTGATE_SUSPECTS_IN"); in != "" {
 		text, _ := os.ReadFile(in + file)
 		line = strings.Replace(string(text), "_max", "_by="+strings.ReplaceAll(client.Version, ".", "-")+"_max", 1)
+		t.Attr("evidence.uncompared_episodes", "3")
 		if os.Getenv("BROKEN") == client.Version {
 			t.Fatal("broken")
 		}
@@ -159,6 +160,7 @@ func TestCompareBlocksOnACostThatOnlyTheHeadExceeds(t *testing.T) {
 	t.Setenv("BROKEN", "v1.2.0")
 	_, words := says(t, gate.ExitOK, append([]string{"compare"}, upgrade...)...)
 	require.Contains(t, words, "the costs of episodes were not all compared: cases/explore/client did not complete with example.com/client v1.2.0")
+	require.Contains(t, words, "the budget ended before 3 costly episodes of cases/explore/client were replayed with example.com/client v1.2.0")
 }
 
 func TestCrashedEpisodeIsAScheduleOfItsOwnAndHidesNoOther(t *testing.T) {

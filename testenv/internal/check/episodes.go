@@ -22,7 +22,7 @@ var (
 	})
 	CostsBounded = define(Check{
 		ID: "costs/bounded", Text: "the episode costs no more than its schedule allows", Symptom: evidence.Violation,
-		Doc: "Fewer than a quarter of the replays of a schedule exceed its bound of errors, duplicates, time or requests (in episodes).",
+		Doc: "Fewer than a quarter of the replays of a schedule exceed its bound of failures, errors, duplicates, time or requests (in episodes).",
 	})
 	ConsumerPauses = define(Check{
 		ID: "consumer/pauses", Level: Advisory, Text: "a paused consumer stops fetching", Symptom: evidence.Violation,

@@ -1,6 +1,6 @@
-// Package costs compares what one episode costs with two versions of a client: errors, time, requests and duplicates.
+// Package costs compares what one episode costs with two versions of a client: failed checks, errors, time, requests and duplicates.
 //
-// No cost is wrong in itself, so only faultgate compare can judge one. It runs the exploration of a client three times,
+// No cost is a regression in itself, so only faultgate compare can judge one. It runs the exploration of a client three times,
 // and each run hands the remaining suspects to the next in a file:
 //
 //  1. The head explores, and writes the costs of its episodes.
@@ -24,6 +24,8 @@ type Costs map[string]int
 
 // The units with which the names end.
 const (
+	// Failures follows the name of a check. Both versions may fail it, in different episodes.
+	Failures   = "-failures"
 	Errors     = "-errors"
 	Duplicates = "-duplicates"
 	Time       = "-ms"
@@ -37,7 +39,7 @@ type margin struct {
 }
 
 // margins begins with what matters most to an application.
-var margins = []margin{{Errors, 0, 0}, {Duplicates, 3, 3}, {Time, 2, 500}, {Requests, 3, 20}}
+var margins = []margin{{Failures, 0, 0}, {Errors, 0, 0}, {Duplicates, 3, 3}, {Time, 2, 500}, {Requests, 3, 20}}
 
 func rank(name string) int {
 	return slices.IndexFunc(margins, func(m margin) bool { return strings.HasSuffix(name, m.unit) })
@@ -67,8 +69,8 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 		}
 		m := margins[i]
 		switch {
-		case m.unit == Errors && base[name] > 0: // how many calls one fault fails is a matter of timing
-		case m.unit != Errors && gaveUp:
+		case m.factor == 0 && base[name] > 0: // how many calls one fault fails is a matter of timing
+		case m.factor > 0 && gaveUp:
 		case m.unit == Requests && base[name] == 0: // the head has a new feature
 		case n > m.factor*base[name]+m.slack:
 			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.factor*base[name] + m.slack})
@@ -79,12 +81,18 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 }
 
 // Notable reports whether any base could cost far less.
-func (c Costs) Notable() bool {
+func (c Costs) Notable() bool { return c.Rank() < len(margins) }
+
+// Rank orders episodes by their most important notable cost. It is zero if that is a failure.
+func (c Costs) Rank() int {
 	least := Costs{}
 	for name := range c {
 		if strings.HasSuffix(name, Requests) {
 			least[name] = 1
 		}
 	}
-	return len(c.Exceeded(least)) > 0
+	if bounds := c.Exceeded(least); len(bounds) > 0 {
+		return rank(bounds[0].Cost)
+	}
+	return len(margins)
 }

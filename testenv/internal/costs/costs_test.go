@@ -51,3 +51,17 @@ func TestSuspectsOutlastACrashAndARestart(t *testing.T) {
 	}
 	require.ErrorContains(t, Append(filepath.Join(dir, "missing"), "a", first), "write the costs")
 }
+
+func TestFailuresAreReadFirstAndThenTheShortestSchedules(t *testing.T) {
+	dir, want := t.TempDir(), []Suspect{
+		{Schedule: "producer_0ms.flush.a", Head: Costs{"calls-once-failures": 1, "close-ms": 900}},
+		{Schedule: "producer", Head: Costs{"close-ms": 900}},
+		{Schedule: "producer_0ms.close", Head: Costs{"close-ms": 900}},
+	}
+	for i := range want {
+		require.NoError(t, Append(dir, "a", want[len(want)-1-i]))
+	}
+	got, err := Read(dir, "a")
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+}

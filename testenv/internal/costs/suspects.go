@@ -2,6 +2,7 @@ package costs
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // In and Out are the environment variables with the directories from which an exploration reads suspects, and to which it
@@ -37,7 +39,8 @@ func Append(dir, exploration string, s Suspect) error {
 	return errors.Join(json.NewEncoder(f).Encode(s), f.Close())
 }
 
-// Read returns the suspects of an exploration, each schedule once. It leaves out a line that a crash has cut short.
+// Read returns the suspects of an exploration, each schedule once: the most important first, and among those the shortest.
+// It leaves out a line that a crash has cut short.
 func Read(dir, exploration string) (suspects []Suspect, err error) {
 	text, err := os.ReadFile(fileOf(dir, exploration))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -50,5 +53,6 @@ func Read(dir, exploration string) (suspects []Suspect, err error) {
 			seen[s.Schedule], suspects = true, append(suspects, s)
 		}
 	}
+	slices.SortStableFunc(suspects, func(a, b Suspect) int { return cmp.Or(a.Head.Rank()-b.Head.Rank(), len(a.Schedule)-len(b.Schedule)) })
 	return suspects, nil
 }

@@ -11,9 +11,9 @@ import (
 // deals with the fault. A running client sends most requests only to recover from something else, and for milliseconds, so
 // steps at random times seldom coincide with them.
 func (d *draft) addAimedFault() {
-	q, f := d.drawFault()
+	q, f := d.drawFault("aimed")
 	fault := d.drawExtent(q, f)
-	if f.Counted && q.AtStart && (len(q.Causes) == 0 || d.r.IntN(5) < 2) {
+	if f.Counted && q.AtStart && (len(q.Causes) == 0 || dealOne(d, "start of "+fault.Action, true, false)) {
 		d.cold = true
 	} else {
 		fault.From, fault.At = schedule.Ready, milliseconds(d.r.IntN(d.span))
@@ -75,16 +75,16 @@ func (d *draft) interrupt(fault schedule.Step) {
 	hit := schedule.Step{From: schedule.Hit, Request: fault.Target(), At: milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(20), d.r.IntN(lasts)))}
 	switch n := d.r.IntN(6); {
 	case n == 0:
-		second := d.drawExtent(d.drawFault())
+		second := d.drawExtent(d.drawFault("second"))
 		second.Who = fault.Who
 		d.addFault(after(hit, 0, second))
 	case n < 3:
-		call := []action{weighted(d.r, calls(d.Kind, d.others...), func(a action) int { return a.weight })}
+		call := []action{weighted(d.r, d.usableCalls(), func(a action) int { return a.weight })}
 		for range oneOf(d.r, 1, 1, 4) {
 			d.addCall(after(hit, 0, d.aimAt(fault, d.drawCall(call))))
 		}
 	default:
-		call := oneOf(d.r, slices.DeleteFunc(calls(d.Kind), func(a action) bool { return !a.interrupts })...)
+		call := dealOne(d, "interruption of "+fault.Target(), slices.DeleteFunc(d.usableCalls(), func(a action) bool { return !a.interrupts })...)
 		d.addCall(after(hit, 0, d.aimAt(fault, d.drawCall([]action{call}))))
 	}
 }

@@ -241,18 +241,23 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 			}
 		},
 	}
+	var overcome *error
 	if !c.create(ctx, "the constructor", who, func() (err error) {
 		if i.Consumer, err = path.Consumer(c.setup, app); err == nil && i.Run == nil {
 			err = errors.New("the consumer has no function Run")
 		}
 		if err != nil {
+			overcome = &err
 			c.lastError.Store(&err)
 		}
 		return err
 	}) {
 		return nil
 	}
-	i.gate.anytime, i.Others = i.CloseAnytime, c.learnCalls(c.plan.Kind, i.Others)
+	c.lastError.CompareAndSwap(overcome, nil) // it would split one cause of a later stall into many
+	i.gate.anytime, i.Others = i.CloseAnytime, c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
+		commit: i.Commit != nil, cancel: i.Commit != nil, commitAsync: i.CommitAsync != nil, pause: i.Pause != nil, failHandler: i.Redelivers,
+	})
 	m.current.Store(i)
 	c.promises.CompareAndSwap(nil, &i.Consumer)
 	c.wake()

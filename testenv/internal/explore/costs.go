@@ -18,6 +18,8 @@ const (
 	constructorErrors, sendErrors, commitErrors = "constructor" + costs.Errors, "send" + costs.Errors, "commit" + costs.Errors
 	// consumerErrors are those that a consumer reports, and runErrors those that end it.
 	consumerErrors, runErrors = "consumer" + costs.Errors, "run" + costs.Errors
+	// fatalErrors are those after which a service has to replace its producer.
+	fatalErrors = "fatal" + costs.Errors
 	// recoveryTime ends when a new record is sent or handled, and settleTime when a group has also committed it.
 	recoveryTime, settleTime = "recovery" + costs.Time, "settle" + costs.Time
 	deliveredTwice           = "delivery" + costs.Duplicates
@@ -30,13 +32,13 @@ var callTimes = map[string]string{
 	"Commit": "commit" + costs.Time, "CommitAsync": "commit" + costs.Time,
 }
 
-// costNames returns all costs that a kind of episode can have.
+// costNames returns all costs that a kind of episode can have, except failures.
 func (g generator) costNames(kind schedule.Kind) []string {
 	names := []string{constructorErrors, recoveryTime, callTimes["the constructor"], callTimes["Close"]}
 	if kind == schedule.Consumer {
 		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
 	} else {
-		names = append(names, sendErrors, callTimes["Send"], callTimes["Flush"])
+		names = append(names, sendErrors, fatalErrors, callTimes["Send"], callTimes["Flush"])
 	}
 	for _, q := range g.requests {
 		if q.Sent != nil {
@@ -47,9 +49,10 @@ func (g generator) costNames(kind schedule.Kind) []string {
 	return names
 }
 
-// countError counts an error that a transient fault may have caused, whether or not the client returns it by design.
+// countError counts an error that a transient fault may have caused, whether or not the client returns it by design. After
+// a fatal fault, it counts only whether the producer recovers.
 func (r *run) countError(cost string, err error) {
-	if err != nil && !r.setup.Fatal && r.triggers.fired.Load() {
+	if err != nil && (!r.setup.Fatal || cost == fatalErrors) && r.triggers.fired.Load() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
@@ -69,6 +72,9 @@ func (r *run) countTime(cost string, began time.Duration) {
 func (r *run) totalCosts(paths []*Path) costs.Costs {
 	r.mu.Lock()
 	total := maps.Clone(r.costs)
+	for _, f := range r.outcome.failures {
+		total[failuresOf(f.check)]++
+	}
 	r.mu.Unlock()
 	for _, p := range paths {
 		for _, q := range r.requests {
@@ -87,17 +93,25 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 	return total
 }
 
-// excess returns the failure of an episode that has cost more than its schedule allows, or none.
-func (o *outcome) excess() []failure {
+// failuresOf returns the cost that counts the failures of a check.
+func failuresOf(c check.Check) string { return schedule.Word(c.ID) + costs.Failures }
+
+// applyBound fails an episode that has cost more than its schedule allows. That replaces the failures which the bound counts.
+func (o *outcome) applyBound() {
 	b := o.plan.Bound
-	if b.Cost == "" || o.costs[b.Cost] <= b.Max {
-		return nil
+	excess := failure{
+		check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: fmt.Sprint("it is ", o.costs[b.Cost]),
 	}
-	detail := fmt.Sprint("it is ", o.costs[b.Cost])
 	if o.boundedError != nil {
-		detail += fmt.Sprintf(", and the first is %.200q", o.boundedError)
+		excess.detail += fmt.Sprintf(", and the first is %.200q", o.boundedError)
 	}
-	return []failure{{check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: detail}}
+	counted := func(f failure) bool { return failuresOf(f.check) == b.Cost }
+	if i := slices.IndexFunc(o.failures, counted); i >= 0 {
+		excess.detail, excess.trace = o.failures[i].cause, o.failures[i].trace
+	}
+	if o.costs[b.Cost] > b.Max {
+		o.failures = append(slices.DeleteFunc(slices.Clone(o.failures), counted), excess)
+	}
 }
 
 // SentFrames returns [Request.Sent] for a type of frames.

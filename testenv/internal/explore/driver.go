@@ -37,6 +37,8 @@ type Use struct {
 	Kind schedule.Kind
 	// Failover says that they have a fault with [Fault.Failover], which then hits them all.
 	Failover bool
+	// Dedicated says that they have a fault with [Fault.Dedicated], and so take turns.
+	Dedicated bool
 }
 
 // Topic is a topic that several episodes use.
@@ -80,9 +82,13 @@ type Path struct {
 	links map[string]*link.Link
 }
 
-// NewPath opens links with these rules to a *testenv.Kafka, *testenv.Pulsar or *testenv.RocketMQ.
-func NewPath(broker any, rules *framing.Rules) (*Path, error) {
-	links, err := hooks.NewLinks(broker, rules.Inspect)
+// NewPath opens links with these rules to a *testenv.Kafka, *testenv.Pulsar or *testenv.RocketMQ. The cache may be nil.
+func NewPath(broker any, rules *framing.Rules, cache *framing.Cache) (*Path, error) {
+	inspect := link.Inspector(rules.Inspect)
+	if cache != nil {
+		inspect = cache.Behind(inspect)
+	}
+	links, err := hooks.NewLinks(broker, inspect)
 	return &Path{Rules: rules, links: links}, err
 }
 
@@ -144,7 +150,7 @@ type Request struct {
 	Causes []string
 	// Sent returns how many the client has sent on a path. It may be nil.
 	Sent func(*Path) int
-	// Transport and Errors are drawn equally often.
+	// Transport has the faults of the network, and Errors those of the broker.
 	Transport, Errors []Fault
 }
 
@@ -165,6 +171,8 @@ type Fault struct {
 	Silent bool
 	// Fatal is [episode.Setup.Fatal].
 	Fatal bool
+	// Forgets says that the broker has lost a producer's sequence or a consumer's position, so that records may come again.
+	Forgets bool
 	// Dedicated says that the episode needs the topic to itself.
 	Dedicated bool
 	// Inject may block. Its error is one of the harness.

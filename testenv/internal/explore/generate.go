@@ -1,12 +1,12 @@
 package explore
 
 import (
-	"hash/fnv"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -69,9 +69,6 @@ var spans = map[schedule.Kind][]int{
 // denseOneIn is how rare the episodes with many more faults and calls are.
 const denseOneIn = 5
 
-// persistentOneIn is how rare the faults of requests are that have a time in place of a count.
-const persistentOneIn = 4
-
 // generator draws schedules.
 type generator struct {
 	requests []Request
@@ -79,6 +76,12 @@ type generator struct {
 	settings map[string][]string
 	// others has the actions of the further calls that it is known to have.
 	others []string
+	// missing has the calls that it has had in no episode so far.
+	missing []string
+	// sent has the highest costs with each value of a setting that has had enough episodes.
+	sent map[schedule.Setting]costs.Costs
+	// decks is nil if the schedule is the only one.
+	decks *decks
 }
 
 // calls returns those that an episode can make.
@@ -90,29 +93,13 @@ func calls(kind schedule.Kind, others ...string) []action {
 	return all
 }
 
-func oneOf[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values))] }
-
-func weighted[T any](r *rand.Rand, values []T, weight func(T) int) T {
-	total := 0
-	for _, v := range values {
-		total += weight(v)
-	}
-	left := r.IntN(total)
-	for _, v := range values {
-		if left -= weight(v); left < 0 {
-			return v
-		}
-	}
-	panic("unreachable")
-}
-
 // draw returns the schedule of a seed. Each one enables only some of the calls, so that rare combinations are
 // not always hidden by common ones (swarm testing).
 func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
 	d := draft{generator: g, Schedule: schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}, r: r, span: oneOf(r, spans[kind]...), actors: oneOf(r, 1, 2, 2, 3)}
-	if !d.Defaults {
-		d.Settings = g.drawSettings(seed, oneOf(r, 4, 2, 2))
+	if d.decks == nil {
+		d.decks = newDecks(seed)
 	}
 	aimed, scattered, steps := oneOf(r, 0, 1, 1, 1, 1, 1, 2), oneOf(r, 0, 0, 0, 1, 2), r.IntN(oneOf(r, 3, 10))
 	// Connecting is most of an episode's cost, while the coincidences grow with the square of its steps.
@@ -125,10 +112,13 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	for range aimed {
 		d.addAimedFault()
 	}
+	if !d.Defaults {
+		d.Settings = d.drawSettings(seed, oneOf(r, 4, 2, 2))
+	}
 	for range scattered {
 		d.addScatteredFault()
 	}
-	enabled := slices.DeleteFunc(calls(kind, g.others...), func(a action) bool { return a != actions[kind][0] && r.IntN(2) == 0 })
+	enabled := slices.DeleteFunc(d.usableCalls(), func(a action) bool { return a != actions[kind][0] && r.IntN(2) == 0 })
 	for range steps {
 		d.addCall(d.place(d.drawCall(enabled)))
 	}
@@ -137,7 +127,7 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 		d.Steps = append(d.Steps, schedule.Step{Action: warmUp})
 	}
 	// Many bugs show only in a later recovery: a counter is not reset, or a permit is not returned.
-	if !d.Defaults && !d.cold && len(d.Steps) < 16 && r.IntN(4) == 0 {
+	if !d.Defaults && !d.cold && len(d.Steps) < 16 && !slices.ContainsFunc(d.Steps, isSlow) && r.IntN(4) == 0 {
 		d.Steps = append(d.Steps, schedule.Step{Action: rounds, Times: oneOf(r, 2, 2, 3, 4)})
 	}
 	for !d.Fits() {
@@ -146,6 +136,8 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	d.Sort()
 	return d.Schedule
 }
+
+func isSlow(step schedule.Step) bool { return step.For >= pastTimeouts }
 
 // draft is a schedule that is being drawn.
 type draft struct {
@@ -156,6 +148,10 @@ type draft struct {
 	span, actors int
 	// cold says that calls are aimed at a fault of the start.
 	cold bool
+}
+
+func (d *draft) usableCalls() []action {
+	return slices.DeleteFunc(calls(d.Kind, d.others...), func(a action) bool { return slices.Contains(d.missing, a.name) })
 }
 
 // place gives a step its time.
@@ -181,7 +177,7 @@ func after(other schedule.Step, delay time.Duration, step schedule.Step) schedul
 
 // addScatteredFault adds a fault that meets whatever the client happens to do.
 func (d *draft) addScatteredFault() {
-	q, f := d.drawFault()
+	q, f := d.drawFault("scattered")
 	step := d.drawExtent(q, f)
 	if atStart := f.Counted && (d.r.IntN(5) == 0 || q.AtStart && d.r.IntN(3) > 0); !atStart {
 		step = d.place(step)
@@ -221,7 +217,7 @@ func (d *draft) addCall(step schedule.Step) {
 		d.addCall(after(step, milliseconds(5), schedule.Step{Action: join, Who: 3}))
 	}
 	if step.Action == closeClient && d.r.IntN(2) == 0 { // a call that races with Close, or follows it
-		call := d.drawCall(slices.DeleteFunc(calls(d.Kind, d.others...), func(a action) bool { return a.name == join || a.name == appendRecords }))
+		call := d.drawCall(slices.DeleteFunc(d.usableCalls(), func(a action) bool { return a.name == join || a.name == appendRecords }))
 		d.addCall(after(step, milliseconds(oneOf(d.r, 0, 0, 2, 30)), d.aimAt(step, call)))
 	}
 }
@@ -237,27 +233,31 @@ func meetHandler(r *rand.Rand, handler schedule.Step) []schedule.Step {
 	return []schedule.Step{records, change}
 }
 
-// drawSettings gives each setting its own generator, so that the discovery of one does not change the others.
-func (g generator) drawSettings(seed uint64, oneIn int) (settings []schedule.Setting) {
-	for _, name := range slices.Sorted(maps.Keys(g.settings)) {
-		hash := fnv.New64a()
-		hash.Write([]byte(name))
-		r := rand.New(rand.NewPCG(seed, hash.Sum64()))
-		if values := g.settings[name]; len(values) > 1 && r.IntN(oneIn) == 0 {
-			if value := oneOf(r, values[1:]...); value != values[0] { // a repeated value has more weight
-				settings = append(settings, schedule.Setting{Name: name, Value: value})
+// drawSettings gives each setting its own generator, so that the discovery of one does not change the others. It avoids
+// the values with which the faults so far would find no request.
+func (d *draft) drawSettings(seed uint64, oneIn int) (settings []schedule.Setting) {
+	for _, name := range slices.Sorted(maps.Keys(d.settings)) {
+		r, values := sourceOf(seed, name), d.settings[name]
+		set := schedule.Setting{Name: name, Value: values[0]}
+		if len(values) > 1 && r.IntN(oneIn) == 0 {
+			set.Value = oneOf(r, values[1:]...) // a repeated value has more weight
+		}
+		for _, step := range d.Steps {
+			if others := d.alternatives(step.Target(), set); step.IsFault() && len(others) > 0 {
+				set.Value = oneOf(r, others...)
 			}
+		}
+		if set.Value != values[0] {
+			settings = append(settings, set)
 		}
 	}
 	return settings
 }
 
-func (d *draft) drawFault() (Request, Fault) {
-	q := weighted(d.r, d.requests, func(q Request) int { return q.Weights[d.Kind] })
-	if len(q.Transport) == 0 || len(q.Errors) > 0 && d.r.IntN(2) == 0 {
-		return q, oneOf(d.r, q.Errors...)
-	}
-	return q, oneOf(d.r, q.Transport...)
+// drawFault deals a fault from the decks of one role in the schedule.
+func (d *draft) drawFault(role string) (Request, Fault) {
+	q := deal(d, role, d.requests, func(q Request) int { return q.Weights[d.Kind] })
+	return q, dealOne(d, role+" "+q.Name, slices.Concat(q.Transport, q.Errors)...)
 }
 
 // drawExtent returns the step of a fault, without its time.
@@ -267,7 +267,7 @@ func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
 		step.Who = oneOf(r, 1, 1, 1+r.IntN(d.actors))
 	}
 	if f.Timed {
-		step.For = oneOf(r, drawDuration(r), drawDuration(r), drawDuration(r), pastTimeouts)
+		step.For = dealOne(d, step.Action, drawDuration(r), drawDuration(r), pastTimeouts)
 	}
 	if f.Counted {
 		step.Times = oneOf(r, 1, 1, 1, 1, 2, 3, 6)
@@ -276,8 +276,8 @@ func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
 		step.Times = 1
 	}
 	// A fault that persists keeps the client in its retries, where calls meet it, or uses them up.
-	if f.Counted && !f.Timed && r.IntN(persistentOneIn) == 0 {
-		step.Times, step.For = 0, oneOf(r, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
+	if f.Counted && !f.Timed && dealOne(d, step.Action, true, false, false) {
+		step.Times, step.For = 0, dealOne(d, "persistence of "+q.Name, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
 	}
 	return step
 }

@@ -22,6 +22,12 @@ const fatalAttempts = 8
 
 var errClosed = errors.New("the producer is closed")
 
+// ReplacedError is an error of Transact after which the producer has had to replace its client.
+type ReplacedError struct{ Err error }
+
+func (e ReplacedError) Error() string { return e.Err.Error() }
+func (e ReplacedError) Unwrap() error { return e.Err }
+
 // producerRun is an episode of a producer, with or without transactions.
 type producerRun struct {
 	*run
@@ -112,7 +118,7 @@ func (p *producerRun) start() bool {
 			return p.note(err)
 		})
 		p.MayLose = p.MayLose || p.Enqueue != nil && p.setup.Fatal
-		p.Others = p.learnCalls(p.plan.Kind, p.Others)
+		p.Others = p.learned[p.plan.Kind].addCalls(p.Others, map[string]bool{flush: p.Flush != nil})
 		if p.gate.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
 			p.close()
 		}
@@ -151,6 +157,7 @@ func (p *producerRun) resume() bool {
 		attempts := 0
 		_ = retry(p.ctx, func() error { // finish reports it
 			if attempts++; p.setup.Fatal && attempts > fatalAttempts {
+				p.countError(fatalErrors, errors.New(p.keepsFailing("a send")()))
 				return nil
 			}
 			if p.plan.Kind == schedule.Transactions {
@@ -334,6 +341,9 @@ func (p *producerRun) transact(n int, commits bool) error {
 	}
 	p.busy.begin()
 	err := p.callWith(ctx, p.Promises, "Transact", 0, func(ctx context.Context) error { return p.Transact(ctx, values, commits) })
+	if errors.As(err, new(ReplacedError)) {
+		p.countError(fatalErrors, err)
+	}
 	if commits {
 		return p.resolve("Transact", records, err)
 	}

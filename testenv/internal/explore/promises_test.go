@@ -63,3 +63,14 @@ func TestRetainedGoroutinesHideNoOtherLeak(t *testing.T) {
 		require.Len(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer")}, limits{until: t.Context()})[0]), failures, retains)
 	}
 }
+
+func TestBrokerThatForgetsExcusesDuplicatesButNoCorruption(t *testing.T) {
+	t.Parallel()
+	forgets := fakeRequests[0].Transport[0]
+	forgets.Forgets = true
+	for bug, failures := range map[string]int{"duplicates": 0, "corrupts": 1} {
+		s, _ := newFakeSession(t, bug)
+		s.requests = []Request{{Name: "send", Errors: []Fault{forgets}}}
+		require.Len(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer_buffer=1_start.send.response-lost.x1")}, limits{until: t.Context()})[0]), failures, bug)
+	}
+}

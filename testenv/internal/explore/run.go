@@ -93,9 +93,11 @@ type run struct {
 	ctx  context.Context
 	end  context.CancelFunc
 	// idle gives up the episode's place among the running ones, once its client is closed.
-	idle    func()
-	topic   *sharedTopic
-	setup   episode.Setup
+	idle  func()
+	topic *sharedTopic
+	setup episode.Setup
+	// forgets says that a fault has [Fault.Forgets].
+	forgets bool
 	history *history.History
 	log     clientLog
 	// changed wakes the episode's goroutine, and progress is the time of the latest step forward.
@@ -111,7 +113,8 @@ type run struct {
 	paths   map[int]*Path
 	retired []*Path
 	pending []*call
-	asked   []string
+	// chosen has the value of each setting that the client has asked for.
+	chosen  map[string]string
 	costs   costs.Costs
 	outcome outcome
 	// released says that the client is known to have no goroutines left.
@@ -121,7 +124,7 @@ type run struct {
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle,
-		changed: make(chan struct{}, 1), paths: map[int]*Path{}, costs: costs.Costs{},
+		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
 	return r
@@ -134,16 +137,16 @@ func (r *run) play() *outcome {
 	dedicated := false
 	for _, step := range r.plan.Steps {
 		f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated = dedicated || f.Dedicated
+		dedicated, r.forgets = dedicated || f.Dedicated, r.forgets || f.Forgets
 		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
 	}
-	pool := r.topics[Use{r.plan.Kind, r.setup.Failover}]
+	use := Use{r.plan.Kind, r.setup.Failover, dedicated}
 	// The topic outlives this episode, so it is not created with its context.
-	topic, err := pool.acquire(r.session.ctx, dedicated)
+	topic, err := r.topics.acquire(r.session.ctx, use)
 	if !r.must(err) {
 		return nil
 	}
-	defer pool.release(r.session.ctx, topic)
+	defer r.topics.release(r.session.ctx, use, topic)
 	r.topic, r.setup.Topic, r.setup.Group = topic, topic.Name(), fmt.Sprint(baseName(topic.Name()), "-", r.id)
 	r.setup.Defaults, r.setup.Choose = r.plan.Defaults, r.choose
 	if r.plan.Kind == schedule.Consumer {
@@ -161,7 +164,7 @@ func (r *run) conclude() *outcome {
 	r.mu.Lock()
 	abandoned := r.ctx.Err() != nil
 	r.end()
-	o, paths, asked, released := r.outcome, r.allPaths(), r.asked, r.released
+	o, paths, chosen, released := r.outcome, r.allPaths(), maps.Clone(r.chosen), r.released
 	r.mu.Unlock()
 	for _, p := range paths {
 		if released {
@@ -175,8 +178,9 @@ func (r *run) conclude() *outcome {
 		return nil
 	}
 	o.plan, o.costs = r.plan, r.totalCosts(paths)
-	o.failures = append(o.failures, o.excess()...)
-	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return !slices.Contains(asked, s.Name) })
+	o.applyBound()
+	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return chosen[s.Name] == "" })
+	r.learned[r.plan.Kind].addEpisode(chosen, o.costs)
 	if o.hit = r.triggers.fired.Load(); o.hit {
 		r.hits.Add(1)
 	}
@@ -200,16 +204,15 @@ func (r *run) choose(setting string, values []string) int {
 	for i, v := range values {
 		words[i] = schedule.Word(v)
 	}
-	r.learn(r.plan.Kind, setting, words)
+	r.learned[r.plan.Kind].addSetting(setting, words)
+	index := 0
+	if i := slices.IndexFunc(r.plan.Settings, func(s schedule.Setting) bool { return s.Name == setting }); i >= 0 {
+		index = max(0, slices.Index(words, r.plan.Settings[i].Value)) // a replay reports an unknown value
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked = append(r.asked, setting)
-	for _, s := range r.plan.Settings {
-		if s.Name == setting {
-			return max(0, slices.Index(words, s.Value)) // a replay reports an unknown value
-		}
-	}
-	return 0
+	r.chosen[setting] = words[index]
+	return index
 }
 
 // path returns the path of a member, or with zero that of the producer. It returns nil once the episode is over.
@@ -239,9 +242,12 @@ func (r *run) allPaths() []*Path {
 	return slices.AppendSeq(slices.Clone(r.retired), maps.Values(r.paths))
 }
 
-// fail records a failure, unless one with the same cause has been recorded.
+// fail records a failure, unless one with the same cause has been recorded, or a fault excuses it.
 func (r *run) fail(f failure) {
 	f.symptom = cmp.Or(f.symptom, f.check.Symptom, evidence.Violation)
+	if r.forgets && slices.Contains([]string{check.TopicNoDuplicates.ID, check.TopicOrder.ID, check.ConsumerNoReplay.ID}, f.check.ID) {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.outcome.has(f.key()) && r.ctx.Err() == nil {

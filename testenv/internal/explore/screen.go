@@ -10,53 +10,68 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-const (
-	// screenings is how often a suspect is played at most. Most are cleared by the first time.
-	screenings = 4
-	// screenGrace is how long the episodes that have begun may continue after the budget.
-	screenGrace = 15 * time.Second
-)
+// screenings are the sizes of the waves in which a suspect is played. Most are cleared by the first.
+var screenings = []int{1, 3, 4}
 
-// suspect returns an episode that package costs has to compare, if it is one. One that has failed is reported anyway.
+// screenGrace is how long the episodes that have begun may continue after the budget.
+const screenGrace = 15 * time.Second
+
+// suspect returns an episode that package costs has to compare, if it is one. One that has failed is: the search reports
+// only one of the failures that look alike, and that may be a bug which the base has too.
 func (o *outcome) suspect() (costs.Suspect, bool) {
-	return costs.Suspect{Schedule: o.plan.String(), Head: o.costs}, len(o.failures) == 0 && o.unsupported == nil && o.costs.Notable()
+	return costs.Suspect{Schedule: o.plan.String(), Head: o.costs}, o.unsupported == nil && o.costs.Notable()
 }
 
-// screen plays the suspects of an earlier run until the budget is spent, the shortest first, and passes on those that
-// it cannot clear. It returns how many it has begun.
+// screen plays the suspects of an earlier run until the budget is spent, and passes on those that it cannot clear. It
+// returns how many it has begun.
 func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep func(costs.Suspect)) (begun int) {
 	starting, stop := context.WithTimeout(s.ctx, budget)
 	defer stop()
-	until, abandon := context.WithTimeout(s.ctx, budget+screenGrace)
+	grace := screenGrace
+	if len(suspects) > 0 && suspects[0].Base != nil { // a stall clears a suspect on the base, but confirms it on the head
+		grace += time.Duration(len(screenings)) * s.longestStall(s.Kinds...)
+	}
+	until, abandon := context.WithTimeout(s.ctx, budget+grace)
 	defer abandon()
 	var episodes sync.WaitGroup
 	defer episodes.Wait()
-	slices.SortStableFunc(suspects, func(a, b costs.Suspect) int { return len(a.Schedule) - len(b.Schedule) })
 	for _, suspect := range suspects {
 		plan, err := schedule.Parse(suspect.Schedule)
 		if err != nil || (generator{requests: s.requests}).validate(plan) != nil || !slices.Contains(s.Kinds, plan.Kind) {
 			continue // the other side has another version of the tests
 		}
-		var played []costs.Costs
-		var judge func(*outcome)
-		l := limits{until: until, firstUse: true}
-		judge = func(o *outcome) {
-			if len(o.failures) > 0 || o.unsupported != nil {
-				return
-			}
-			played = append(played, o.costs)
-			switch next, remains := narrow(suspect, plan, played); {
-			case remains && len(played) < screenings:
-				s.start(until, &episodes, plan, l, judge)
-			case remains:
+		l := limits{until: until, firstUse: suspect.Head.Rank() > 0}
+		if s.start(starting, &episodes, plan, l, func(first *outcome) {
+			if next, remains := s.pursue(suspect, plan, l, first); remains {
 				keep(next)
 			}
-		}
-		if s.start(starting, &episodes, plan, l, judge) {
+		}) {
 			begun++
 		}
 	}
 	return begun
+}
+
+// pursue plays the further waves of a suspect, for as long as it remains one.
+func (s *session) pursue(suspect costs.Suspect, plan schedule.Schedule, l limits, first *outcome) (next costs.Suspect, remains bool) {
+	var played []costs.Costs
+	for wave, n := range screenings {
+		outcomes := []*outcome{first}
+		if wave > 0 {
+			outcomes = s.playAll(slices.Repeat([]schedule.Schedule{plan}, n), l)
+		}
+		for _, o := range outcomes {
+			// What the head costs may be the price of fixing a failure of the base: an error in place of a loss.
+			if o == nil || o.unsupported != nil || suspect.Base == nil && len(o.failures) > 0 {
+				return next, false
+			}
+			played = append(played, o.costs)
+		}
+		if next, remains = narrow(suspect, plan, played); !remains {
+			break
+		}
+	}
+	return next, remains
 }
 
 // narrow returns what is left of a suspect after some replays: with the base's costs, or if it has those, with a bound.
@@ -79,6 +94,6 @@ func narrow(s costs.Suspect, plan schedule.Schedule, played []costs.Costs) (_ co
 		}
 	}
 	s.Schedule = plan.String()
-	// Half of the replays have to exceed it.
-	return s, plan.Fits() && 2*exceeded[plan.Bound] >= len(played)-1
+	// Three of eight replays have to exceed it.
+	return s, plan.Fits() && exceeded[plan.Bound] >= 3*len(played)/8
 }

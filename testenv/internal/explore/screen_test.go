@@ -56,9 +56,9 @@ func TestErrorBecomesABoundOnlyIfTheBaseNeverHasItAndTheHeadRepeatsIt(t *testing
 		"regression":       {never, always, []string{oneLoss + "_max.send-errors.0"}},
 		"flaky regression": {never, func(n int64) bool { return n%2 == 1 }, []string{oneLoss + "_max.send-errors.0"}},
 		"same version":     {always, always, nil},
-		"rare on the base": {func(n int64) bool { return n == screenings }, always, nil},
+		"rare on the base": {func(n int64) bool { return n == 8 }, always, nil},
 		"accident":         {never, func(n int64) bool { return n == 1 }, nil},
-		"repeated once":    {never, func(n int64) bool { return n <= 2 }, nil},
+		"repeated twice":   {never, func(n int64) bool { return n <= 3 }, nil},
 	} {
 		head := givingUp(t, c.head)
 		suspect, is := head.playAll([]schedule.Schedule{parse(t, oneLoss)}, limits{until: t.Context()})[0].suspect()
@@ -120,5 +120,57 @@ func TestErrorCountsOnlyAfterATransientFault(t *testing.T) {
 		r.countError(sendErrors, errLost)
 		r.countError(sendErrors, nil)
 		require.Equal(t, c.want, r.costs[sendErrors], c)
+	}
+}
+
+func TestBugOfBothVersionsHidesNoNewFailureOfTheSameCheck(t *testing.T) {
+	t.Parallel()
+	const shared = "producer_buffer=1_start.send.response-lost.x1"
+	base, _ := newFakeSession(t, "duplicates")
+	head, b := newFakeSession(t, "duplicates")
+	b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {
+		episode.Pick(setup, "buffer", 100, 1)
+		setup.Choose = func(string, []string) int { return 1 } // now any buffer has the bug
+		return b.producer(path, setup), nil
+	}
+	var suspects []costs.Suspect
+	for _, o := range head.playAll([]schedule.Schedule{parse(t, shared), parse(t, oneLoss)}, limits{until: t.Context()}) {
+		suspect, is := o.suspect()
+		require.True(t, is)
+		suspects = append(suspects, suspect)
+	}
+	left := screened(head, screened(base, suspects...)...)
+	require.Len(t, left, 1)
+	require.Equal(t, oneLoss+"_max.topic-no-duplicates-failures.0", left[0].Schedule)
+	bounded := []schedule.Schedule{parse(t, left[0].Schedule)}
+	require.Empty(t, keys(base.playAll(bounded, limits{until: t.Context()})[0]))
+	failed := head.playAll(bounded, limits{until: t.Context()})[0]
+	require.Equal(t, []string{"costs/bounded: topic-no-duplicates-failures exceeds 0"}, keys(failed))
+	require.Equal(t, "records violate topic/no-duplicates", failed.failures[0].detail)
+}
+
+func TestAnyFailureOfTheBaseClearsASuspect(t *testing.T) {
+	base, _ := newFakeSession(t, "corrupts")
+	require.Empty(t, screened(base, costs.Suspect{Schedule: oneLoss, Head: costs.Costs{sendErrors: 1}}))
+}
+
+func TestProducerThatStaysBrokenOrIsReplacedCostsAFatalError(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		err         error
+		times, want int
+	}{{errLost, 1, 0}, {ReplacedError{errLost}, 1, 1}, {errLost, fatalAttempts, 1}} {
+		s, b := newFakeSession(t)
+		s.requests = []Request{{Name: "send", Transport: []Fault{{Name: "denied", Fatal: true, Inject: func(_ context.Context, in Injection) error { in.Hit(); return nil }}}}}
+		b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
+			return episode.Producer{MayLose: true, Transact: func(context.Context, []string, bool) error {
+				if c.times--; c.times < 0 {
+					return nil
+				}
+				return c.err
+			}}, nil
+		}
+		plan := schedule.Schedule{Kind: schedule.Transactions, Steps: []schedule.Step{{Action: "send.denied"}}}
+		require.Equal(t, c.want, s.playAll([]schedule.Schedule{plan}, limits{until: t.Context()})[0].costs[fatalErrors], c)
 	}
 }

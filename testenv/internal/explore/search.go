@@ -27,8 +27,8 @@ const (
 	shrinkPatience = 0.25
 )
 
-// kindWeights make the kinds take similar shares of the time. A group is several times as expensive as a producer.
-var kindWeights = map[schedule.Kind]int{schedule.Producer: 9, schedule.Transactions: 3, schedule.Consumer: 4}
+// kindWeights give groups most of the time: they have three times as many faults as producers, and cost three times as much.
+var kindWeights = map[schedule.Kind]int{schedule.Producer: 7, schedule.Transactions: 3, schedule.Consumer: 6}
 
 // finding is a group of failures that probably have one cause.
 type finding struct {
@@ -75,9 +75,11 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 	// Shrinking one finding takes as many episodes as a short budget has.
 	s.drawing, s.shrinking, s.shrinkAfter = drawing, shrinking, time.Minute
 	var episodes sync.WaitGroup
-	for r := rand.New(rand.NewPCG(seed, 1)); drawing.Err() == nil; {
+	for r, left := rand.New(rand.NewPCG(seed, 1)), newDecks(seed); drawing.Err() == nil; {
 		kind := weighted(r, kinds, func(k schedule.Kind) int { return kindWeights[k] })
-		plan, l, exempt := s.generator(kind).draw(kind, r.Uint64()), limits{until: shrinking}, r.IntN(8) == 0
+		g := s.generator(kind)
+		g.decks = left
+		plan, l, exempt := g.draw(kind, r.Uint64()), limits{until: shrinking}, r.IntN(8) == 0
 		if slices.Contains(s.Untuned, kind) {
 			plan.Defaults = false
 		} else if plan.Defaults {

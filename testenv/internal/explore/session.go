@@ -2,15 +2,11 @@ package explore
 
 import (
 	"context"
-	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -49,8 +45,9 @@ type session struct {
 	scale float64
 	ctx   context.Context
 	// abort ends the session because the harness has failed.
-	abort  context.CancelCauseFunc
-	topics map[Use]*topicPool
+	abort   context.CancelCauseFunc
+	topics  topicPool
+	learned map[schedule.Kind]*abilities
 	// healthy is the time for which this process and the broker have been responsive. Stalls are measured on this
 	// clock, which slows down or stops on an overloaded machine.
 	healthy atomic.Int64
@@ -60,22 +57,16 @@ type session struct {
 	abandoned atomic.Int64
 	work      sync.WaitGroup
 
-	mu sync.Mutex
-	// settings has the values of the settings that the client has asked for.
-	settings map[schedule.Kind]map[string][]string
-	others   map[schedule.Kind][]string
-	parked   []*Path
+	mu     sync.Mutex
+	parked []*Path
 }
 
 func newSession(ctx context.Context, subject Subject, d Driver, requests []Request, scale float64) *session {
-	s := &session{Subject: subject, driver: d, requests: requests, scale: scale, topics: map[Use]*topicPool{}, settings: map[schedule.Kind]map[string][]string{}}
-	s.others = map[schedule.Kind][]string{}
+	s := &session{Subject: subject, driver: d, requests: requests, scale: scale, learned: map[schedule.Kind]*abilities{}}
+	s.topics = topicPool{driver: d, open: map[Use][]*sharedTopic{}}
 	s.ctx, s.abort = context.WithCancelCause(ctx)
 	for _, kind := range schedule.Kinds {
-		s.settings[kind] = map[string][]string{}
-		for _, use := range []Use{{kind, false}, {kind, true}} {
-			s.topics[use] = &topicPool{driver: d, Use: use}
-		}
+		s.learned[kind] = newAbilities()
 	}
 	s.work.Go(s.keepTime)
 	return s
@@ -109,9 +100,7 @@ func (s *session) err() error { return context.Cause(s.ctx) }
 
 // close must be called after all episodes have ended.
 func (s *session) close() {
-	for _, pool := range s.topics {
-		pool.close(s.ctx)
-	}
+	s.topics.close(s.ctx)
 	s.abort(nil)
 	s.work.Wait()
 	for _, p := range s.parked {
@@ -120,30 +109,7 @@ func (s *session) close() {
 }
 
 func (s *session) generator(kind schedule.Kind) generator {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return generator{s.requests, maps.Clone(s.settings[kind]), s.others[kind]}
-}
-
-// learn records the values of a setting that the client has asked for.
-func (s *session) learn(kind schedule.Kind, setting string, values []string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.settings[kind][setting] = values
-}
-
-var notLetters = regexp.MustCompile(`[^a-z]+`)
-
-// learnCalls records the further calls that the client has, and returns them by their actions.
-func (s *session) learnCalls(kind schedule.Kind, named episode.Calls) episode.Calls {
-	byAction := episode.Calls{}
-	for name, call := range named {
-		byAction[otherCall+notLetters.ReplaceAllString(strings.ToLower(name), "-")] = call
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.others[kind] = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(s.others[kind]), maps.Keys(byAction)))))
-	return byAction
+	return s.learned[kind].generator(s.requests)
 }
 
 func (s *session) park(p *Path) {

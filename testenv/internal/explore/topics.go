@@ -11,15 +11,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// episodesPerTopic bounds the disk of a broker, and the backlog that a new group has to read.
-var episodesPerTopic = map[schedule.Kind]int{schedule.Producer: 400, schedule.Transactions: 400, schedule.Consumer: 10}
-
 const (
-	// backlog is the number of batches of two records with which each partition of a consumer's topic begins.
-	backlog = 3
 	// readPause lets one read serve all episodes that end meanwhile.
 	readPause = 50 * time.Millisecond
 	// idDigits is the length of the record's number, which follows that of the episode in a producer's value.
@@ -35,6 +29,8 @@ type sharedTopic struct {
 	issued atomic.Int64
 	// users and served belong to the pool.
 	users, served int
+	// create creates the topic once, for all its users.
+	create func() error
 
 	reading  sync.Mutex
 	lastRead time.Time
@@ -119,70 +115,4 @@ func splitValue(v string) (episode int64, id history.ID, ok bool) {
 	episode, err := strconv.ParseInt(digits[:len(digits)-idDigits], 10, 64)
 	n, _ := strconv.Atoi(digits[len(digits)-idDigits:]) // they are digits
 	return episode, history.ID(n), err == nil
-}
-
-// topicPool hands out the topics of one use, and deletes each after its last episode.
-type topicPool struct {
-	Use
-	driver Driver
-
-	mu      sync.Mutex
-	current *sharedTopic
-}
-
-func (p *topicPool) create(ctx context.Context) (*sharedTopic, error) {
-	created, err := p.driver.NewTopic(ctx, p.Use)
-	if err != nil {
-		return nil, fmt.Errorf("create a topic: %w", err)
-	}
-	t := &sharedTopic{Topic: created, initial: created.Partitions(), inboxes: map[int64][][]Record{}}
-	if p.Kind == schedule.Consumer {
-		t.openInbox(0)
-		for i := 0; i < backlog && err == nil; i++ {
-			err = t.append(ctx, t.initial, 2)
-		}
-	}
-	return t, err
-}
-
-func (p *topicPool) acquire(ctx context.Context, dedicated bool) (*sharedTopic, error) {
-	if dedicated {
-		t, err := p.create(ctx)
-		if err == nil {
-			t.users = 1
-		}
-		return t, err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.current == nil {
-		t, err := p.create(ctx)
-		if err != nil {
-			return nil, err
-		}
-		p.current = t
-	}
-	t := p.current
-	t.users++
-	if t.served++; t.served == episodesPerTopic[p.Kind] {
-		p.current = nil
-	}
-	return t, nil
-}
-
-func (p *topicPool) release(ctx context.Context, t *sharedTopic) {
-	p.mu.Lock()
-	t.users--
-	unused := t.users == 0 && t != p.current
-	p.mu.Unlock()
-	if unused {
-		_ = t.Delete(ctx) // no verdict depends on it
-	}
-}
-
-// close deletes the current topic, once no episode runs.
-func (p *topicPool) close(ctx context.Context) {
-	if p.current != nil {
-		_ = p.current.Delete(ctx) // no verdict depends on it
-	}
 }

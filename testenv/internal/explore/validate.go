@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -16,9 +17,9 @@ func (g generator) find(action string) (Fault, bool) {
 		if q.Name != request {
 			continue
 		}
-		for _, f := range slices.Concat(q.Transport, q.Errors) {
-			if f.Name == name {
-				return f, true
+		for _, faults := range [][]Fault{q.Transport, q.Errors} {
+			if i := slices.IndexFunc(faults, func(f Fault) bool { return f.Name == name }); i >= 0 {
+				return faults[i], true
 			}
 		}
 	}
@@ -27,8 +28,9 @@ func (g generator) find(action string) (Fault, bool) {
 
 // validate returns an error unless every step exists, and has the parts that its action takes.
 func (g generator) validate(s schedule.Schedule) error {
-	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !slices.Contains(names, s.Bound.Cost) {
-		return fmt.Errorf("a %s episode has no cost %q: there are %s", s.Kind, s.Bound.Cost, strings.Join(names, ", "))
+	ofCheck := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == s.Bound.Cost })
+	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !ofCheck && !slices.Contains(names, s.Bound.Cost) {
+		return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s", s.Kind, s.Bound.Cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
 	}
 	for _, step := range s.Steps {
 		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {

@@ -13,6 +13,8 @@ type Lookups struct {
 	Types []int
 	// Ordered says that the responses of a connection come in the order of its requests.
 	Ordered bool
+	// Uniform says that all nodes give the same responses.
+	Uniform bool
 	// Request returns the ID of a lookup, and a key that is equal for lookups that differ only in their ID.
 	Request func(frame []byte) (id uint64, key string)
 	// Answers reports whether a frame is the response to the lookup with this ID.
@@ -73,6 +75,9 @@ func (c *Cache) editor(of *link.Inspector, open *atomic.Int64) Editor {
 		}
 		id, content := c.lookups.Request(request)
 		key := cacheKey{of, content}
+		if c.lookups.Uniform {
+			key.link = nil
+		}
 		if response, cached := responses.Load(key); cached && (!c.lookups.Ordered || open.Load() == 1) {
 			open.Add(-1)
 			return &Outcome{Reply: c.lookups.WithID(response.([]byte), id)}

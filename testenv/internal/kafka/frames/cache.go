@@ -11,9 +11,17 @@ import (
 
 // NewCache returns a cache for Kafka's lookups. Those include the placeholders of rejected requests.
 func NewCache() *framing.Cache {
+	return newCache(false, int(kmsg.ApiVersions), int(kmsg.Metadata), int(kmsg.FindCoordinator))
+}
+
+// NewVersionCache returns a cache for only ApiVersions, for brokers that all have and keep one version.
+func NewVersionCache() *framing.Cache { return newCache(true, int(kmsg.ApiVersions)) }
+
+func newCache(uniform bool, types ...int) *framing.Cache {
 	const idAt = requestBytes - 4
 	return framing.NewCache(protocol, framing.Lookups{
-		Types:   []int{int(kmsg.ApiVersions), int(kmsg.Metadata), int(kmsg.FindCoordinator)},
+		Types:   types,
+		Uniform: uniform,
 		Ordered: true,
 		Request: func(frame []byte) (uint64, string) {
 			return uint64(binary.BigEndian.Uint32(frame[idAt:])), string(frame[:idAt]) + string(frame[requestBytes:])

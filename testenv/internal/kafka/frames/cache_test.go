@@ -79,3 +79,16 @@ func TestRepeatedRejectionDoesNotWaitForTheBroker(t *testing.T) {
 	w.Up.Pass(rejected)
 	framingtest.Becomes(t, slices.Repeat(rejection, 2), w.Client)
 }
+
+func TestVersionCacheServesAllLinksAndNoOtherLookup(t *testing.T) {
+	const versions = int16(kmsg.ApiVersions)
+	cache := NewVersionCache()
+	defer cache.Use()()
+	first, second := framingtest.Through(t, cache.Behind(New().Inspect)), framingtest.Through(t, cache.Behind(New().Inspect))
+	exchanged(first, versions, 1)
+	exchanged(first, metadata, 2)
+	second.Up.Pass(request(versions, 3, 0))
+	framingtest.Becomes(t, response(3, 0), second.Client)
+	second.Up.Pass(request(metadata, 4, 0))
+	require.Equal(t, request(metadata, 4, 0), second.Server())
+}

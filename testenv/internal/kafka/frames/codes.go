@@ -158,6 +158,11 @@ func (f Failure) fits(request kmsg.Request) bool {
 		switch f.Code {
 		case concurrentTransactions:
 			return version >= 12 && r.TransactionID != nil
+		case outOfSequence, unknownProducer:
+			return version >= 3 && allPartitions(r, func(p reflect.Value) bool {
+				var batch kmsg.RecordBatch
+				return batch.ReadFrom(p.FieldByName("Records").Bytes()) == nil && batch.ProducerID >= 0
+			})
 		case storageError:
 			if version < 4 {
 				return false

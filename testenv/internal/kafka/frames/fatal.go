@@ -4,17 +4,41 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 
 // The codes of errors that a client need not retry.
 const (
+	outOfRange        = 1
+	corrupt           = 2
 	tooLarge          = 10
 	topicDenied       = 29
 	groupDenied       = 30
+	outOfSequence     = 45
+	expiredProducer   = 49
 	transactionDenied = 53
+	unknownProducer   = 59
 )
 
-// fatal has what a broker sends while an ACL is missing or a topic's limit is too low.
+// fatal has what a broker sends while an ACL is missing or a topic's limit is too low, after an unexpected exception,
+// and when it has lost a part of its state.
 var fatal = map[kmsg.Key][]int16{
-	kmsg.Produce: {tooLarge, topicDenied}, kmsg.Fetch: {topicDenied}, kmsg.ListOffsets: {topicDenied}, kmsg.OffsetForLeaderEpoch: {topicDenied}, kmsg.Metadata: {topicDenied},
-	kmsg.JoinGroup: {groupDenied}, kmsg.SyncGroup: {groupDenied}, kmsg.Heartbeat: {groupDenied}, kmsg.OffsetCommit: {groupDenied}, kmsg.OffsetFetch: {groupDenied},
-	kmsg.AddPartitionsToTxn: {topicDenied}, kmsg.AddOffsetsToTxn: {groupDenied}, kmsg.TxnOffsetCommit: {groupDenied}, kmsg.EndTxn: {transactionDenied},
+	kmsg.Produce:              {tooLarge, topicDenied, corrupt, serverError, outOfSequence, unknownProducer},
+	kmsg.Fetch:                {topicDenied, outOfRange},
+	kmsg.ListOffsets:          {topicDenied},
+	kmsg.OffsetForLeaderEpoch: {topicDenied},
+	kmsg.Metadata:             {topicDenied},
+	kmsg.FindCoordinator:      {serverError},
+	kmsg.JoinGroup:            {groupDenied},
+	kmsg.SyncGroup:            {groupDenied, serverError},
+	kmsg.Heartbeat:            {groupDenied},
+	kmsg.OffsetCommit:         {groupDenied, serverError},
+	kmsg.OffsetFetch:          {groupDenied},
+	kmsg.InitProducerID:       {serverError},
+	kmsg.AddPartitionsToTxn:   {topicDenied, expiredProducer},
+	kmsg.AddOffsetsToTxn:      {groupDenied},
+	kmsg.TxnOffsetCommit:      {groupDenied},
+	kmsg.EndTxn:               {transactionDenied, serverError},
+}
+
+// Forgets reports whether the error says that the broker lacks a consumer's position or a producer's sequence.
+func (f Failure) Forgets() bool {
+	return f.Code == outOfRange || f.Code == outOfSequence || f.Code == unknownProducer
 }
 
 // FatalFailures returns the rejections of a request after which a client may give up. [Failure.Check] rejects them.

@@ -11,7 +11,7 @@ import (
 // OmitNewestPartition edits Metadata requests. Their response lacks the last of each topic's several partitions, as that
 // of a broker does whose cache lags behind the controller.
 func OmitNewestPartition(frame []byte, take func() bool) *framing.Outcome {
-	return editMetadata(frame, take, func(response *kmsg.MetadataResponse) (omitted bool) {
+	return editResponse(frame, take, func(response *kmsg.MetadataResponse) (omitted bool) {
 		for i, t := range response.Topics {
 			if newest := int32(len(t.Partitions) - 1); newest > 0 {
 				omitted = true
@@ -26,7 +26,7 @@ func OmitNewestPartition(frame []byte, take func() bool) *framing.Outcome {
 // have no leader, as while the controller has fenced that broker.
 func OmitBroker(id int32) framing.Editor {
 	return func(frame []byte, take func() bool) *framing.Outcome {
-		return editMetadata(frame, take, func(response *kmsg.MetadataResponse) bool {
+		return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
 			before := len(response.Brokers)
 			response.Brokers = slices.DeleteFunc(response.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
 			if len(response.Brokers) == before || len(response.Brokers) == 0 {
@@ -51,7 +51,7 @@ func OmitBroker(id int32) framing.Editor {
 // ZooKeeper does until its controller has sent it the first update.
 func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
 	x := decodeRequest(frame)
-	return editMetadata(frame, take, func(response *kmsg.MetadataResponse) bool {
+	return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
 		if response.Brokers, response.ControllerID = nil, -1; len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
 			response.Topics = nil
 		}
@@ -63,14 +63,61 @@ func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
 	})
 }
 
-// editMetadata replaces the response to a request if change reports that it has changed it.
-func editMetadata(frame []byte, take func() bool, change func(*kmsg.MetadataResponse) bool) *framing.Outcome {
+// FormerAddress returns an editor of Metadata requests. Their response has the port that a broker had before it was replaced.
+func FormerAddress(id, port int32) framing.Editor {
+	return func(frame []byte, take func() bool) *framing.Outcome {
+		return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
+			i := slices.IndexFunc(response.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
+			if i >= 0 {
+				response.Brokers[i].Port = port
+			}
+			return i >= 0
+		})
+	}
+}
+
+// FormerLeaders edits Metadata requests. Their response has the previous leader and epoch of each partition that has moved
+// between its two replicas.
+func FormerLeaders(frame []byte, take func() bool) *framing.Outcome {
+	return editResponse(frame, take, func(response *kmsg.MetadataResponse) (changed bool) {
+		for _, t := range response.Topics {
+			for i := range t.Partitions {
+				if p := &t.Partitions[i]; len(p.Replicas) == 2 && p.Leader >= 0 && p.LeaderEpoch != 0 { // old versions have no epoch
+					p.Leader, p.LeaderEpoch, changed = p.Replicas[0]+p.Replicas[1]-p.Leader, p.LeaderEpoch-1, true
+				}
+			}
+		}
+		return changed
+	})
+}
+
+// FormerCoordinator returns an editor of FindCoordinator requests. Their response names the broker that former returns
+// for the coordinator. That broker rejects the client's requests until the client asks again.
+func FormerCoordinator(former func(coordinator int32) (id, port int32)) framing.Editor {
+	return func(frame []byte, take func() bool) *framing.Outcome {
+		return editResponse(frame, take, func(response *kmsg.FindCoordinatorResponse) (changed bool) {
+			if changed = len(response.Coordinators) == 0 && response.ErrorCode == 0; changed {
+				response.NodeID, response.Port = former(response.NodeID)
+			}
+			for i := range response.Coordinators {
+				if c := &response.Coordinators[i]; c.ErrorCode == 0 {
+					c.NodeID, c.Port = former(c.NodeID)
+					changed = true
+				}
+			}
+			return changed
+		})
+	}
+}
+
+// editResponse replaces the response to a request if change reports that it has changed it.
+func editResponse[R kmsg.Response](frame []byte, take func() bool, change func(R) bool) *framing.Outcome {
 	x := decodeRequest(frame)
 	if x == nil {
 		return nil
 	}
 	return &framing.Outcome{Undecided: true, Opposite: x.onResponse(func(frame []byte) kmsg.Response {
-		if response, is := x.decodeResponse(frame).(*kmsg.MetadataResponse); is && change(response) && take() {
+		if response, is := x.decodeResponse(frame).(R); is && change(response) && take() {
 			return response
 		}
 		return nil

@@ -54,3 +54,34 @@ func TestHiddenTopicHasAnErrorOnlyIfItWasAskedFor(t *testing.T) {
 		}
 	}
 }
+
+// editedResponse returns what an editor makes of the response to a request.
+func editedResponse[R kmsg.Response](edit framing.Editor, request kmsg.Request, response R) R {
+	x := decodeRequest(encode(request))
+	response.SetVersion(request.GetVersion())
+	edited, _ := edit(encode(request), always).Opposite(x.encodeResponse(response))
+	return x.decodeResponse(edited).(R)
+}
+
+func TestFormerAddressSparesTheOtherBrokers(t *testing.T) {
+	got := editedResponse(FormerAddress(2, 7), &kmsg.MetadataRequest{Version: 9}, &kmsg.MetadataResponse{Brokers: []kmsg.MetadataResponseBroker{{NodeID: 1, Port: 1}, {NodeID: 2, Port: 2}}})
+	require.Equal(t, []kmsg.MetadataResponseBroker{{NodeID: 1, Port: 1}, {NodeID: 2, Port: 7}}, got.Brokers)
+}
+
+func TestOnlyAPartitionThatHasMovedHasAFormerLeader(t *testing.T) {
+	partitions := []kmsg.MetadataResponseTopicPartition{
+		{Leader: 2, LeaderEpoch: 3, Replicas: []int32{2, 1}}, {Leader: 2, Replicas: []int32{2, 1}}, {Leader: 2, LeaderEpoch: 3, Replicas: []int32{2}},
+	}
+	got := editedResponse(FormerLeaders, &kmsg.MetadataRequest{Version: 9}, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{Topic: new("t"), Partitions: partitions}}})
+	partitions[0].Leader, partitions[0].LeaderEpoch = 1, 2
+	require.Equal(t, partitions, got.Topics[0].Partitions)
+}
+
+func TestFormerCoordinatorIsNamedInSingleAndBatchedResponses(t *testing.T) {
+	edit := FormerCoordinator(func(coordinator int32) (id, port int32) { return coordinator + 1, 7 })
+	single := editedResponse(edit, &kmsg.FindCoordinatorRequest{Version: 3}, &kmsg.FindCoordinatorResponse{NodeID: 1})
+	require.Equal(t, &kmsg.FindCoordinatorResponse{Version: 3, NodeID: 2, Port: 7}, single)
+	type coordinators = []kmsg.FindCoordinatorResponseCoordinator
+	batched := editedResponse(edit, &kmsg.FindCoordinatorRequest{Version: 4}, &kmsg.FindCoordinatorResponse{Coordinators: coordinators{{NodeID: 1}, {ErrorCode: noCoordinator}}})
+	require.Equal(t, coordinators{{NodeID: 2, Port: 7}, {ErrorCode: noCoordinator}}, batched.Coordinators)
+}

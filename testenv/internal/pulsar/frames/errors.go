@@ -14,6 +14,7 @@ import (
 var serverErrors = map[string]uint64{
 	"UnknownError": 0, "MetadataError": 1, "PersistenceError": 2, "ConsumerBusy": 5, "ServiceNotReady": 6, "ProducerBlockedQuotaExceededError": 7,
 	"ProducerBlockedQuotaExceededException": 8, "TooManyRequests": 14, "ProducerBusy": 16, "AuthorizationError": 4, "TopicNotFound": 11,
+	"TopicTerminatedError": 15, "ProducerFenced": 25,
 }
 
 const injectedText = "injected by brokerfault"
@@ -85,8 +86,14 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 	return fail(code, topic), nil
 }
 
-// FatalCodes are the rejections after which a client may give up. Any command that names a topic can get them.
-var FatalCodes = []string{"AuthorizationError", "TopicNotFound"}
+// FatalCodes returns the rejections after which a client may give up, for a command that names a topic.
+func FatalCodes(command string) []string {
+	codes := []string{"AuthorizationError", "TopicNotFound"}
+	if command == "PRODUCER" {
+		codes = append(codes, "TopicTerminatedError", "ProducerFenced")
+	}
+	return codes
+}
 
 // Reject returns the action that responds with one of FatalCodes.
 func Reject(code string) framing.Action { return fail(code, "") }

@@ -53,7 +53,7 @@ func TestRejectionsFollowTheProtocol(t *testing.T) {
 		if !NamesTopic(f.command) {
 			continue
 		}
-		for _, code := range slices.Concat(f.codes, FatalCodes) {
+		for _, code := range slices.Concat(f.codes, FatalCodes(f.command)) {
 			number := types[f.command]
 			o := outcome(wire.Command{Type: number, Fields: wire.Fields{}.WithUint(wire.RequestID[number], 77)}, code)
 			require.Empty(t, o.Forward)

@@ -37,7 +37,7 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 		if err := os.Mkdir(next, 0o700); err != nil {
 			return nil, err
 		}
-		_, _ = fmt.Fprintln(r.Suite.Stderr, "compare the errors, times and requests of episodes")
+		_, _ = fmt.Fprintln(r.Suite.Stderr, "compare the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its own results are not those of the side.
 		s := r.Suite.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		s.Finished = nil
@@ -47,12 +47,16 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
 			}
 		}
+		for _, c := range report.Cells {
+			if n := c.Evidence["uncompared_episodes"]; n > 0 {
+				r.note("the budget ended before %d costly episodes of %s were replayed with %s", n, c.Case, side.Name)
+			}
+		}
 		dir = next
 	}
 	jobs, err := r.suspects(dir)
 	for i := range jobs {
 		trials := &jobs[i].sweep.Trials
-		slices.SortStableFunc(*trials, func(a, b string) int { return len(a) - len(b) })
 		*trials = (*trials)[:min(len(*trials), maxBounded)]
 	}
 	return jobs, err
