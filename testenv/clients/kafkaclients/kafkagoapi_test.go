@@ -93,7 +93,8 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		c.MaxWait, c.ReadBackoffMin, c.ReadBackoffMax = 500*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond
 		setField(&c, "ReadBatchTimeout", time.Second)
 	}
-	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, true), 300*time.Millisecond
+	// The watcher is rare, because it has an open busy loop, which ends the process.
+	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, false, false, false, true), 300*time.Millisecond
 	r := kafka.NewReader(c)
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {

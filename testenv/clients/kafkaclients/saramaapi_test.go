@@ -29,7 +29,7 @@ func saramaWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: saramaClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: saramaProducer, Transactor: saramaTransactor, Consumer: saramaConsumer,
 		KnownBad: []testenv.Combination{{
-			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*\.init-producer-id\.`, Open: unreported,
+			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*(\.init-producer-id\.|: transactions.*\.find-coordinator\.)`, Open: unreported,
 			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
 			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
 		}, {
@@ -430,6 +430,7 @@ type saramaOffsets struct {
 	id    string
 
 	mu       sync.Mutex
+	client   sarama.Client
 	producer sarama.SyncProducer
 }
 
@@ -441,8 +442,11 @@ func (o *saramaOffsets) commit(record *sarama.ConsumerMessage) (err error) {
 		saramaIdempotent(c)
 		setField(c, "Producer.Transaction.ID", o.id)
 		setField(c, "Producer.Transaction.Timeout", 3*time.Second)
-		if o.producer, err = sarama.NewSyncProducer(o.at.Addresses, c); err != nil {
+		if o.client, err = sarama.NewClient(o.at.Addresses, c); err != nil {
 			return err
+		}
+		if o.producer, err = sarama.NewSyncProducerFromClient(o.client); err != nil {
+			return errors.Join(err, o.client.Close())
 		}
 	}
 	t := o.producer.(saramaTransactions)
@@ -456,15 +460,14 @@ func (o *saramaOffsets) commit(record *sarama.ConsumerMessage) (err error) {
 		err = t.CommitTxn()
 	}
 	if err != nil && t.AbortTxn() != nil {
-		_, o.producer = o.producer.Close(), nil
+		o.close()
 	}
 	return err
 }
 
+// close is called with mu held, or after the last claim.
 func (o *saramaOffsets) close() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
 	if o.producer != nil {
-		_ = o.producer.Close()
+		_, _, o.producer = o.producer.Close(), o.client.Close(), nil
 	}
 }

@@ -1,15 +1,14 @@
 package explore
 
 import (
-	"bytes"
 	"regexp"
-	"runtime/pprof"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/conformance/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -49,27 +48,36 @@ func (s stack) origin() string {
 	return "the standard library"
 }
 
+// profile has the goroutines of all episodes at one moment.
+type profile struct {
+	stacks map[int64][]stack
+	// running is the result of [monitor.Owner.RunningInstances].
+	running map[string]string
+}
+
 // profiler lets all episodes of the process share goroutine profiles.
 var profiler struct {
 	sync.Mutex
 	taken  time.Time
-	stacks map[int64][]stack
+	latest profile
 }
 
-// stacksOf returns the goroutines that an episode had at some time after the call began.
-func stacksOf(episode int64) []stack {
+// nextProfile returns one that was taken after the call began.
+func nextProfile() profile {
 	asked := time.Now()
 	profiler.Lock()
 	defer profiler.Unlock()
 	if !profiler.taken.After(asked) {
 		time.Sleep(time.Until(profiler.taken.Add(profilePause)))
 		profiler.taken = time.Now()
-		var profile bytes.Buffer
-		_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Buffer returns no error
-		profiler.stacks = parseProfile(profile.String())
+		text := monitor.Profile()
+		profiler.latest = profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
 	}
-	return profiler.stacks[episode]
+	return profiler.latest
 }
+
+// stacksOf returns the goroutines that an episode had at some time after the call began.
+func stacksOf(episode int64) []stack { return nextProfile().stacks[episode] }
 
 // moduleFrame matches a function whose package path begins with a domain, and captures it without the path.
 var moduleFrame = regexp.MustCompile(`^#\t0x\w+\t+[\w-]+\.[\w.-]+/(?:\S*/)?([^/\s]+)\+0x`)
@@ -77,19 +85,21 @@ var moduleFrame = regexp.MustCompile(`^#\t0x\w+\t+[\w-]+\.[\w.-]+/(?:\S*/)?([^/\
 func parseProfile(profile string) map[int64][]stack {
 	stacks := map[int64][]stack{}
 	for text := range strings.SplitSeq(profile, "\n\n") {
-		episode, err := strconv.ParseInt(label(text, episodeLabel), 10, 64)
-		if err != nil {
-			continue
+		if episode, err := strconv.ParseInt(label(text, episodeLabel), 10, 64); err == nil {
+			stacks[episode] = append(stacks[episode], parseStack(text))
 		}
-		s := stack{call: label(text, callLabel), text: text}
-		for line := range strings.Lines(text) {
-			if m := moduleFrame.FindStringSubmatch(line); m != nil {
-				s.functions = append(s.functions, m[1])
-			}
-		}
-		stacks[episode] = append(stacks[episode], s)
 	}
 	return stacks
+}
+
+func parseStack(text string) stack {
+	s := stack{call: label(text, callLabel), text: text}
+	for line := range strings.Lines(text) {
+		if m := moduleFrame.FindStringSubmatch(line); m != nil {
+			s.functions = append(s.functions, m[1])
+		}
+	}
+	return s
 }
 
 func label(text, key string) string {

@@ -166,7 +166,9 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 	t.Helper()
 	d := e.Start(t, env)
 	env.Witness("the reference client is served", testenv.Independent(d.Ping))
-	return newSession(env.Context(), e.Subject, d, e.Requests, e.settings.Scale)
+	s := newSession(env.Context(), e.Subject, d, e.Requests, e.settings.Scale)
+	go crashOnBusyLoop(s.ctx)
+	return s
 }
 
 // warmUp plays an episode without faults of each kind, and returns the outcomes of the kinds that the client has.

@@ -5,6 +5,9 @@ import (
 	"runtime/pprof"
 )
 
+// BusyLoop begins the message with which episodes panic on behalf of a client. The name of a function follows.
+const BusyLoop = "busy loop in"
+
 // TestLabel is the key of the pprof label that names a goroutine's test. With GODEBUG=tracebacklabels=1, a
 // crash prints it, which tells faultgate which of several concurrent cases panicked.
 const TestLabel = "brokerfault.test"

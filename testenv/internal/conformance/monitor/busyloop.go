@@ -31,7 +31,7 @@ func (b *BusyLoops) Excuse() {
 	b.scores, b.found, b.excused = nil, nil, true
 }
 
-// Sample takes the result of [Owner.RunningIn]. It raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
+// Sample takes the result of [Owner.RunningIn] or [Owner.RunningInstances]. It raises the score of the running functions, and lowers the others twice as fast. A loop may be parked now and then.
 func (b *BusyLoops) Sample(running map[string]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,7 +43,9 @@ func (b *BusyLoops) Sample(running map[string]string) {
 	}
 	for function := range b.scores {
 		if _, runs := running[function]; !runs {
-			b.scores[function] = max(0, b.scores[function]-2)
+			if b.scores[function] -= 2; b.scores[function] <= 0 {
+				delete(b.scores, function)
+			}
 		}
 	}
 	for function, innermost := range running {
@@ -51,6 +53,13 @@ func (b *BusyLoops) Sample(running map[string]string) {
 			b.found[function] = fmt.Sprintf("%s (last seen in %s)", function, innermost)
 		}
 	}
+}
+
+// Has reports whether a key of the samples is in a busy loop.
+func (b *BusyLoops) Has(key string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.found[key] != ""
 }
 
 // Decided reports whether a loop was found, or no function is a suspect.

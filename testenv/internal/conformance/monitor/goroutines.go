@@ -157,6 +157,17 @@ func (o Owner) RunningIn(profile string) map[string]string {
 	return running
 }
 
+// RunningInstances returns one stack in text form for each instance that has a goroutine which does not wait.
+func (o Owner) RunningInstances(profile string) map[string]string {
+	running := map[string]string{}
+	for _, s := range o.Stacks(profile) {
+		if s.runs() {
+			running[fmt.Sprint(s.instance)] = s.text
+		}
+	}
+	return running
+}
+
 // Census returns the number of the owner's goroutines for each entry function.
 func (o Owner) Census(profile string) map[string]int {
 	counts := map[string]int{}

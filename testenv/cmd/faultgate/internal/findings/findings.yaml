@@ -897,6 +897,16 @@
       workaround: >-
         Restart a member after adding partitions.
 
+    - title: A reader with WatchPartitionChanges spins forever after a response is cut short
+      id: kafka-go/wait-response-loop
+      impact: stall
+      seen: {case: kafkaclients/explore/kafka-go/consumer_watch=true_start.warm-up_500ms.metadata.request-delayed.a.x1.600ms_500ms.metadata.response-truncated.a.x1_hit0ms.append.x3, with: v0.4.51, sometimes: true}
+      description: >-
+        Heartbeats, commits and the watcher share one connection. If one of them fails while the other two wait, each of those
+        takes the bytes that are left in the buffer for the other's response. Both loop in `waitResponse` and use a CPU.
+      workaround: >-
+        Leave `WatchPartitionChanges` off.
+
     - title: Writer.Close never returns if it races with WriteMessages
       id: kafka-go/write-during-close
       impact: stall

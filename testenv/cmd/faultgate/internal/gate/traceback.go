@@ -54,6 +54,9 @@ func parseTraceback(lines []string) traceback {
 		}
 	}
 	tb.lines = lines[:end]
+	if strings.HasPrefix(lines[0], "panic: "+panicking.BusyLoop) {
+		tb.frames = nil // they are those of the goroutine that has noticed it
+	}
 	return tb
 }
 

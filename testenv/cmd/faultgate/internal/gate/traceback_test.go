@@ -49,3 +49,12 @@ func FuzzTraceback(f *testing.F) {
 		assert.False(t, cell.holds())
 	})
 }
+
+func TestBusyLoopIsNoCrashOfTheHarnessThatReportsIt(t *testing.T) {
+	for message, ofHarness := range map[string]bool{"panic: busy loop in kgo.drain": false, "panic: index out of range": true} {
+		tb := parseTraceback([]string{
+			message, "", "goroutine 7 [running]:", "github.com/brokerfault/brokerfault/testenv/internal/explore.crashOnBusyLoop()", "\t/src/busyloop.go:40 +0x1",
+		})
+		assert.Equal(t, ofHarness, tb.inHarness(), message)
+	}
+}

@@ -1,0 +1,38 @@
+package explore
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+)
+
+func spins(stop *atomic.Bool) {
+	for !stop.Load() { // It is the bug.
+	}
+}
+
+func TestBusyLoopPanicsWithItsScheduleAndAPollingLoopDoesNot(t *testing.T) {
+	var stop atomic.Bool
+	defer stop.Store(true)
+	start := func(plan string, loop func()) {
+		r := new(session).newRun(parse(t, plan), limits{until: t.Context()}, func() {})
+		require.NoError(t, r.invoke("Send", 1, noError(func() { go loop() })))
+	}
+	start("consumer", func() {
+		for !stop.Load() {
+			time.Sleep(time.Millisecond)
+		}
+	})
+	start(oneLoss, func() { nextProfile(); nextProfile(); spins(&stop) }) // the other one would be found first
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	defer func() {
+		require.Regexp(t, "^"+panicking.BusyLoop+" explore.spins\nschedule: "+oneLoss+"\n(?s:.*)busyloop_test.go", recover())
+	}()
+	crashOnBusyLoop(ctx)
+}
