@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // NamedCheck has the waits of [Env] under a stable ID. Each reports whether it succeeded: a failed
@@ -68,6 +69,9 @@ func (c NamedCheck) mayDependOn(f failure) bool {
 
 // cause returns the ID of the earlier failure that explains a symptom of this check, or "".
 func (c NamedCheck) cause(s Symptom, err error) string {
+	if errors.As(err, new(hooks.SeparateError)) {
+		return ""
+	}
 	for _, f := range c.env.failures.roots() {
 		explains := c.dependsOn(f) && s == f.Symptom
 		if !s.Conclusive() {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
@@ -69,6 +70,7 @@ func TestKnownStallHidesNoLaterFailure(t *testing.T) {
 		"stall in consumer/final" + after:     {within("consumer/final", NoRetry(hasRead())), false},
 		"violation in it-is-steady" + after:   {func(e *Env) { e.Check("It is steady", InARow(3, times)) }, false},
 		"violation outside any check" + after: {func(e *Env) { e.Inject(noEffect) }, false},
+		"stall in consumer/closes":            {within("consumer/closes", func(ctx context.Context) error { return hooks.SeparateError{Err: times(ctx)} }), true},
 		"loss in consumer/complete":           {within("consumer/complete", hasRead(1, 3)), true},
 		"order in consumer/complete":          {within("consumer/complete", hasRead(1, 3, 2)), true},
 		"duplicates in consumer/resumes":      {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},

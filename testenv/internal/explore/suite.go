@@ -445,7 +445,7 @@ func failing(f failure, observed string) testenv.Probe {
 	if f.trace != nil {
 		err = &evidence.TracedError{Err: err, Trace: f.trace}
 	}
-	return func(context.Context) error { return testenv.WithSymptom(f.symptom, err) }
+	return func(context.Context) error { return testenv.WithSymptom(f.symptom, hooks.SeparateError{Err: err}) }
 }
 
 func keepEvidence(env *testenv.Env, o *outcome) {

@@ -41,6 +41,12 @@ type Recovery struct {
 	Reading, Limit time.Duration
 }
 
+// SeparateError is the failure of a client that no other check of the test has used, so no earlier failure explains it.
+type SeparateError struct{ Err error }
+
+func (e SeparateError) Error() string { return e.Err.Error() }
+func (e SeparateError) Unwrap() error { return e.Err }
+
 type envKey struct{}
 
 // With returns the context for a *testenv.Env, from which [Of] gets its private part.

@@ -286,6 +286,16 @@
       workaround: >-
         Keep `MaxPendingMessages` above the number of chunks of all concurrent sends.
 
+    - title: A producer hangs if a send is cancelled while it waits for a full queue
+      id: pulsar-client-go/cancel-in-full-queue
+      impact: stall
+      seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
+      description: >-
+        The semaphore of `MaxPendingMessages` hands a free place to a waiting send over a channel without a buffer. If that
+        send's context has just ended, nothing receives it. The producer's goroutine blocks, and `Close` never returns.
+      workaround: >-
+        None has been tested. With `DisableBlockIfQueueFull`, no send waits for that semaphore.
+
     - title: An Ack or HasNext that races with Close never returns
       id: pulsar-client-go/ack-during-close
       impact: stall
