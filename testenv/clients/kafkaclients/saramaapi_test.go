@@ -223,7 +223,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	if episode.Pick(s, "api", "group", "group", "partitions") == "partitions" {
 		return saramaReader(at, s, c, app, givesUp)
 	}
-	if episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0) { // each member has its own addresses
+	static := episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0)
+	if static { // each member has its own addresses
 		setField(c, "Consumer.Group.InstanceId", strings.ReplaceAll(at.Addresses[0], ":", "-"))
 	}
 	commits := episode.Pick(s, "commits", "auto", "auto", "manual", "transactions")
@@ -247,9 +248,10 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable, retries: episode.Pick(s, "handler", "retries", "returns") == "retries"}
 	h.pauses.claims = map[sarama.ConsumerGroupClaim]context.Context{}
 	consumer := episode.Consumer{
-		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true, Discovers: c.Metadata.RefreshFrequency < time.Second,
-		Promises: episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
-		Commit:   func(context.Context) error { h.commit(); return nil },
+		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true,
+		Discovers: c.Metadata.RefreshFrequency < time.Second && !static, // a static member that returns starts no rebalance
+		Promises:  episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
+		Commit:    func(context.Context) error { h.commit(); return nil },
 	}
 	if commits == "transactions" {
 		h.offsets = &saramaOffsets{at: at, setup: s, id: fmt.Sprint(s.Group, "-", rand.Int())}

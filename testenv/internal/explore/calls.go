@@ -84,11 +84,14 @@ const cancelPatience = 500 * time.Millisecond
 // callWith is call for a function that takes a context.
 func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who int, f func(context.Context) error) error {
 	var ended atomic.Pointer[time.Duration]
-	if p.Cancels {
-		defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
-	}
+	defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
 	err := r.call(name, who, func() error { return f(ctx) })
-	if at, limit := ended.Load(), time.Duration(float64(cancelPatience)*r.scale); at != nil && r.now()-*at > limit {
+	at := ended.Load()
+	if at == nil {
+		return err
+	}
+	r.countTime(cancelTime, *at)
+	if limit := time.Duration(float64(cancelPatience) * r.scale); p.Cancels && r.now()-*at > limit {
 		r.fail(failure{check: check.CallsCancel, cause: name + " outlasts its context", detail: fmt.Sprint("by more than ", limit)})
 	}
 	return err

@@ -22,7 +22,9 @@ const (
 	fatalErrors = "fatal" + costs.Errors
 	// recoveryTime ends when a new record is sent or handled, and settleTime when a group has also committed it.
 	recoveryTime, settleTime = "recovery" + costs.Time, "settle" + costs.Time
-	deliveredTwice           = "delivery" + costs.Duplicates
+	// cancelTime is how long a call outlasts its context.
+	cancelTime     = "cancel" + costs.Time
+	deliveredTwice = "delivery" + costs.Duplicates
 )
 
 // callTimes has the cost that each call's duration counts towards.
@@ -34,7 +36,7 @@ var callTimes = map[string]string{
 
 // costNames returns all costs that a kind of episode can have, except failures.
 func (g generator) costNames(kind schedule.Kind) []string {
-	names := []string{constructorErrors, recoveryTime, callTimes["the constructor"], callTimes["Close"]}
+	names := []string{constructorErrors, recoveryTime, cancelTime, callTimes["the constructor"], callTimes["Close"]}
 	if kind == schedule.Consumer {
 		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
 	} else {
