@@ -106,6 +106,9 @@ func confluentProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer,
 func confluentTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
 	set := confluentBatching(s)
 	delete(set, "socket.timeout.ms") // transactions derive theirs from it
+	if !s.Defaults {                 // a record that is queued as its transaction fails has no outcome before the abort or this timeout
+		set["message.timeout.ms"] = 4000
+	}
 	return kafkatest.Transactor(s, func() (kafkatest.Transactions, error) { return set.transact(at, s.Group) })
 }
 
