@@ -111,19 +111,13 @@ func (t *episodeTopic) Append(ctx context.Context, queue int, values []string) e
 func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) {
 	all := make([][]explore.Record, episodeQueues)
 	for queue := range all {
-		// The broker closes connections that have been idle for two minutes.
-		if err := explore.Persist(ctx, func() error {
-			messages, err := t.cluster.server().Read(ctx, t.name, queue, t.next[queue])
-			if err != nil {
-				return err
-			}
-			for _, m := range messages {
-				all[queue] = append(all[queue], explore.Record{Offset: t.next[queue], Value: t.cluster.value(m)})
-				t.next[queue]++
-			}
-			return nil
-		}); err != nil {
+		messages, err := t.cluster.server().Read(ctx, t.name, queue, t.next[queue])
+		if err != nil {
 			return nil, err
+		}
+		for _, m := range messages {
+			all[queue] = append(all[queue], explore.Record{Offset: t.next[queue], Value: t.cluster.value(m)})
+			t.next[queue]++
 		}
 	}
 	return all, nil

@@ -7,10 +7,18 @@ import (
 	"time"
 )
 
+// maxIdle is half the time after which a broker closes an idle connection.
+const maxIdle = time.Minute
+
+type idleConn struct {
+	net.Conn
+	since time.Time
+}
+
 // Pool keeps the idle connections of a [Server]. The zero value is ready for use; a nil Pool keeps none.
 type Pool struct {
 	mu     sync.Mutex
-	idle   []net.Conn
+	idle   []idleConn
 	closed bool
 }
 
@@ -28,16 +36,20 @@ func (p *Pool) drain() {
 	}
 }
 
-func (p *Pool) take() (conn net.Conn) {
+func (p *Pool) take() net.Conn {
 	if p == nil {
 		return nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if n := len(p.idle); n > 0 {
-		conn, p.idle = p.idle[n-1], p.idle[:n-1]
+	for n := len(p.idle) - 1; n >= 0; n-- {
+		conn := p.idle[n]
+		if p.idle = p.idle[:n]; time.Since(conn.since) < maxIdle {
+			return conn.Conn
+		}
+		_ = conn.Close()
 	}
-	return conn
+	return nil
 }
 
 // keep reports whether the pool has taken the connection.
@@ -48,7 +60,7 @@ func (p *Pool) keep(conn net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
-		p.idle = append(p.idle, conn)
+		p.idle = append(p.idle, idleConn{conn, time.Now()})
 	}
 	return !p.closed
 }
