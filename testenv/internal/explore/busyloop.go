@@ -16,7 +16,7 @@ import (
 func findBusyLoop(ctx context.Context) string {
 	var loops monitor.BusyLoops
 	for ctx.Err() == nil {
-		running := nextProfile().running
+		running := profiler.Next().running
 		loops.Sample(running)
 		for episode, text := range running {
 			if loops.Has(episode) && ctx.Err() == nil {

@@ -28,7 +28,7 @@ func TestBusyLoopPanicsWithItsScheduleAndAPollingLoopDoesNot(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 	})
-	start(oneLoss, func() { nextProfile(); nextProfile(); spins(&stop) }) // the other one would be found first
+	start(oneLoss, func() { profiler.Next(); profiler.Next(); spins(&stop) }) // the other one would be found first
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	defer func() {

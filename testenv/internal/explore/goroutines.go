@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance/monitor"
@@ -56,28 +55,13 @@ type profile struct {
 }
 
 // profiler lets all episodes of the process share goroutine profiles.
-var profiler struct {
-	sync.Mutex
-	taken  time.Time
-	latest profile
-}
-
-// nextProfile returns one that was taken after the call began.
-func nextProfile() profile {
-	asked := time.Now()
-	profiler.Lock()
-	defer profiler.Unlock()
-	if !profiler.taken.After(asked) {
-		time.Sleep(time.Until(profiler.taken.Add(profilePause)))
-		profiler.taken = time.Now()
-		text := monitor.Profile()
-		profiler.latest = profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
-	}
-	return profiler.latest
-}
+var profiler = monitor.Profiler[profile]{Pause: profilePause, Take: func() profile {
+	text := monitor.Profile()
+	return profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
+}}
 
 // stacksOf returns the goroutines that an episode had at some time after the call began.
-func stacksOf(episode int64) []stack { return nextProfile().stacks[episode] }
+func stacksOf(episode int64) []stack { return profiler.Next().stacks[episode] }
 
 // moduleFrame matches a function whose package path begins with a domain, and captures it without the path.
 var moduleFrame = regexp.MustCompile(`^#\t0x\w+\t+[\w-]+\.[\w.-]+/(?:\S*/)?([^/\s]+)\+0x`)

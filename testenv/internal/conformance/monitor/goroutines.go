@@ -3,7 +3,6 @@
 package monitor
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -13,9 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // Owner is the key of a pprof label. Goroutines inherit labels, so it marks all that one claim's
@@ -34,50 +31,6 @@ func NewOwner() Owner { return Owner(fmt.Sprint("brokerfault-", labels.Add(1))) 
 func (o Owner) NewInstance(ctx context.Context) func() {
 	ctx = pprof.WithLabels(ctx, pprof.Labels(string(o), fmt.Sprint(labels.Add(1))))
 	return func() { pprof.SetGoroutineLabels(ctx) }
-}
-
-// Profile returns the goroutines of the process in text form.
-func Profile() string {
-	var profile bytes.Buffer
-	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Buffer returns no error
-	return profile.String()
-}
-
-// profiler lets concurrent callers share a profile. A profile stops the world, so it takes one a second at most.
-type profiler struct {
-	take func() string
-
-	mu      sync.Mutex
-	latest  time.Time
-	waiting []chan<- string
-}
-
-var shared = profiler{take: Profile}
-
-// SharedProfile is [Profile] for frequent callers. It may wait a second.
-func SharedProfile() string { return shared.next() }
-
-// next returns a profile that was taken after the call began.
-func (p *profiler) next() string {
-	profile := make(chan string, 1)
-	p.mu.Lock()
-	if p.waiting = append(p.waiting, profile); len(p.waiting) > 1 {
-		p.mu.Unlock()
-		return <-profile
-	}
-	due := p.latest.Add(time.Second)
-	p.mu.Unlock()
-
-	time.Sleep(time.Until(due))
-	p.mu.Lock()
-	waiting := p.waiting
-	p.latest, p.waiting = time.Now(), nil
-	p.mu.Unlock()
-	taken := p.take()
-	for _, caller := range waiting {
-		caller <- taken
-	}
-	return taken
 }
 
 // Stack is a group of goroutines of one instance with the same calls.

@@ -75,7 +75,7 @@ func FuzzGoroutineProfile(f *testing.F) {
 func TestProfileIsNewAndNeverWaitsForALaterOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var previous atomic.Pointer[time.Time]
-		p := profiler{take: func() string {
+		p := Profiler[string]{Pause: time.Second, Take: func() string {
 			now := time.Now()
 			if before := previous.Swap(&now); before != nil {
 				assert.GreaterOrEqual(t, now.Sub(*before), time.Second)
@@ -88,7 +88,7 @@ func TestProfileIsNewAndNeverWaitsForALaterOne(t *testing.T) {
 				for range 10 {
 					time.Sleep(time.Duration(caller) * 300 * time.Millisecond)
 					asked := time.Now()
-					assert.GreaterOrEqual(t, p.next(), asked.Format(time.StampMilli))
+					assert.GreaterOrEqual(t, p.Next(), asked.Format(time.StampMilli))
 					assert.LessOrEqual(t, time.Since(asked), time.Second)
 				}
 			})
