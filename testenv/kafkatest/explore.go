@@ -92,13 +92,17 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 			discard()
 			return explore.ReplacedError{Err: err}
 		}
-		if err = t.Send(ctx, s.Topic, values...); err == nil && commit {
+		err = t.Send(ctx, s.Topic, values...)
+		commit = commit && err == nil
+		if commit {
 			if err = t.End(ctx, true); err == nil {
 				return nil
 			}
 		}
 		if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
-			discard()
+			if discard(); commit { // a client may refuse to abort what could be committed
+				return errors.Join(err, aborted)
+			}
 			return explore.ReplacedError{Err: errors.Join(err, aborted)}
 		}
 		return err

@@ -43,48 +43,48 @@ func episodeRequests() []explore.Request {
 		faultsOf("leave-group", kmsg.LeaveGroup, w(0, 0, 1), later, "leave", "close"),
 	}
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producers draw it.
-	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Transport: []explore.Fault{
+	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Faults: []explore.Fault{
 		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
 	}}
 	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)}
 	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
 	traffic := []string{"stream", "commit", "append"}
-	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Transport: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
+	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Faults: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
 	former := explore.OnFrames("former-leader", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.FormerLeaders)))
 	former.Failover = true
 	return append(all, stale, fenced,
-		explore.Request{Name: stale.Name, Weights: w(1, 0, 1), Causes: []string{"topic.leader-moves"}, Transport: []explore.Fault{former}},
-		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Transport: []explore.Fault{grow}},
-		explore.Request{Name: "topic", Weights: w(2, 1, 2), Causes: traffic, Transport: []explore.Fault{move}})
+		explore.Request{Name: stale.Name, Weights: w(1, 0, 1), Causes: []string{"topic.leader-moves"}, Faults: []explore.Fault{former}},
+		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Faults: []explore.Fault{grow}},
+		explore.Request{Name: "topic", Weights: w(2, 1, 2), Causes: traffic, Faults: []explore.Fault{move}})
 }
 
 func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	q := explore.Request{
 		Name: name, Weights: weights, AtStart: atStart, Causes: causes, Sent: explore.SentFrames(int(key)),
-		Transport: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key))), Errors: errorFaults(key),
+		Faults: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key)),
 	}
 	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.JoinGroup || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
-		q.Errors = append(q.Errors, eviction(key))
+		q.Faults = append(q.Faults, eviction(key))
 	}
 	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {
 		throttled := explore.OnFrames("throttled", int(key), link.Up, func(in explore.Injection) framing.Action { return framing.Edit(frames.Throttle(in.For)) })
 		throttled.Timed = true
-		q.Transport = append(q.Transport, throttled)
+		q.Faults = append(q.Faults, throttled)
 	}
 	// Before KIP-890, an EndTxn that arrives after its retry ends the next transaction, whatever the client does.
 	if key == kmsg.EndTxn {
-		q.Transport = slices.DeleteFunc(q.Transport, func(f explore.Fault) bool { return f.Name == "request-delayed" })
+		q.Faults = slices.DeleteFunc(q.Faults, func(f explore.Fault) bool { return f.Name == "request-delayed" })
 	}
 	if key == kmsg.Metadata {
-		q.Errors = append(q.Errors, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
+		q.Faults = append(q.Faults, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
 			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
 		}), explore.OnFrames("empty", int(key), link.Up, explore.Always(framing.Edit(frames.OmitCluster))), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
 	}
 	if key == kmsg.FindCoordinator {
-		q.Errors = append(q.Errors, explore.OnFrames("former-coordinator", int(key), link.Up, formerCoordinator))
+		q.Faults = append(q.Faults, explore.OnFrames("former-coordinator", int(key), link.Up, formerCoordinator))
 	}
 	if key == kmsg.Produce {
-		q.Errors = append(q.Errors, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
+		q.Faults = append(q.Faults, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
 	}
 	return q
 }

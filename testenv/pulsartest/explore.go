@@ -96,7 +96,7 @@ func episodeRequests() []explore.Request {
 		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later, "fail-handler"),
 		faultsOf("last-message-id", "GET_LAST_MESSAGE_ID", "GET_LAST_MESSAGE_ID_RESPONSE", w(0, 1), later, "append"),
 		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later, "leave", "close"),
-		{Name: "topic", Weights: w(1, 2), Causes: []string{"stream", "append"}, Transport: []explore.Fault{
+		{Name: "topic", Weights: w(1, 2), Causes: []string{"stream", "append"}, Faults: []explore.Fault{
 			{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)},
 			{Name: "unloaded", Dedicated: true, Inject: changeTopic((*episodeTopic).unloadFirst)},
 		}},
@@ -118,23 +118,23 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 		if fromBroker {
 			network = explore.ResponseFaults(number)
 		}
-		q.Transport = slices.Concat(q.Transport, network)
+		q.Faults = slices.Concat(q.Faults, network)
 		for _, code := range frames.AllCodes(sent, fromBroker) {
 			action, _ := frames.Fail(sent, fromBroker, code, "") // the code is valid
 			f := explore.OnFrames(explore.ErrorName(code, fromBroker), number, link.Direction(d), explore.Always(action))
 			f.Silent = code == "CLOSE_TO_LOST_BROKER"
-			q.Errors = append(q.Errors, f)
+			q.Faults = append(q.Faults, f)
 		}
 		if frames.NamesTopic(sent) {
 			for _, code := range frames.FatalCodes(sent) {
 				f := explore.OnFrames(explore.ErrorName(code, false), number, link.Up, explore.Always(frames.Reject(code)))
 				f.Fatal = true
-				q.Errors = append(q.Errors, f)
+				q.Faults = append(q.Faults, f)
 			}
 			// A broker that waits for its metadata store keeps serving the connection.
 			ignored := explore.OnFrames("request-ignored", number, link.Up, explore.Always(framing.Drop()))
 			ignored.Silent = true
-			q.Transport = append(q.Transport, ignored)
+			q.Faults = append(q.Faults, ignored)
 		}
 	}
 	return q

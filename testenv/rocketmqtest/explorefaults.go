@@ -44,17 +44,18 @@ func remotingFaults() []explore.Request {
 		frameFaults("pull", "PULL_MESSAGE", w(0, 0, 6), later, "append"),
 		frameFaults("update-offset", "UPDATE_CONSUMER_OFFSET", w(0, 0, 2), later),
 		frameFaults("send-back", "CONSUMER_SEND_MSG_BACK", w(0, 0, 2), later, "fail-handler"),
+		frameFaults("lock", "LOCK_BATCH_MQ", w(0, 0, 1), atStart),
 		frameFaults("unregister", "UNREGISTER_CLIENT", w(1, 1, 1), later, "close"),
 	}
 }
 
 func frameFaults(name, request string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
 	frameType, _, _ := frames.Type(request)
-	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes, Transport: append(explore.RequestFaults(frameType), explore.ResponseFaults(frameType)...)}
+	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes, Faults: append(explore.RequestFaults(frameType), explore.ResponseFaults(frameType)...)}
 	q.Sent = explore.SentFrames(frameType)
 	for _, d := range []link.Direction{link.Up, link.Down} {
 		for _, code := range frames.Errors(request, d == link.Down) {
-			q.Errors = append(q.Errors, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d, explore.Always(framing.Edit(frames.Fail(code)))))
+			q.Faults = append(q.Faults, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d, explore.Always(framing.Edit(frames.Fail(code)))))
 		}
 	}
 	return q
@@ -73,15 +74,15 @@ func methodFaults(name, method string, weights map[schedule.Kind]int, atStart bo
 		part := [...]string{"request", "response"}[side]
 		delayed := onCalls(part+"-delayed", method, applied, func(in explore.Injection) rawgrpc.Action { return rawgrpc.Wait(nil, in.For) })
 		delayed.Timed = true
-		q.Transport = append(q.Transport, onCalls(part+"-lost", method, applied, always(rawgrpc.Lose)), delayed)
+		q.Faults = append(q.Faults, onCalls(part+"-lost", method, applied, always(rawgrpc.Lose)), delayed)
 		if applied {
 			dropped := onCalls("response-dropped", method, true, always(rawgrpc.Drop))
 			dropped.Silent = true
-			q.Transport = append(q.Transport, onCalls("response-truncated", method, true, always(rawgrpc.Truncate)), dropped)
+			q.Faults = append(q.Faults, onCalls("response-truncated", method, true, always(rawgrpc.Truncate)), dropped)
 		}
 		for _, code := range rocketmq.CallErrors(method, applied) {
 			respond := rawgrpc.Respond(func(c rawgrpc.Call) ([]byte, error) { return rocketmq.FailCall(c, code) })
-			q.Errors = append(q.Errors, onCalls(explore.ErrorName(code, applied), method, applied, always(respond)))
+			q.Faults = append(q.Faults, onCalls(explore.ErrorName(code, applied), method, applied, always(respond)))
 		}
 	}
 	return q

@@ -11,7 +11,6 @@
 package costs
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -29,17 +28,31 @@ const (
 	Errors     = "-errors"
 	Duplicates = "-duplicates"
 	Time       = "-ms"
-	Requests   = "-requests"
+	// Omissions follows the name of a request with which a closing client signs off.
+	Omissions = "-omissions"
+	// Retries are requests that a fault has failed. No other traffic blurs them, so they have a narrower margin.
+	Retries  = "-retries"
+	Requests = "-requests"
 )
+
+// Excused counts the errors that are no cost, such as those after a cancellation. It only shows that a client has given up.
+const Excused = "excused"
 
 // margin says what is far more than the base's cost: more than factor times it, plus slack.
 type margin struct {
 	unit          string
 	factor, slack int
+	// traffic says that only the broker bears the cost.
+	traffic bool
 }
 
+func (m margin) bound(base int) int { return m.factor*base + m.slack }
+
 // margins begins with what matters most to an application.
-var margins = []margin{{Failures, 0, 0}, {Errors, 0, 0}, {Duplicates, 3, 3}, {Time, 2, 500}, {Requests, 3, 20}}
+var margins = []margin{
+	{unit: Failures}, {unit: Errors}, {unit: Duplicates, factor: 3, slack: 3}, {unit: Time, factor: 2, slack: 500}, {unit: Omissions},
+	{unit: Retries, factor: 2, slack: 4, traffic: true}, {unit: Requests, factor: 3, slack: 20, traffic: true},
+}
 
 func rank(name string) int {
 	return slices.IndexFunc(margins, func(m margin) bool { return strings.HasSuffix(name, m.unit) })
@@ -58,10 +71,11 @@ func (c Costs) Max(other Costs) Costs {
 
 // Exceeded returns the bounds that the base keeps with a margin and c does not, the most important first.
 func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
-	// A base that has given up has saved the time and the requests of the head's further attempts.
-	gaveUp := slices.ContainsFunc(slices.Collect(maps.Keys(base)), func(name string) bool {
-		return strings.HasSuffix(name, Errors) && base[name] > 0 && c[name] == 0
-	})
+	var gaveUp, waited bool
+	for name, n := range base {
+		gaveUp = gaveUp || (name == Excused || strings.HasSuffix(name, Errors)) && n > c[name]
+		waited = waited || strings.HasSuffix(name, Time) && n > margins[rank(Time)].bound(c[name])
+	}
 	for name, n := range c {
 		i := rank(name)
 		if i < 0 {
@@ -70,29 +84,38 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 		m := margins[i]
 		switch {
 		case m.factor == 0 && base[name] > 0: // how many calls one fault fails is a matter of timing
-		case m.factor > 0 && gaveUp:
-		case m.unit == Requests && base[name] == 0: // the head has a new feature
-		case n > m.factor*base[name]+m.slack:
-			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.factor*base[name] + m.slack})
+		case m.factor > 0 && gaveUp: // the base has saved the time and the requests of the head's further attempts
+		case m.traffic && base[name] == 0: // the head has a new feature
+		case m.unit == Retries && waited: // they are how the head recovers sooner
+		case n > m.bound(base[name]):
+			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.bound(base[name])})
 		}
 	}
-	slices.SortFunc(bounds, func(a, b schedule.Bound) int { return cmp.Or(rank(a.Cost)-rank(b.Cost), cmp.Compare(a.Cost, b.Cost)) })
+	slices.SortFunc(bounds, func(a, b schedule.Bound) int { return byImportance(a.Cost, b.Cost) })
 	return bounds
 }
 
-// Notable reports whether any base could cost far less.
-func (c Costs) Notable() bool { return c.Rank() < len(margins) }
+// Failed reports whether a check has failed.
+func (c Costs) Failed() bool { return len(c.in(Failures)) > 0 }
 
-// Rank orders episodes by their most important notable cost. It is zero if that is a failure.
-func (c Costs) Rank() int {
+// Errors returns the costs of that unit.
+func (c Costs) Errors() Costs { return c.in(Errors) }
+
+func (c Costs) in(unit string) Costs {
+	c = maps.Clone(c)
+	maps.DeleteFunc(c, func(name string, _ int) bool { return !strings.HasSuffix(name, unit) })
+	return c
+}
+
+// Notable reports whether any base could cost far less.
+func (c Costs) Notable() bool { return len(c.Exceeded(c.cheapestBase())) > 0 }
+
+func (c Costs) cheapestBase() Costs {
 	least := Costs{}
 	for name := range c {
-		if strings.HasSuffix(name, Requests) {
+		if i := rank(name); i >= 0 && margins[i].traffic {
 			least[name] = 1
 		}
 	}
-	if bounds := c.Exceeded(least); len(bounds) > 0 {
-		return rank(bounds[0].Cost)
-	}
-	return len(margins)
+	return least
 }

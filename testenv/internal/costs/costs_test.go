@@ -20,9 +20,14 @@ func TestOnlyAFarHigherCostExceedsTheBase(t *testing.T) {
 		"within the margin":    {Costs{"close-ms": 100, "fetch-requests": 10}, Costs{"close-ms": 700, "fetch-requests": 50, "delivery-duplicates": 3}, "[]"},
 		"a new request":        {Costs{}, Costs{"fetch-requests": 500}, "[]"},
 		"the base gives up":    {Costs{"send-errors": 1, "produce-requests": 1}, Costs{"send-ms": 5000, "produce-requests": 90}, "[]"},
+		"it gives up more":     {Costs{Excused: 3}, Costs{Excused: 1, "send-ms": 5000}, "[]"},
+		"an excused error":     {Costs{}, Costs{Excused: 1}, "[]"},
 		"both give up":         {Costs{"send-errors": 1}, Costs{"send-errors": 1, "send-ms": 5000}, "[{send-ms 500}]"},
 		"a cost of other code": {Costs{}, Costs{"cpu-seconds": 9}, "[]"},
 		"the head is cheaper":  {Costs{"close-ms": 5000}, Costs{}, "[]"},
+		"a shorter back-off":   {Costs{"fault-retries": 5}, Costs{"fault-retries": 15}, "[{fault-retries 14}]"},
+		"a faster recovery":    {Costs{"fault-retries": 1, "recovery-ms": 3000}, Costs{"fault-retries": 15, "recovery-ms": 400}, "[]"},
+		"no sign-off":          {Costs{}, Costs{"leave-group-omissions": 1}, "[{leave-group-omissions 0}]"},
 		"beyond the margin": {
 			Costs{"close-ms": 100, "fetch-requests": 10}, Costs{"close-ms": 701, "fetch-requests": 51, "delivery-duplicates": 4, "run-errors": 1},
 			"[{run-errors 0} {delivery-duplicates 3} {close-ms 700} {fetch-requests 50}]",
@@ -52,10 +57,12 @@ func TestSuspectsOutlastACrashAndARestart(t *testing.T) {
 	require.ErrorContains(t, Append(filepath.Join(dir, "missing"), "a", first), "write the costs")
 }
 
-func TestFailuresAreReadFirstAndThenTheShortestSchedules(t *testing.T) {
+func TestCostsTakeTurnsWithTheirShortestSchedules(t *testing.T) {
 	dir, want := t.TempDir(), []Suspect{
 		{Schedule: "producer_0ms.flush.a", Head: Costs{"calls-once-failures": 1, "close-ms": 900}},
 		{Schedule: "producer", Head: Costs{"close-ms": 900}},
+		{Schedule: "producer_0ms.send.a.x1_0ms.close", Head: Costs{"close-ms": 900, "fault-retries": 90}},
+		{Schedule: "producer_10ms.flush.a", Head: Costs{"calls-once-failures": 1}},
 		{Schedule: "producer_0ms.close", Head: Costs{"close-ms": 900}},
 	}
 	for i := range want {

@@ -2,7 +2,6 @@ package costs
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 )
 
 // In and Out are the environment variables with the directories from which an exploration reads suspects, and to which it
@@ -39,7 +37,7 @@ func Append(dir, exploration string, s Suspect) error {
 	return errors.Join(json.NewEncoder(f).Encode(s), f.Close())
 }
 
-// Read returns the suspects of an exploration, each schedule once: the most important first, and among those the shortest.
+// Read returns the suspects of an exploration, each schedule once, in the order in which to replay them.
 // It leaves out a line that a crash has cut short.
 func Read(dir, exploration string) (suspects []Suspect, err error) {
 	text, err := os.ReadFile(fileOf(dir, exploration))
@@ -53,6 +51,5 @@ func Read(dir, exploration string) (suspects []Suspect, err error) {
 			seen[s.Schedule], suspects = true, append(suspects, s)
 		}
 	}
-	slices.SortStableFunc(suspects, func(a, b Suspect) int { return cmp.Or(a.Head.Rank()-b.Head.Rank(), len(a.Schedule)-len(b.Schedule)) })
-	return suspects, nil
+	return inTurns(suspects), nil
 }

@@ -90,7 +90,9 @@ func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who
 	if at == nil {
 		return err
 	}
-	r.countTime(cancelTime, *at)
+	if name != "Transact" || p.Cancels { // otherwise it may go on to abort
+		r.countTime(cancelTime, *at)
+	}
 	if limit := time.Duration(float64(cancelPatience) * r.scale); p.Cancels && r.now()-*at > limit {
 		r.fail(failure{check: check.CallsCancel, cause: name + " outlasts its context", detail: fmt.Sprint("by more than ", limit)})
 	}
@@ -247,6 +249,7 @@ func (g *gate) through(f func()) {
 // callOther makes one of the client's further calls, if it has it with these settings.
 func (r *run) callOther(others episode.Calls, step schedule.Step) {
 	if call := others[step.Action]; call != nil {
+		defer r.countTime(otherTime, r.now())
 		_ = r.call(step.Action, step.Who, noError(func() { call(r.ctx) })) // a panic is recorded
 	}
 }

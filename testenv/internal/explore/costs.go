@@ -23,8 +23,12 @@ const (
 	// recoveryTime ends when a new record is sent or handled, and settleTime when a group has also committed it.
 	recoveryTime, settleTime = "recovery" + costs.Time, "settle" + costs.Time
 	// cancelTime is how long a call outlasts its context.
-	cancelTime     = "cancel" + costs.Time
-	deliveredTwice = "delivery" + costs.Duplicates
+	cancelTime = "cancel" + costs.Time
+	// otherTime is that of [episode.Calls].
+	otherTime                   = "call" + costs.Time
+	deliveredTwice, storedTwice = "delivery" + costs.Duplicates, "send" + costs.Duplicates
+	// faultRetries are the hits of persistent faults.
+	faultRetries = "fault" + costs.Retries
 )
 
 // callTimes has the cost that each call's duration counts towards.
@@ -36,15 +40,18 @@ var callTimes = map[string]string{
 
 // costNames returns all costs that a kind of episode can have, except failures.
 func (g generator) costNames(kind schedule.Kind) []string {
-	names := []string{constructorErrors, recoveryTime, cancelTime, callTimes["the constructor"], callTimes["Close"]}
+	names := []string{constructorErrors, recoveryTime, cancelTime, otherTime, faultRetries, callTimes["the constructor"], callTimes["Close"]}
 	if kind == schedule.Consumer {
 		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
 	} else {
-		names = append(names, sendErrors, fatalErrors, callTimes["Send"], callTimes["Flush"])
+		names = append(names, sendErrors, fatalErrors, storedTwice, callTimes["Send"], callTimes["Flush"])
 	}
 	for _, q := range g.requests {
 		if q.Sent != nil {
 			names = append(names, q.Name+costs.Requests)
+		}
+		if q.signsOff(kind) {
+			names = append(names, q.Name+costs.Omissions)
 		}
 	}
 	slices.Sort(names)
@@ -52,15 +59,30 @@ func (g generator) costNames(kind schedule.Kind) []string {
 }
 
 // countError counts an error that a transient fault may have caused, whether or not the client returns it by design. After
-// a fatal fault, it counts only whether the producer recovers.
+// a fatal fault, all are excused but that of a producer which stays broken.
 func (r *run) countError(cost string, err error) {
-	if err != nil && (!r.setup.Fatal || cost == fatalErrors) && r.triggers.fired.Load() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
-			r.outcome.boundedError = err
-		}
+	if err == nil || !r.triggers.fired.Load() {
+		return
 	}
+	if r.setup.Fatal && cost != fatalErrors {
+		cost = costs.Excused
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
+		r.outcome.boundedError = err
+	}
+}
+
+func (r *run) count(cost string, n int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.costs[cost] += n
+}
+
+// signsOff reports whether a client sends the request when it is closed.
+func (q Request) signsOff(kind schedule.Kind) bool {
+	return q.Sent != nil && q.Weights[kind] > 0 && slices.Contains(q.Causes, closeClient)
 }
 
 // countTime keeps the longest time that something has taken. began is on the clock of stalls.
@@ -85,6 +107,12 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 			}
 		}
 	}
+	for _, q := range r.requests {
+		// After a fault, a client may rightly close without waiting for its broker.
+		if q.signsOff(r.plan.Kind) && total[q.Name+costs.Requests] == 0 && !r.triggers.fired.Load() {
+			total[q.Name+costs.Omissions] = 1
+		}
+	}
 	total[deliveredTwice] = history.Query(r.history, func(s *history.State) (n int) {
 		for id := range s.All().IDs() {
 			n += max(0, len(s.Record(id).Deliveries)-1)
@@ -93,6 +121,18 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 	})
 	maps.DeleteFunc(total, func(_ string, n int) bool { return n == 0 })
 	return total
+}
+
+// duplicatesIn returns how many of the stored records repeat another.
+func duplicatesIn(partitions [][]history.Stored) (n int) {
+	seen := map[history.ID]bool{}
+	for _, record := range slices.Concat(partitions...) {
+		if seen[record.ID] {
+			n++
+		}
+		seen[record.ID] = true
+	}
+	return n
 }
 
 // failuresOf returns the cost that counts the failures of a check.

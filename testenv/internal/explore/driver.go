@@ -149,9 +149,8 @@ type Request struct {
 	// Causes are calls and faults that make a running client send it. Those that an episode cannot have are ignored.
 	Causes []string
 	// Sent returns how many the client has sent on a path. It may be nil.
-	Sent func(*Path) int
-	// Transport has the faults of the network, and Errors those of the broker.
-	Transport, Errors []Fault
+	Sent   func(*Path) int
+	Faults []Fault
 }
 
 // Weights returns [Request.Weights].

@@ -167,7 +167,7 @@ func TestOnlyEpisodesWithAFailoverShareTheTopicWhoseLeadersMove(t *testing.T) {
 		hit.Store(in.Topic, in.Topic.(*fakeTopic).use.Failover)
 		return nil
 	}
-	requests := []Request{{Name: "topic", Transport: []Fault{{Name: "moves", Failover: true, Inject: record}, {Name: "stays", Inject: record}}}}
+	requests := []Request{{Name: "topic", Faults: []Fault{{Name: "moves", Failover: true, Inject: record}, {Name: "stays", Inject: record}}}}
 	s := newSession(t.Context(), Subject{Kinds: schedule.Kinds}, b, requests, 1)
 	defer s.close()
 	var plans []schedule.Schedule
@@ -192,7 +192,7 @@ func TestUnknownStepIsRejectedWithTheChoices(t *testing.T) {
 		"producer_1ms.send.response-lost.x1.3ms": "takes no .DURATION",
 		"producer_1ms.send.lost.x1":              "the faults of send are response-lost",
 		"producer_1ms.fetch.lost.x1":             "faults are those of send",
-		"producer_max.speed-ms.1":                "there are cancel-ms, close-ms, constructor-errors",
+		"producer_max.speed-ms.1":                "there are call-ms, cancel-ms, close-ms, constructor-errors",
 		"producer_max.run-errors.0":              "a producer episode has no cost",
 		"consumer_max.send-ms.0":                 "a consumer episode has no cost",
 		"consumer_1ms.send.response-lost":        "needs .a",

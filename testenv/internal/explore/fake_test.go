@@ -37,7 +37,7 @@ type loss struct {
 	hit  func()
 }
 
-var fakeRequests = []Request{{Name: "send", Weights: Weights(1, 1, 1), Transport: []Fault{{Name: "response-lost", Counted: true, Inject: func(ctx context.Context, in Injection) error {
+var fakeRequests = []Request{{Name: "send", Weights: Weights(1, 1, 1), Faults: []Fault{{Name: "response-lost", Counted: true, Inject: func(ctx context.Context, in Injection) error {
 	l := &loss{hit: in.Hit}
 	l.left.Store(int64(cmp.Or(in.Times, math.MaxInt32)))
 	context.AfterFunc(ctx, func() { l.left.Store(0) })

@@ -62,7 +62,7 @@ func ErrorName(code string, applied bool) string {
 const unread = "connections.unread"
 
 // connections has the faults that every broker's links have.
-var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: dials, Causes: []string{stream, commit, join, appendRecords}, Transport: []Fault{
+var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: dials, Causes: []string{stream, commit, join, appendRecords}, Faults: []Fault{
 	onLinks("reset", (*link.Link).Reset, nil),
 	onLinks("closed", (*link.Link).End, nil),
 	onLinks("silent", (*link.Link).Silence, (*link.Link).ForgetSilent),

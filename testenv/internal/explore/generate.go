@@ -257,7 +257,7 @@ func (d *draft) drawSettings(seed uint64, oneIn int) (settings []schedule.Settin
 // drawFault deals a fault from the decks of one role in the schedule.
 func (d *draft) drawFault(role string) (Request, Fault) {
 	q := deal(d, role, d.requests, func(q Request) int { return q.Weights[d.Kind] })
-	return q, dealOne(d, role+" "+q.Name, slices.Concat(q.Transport, q.Errors)...)
+	return q, dealOne(d, role+" "+q.Name, q.Faults...)
 }
 
 // drawExtent returns the step of a fault, without its time.

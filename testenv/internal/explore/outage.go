@@ -12,7 +12,7 @@ import (
 // it takes effect. The time begins with the first hit. Later hits are no progress.
 func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) {
 	ctx, end := context.WithCancel(r.ctx)
-	return ctx, sync.OnceFunc(func() {
+	begin := sync.OnceFunc(func() {
 		hit()
 		go func() {
 			defer end()
@@ -21,6 +21,10 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 			}
 		}()
 	})
+	return ctx, func() {
+		r.count(faultRetries, 1)
+		begin()
+	}
 }
 
 // holdFaults keeps the persistent faults of a path from ending while its client closes, if that promises

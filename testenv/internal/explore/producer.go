@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
@@ -22,7 +23,7 @@ const fatalAttempts = 8
 
 var errClosed = errors.New("the producer is closed")
 
-// ReplacedError is an error of Transact after which the producer has had to replace its client.
+// ReplacedError is an error of Transact after which the producer has had to replace its client, although no commit was in doubt.
 type ReplacedError struct{ Err error }
 
 func (e ReplacedError) Error() string { return e.Err.Error() }
@@ -291,6 +292,7 @@ func (p *producerRun) resolve(name string, records history.Span, err error) erro
 	case err != nil:
 		p.history.Append(history.Event{Kind: history.Failed, Span: records, Text: text(err)})
 		if p.cancelled.Load() || p.gate.isShut() {
+			p.countError(costs.Excused, err)
 			break
 		}
 		if p.countError(sendErrors, err); (p.Retries || early) && (p.ByDesign == nil || !p.ByDesign(err)) {
@@ -341,13 +343,15 @@ func (p *producerRun) transact(n int, commits bool) error {
 	}
 	p.busy.begin()
 	err := p.callWith(ctx, p.Promises, "Transact", 0, func(ctx context.Context) error { return p.Transact(ctx, values, commits) })
-	if errors.As(err, new(ReplacedError)) {
+	// After a fatal error or a cancellation, a client may refuse to continue for the sake of safety.
+	if errors.As(err, new(ReplacedError)) && !p.setup.Fatal && ctx.Err() == nil {
 		p.countError(fatalErrors, err)
 	}
 	if commits {
 		return p.resolve("Transact", records, err)
 	}
 	p.busy.end(err, 0)
+	p.countError(costs.Excused, err)
 	return err
 }
 
@@ -364,6 +368,7 @@ func (p *producerRun) judge() {
 	if p.broken() {
 		return
 	}
+	p.count(storedTwice, duplicatesIn(stored))
 	p.report(slices.DeleteFunc(check.Record(p.history, asOf, stored).Judge(check.Stored), func(r check.Result) bool {
 		return r.Check.ID == check.TopicNoDuplicates.ID && !p.Once
 	}))

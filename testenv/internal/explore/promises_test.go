@@ -17,7 +17,7 @@ func TestSendsOnlyHaveToCompleteAfterAFatalError(t *testing.T) {
 	t.Parallel()
 	for completes, want := range map[bool][]string{true: nil, false: {"calls/complete: the callback of SendAsync is never called"}} {
 		s, b := newFakeSession(t, map[bool]string{false: "orphans"}[completes])
-		s.requests = []Request{{Name: "send", Transport: []Fault{{Name: "denied", Fatal: true, Inject: func(context.Context, Injection) error { return nil }}}}}
+		s.requests = []Request{{Name: "send", Faults: []Fault{{Name: "denied", Fatal: true, Inject: func(context.Context, Injection) error { return nil }}}}}
 		b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
 			return episode.Producer{Retries: true, SendAsync: func(_ context.Context, _ string, done func(error)) {
 				if completes {
@@ -66,11 +66,11 @@ func TestRetainedGoroutinesHideNoOtherLeak(t *testing.T) {
 
 func TestBrokerThatForgetsExcusesDuplicatesButNoCorruption(t *testing.T) {
 	t.Parallel()
-	forgets := fakeRequests[0].Transport[0]
+	forgets := fakeRequests[0].Faults[0]
 	forgets.Forgets = true
 	for bug, failures := range map[string]int{"duplicates": 0, "corrupts": 1} {
 		s, _ := newFakeSession(t, bug)
-		s.requests = []Request{{Name: "send", Errors: []Fault{forgets}}}
+		s.requests = []Request{{Name: "send", Faults: []Fault{forgets}}}
 		require.Len(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer_buffer=1_start.send.response-lost.x1")}, limits{until: t.Context()})[0]), failures, bug)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func TestEveryFaultIsDrawnBeforeAnyIsRepeated(t *testing.T) {
 	q := Request{Name: "send", Weights: Weights(1, 0, 0)}
 	for i := range 100 {
-		q.Errors = append(q.Errors, Fault{Name: fmt.Sprint("code-", i)})
+		q.Faults = append(q.Faults, Fault{Name: fmt.Sprint("code-", i)})
 	}
 	g, drawn := generator{requests: []Request{q}, decks: newDecks(1)}, map[string]bool{}
 	for seed := range uint64(100) {

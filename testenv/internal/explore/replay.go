@@ -49,12 +49,14 @@ func excuseRareExcess(outcomes []*outcome) {
 // the abandoned ones, unless enough others have failed.
 func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
 	var mu sync.Mutex
-	owed, failed := 0, 0
+	owed, failed, others := 0, 0, 0
 	record := func(o *outcome) {
 		mu.Lock()
 		defer mu.Unlock()
 		if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
 			failed++
+		} else if len(o.failures) > 0 {
+			others++
 		}
 	}
 	admitting := until
@@ -65,7 +67,8 @@ func (s *session) playWaves(starting, until context.Context, plan schedule.Sched
 				owed++
 			}
 		}
-		if episodes.Wait(); failed >= 3 {
+		// Another failure may end its episodes before most checks, and leave their clients behind.
+		if episodes.Wait(); failed >= 3 || others >= frequent {
 			return outcomes, 0
 		}
 		admitting = starting

@@ -25,3 +25,12 @@ func TestReplayThatRunsOutOfTimeFinishesItsFirstWaveOrIsUndecided(t *testing.T) 
 	require.Empty(t, outcomes)
 	require.Equal(t, 12, undecided)
 }
+
+func TestReplayContinuesAfterOtherFailuresUnlessTheyAreFrequent(t *testing.T) {
+	t.Parallel()
+	for failing, want := range map[int64]int{frequent - 1: 240, frequent: 20} {
+		s := givingUp(t, func(n int64) bool { return n <= failing })
+		outcomes, _ := s.playWaves(t.Context(), t.Context(), parse(t, oneLoss+"_max.send-errors.0"), func(failure) bool { return false })
+		require.Len(t, outcomes, want)
+	}
+}

@@ -13,8 +13,14 @@ import (
 // screenings are the sizes of the waves in which a suspect is played. Most are cleared by the first.
 var screenings = []int{1, 3, 4}
 
-// screenGrace is how long the episodes that have begun may continue after the budget.
-const screenGrace = 15 * time.Second
+const (
+	// doubledReplays is the size of the base's last wave for a suspect with errors.
+	doubledReplays = 3
+	// screenBudgets limits a screening. The suspects are the expensive ones among the episodes of a budget, and some need several waves.
+	screenBudgets = 3
+	// screenGrace is how long the episodes may continue after the last suspect has begun, or after the first budget.
+	screenGrace = 20 * time.Second
+)
 
 // suspect returns an episode that package costs has to compare, if it is one. One that has failed is: the search reports
 // only one of the failures that look alike, and that may be a bug which the base has too.
@@ -22,25 +28,25 @@ func (o *outcome) suspect() (costs.Suspect, bool) {
 	return costs.Suspect{Schedule: o.plan.String(), Head: o.costs}, o.unsupported == nil && o.costs.Notable()
 }
 
-// screen plays the suspects of an earlier run until the budget is spent, and passes on those that it cannot clear. It
+// screen plays the suspects of an earlier run with this budget, and passes on those that it cannot clear. It
 // returns how many it has begun.
 func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep func(costs.Suspect)) (begun int) {
-	starting, stop := context.WithTimeout(s.ctx, budget)
+	spent := time.Now().Add(budget)
+	starting, stop := context.WithTimeout(s.ctx, screenBudgets*budget)
 	defer stop()
-	grace := screenGrace
+	grace := max(screenGrace, s.Patience)
 	if len(suspects) > 0 && suspects[0].Base != nil { // a stall clears a suspect on the base, but confirms it on the head
 		grace += time.Duration(len(screenings)) * s.longestStall(s.Kinds...)
 	}
-	until, abandon := context.WithTimeout(s.ctx, budget+grace)
+	until, abandon := context.WithCancel(s.ctx)
 	defer abandon()
 	var episodes sync.WaitGroup
-	defer episodes.Wait()
 	for _, suspect := range suspects {
 		plan, err := schedule.Parse(suspect.Schedule)
 		if err != nil || (generator{requests: s.requests}).validate(plan) != nil || !slices.Contains(s.Kinds, plan.Kind) {
 			continue // the other side has another version of the tests
 		}
-		l := limits{until: until, firstUse: suspect.Head.Rank() > 0}
+		l := limits{until: until, firstUse: !suspect.Head.Failed()}
 		if s.start(starting, &episodes, plan, l, func(first *outcome) {
 			if next, remains := s.pursue(suspect, plan, l, first); remains {
 				keep(next)
@@ -49,6 +55,8 @@ func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep fu
 			begun++
 		}
 	}
+	defer time.AfterFunc(max(0, time.Until(spent))+grace, abandon).Stop()
+	episodes.Wait()
 	return begun
 }
 
@@ -68,10 +76,33 @@ func (s *session) pursue(suspect costs.Suspect, plan schedule.Schedule, l limits
 			played = append(played, o.costs)
 		}
 		if next, remains = narrow(suspect, plan, played); !remains {
-			break
+			return next, false
 		}
 	}
-	return next, remains
+	if suspect.Base != nil || len(suspect.Head.Errors().Exceeded(next.Base)) == 0 {
+		return next, true
+	}
+	// The margin of errors is in the faults: a base that only just has enough retries is no better than the head.
+	for _, o := range s.playAll(slices.Repeat([]schedule.Schedule{doubled(plan)}, doubledReplays), l) {
+		if o == nil {
+			return next, false
+		}
+		played = append(played, o.costs.Errors())
+	}
+	return narrow(suspect, plan, played)
+}
+
+// doubled returns a schedule whose faults hit twice as often, or last twice as long.
+func doubled(plan schedule.Schedule) schedule.Schedule {
+	plan.Steps = slices.Clone(plan.Steps)
+	for i, step := range plan.Steps {
+		if step.IsFault() && step.Times > 0 {
+			plan.Steps[i].Times *= 2
+		} else if step.IsFault() {
+			plan.Steps[i].For *= 2
+		}
+	}
+	return plan
 }
 
 // narrow returns what is left of a suspect after some replays: with the base's costs, or if it has those, with a bound.

@@ -120,6 +120,7 @@ func TestErrorCountsOnlyAfterATransientFault(t *testing.T) {
 		r.countError(sendErrors, errLost)
 		r.countError(sendErrors, nil)
 		require.Equal(t, c.want, r.costs[sendErrors], c)
+		require.Equal(t, c.fatal, r.costs[costs.Excused] == 1, c)
 	}
 }
 
@@ -154,14 +155,15 @@ func TestAnyFailureOfTheBaseClearsASuspect(t *testing.T) {
 	require.Empty(t, screened(base, costs.Suspect{Schedule: oneLoss, Head: costs.Costs{sendErrors: 1}}))
 }
 
-func TestProducerThatStaysBrokenOrIsReplacedCostsAFatalError(t *testing.T) {
+func TestProducerThatStaysBrokenOrIsReplacedNeedlesslyCostsAFatalError(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		err         error
+		fatal       bool
 		times, want int
-	}{{errLost, 1, 0}, {ReplacedError{errLost}, 1, 1}, {errLost, fatalAttempts, 1}} {
+	}{{errLost, true, 1, 0}, {ReplacedError{errLost}, false, 1, 1}, {ReplacedError{errLost}, true, 1, 0}, {errLost, true, fatalAttempts, 1}} {
 		s, b := newFakeSession(t)
-		s.requests = []Request{{Name: "send", Transport: []Fault{{Name: "denied", Fatal: true, Inject: func(_ context.Context, in Injection) error { in.Hit(); return nil }}}}}
+		s.requests = []Request{{Name: "send", Faults: []Fault{{Name: "denied", Fatal: c.fatal, Inject: func(_ context.Context, in Injection) error { in.Hit(); return nil }}}}}
 		b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
 			return episode.Producer{MayLose: true, Transact: func(context.Context, []string, bool) error {
 				if c.times--; c.times < 0 {
@@ -173,4 +175,44 @@ func TestProducerThatStaysBrokenOrIsReplacedCostsAFatalError(t *testing.T) {
 		plan := schedule.Schedule{Kind: schedule.Transactions, Steps: []schedule.Step{{Action: "send.denied"}}}
 		require.Equal(t, c.want, s.playAll([]schedule.Schedule{plan}, limits{until: t.Context()})[0].costs[fatalErrors], c)
 	}
+}
+
+// retrying returns a session whose producer stores a record in each of a limited number of attempts.
+func retrying(t *testing.T, attempts int) *session {
+	s, b := newFakeSession(t)
+	b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {
+		return episode.Producer{Send: func(_ context.Context, value string) error {
+			for range attempts {
+				if b.topic(setup.Topic).store(value); !b.loses(path) {
+					return nil
+				}
+				time.Sleep(time.Millisecond)
+			}
+			return errLost
+		}}, nil
+	}
+	return s
+}
+
+func TestErrorIsNoRegressionIfTheBaseOnlyJustHasEnoughRetries(t *testing.T) {
+	t.Parallel()
+	suspect := costs.Suspect{Schedule: "producer_start.send.response-lost.x3", Head: costs.Costs{sendErrors: 1}}
+	require.Empty(t, screened(retrying(t, 6), suspect))
+	require.Len(t, screened(retrying(t, 7), suspect), 1)
+	require.Equal(t, "producer_start.send.response-lost.60ms_1ms.send.a.x2", doubled(parse(t, "producer_start.send.response-lost.30ms_1ms.send.a.x2")).String())
+}
+
+func TestEpisodeCountsRetriesTheirDuplicatesAndAMissingSignOff(t *testing.T) {
+	t.Parallel()
+	s := retrying(t, 100_000)
+	s.requests = slices.Clone(fakeRequests)
+	for n, name := range []string{"leave", "unregister"} {
+		s.requests = append(s.requests, Request{Name: name, Weights: Weights(1, 0, 0), Causes: []string{closeClient}, Sent: func(*Path) int { return n }})
+	}
+	outcomes := s.playAll([]schedule.Schedule{parse(t, "producer"), parse(t, "producer_start.send.response-lost.100ms")}, limits{until: t.Context()})
+	quiet, faulty := outcomes[0].costs, outcomes[1].costs
+	require.Positive(t, faulty[faultRetries])
+	require.Equal(t, faulty[faultRetries], faulty[storedTwice])
+	require.Equal(t, []int{1, 0, 0}, []int{quiet["leave-omissions"], quiet["unregister-omissions"], faulty["leave-omissions"]})
+	require.Subset(t, s.generator(schedule.Producer).costNames(schedule.Producer), slices.Collect(maps.Keys(quiet.Max(faulty))))
 }

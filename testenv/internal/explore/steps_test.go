@@ -19,7 +19,7 @@ func TestEachRoundWaitsForItsOwnHitsAndOnlyTheLastOneCloses(t *testing.T) {
 		plan, err := schedule.Parse("producer_start.rounds.x2_10ms.first.fails_50ms.second.fails_90ms.close_hit1ms.flush.a_hit-second-2ms.cancel.a")
 		require.NoError(t, err)
 		fails := []Fault{{Name: "fails", Inject: func(_ context.Context, in Injection) error { in.Hit(); return nil }}}
-		s := &session{scale: 1, requests: []Request{{Name: "first", Transport: fails}, {Name: "second", Transport: fails}}}
+		s := &session{scale: 1, requests: []Request{{Name: "first", Faults: fails}, {Name: "second", Faults: fails}}}
 		r := s.newRun(plan, limits{until: t.Context()}, func() {})
 		r.history, r.topic, r.paths[0] = history.New(history.Promises{}), &sharedTopic{}, &Path{}
 		var mu sync.Mutex
@@ -35,11 +35,11 @@ func TestEachRoundWaitsForItsOwnHitsAndOnlyTheLastOneCloses(t *testing.T) {
 }
 
 func TestFaultOfARecoveryComesWithItsCausesAndMeetsACall(t *testing.T) {
-	lost := fakeRequests[0].Transport
+	lost := fakeRequests[0].Faults
 	g := generator{requests: []Request{
-		{Name: "lookup", Weights: Weights(1000, 0, 0), Causes: []string{join, "fetch.response-lost", "send.response-lost"}, Transport: lost},
-		{Name: "send", Weights: Weights(1, 0, 0), Causes: []string{stream}, Transport: lost},
-		{Name: "fetch", Weights: Weights(0, 0, 1), Transport: lost},
+		{Name: "lookup", Weights: Weights(1000, 0, 0), Causes: []string{join, "fetch.response-lost", "send.response-lost"}, Faults: lost},
+		{Name: "send", Weights: Weights(1, 0, 0), Causes: []string{stream}, Faults: lost},
+		{Name: "fetch", Weights: Weights(0, 0, 1), Faults: lost},
 	}}
 	aimed := 0
 	for seed := range uint64(1000) {

@@ -222,11 +222,7 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 	env := e.newEnv(t, name, "random episodes of calls, settings and faults run; each failure is a case of its own", nil)
 	s := &search{session: e.newSession(t, env), shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{}}
 	defer s.close()
-	version := e.Client.Client.Version()
-	s.isKnown = func(f failure, plan schedule.Schedule) bool {
-		bad, listed := e.entry(f, plan)
-		return listed && evidence.Combination(bad).Covers(version)
-	}
+	s.isKnown = e.isKnown
 	s.announce = func(f *finding) { env.Note("found %s in %s", f.key(), f.plan) }
 	for text := range strings.SplitSeq(e.settings.ExploreAvoid, ",") {
 		if plan, err := schedule.Parse(text); err == nil { // only an empty setting is invalid
@@ -299,6 +295,12 @@ func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combi
 	return found, listed
 }
 
+// isKnown reports whether KnownBad lists a failure for the client's version.
+func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
+	bad, listed := e.entry(f, plan)
+	return listed && evidence.Combination(bad).Covers(e.Client.Client.Version())
+}
+
 // listedClaim returns the claim under which a listed failure is checked. A case knows its entries before
 // it knows its failures, and matches them by the claim.
 func listedClaim(bad testenv.Combination) string {
@@ -337,7 +339,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	}
 	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
 		outcomes, undecided = s.replay(plan, func(f failure) bool {
-			return found == nil || slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
+			return found == nil && !e.isKnown(f, plan) || slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
 		})
 		requireHarness(env, s)
 	}

@@ -17,10 +17,8 @@ func (g generator) find(action string) (Fault, bool) {
 		if q.Name != request {
 			continue
 		}
-		for _, faults := range [][]Fault{q.Transport, q.Errors} {
-			if i := slices.IndexFunc(faults, func(f Fault) bool { return f.Name == name }); i >= 0 {
-				return faults[i], true
-			}
+		if i := slices.IndexFunc(q.Faults, func(f Fault) bool { return f.Name == name }); i >= 0 {
+			return q.Faults[i], true
 		}
 	}
 	return Fault{}, false
@@ -82,7 +80,7 @@ func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	var names, requests []string
 	for _, q := range g.requests {
 		if requests = append(requests, q.Name); q.Name == step.Target() && step.IsFault() {
-			for _, f := range slices.Concat(q.Transport, q.Errors) {
+			for _, f := range q.Faults {
 				names = append(names, f.Name)
 			}
 		}
