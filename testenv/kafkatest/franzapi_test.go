@@ -115,7 +115,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	if !p.Retries {
 		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }
 	}
-	if !p.Retries && p.RetriesFor == 0 && !p.Once {
+	if !p.Retries && p.RetriesFor == 0 && !p.Once && episode.Pick(s, "purges", false, true) {
 		p.Ordered, p.Others["purge"] = false, func(context.Context) { c.PurgeTopicsFromClient(s.Topic) }
 	}
 	p.Send = func(ctx context.Context, value string) error {

@@ -71,20 +71,15 @@ func clientGoWithAPI() pulsartest.Client {
 		}, {
 			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
+		}, {
+			Client: "v0.21.0", Check: "producer/closes", Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
+			Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
+			Helps:    "set DisableBlockIfQueueFull",
 		},
-			clientGoSemaphore("producer/closes"), clientGoSemaphore("calls/complete"), clientGoSemaphore("goroutines/released"),
 			clientGoHasNext("calls/complete"), clientGoHasNext("consumer/closes"), clientGoHasNext("goroutines/released"),
 			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
 		},
 	}}
-}
-
-func clientGoSemaphore(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
-		Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
-		Helps:    "set DisableBlockIfQueueFull",
-	}
 }
 
 func clientGoHasNext(check string) testenv.Combination {

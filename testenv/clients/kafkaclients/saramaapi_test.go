@@ -29,7 +29,7 @@ func saramaWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: saramaClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: saramaProducer, Transactor: saramaTransactor, Consumer: saramaConsumer,
 		KnownBad: []testenv.Combination{{
-			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*(\.init-producer-id\.|: transactions.*\.find-coordinator\.)`, Open: unreported,
+			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*\.init-producer-id\.`, Open: unreported,
 			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
 			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
 		}, {

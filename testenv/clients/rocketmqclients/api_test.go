@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime"
 	"testing"
+	"time"
 
 	rocketmq "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
@@ -29,17 +30,26 @@ func clientGoWithAPI() rocketmqtest.Client {
 	}}
 }
 
+// clientGoPromises allows for the connections and the sleeping goroutines that a stopped client keeps.
+var clientGoPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"receiveResponse", "(*statsItemSet).init", "(*pushConsumer).Start.func1.2"}}
+
 func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
 	logFile() // before the first client logs
 	p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(s.Group),
-		producer.WithInstanceName(at.Instance), producer.WithCredentials(credentials(at)), producer.WithRetry(episode.Pick(s, "retries", 3, 1, 10)))
+		producer.WithInstanceName(at.Instance), producer.WithCredentials(credentials(at)), producer.WithRetry(episode.Pick(s, "retries", 3, 1, 10)),
+		producer.WithSendMsgTimeout(episode.Pick(s, "send-timeout", 3*time.Second, 300*time.Millisecond)))
 	if err != nil {
 		return episode.Producer{}, err
 	}
-	made := episode.Producer{Close: func() { _ = p.Shutdown() }, Concurrent: true, Promises: episode.Promises{CloseAnytime: true}}
+	made := episode.Producer{Close: func() { _ = p.Shutdown() }, Concurrent: true, Promises: clientGoPromises}
 	made.Send = func(ctx context.Context, value string) error {
 		_, err := sendSync(ctx, p, s.Topic, value)
 		return err
+	}
+	if made.MayLose = episode.Pick(s, "one-way", false, false, false, true); made.MayLose {
+		made.Send = func(ctx context.Context, value string) error {
+			return p.SendOneWay(ctx, primitive.NewMessage(s.Topic, []byte(value)))
+		}
 	}
 	if episode.Pick(s, "async", false, true) {
 		made.SendAsync = func(ctx context.Context, value string, done func(error)) {
@@ -63,9 +73,14 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 
 func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	logFile() // before the first client logs
+	ordered, later := episode.Pick(s, "ordered", false, false, true), consumer.ConsumeRetryLater
+	if ordered { // another instance would wait for a minute whenever an unlock is lost
+		later, at.Instance = consumer.SuspendCurrentQueueAMoment, s.Group
+	}
 	c, err := rocketmq.NewPushConsumer(consumer.WithNsResolver(resolver(at)), consumer.WithGroupName(s.Group), consumer.WithInstance(at.Instance),
 		consumer.WithCredentials(credentials(at)), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithMaxReconsumeTimes(int32(at.Retries)),
-		consumer.WithPullBatchSize(episode.Pick[int32](s, "pull-batch", 32, 1)))
+		consumer.WithPullBatchSize(episode.Pick[int32](s, "pull-batch", 32, 1)), consumer.WithConsumeMessageBatchMaxSize(episode.Pick(s, "batch", 1, 3)),
+		consumer.WithConsumerOrder(ordered))
 	if err != nil {
 		return episode.Consumer{}, err
 	}
@@ -73,7 +88,7 @@ func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	err = c.Subscribe(s.Topic, consumer.MessageSelector{}, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		for _, m := range messages {
 			if err := app.Handle(string(m.Body)); err != nil {
-				return consumer.ConsumeRetryLater, err
+				return later, err
 			}
 		}
 		return consumer.ConsumeSuccess, nil
@@ -84,5 +99,15 @@ func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	if err != nil {
 		stop()
 	}
-	return episode.Consumer{Run: func(ctx context.Context) error { <-ctx.Done(); return nil }, Close: stop, Redelivers: true}, err
+	made := episode.Consumer{Run: func(ctx context.Context) error { <-ctx.Done(); return nil }, Close: stop, Redelivers: true, Ordered: ordered, Exclusive: ordered, Promises: clientGoPromises}
+	if c, is := c.(clientGoSuspender); is {
+		made.Pause, made.Resume = c.Suspend, c.Resume
+	}
+	return made, err
+}
+
+// clientGoSuspender has methods that old releases lack.
+type clientGoSuspender interface {
+	Suspend()
+	Resume()
 }

@@ -927,6 +927,16 @@
       workaround: >-
         Call `Close` only after all calls of `WriteMessages` have returned.
 
+    - title: CommitMessages may never return after the reader is closed
+      id: kafka-go/commit-after-close
+      impact: stall
+      seen: {case: kafkaclients/explore/kafka-go/consumer_start.warm-up_0ms.close.a_900ms.commit.a, with: v0.4.51, sometimes: true}
+      description: >-
+        Without a `CommitInterval`, a call during or after `Close` either returns `io.ErrClosedPipe` or queues its request,
+        at random. Nothing reads that queue any more, so the call waits until its context ends.
+      workaround: >-
+        Pass `CommitMessages` a context that ends when the reader is closed.
+
     - title: Writer.Close blocks during an outage
       cases: [kafkaclients/close-during-outage/kafka-go, kafkaclients/close-unreachable/kafka-go]
       impact: delay
