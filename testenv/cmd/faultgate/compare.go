@@ -62,7 +62,7 @@ func newCompare() *cobra.Command {
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
 	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head, or are listed to; fixes and slowdowns are not reported")
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
-	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head, and at most replays them on the base; 0 runs none")
+	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
 	f.StringSliceVar(&p.ignored, "ignore", nil, "accept changes of these modules without a verdict: path prefixes or patterns, as in GOPRIVATE")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
 	return c

@@ -59,10 +59,10 @@ func (g generator) costNames(kind schedule.Kind) []string {
 }
 
 // countError counts an error that a transient fault may have caused, whether or not the client returns it by design. After
-// a fatal fault, all are excused but that of a producer which stays broken.
-func (r *run) countError(cost string, err error) {
+// a fatal fault, all are excused but that of a producer which stays broken. It reports whether the cost has risen.
+func (r *run) countError(cost string, err error) bool {
 	if err == nil || !r.triggers.fired.Load() {
-		return
+		return false
 	}
 	if r.setup.Fatal && cost != fatalErrors {
 		cost = costs.Excused
@@ -72,6 +72,7 @@ func (r *run) countError(cost string, err error) {
 	if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
 		r.outcome.boundedError = err
 	}
+	return cost != costs.Excused
 }
 
 func (r *run) count(cost string, n int) {
@@ -119,20 +120,34 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 		}
 		return n
 	})
-	maps.DeleteFunc(total, func(_ string, n int) bool { return n == 0 })
+	maps.DeleteFunc(total, func(name string, n int) bool { return n == 0 || r.allows(name) })
 	return total
 }
 
-// duplicatesIn returns how many of the stored records repeat another.
-func duplicatesIn(partitions [][]history.Stored) (n int) {
+// allows reports whether the episode's faults entitle the client to any amount of a cost.
+func (r *run) allows(cost string) bool {
+	switch cost {
+	case deliveredTwice, storedTwice:
+		return r.forgets
+	case callTimes["Close"], callTimes["Run"]:
+		return !r.closesInOutage.Load() && r.triggers.fired.Load()
+	}
+	return false
+}
+
+// countStored counts the records that are stored again, and excuses the errors of transactions that are committed: a client
+// that cannot know the outcome is right to say so.
+func (p *producerRun) countStored(partitions [][]history.Stored) {
 	seen := map[history.ID]bool{}
 	for _, record := range slices.Concat(partitions...) {
 		if seen[record.ID] {
-			n++
+			p.count(storedTwice, 1)
+		} else if _, failed := p.costly.Load(record.ID); failed && p.plan.Kind == schedule.Transactions {
+			p.count(sendErrors, -1)
+			p.count(costs.Excused, 1)
 		}
 		seen[record.ID] = true
 	}
-	return n
 }
 
 // failuresOf returns the cost that counts the failures of a check.

@@ -31,6 +31,7 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 // [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent faults are not
 // held: a correct Close may wait out one timeout for each retry, which looks like a stall.
 func (r *run) holdFaults(who int, p episode.Promises) (release func()) {
+	r.closesInOutage.Store(p.ClosesInOutage)
 	if !p.ClosesInOutage || r.setup.Silent {
 		return func() {}
 	}

@@ -39,10 +39,10 @@ type producerRun struct {
 	cancelled atomic.Bool
 	// lanes numbers the sends whose order is not promised, each of which counts as a caller.
 	lanes atomic.Int64
-	// padded has the records with largePadding.
-	padded    sync.Map
-	lastError atomic.Pointer[error]
-	busy      busyTime
+	// padded has the records with largePadding, and costly the first record of each call that counts as one of sendErrors.
+	padded, costly sync.Map
+	lastError      atomic.Pointer[error]
+	busy           busyTime
 
 	// accepted has the callbacks of the sends that have returned.
 	acceptedMu sync.Mutex
@@ -295,7 +295,10 @@ func (p *producerRun) resolve(name string, records history.Span, err error) erro
 			p.countError(costs.Excused, err)
 			break
 		}
-		if p.countError(sendErrors, err); (p.Retries || early) && (p.ByDesign == nil || !p.ByDesign(err)) {
+		if p.countError(sendErrors, err) {
+			p.costly.Store(records.First, true)
+		}
+		if (p.Retries || early) && (p.ByDesign == nil || !p.ByDesign(err)) {
 			p.surfaced(name, err)
 		}
 	case !p.MayLose:
@@ -368,7 +371,7 @@ func (p *producerRun) judge() {
 	if p.broken() {
 		return
 	}
-	p.count(storedTwice, duplicatesIn(stored))
+	p.countStored(stored)
 	p.report(slices.DeleteFunc(check.Record(p.history, asOf, stored).Judge(check.Stored), func(r check.Result) bool {
 		return r.Check.ID == check.TopicNoDuplicates.ID && !p.Once
 	}))

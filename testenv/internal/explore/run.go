@@ -106,6 +106,8 @@ type run struct {
 	triggers triggers
 	// steps counts those that have not finished.
 	steps atomic.Int64
+	// closesInOutage is the promise of that name, once a client has begun to close.
+	closesInOutage atomic.Bool
 	// closing counts, for each path, the calls that its persistent faults have to outlast.
 	closing [schedule.Actors + 1]atomic.Int64
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -215,4 +216,39 @@ func TestEpisodeCountsRetriesTheirDuplicatesAndAMissingSignOff(t *testing.T) {
 	require.Equal(t, faulty[faultRetries], faulty[storedTwice])
 	require.Equal(t, []int{1, 0, 0}, []int{quiet["leave-omissions"], quiet["unregister-omissions"], faulty["leave-omissions"]})
 	require.Subset(t, s.generator(schedule.Producer).costNames(schedule.Producer), slices.Collect(maps.Keys(quiet.Max(faulty))))
+}
+
+func TestErrorOfATransactionIsNoCostIfItIsCommitted(t *testing.T) {
+	t.Parallel()
+	for committed, want := range map[bool]int{true: 0, false: 1} {
+		s, b := newFakeSession(t)
+		b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {
+			return episode.Producer{Transact: func(_ context.Context, values []string, _ bool) (err error) {
+				if b.loses(path) {
+					err = errLost
+				}
+				if err == nil || committed {
+					b.topic(setup.Topic).store(values...)
+				}
+				return err
+			}}, nil
+		}
+		o := s.playAll([]schedule.Schedule{parse(t, "transactions_start.send.response-lost.x1_0ms.commit.x3")}, limits{until: t.Context()})[0]
+		require.Equal(t, want, o.costs[sendErrors], committed)
+	}
+}
+
+func TestFaultsEntitleAClientToSomeCosts(t *testing.T) {
+	for _, c := range []struct {
+		hit, forgets, promised bool
+		want                   []string
+	}{
+		{false, false, false, []string{"close-ms", storedTwice}}, {true, false, false, []string{storedTwice}}, {true, true, true, []string{"close-ms"}},
+	} {
+		r := new(session).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
+		r.history, r.forgets, r.costs = history.New(history.Promises{}), c.forgets, costs.Costs{"close-ms": 900, storedTwice: 9}
+		r.triggers.fired.Store(c.hit)
+		r.holdFaults(0, episode.Promises{ClosesInOutage: c.promised})()
+		require.Equal(t, c.want, slices.Sorted(maps.Keys(r.totalCosts(nil))), c)
+	}
 }

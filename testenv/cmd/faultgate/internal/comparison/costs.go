@@ -13,7 +13,7 @@ import (
 )
 
 // maxBounded is the most schedules of a client that become trials because of their costs.
-const maxBounded = 12
+const maxBounded = 6
 
 // comparesCosts reports whether the sides have episodes and the same brokers. With another broker, a client rightly
 // sends other requests.
