@@ -3,6 +3,8 @@ package gate
 import (
 	"cmp"
 	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 )
 
 // A sweep has hundreds of trials, and a client with a race fails some of them at random. So a trial needs much
@@ -45,6 +47,8 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = KnownFailure
 	case all(base, (*Cell).endedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.
+	case n.Check == check.CostsBounded.ID && slices.ContainsFunc(ch.Checks, CheckCount.isFixed):
+		ch.Kind = Unchanged // The cost may be the price of that fix, such as an error in place of a stall.
 	case n.Head > 0 && n.chance() <= trialSignificance:
 		ch.Kind = Regressed
 	case slices.ContainsFunc(ch.Checks, CheckCount.worthRepeating):
@@ -75,6 +79,9 @@ func (ch Change) strongest() CheckCount {
 	}
 	return found
 }
+
+// isFixed reports whether the failure is frequent on the base and absent on the head.
+func (n CheckCount) isFixed() bool { return n.Head == 0 && 3*n.Base >= n.BaseRuns }
 
 // worthRepeating reports whether more runs of a trial are likely to confirm the failure as new.
 func (n CheckCount) worthRepeating() bool {

@@ -112,3 +112,21 @@ func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
 	_, repeats := Compare("base", "head", base, found).TrialRepeats("k/explore/c")
 	require.NotEmpty(t, repeats, "the exploration has replayed it past other failures")
 }
+
+func TestCostDoesNotBlockIfItReplacesAFrequentFailure(t *testing.T) {
+	runs := func(failing int, f evidence.FailedCheck) *Report {
+		r := NewReport()
+		for i := range decisiveRuns {
+			cell := Cell{Case: "k/explore/c/producer_max.constructor-errors.0", Test: fmt.Sprint("#", i), Verdict: evidence.Recovered}
+			if i < failing {
+				cell.Verdict, cell.FailedChecks = evidence.NotRecovered, []evidence.FailedCheck{f}
+			}
+			r.Cells = append(r.Cells, cell)
+		}
+		return r
+	}
+	head := runs(decisiveRuns, evidence.FailedCheck{Check: "costs/bounded", Symptom: evidence.Violation})
+	stall := evidence.FailedCheck{Check: "calls/complete", Symptom: evidence.Stall}
+	require.True(t, Compare("base", "head", runs(2, stall), head).Blocks())
+	require.False(t, Compare("base", "head", runs(3, stall), head).Blocks())
+}
