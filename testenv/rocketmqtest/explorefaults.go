@@ -45,6 +45,7 @@ func remotingFaults() []explore.Request {
 		frameFaults("update-offset", "UPDATE_CONSUMER_OFFSET", w(0, 0, 2), later),
 		frameFaults("send-back", "CONSUMER_SEND_MSG_BACK", w(0, 0, 2), later, "fail-handler"),
 		frameFaults("lock", "LOCK_BATCH_MQ", w(0, 0, 1), atStart),
+		frameFaults("unlock", "UNLOCK_BATCH_MQ", w(0, 0, 1), later, "close"),
 		frameFaults("unregister", "UNREGISTER_CLIENT", w(1, 1, 1), later, "close"),
 	}
 }

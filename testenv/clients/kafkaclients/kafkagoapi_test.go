@@ -71,6 +71,9 @@ func kafkaGoProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 		// Sends that race with Close have an open bug, which would hide those of any other Close.
 		Promises: episode.Promises{CloseAnytime: episode.Pick(s, "close", "last", "anytime") == "anytime", ClosesInOutage: true, Cancels: true, Releases: true},
 	}
+	if p.CloseAnytime { // a send that is under way opens the transport again
+		p.Retains = []string{"kafka-go.(*connPool)", "kafka-go.(*conn)"}
+	}
 	if !w.Async {
 		p.Send = func(ctx context.Context, value string) error {
 			return w.WriteMessages(ctx, kafka.Message{Value: []byte(value)})

@@ -2,6 +2,7 @@ package rocketmqclients
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"runtime"
 	"testing"
@@ -68,7 +69,21 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 			}
 		}
 	}
+	if episode.Pick(s, "instance", "own", "own", "shared") == "shared" {
+		made.CloseAnytime, made.Others = false, clientGoNeighbor(at, s)
+	}
 	return made, p.Start()
+}
+
+// clientGoNeighbor starts and stops another producer of the same instance. By default, all clients of a process share one.
+func clientGoNeighbor(at rocketmqtest.Cluster, s episode.Setup) episode.Calls {
+	return episode.Calls{"neighbor": func(context.Context) {
+		p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(s.Group+rand.Text()),
+			producer.WithInstanceName(at.Instance), producer.WithCredentials(credentials(at)))
+		if err == nil && p.Start() == nil {
+			_ = p.Shutdown()
+		}
+	}}
 }
 
 func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {

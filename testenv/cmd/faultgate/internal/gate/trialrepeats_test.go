@@ -114,10 +114,11 @@ func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
 }
 
 func TestCostDoesNotBlockIfItReplacesAFrequentFailure(t *testing.T) {
+	cost := "constructor-errors"
 	runs := func(failing int, f evidence.FailedCheck) *Report {
 		r := NewReport()
 		for i := range decisiveRuns {
-			cell := Cell{Case: "k/explore/c/producer_max.constructor-errors.0", Test: fmt.Sprint("#", i), Verdict: evidence.Recovered}
+			cell := Cell{Case: "k/explore/c/producer_max." + cost + ".0", Test: fmt.Sprint("#", i), Verdict: evidence.Recovered}
 			if i < failing {
 				cell.Verdict, cell.FailedChecks = evidence.NotRecovered, []evidence.FailedCheck{f}
 			}
@@ -125,8 +126,12 @@ func TestCostDoesNotBlockIfItReplacesAFrequentFailure(t *testing.T) {
 		}
 		return r
 	}
-	head := runs(decisiveRuns, evidence.FailedCheck{Check: "costs/bounded", Symptom: evidence.Violation})
-	stall := evidence.FailedCheck{Check: "calls/complete", Symptom: evidence.Stall}
-	require.True(t, Compare("base", "head", runs(2, stall), head).Blocks())
-	require.False(t, Compare("base", "head", runs(3, stall), head).Blocks())
+	blocks := func(stalls int) bool {
+		return Compare("base", "head", runs(stalls, evidence.FailedCheck{Check: "calls/complete", Symptom: evidence.Stall}),
+			runs(decisiveRuns, evidence.FailedCheck{Check: "costs/bounded", Symptom: evidence.Violation})).Blocks()
+	}
+	require.True(t, blocks(2))
+	require.False(t, blocks(3))
+	cost = "calls-no-panic-failures"
+	require.True(t, blocks(3), "a panic is no way to fix a stall")
 }
