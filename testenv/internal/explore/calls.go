@@ -90,7 +90,7 @@ func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who
 	if at == nil {
 		return err
 	}
-	if name != "Transact" || p.Cancels { // otherwise it may go on to abort
+	if name != "Transact" || p.Cancels { // otherwise it may still abort the transaction
 		r.countTime(cancelTime, *at)
 	}
 	if limit := time.Duration(float64(cancelPatience) * r.scale); p.Cancels && r.now()-*at > limit {
