@@ -19,12 +19,14 @@ func (s Suite) Benchmark(b *testing.B) {
 	session := e.newSession(b, env)
 	defer session.close()
 	var episodes sync.WaitGroup
+	var seed uint64
 	for _, o := range e.warmUp(env, session, schedule.Kinds) {
 		kind, started := o.plan.Kind, 0
 		for range 2 {
 			started = 0
 			for began := time.Now(); time.Since(began) < benchmarkTime; started++ {
-				plan := session.generator(kind).draw(kind, uint64(episodeIDs.Load()))
+				seed++
+				plan := session.generator(kind).draw(kind, seed)
 				plan.Defaults = false // they would only prolong the end
 				session.start(session.ctx, &episodes, plan, limits{until: session.ctx}, func(*outcome) {})
 			}
