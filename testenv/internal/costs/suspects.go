@@ -18,6 +18,10 @@ const (
 	Out = "FAULTGATE_SUSPECTS_OUT"
 )
 
+// Budgets limits how long a run begins to replay suspects, in budgets of the exploration. The suspects are the expensive
+// ones among the episodes of one budget, and some need several waves.
+const Budgets = 3
+
 // Suspect is an episode that may cost the head far more than the base.
 type Suspect struct {
 	Schedule string `json:"schedule"`

@@ -55,7 +55,7 @@ func (s *session) playWaves(starting, until context.Context, plan schedule.Sched
 		defer mu.Unlock()
 		if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
 			failed++
-		} else if len(o.failures) > 0 {
+		} else if slices.ContainsFunc(o.failures, func(f failure) bool { return !s.warns(f) }) {
 			others++
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 )
 
 func TestReplayThatRunsOutOfTimeFinishesItsFirstWaveOrIsUndecided(t *testing.T) {
@@ -33,4 +34,16 @@ func TestReplayContinuesAfterOtherFailuresUnlessTheyAreFrequent(t *testing.T) {
 		outcomes, _ := s.playWaves(t.Context(), t.Context(), parse(t, oneLoss+"_max.send-errors.0"), func(failure) bool { return false })
 		require.Len(t, outcomes, want)
 	}
+}
+
+func TestFrequentWarningDoesNotEndTheReplaysOfARareFailure(t *testing.T) {
+	t.Parallel()
+	s, _ := newFakeSession(t, "surfaces")
+	plan := parse(t, oneLoss)
+	outcomes, _ := s.playWaves(t.Context(), t.Context(), plan, new(explorer).wants(plan, nil))
+	require.Equal(t, check.CallsErrorsHidden.ID, outcomes[0].failures[0].check.ID)
+	require.Len(t, outcomes, 240)
+
+	outcomes, _ = s.playWaves(t.Context(), t.Context(), plan, new(explorer).wants(plan, []*finding{{failure: outcomes[0].failures[0]}}))
+	require.Len(t, outcomes, 20, "the warning itself is replayed")
 }

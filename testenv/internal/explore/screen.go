@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/costs"
@@ -16,8 +17,6 @@ var screenings = []int{1, 3, 4}
 const (
 	// doubledReplays is the size of the base's last wave for a suspect with errors.
 	doubledReplays = 3
-	// screenBudgets limits a screening. The suspects are the expensive ones among the episodes of a budget, and some need several waves.
-	screenBudgets = 3
 	// screenGrace is how long the episodes may continue after the last suspect has begun, or after the first budget.
 	screenGrace = 20 * time.Second
 )
@@ -29,10 +28,10 @@ func (o *outcome) suspect() (costs.Suspect, bool) {
 }
 
 // screen plays the suspects of an earlier run with this budget, and passes on those that it cannot clear. It
-// returns how many it has begun.
-func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep func(costs.Suspect)) (begun int) {
+// returns how many it has cleared or passed on.
+func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep func(costs.Suspect)) int {
 	spent := time.Now().Add(budget)
-	starting, stop := context.WithTimeout(s.ctx, screenBudgets*budget)
+	starting, stop := context.WithTimeout(s.ctx, costs.Budgets*budget)
 	defer stop()
 	grace := max(screenGrace, s.Patience)
 	if len(suspects) > 0 && suspects[0].Base != nil { // a stall clears a suspect on the base, but confirms it on the head
@@ -41,23 +40,26 @@ func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep fu
 	until, abandon := context.WithCancel(s.ctx)
 	defer abandon()
 	var episodes sync.WaitGroup
+	var compared atomic.Int64
 	for _, suspect := range suspects {
 		plan, err := schedule.Parse(suspect.Schedule)
 		if err != nil || (generator{requests: s.requests}).validate(plan) != nil || !slices.Contains(s.Kinds, plan.Kind) {
 			continue // the other side has another version of the tests
 		}
 		l := limits{until: until, firstUse: !suspect.Head.Failed()}
-		if s.start(starting, &episodes, plan, l, func(first *outcome) {
-			if next, remains := s.pursue(suspect, plan, l, first); remains {
+		s.start(starting, &episodes, plan, l, func(first *outcome) {
+			next, remains := s.pursue(suspect, plan, l, first)
+			if remains {
 				keep(next)
 			}
-		}) {
-			begun++
-		}
+			if remains || until.Err() == nil { // otherwise one of its waves was abandoned
+				compared.Add(1)
+			}
+		})
 	}
 	defer time.AfterFunc(max(0, time.Until(spent))+grace, abandon).Stop()
 	episodes.Wait()
-	return begun
+	return int(compared.Load())
 }
 
 // pursue plays the further waves of a suspect, for as long as it remains one.

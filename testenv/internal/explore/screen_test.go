@@ -252,3 +252,17 @@ func TestFaultsEntitleAClientToSomeCosts(t *testing.T) {
 		require.Equal(t, c.want, slices.Sorted(maps.Keys(r.totalCosts(nil))), c)
 	}
 }
+
+func TestSuspectWhoseReplaysAreAbandonedIsNotCompared(t *testing.T) {
+	t.Parallel()
+	for abandoned, want := range map[bool]int{false: 1, true: 0} {
+		var s *session
+		s = givingUp(t, func(n int64) bool {
+			if abandoned && n == 2 {
+				s.abort(nil)
+			}
+			return false
+		})
+		require.Equal(t, want, s.screen([]costs.Suspect{{Schedule: oneLoss, Head: costs.Costs{sendErrors: 1}}}, time.Minute, func(costs.Suspect) {}))
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -35,6 +36,9 @@ type Subject struct {
 	// Patience replaces the time for which a client with short timers may make no progress, unless it is zero.
 	Patience time.Duration
 }
+
+// warns reports whether a failure is only a warning for this client.
+func (s Subject) warns(f failure) bool { return f.check.Warns(history.Promises{Strict: s.Strict}) }
 
 // session runs episodes on one cluster.
 type session struct {

@@ -20,7 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -275,9 +274,9 @@ func (s *search) screenFile(env *testenv.Env, dir, name string, budget time.Dura
 		plan, err := schedule.Parse(suspect.Schedule)
 		return err == nil && mayCrash(plan, s.crashed)
 	})
-	begun := s.screen(suspects, budget, s.keep)
-	env.RecordCount("compared episodes", begun)
-	env.RecordCount("uncompared episodes", len(suspects)-begun)
+	compared := s.screen(suspects, budget, s.keep)
+	env.RecordCount("compared episodes", compared)
+	env.RecordCount("uncompared episodes", len(suspects)-compared)
 	requireHarness(env, s.session)
 	prove(env, "the calls and faults of earlier episodes", nil)
 	conclude(env, s.driver)
@@ -338,9 +337,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		e.warmUp(env, s, []schedule.Kind{plan.Kind})
 	}
 	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
-		outcomes, undecided = s.replay(plan, func(f failure) bool {
-			return found == nil && !e.isKnown(f, plan) || slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
-		})
+		outcomes, undecided = s.replay(plan, e.wants(plan, found))
 		requireHarness(env, s)
 	}
 	if found == nil && len(outcomes) > 0 {
@@ -368,6 +365,16 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		})
 	}
 	conclude(env, s.driver)
+}
+
+// wants returns which failures a replay looks for: those that the search has found, or else any that fails the case.
+func (e *explorer) wants(plan schedule.Schedule, found []*finding) func(failure) bool {
+	if found == nil {
+		return func(f failure) bool { return !e.warns(f) && !e.isKnown(f, plan) }
+	}
+	return func(f failure) bool {
+		return slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
+	}
 }
 
 // requireReached ends the test if a schedule that the user has named was not played as it is written.
@@ -409,7 +416,7 @@ func (e *explorer) judge(env *testenv.Env, plan schedule.Schedule, seen []*obser
 		if o.found != nil {
 			occurrences += o.found.count
 		}
-		v.warns = o.check.Warns(history.Promises{Strict: e.Strict}) || occurrences < 2 && (o.symptom == evidence.Stall || o.isLeak())
+		v.warns = e.warns(o.failure) || occurrences < 2 && (o.symptom == evidence.Stall || o.isLeak())
 		if bad, listed := e.entry(o.failure, o.example.plan); listed {
 			v.claim, v.rank = listedClaim(bad), 1
 		}

@@ -143,7 +143,7 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		if (b.Interrupted || h.Interrupted) && ch.Kind == Regressed && ch.unsettled() && !ch.heaviest().Symptom.Conclusive() {
 			ch.Kind = Environment // The repeats that would confirm it were cut off.
 		}
-		if ch.Kind == Unchanged && ch.hasBound() {
+		if ch.Kind == Unchanged && ch.boundedCost() != "" {
 			continue // The comparison has guessed that bound, and nobody has promised it.
 		}
 		if ch.Kind == Unchanged {

@@ -49,7 +49,7 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = KnownFailure
 	case all(base, (*Cell).endedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.
-	case n.Check == check.CostsBounded.ID && !strings.Contains(ch.Trial(), costs.Failures+".") && slices.ContainsFunc(ch.Checks, CheckCount.isFixed):
+	case n.Check == check.CostsBounded.ID && !strings.HasSuffix(ch.boundedCost(), costs.Failures) && slices.ContainsFunc(ch.Checks, CheckCount.isFixed):
 		ch.Kind = Unchanged // The cost may be the price of that fix, such as an error in place of a stall.
 	case n.Head > 0 && n.chance() <= trialSignificance:
 		ch.Kind = Regressed

@@ -80,10 +80,10 @@ func (ch Change) Trial() string {
 	return trial
 }
 
-// hasBound reports whether the change is about a schedule that limits a cost.
-func (ch Change) hasBound() bool {
-	plan, err := schedule.Parse(ch.Trial())
-	return err == nil && plan.Bound.Cost != ""
+// boundedCost returns the cost that the change's schedule limits, or "".
+func (ch Change) boundedCost() string {
+	plan, _ := schedule.Parse(ch.Trial()) // any other trial has no bound
+	return plan.Bound.Cost
 }
 
 // TrialsRan reports whether any trial reached its fault and has a verdict.

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 )
 
 // Episodes says what the explorations among a suite's cases run.
@@ -30,7 +32,7 @@ func (s *Suite) episodeSettings(crashed []string) []string {
 func (s *Suite) budgets() time.Duration {
 	total := s.sweep.Budget * time.Duration(len(s.only))
 	if s.Episodes != nil {
-		total += s.Episodes.Budget * time.Duration(len(s.only.Explorations()))
+		total += costs.Budgets * s.Episodes.Budget * time.Duration(len(s.only.Explorations()))
 	}
 	return total * time.Duration(s.Runs())
 }

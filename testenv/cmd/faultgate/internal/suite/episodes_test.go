@@ -1,0 +1,15 @@
+package suite
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+)
+
+func TestTimeoutCoversTheReplaysOfCostlyEpisodes(t *testing.T) {
+	s := &Suite{Episodes: &Episodes{Budget: time.Hour}, only: gate.Catalogue{{Case: "kafkatest/explore/franz-go"}}}
+	require.Equal(t, []string{"-timeout=4h0m0s"}, packageLimit("", s.budgets()))
+}
