@@ -102,6 +102,8 @@ type Producer struct {
 	ByDesign func(err error) bool
 	// RetriesFor is Retries with a limit: the first failure comes only after sends have been pending for this long.
 	RetriesFor time.Duration
+	// Timeout promises that done is called about this long after SendAsync has returned, at the latest.
+	Timeout time.Duration
 	// Cooldown is how long sends may keep failing after a fault whatever the settings are, as with a circuit breaker.
 	Cooldown time.Duration
 	Promises

@@ -136,7 +136,7 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
 				return framing.Edit(f.Editor(partition))
 			})
-			fault.Fatal, fault.Forgets = slices.Contains(fatal, f), f.Forgets()
+			fault.Fatal, fault.Denies, fault.Forgets = slices.Contains(fatal, f), f.Denies(), f.Forgets()
 			faults = append(faults, fault)
 		}
 		if add("", frames.AllPartitions); f.OfPartition() {

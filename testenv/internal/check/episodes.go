@@ -30,7 +30,7 @@ var (
 	})
 	CallsCancel = define(Check{
 		ID: "calls/cancel", Level: Advisory, Text: "a call returns when its context ends", Symptom: evidence.Violation,
-		Doc: "With `Cancels`, a call returns within half a second of the end of its context (in episodes).",
+		Doc: "With `Cancels`, a call returns within half a second of the end of its context. With `Timeout`, a send completes within twice that time and half a second (in episodes).",
 	})
 	ProducerFlushes = define(Check{
 		ID: "producer/flushes", Text: "Flush waits for all earlier sends", Symptom: evidence.Violation,

@@ -28,7 +28,7 @@ const (
 	Errors     = "-errors"
 	Duplicates = "-duplicates"
 	Time       = "-ms"
-	// Omissions follows the name of a request with which a closing client signs off.
+	// Omissions follows the name of what a client has left out, such as the request with which it signs off.
 	Omissions = "-omissions"
 	// Retries are requests that a fault has failed. No other traffic blurs them, so they have a narrower margin.
 	Retries  = "-retries"
@@ -37,6 +37,13 @@ const (
 
 // Excused counts the errors that are no cost, such as those after a cancellation. It only shows that a client has given up.
 const Excused = "excused"
+
+// Unreported is a denial that the client keeps retrying without an error for the application. Quiet is no cost: it shows that
+// an episode had no error, whether or not its denial took effect.
+const (
+	Unreported = "error" + Omissions
+	Quiet      = "quiet"
+)
 
 // margin says what is far more than the base's cost: more than factor times it, plus slack.
 type margin struct {
@@ -86,6 +93,7 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 		case m.factor == 0 && base[name] > 0: // how many calls one fault fails is a matter of timing
 		case m.factor > 0 && gaveUp: // the base has saved the time and the requests of the head's further attempts
 		case m.traffic && base[name] == 0: // the head has a new feature
+		case name == Unreported && base[Quiet] > 0: // the base does not always report it, or does not always meet it
 		case m.unit == Retries && waited: // they are how the head recovers sooner
 		case n > m.bound(base[name]):
 			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.bound(base[name])})

@@ -28,6 +28,8 @@ func TestOnlyAFarHigherCostExceedsTheBase(t *testing.T) {
 		"a shorter back-off":   {Costs{"fault-retries": 5}, Costs{"fault-retries": 15}, "[{fault-retries 14}]"},
 		"a faster recovery":    {Costs{"fault-retries": 1, "recovery-ms": 3000}, Costs{"fault-retries": 15, "recovery-ms": 400}, "[]"},
 		"no sign-off":          {Costs{}, Costs{"leave-group-omissions": 1}, "[{leave-group-omissions 0}]"},
+		"a hidden denial":      {Costs{Excused: 1}, Costs{Quiet: 1, Unreported: 1}, "[{error-omissions 0}]"},
+		"a denial is not met":  {Costs{Excused: 1, Quiet: 1}, Costs{Quiet: 1, Unreported: 1}, "[]"},
 		"beyond the margin": {
 			Costs{"close-ms": 100, "fetch-requests": 10}, Costs{"close-ms": 701, "fetch-requests": 51, "delivery-duplicates": 4, "run-errors": 1},
 			"[{run-errors 0} {delivery-duplicates 3} {close-ms 700} {fetch-requests 50}]",

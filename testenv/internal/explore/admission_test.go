@@ -36,3 +36,17 @@ func TestMoreEpisodesRunOnlyWhilePingsArePrompt(t *testing.T) {
 		require.Equal(t, minEpisodes, fill())
 	})
 }
+
+func TestEpisodeThatLingersGivesUpItsPlace(t *testing.T) {
+	left := 0
+	r := new(session).newRun(parse(t, "producer"), limits{until: t.Context()}, func() { left++ })
+	for _, c := range []struct {
+		passed time.Duration
+		want   int
+	}{{lingering, 0}, {tick, 1}} {
+		r.healthy.Add(int64(c.passed))
+		looks := 0
+		require.True(t, r.awaitFor(time.Minute, func() bool { looks++; return looks > 1 }))
+		require.Equal(t, c.want, left)
+	}
+}

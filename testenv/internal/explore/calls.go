@@ -78,7 +78,7 @@ func (r *run) call(name string, who int, f func() error) error {
 	return err
 }
 
-// cancelPatience is how long a call may outlast its context. The longest faults last three times as long.
+// cancelPatience is how long a call may outlast its context or its timeout. The longest faults last three times as long.
 const cancelPatience = 500 * time.Millisecond
 
 // callWith is call for a function that takes a context.
@@ -93,10 +93,17 @@ func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who
 	if name != "Transact" || p.Cancels { // otherwise it may still abort the transaction
 		r.countTime(cancelTime, *at)
 	}
-	if limit := time.Duration(float64(cancelPatience) * r.scale); p.Cancels && r.now()-*at > limit {
-		r.fail(failure{check: check.CallsCancel, cause: name + " outlasts its context", detail: fmt.Sprint("by more than ", limit)})
+	if p.Cancels {
+		r.requirePrompt(name+" outlasts its context", *at)
 	}
 	return err
+}
+
+// requirePrompt takes a call that has just completed, and the time at which it was due, on the clock of stalls.
+func (r *run) requirePrompt(cause string, due time.Duration) {
+	if limit := time.Duration(float64(cancelPatience) * r.scale); r.now()-due > limit {
+		r.fail(failure{check: check.CallsCancel, cause: cause, detail: fmt.Sprint("by more than ", limit)})
+	}
 }
 
 // invoke calls the client on a goroutine that is labeled as the episode's, as are all that the client starts.

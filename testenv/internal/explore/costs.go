@@ -31,6 +31,9 @@ const (
 	faultRetries = "fault" + costs.Retries
 )
 
+// silentDenials is how often a client may be denied before it has to tell the application. A token may just have been renewed.
+const silentDenials = 2
+
 // callTimes has the cost that each call's duration counts towards.
 var callTimes = map[string]string{
 	"the constructor": "constructor" + costs.Time, "Close": "close" + costs.Time, "Run": "stop" + costs.Time, "Flush": "flush" + costs.Time,
@@ -40,7 +43,7 @@ var callTimes = map[string]string{
 
 // costNames returns all costs that a kind of episode can have, except failures.
 func (g generator) costNames(kind schedule.Kind) []string {
-	names := []string{constructorErrors, recoveryTime, cancelTime, otherTime, faultRetries, callTimes["the constructor"], callTimes["Close"]}
+	names := []string{constructorErrors, recoveryTime, cancelTime, otherTime, faultRetries, costs.Unreported, callTimes["the constructor"], callTimes["Close"]}
 	if kind == schedule.Consumer {
 		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
 	} else {
@@ -112,6 +115,11 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 		// After a fault, a client may rightly close without waiting for its broker.
 		if q.signsOff(r.plan.Kind) && total[q.Name+costs.Requests] == 0 && !r.triggers.fired.Load() {
 			total[q.Name+costs.Omissions] = 1
+		}
+	}
+	if r.denies && total[costs.Excused] == 0 {
+		if total[costs.Quiet] = 1; r.denials.Load() > silentDenials {
+			total[costs.Unreported] = 1
 		}
 	}
 	total[deliveredTwice] = history.Query(r.history, func(s *history.State) (n int) {

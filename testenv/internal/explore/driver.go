@@ -170,6 +170,8 @@ type Fault struct {
 	Silent bool
 	// Fatal is [episode.Setup.Fatal].
 	Fatal bool
+	// Denies says that only an operator can end it, as with a missing permission. It is fatal too.
+	Denies bool
 	// Forgets says that the broker has lost a producer's sequence or a consumer's position, so that records may come again.
 	Forgets bool
 	// Dedicated says that the episode needs the topic to itself.

@@ -260,10 +260,14 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		return p.resolve("Send", record, p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
 	}
 	outcome := make(chan error, 1)
+	var accepted atomic.Pointer[time.Duration]
 	callback, done := p.callback("SendAsync", who, func(c *call, err error) {
 		// A send that the client rejects was never buffered, so Flush need not wait for its callback.
 		if err == nil && c.overtaken.Load() {
 			p.fail(failure{check: check.ProducerFlushes, cause: "Flush returns nil before an earlier send is acknowledged"})
+		}
+		if at := accepted.Load(); at != nil && p.Timeout > 0 {
+			p.requirePrompt("SendAsync outlasts its timeout", *at+2*p.Timeout) // a client may look only once in each period
 		}
 		if outcome <- p.resolve("SendAsync", record, err); who > 0 {
 			p.advance()
@@ -272,6 +276,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	if err := p.callWith(ctx, p.Promises, "SendAsync", who, func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
 		return err
 	}
+	accepted.Store(new(p.now()))
 	p.acceptedMu.Lock()
 	p.accepted = append(p.accepted, callback)
 	p.acceptedMu.Unlock()

@@ -74,3 +74,21 @@ func TestBrokerThatForgetsExcusesDuplicatesButNoCorruption(t *testing.T) {
 		require.Len(t, keys(s.playAll([]schedule.Schedule{parse(t, "producer_buffer=1_start.send.response-lost.x1")}, limits{until: t.Context()})[0]), failures, bug)
 	}
 }
+
+func TestSendMustCompleteWithinThePromisedTimeout(t *testing.T) {
+	for _, c := range []struct {
+		timeout, takes time.Duration
+		want           []string
+	}{{time.Second, 3 * time.Second, []string{"calls/cancel: SendAsync outlasts its timeout"}}, {time.Second, 2 * time.Second, nil}, {0, time.Minute, nil}} {
+		p := &producerRun{run: (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})}
+		var complete func(error)
+		p.history, p.Producer = history.New(history.Promises{}), episode.Producer{Timeout: c.timeout, SendAsync: func(_ context.Context, _ string, done func(error)) {
+			p.healthy.Add(int64(time.Hour)) // the wait for room in the buffer does not count
+			complete = done
+		}}
+		require.NoError(t, p.sendOne(1, 0, false))
+		p.healthy.Add(int64(c.takes))
+		complete(nil)
+		require.Equal(t, c.want, keys(&p.outcome), c)
+	}
+}

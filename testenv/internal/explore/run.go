@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -28,7 +27,6 @@ const (
 	longPatience = 150 * time.Second
 	// lookPause lets one evaluation of a condition serve a burst of events.
 	lookPause = 3 * time.Millisecond
-	maxLog    = 128 << 10
 )
 
 // limits are those of one episode.
@@ -92,18 +90,22 @@ type run struct {
 	name string
 	ctx  context.Context
 	end  context.CancelFunc
-	// idle gives up the episode's place among the running ones, once its client is closed.
-	idle  func()
+	// idle gives up the episode's place among the running ones, once its client is closed or it lingers.
+	idle func()
+	// began is on the clock of stalls.
+	began time.Duration
 	topic *sharedTopic
 	setup episode.Setup
-	// forgets says that a fault has [Fault.Forgets].
-	forgets bool
-	history *history.History
-	log     clientLog
+	// forgets and denies say that a fault has [Fault.Forgets] or [Fault.Denies].
+	forgets, denies bool
+	history         *history.History
+	log             clientLog
 	// changed wakes the episode's goroutine, and progress is the time of the latest step forward.
 	changed  chan struct{}
 	progress atomic.Int64
 	triggers triggers
+	// denials counts the hits of faults with [Fault.Denies].
+	denials atomic.Int64
 	// steps counts those that have not finished.
 	steps atomic.Int64
 	// closesInOutage is the promise of that name, once a client has begun to close.
@@ -125,10 +127,11 @@ type run struct {
 
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
-		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle,
+		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
 		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
+	r.log.lags = r.id%2 == 0
 	return r
 }
 
@@ -139,7 +142,7 @@ func (r *run) play() *outcome {
 	dedicated := false
 	for _, step := range r.plan.Steps {
 		f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated, r.forgets = dedicated || f.Dedicated, r.forgets || f.Forgets
+		dedicated, r.forgets, r.denies = dedicated || f.Dedicated, r.forgets || f.Forgets, r.denies || f.Denies
 		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
 	}
 	use := Use{r.plan.Kind, r.setup.Failover, dedicated}
@@ -312,6 +315,9 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 		if r.now()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
 			return false
 		}
+		if r.now()-r.began > lingering {
+			r.idle()
+		}
 		sleep(r.ctx, lookPause)
 		select {
 		case <-r.changed:
@@ -407,25 +413,4 @@ func (r *run) keepStacks(stacks []stack) {
 	for _, s := range stacks {
 		r.outcome.goroutines += s.text + "\n\n"
 	}
-}
-
-// clientLog keeps the beginning of a client's log.
-type clientLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *clientLog) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.text.Len() < maxLog {
-		l.text.Write(p)
-	}
-	return len(p), nil
-}
-
-func (l *clientLog) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -264,5 +265,24 @@ func TestSuspectWhoseReplaysAreAbandonedIsNotCompared(t *testing.T) {
 			return false
 		})
 		require.Equal(t, want, s.screen([]costs.Suspect{{Schedule: oneLoss, Head: costs.Costs{sendErrors: 1}}}, time.Minute, func(costs.Suspect) {}))
+	}
+}
+
+func TestDenialThatIsRetriedInSilenceIsARegressionIfTheBaseReportsIt(t *testing.T) {
+	t.Parallel()
+	denied := func(attempts int) *session {
+		s, denial := retrying(t, attempts), fakeRequests[0].Faults[0]
+		denial.Fatal, denial.Denies = true, true
+		s.requests = []Request{{Name: "send", Faults: []Fault{denial}}}
+		return s
+	}
+	for _, c := range []struct{ base, times, want int }{{1, 3, 1}, {1, silentDenials, 0}, {9, 3, 0}} {
+		head, plan := denied(9), fmt.Sprint("producer_start.send.response-lost.x", c.times)
+		suspect, _ := head.playAll([]schedule.Schedule{parse(t, plan)}, limits{until: t.Context()})[0].suspect()
+		left := screened(head, screened(denied(c.base), suspect)...)
+		require.Len(t, left, c.want, c)
+		for _, s := range left {
+			require.Equal(t, plan+"_max.error-omissions.0", s.Schedule)
+		}
 	}
 }

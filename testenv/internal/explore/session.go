@@ -19,6 +19,8 @@ const (
 	lagsPerPatience = 800
 	// maxLag keeps the steps of an episode near their times, however patient its client is.
 	maxLag = 25 * time.Millisecond
+	// lingering is when an episode gives up its place among the running ones. By then it is waiting for a timer or a stall.
+	lingering = 2500 * time.Millisecond
 	// maxParked is how many paths stay open for clients that may still be running.
 	maxParked = 256
 )

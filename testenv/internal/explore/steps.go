@@ -77,7 +77,11 @@ func (r *run) inject(step schedule.Step) {
 	if f.Counted && step.Times == 0 {
 		ctx, hit = r.persist(step, hit)
 	}
-	r.must(f.Inject(ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: hit}))
+	r.must(f.Inject(ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: func() {
+		if hit(); f.Denies {
+			r.denials.Add(1)
+		}
+	}}))
 }
 
 // playRounds plays the steps as often as the schedule says, and reports whether all have completed. The client has to

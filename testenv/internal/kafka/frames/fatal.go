@@ -41,6 +41,11 @@ func (f Failure) Forgets() bool {
 	return f.Code == outOfRange || f.Code == outOfSequence || f.Code == unknownProducer
 }
 
+// Denies reports whether the error says that a permission is missing.
+func (f Failure) Denies() bool {
+	return f.Code == topicDenied || f.Code == groupDenied || f.Code == transactionDenied
+}
+
 // FatalFailures returns the rejections of a request after which a client may give up. [Failure.Check] rejects them.
 func FatalFailures(key kmsg.Key) (all []Failure) {
 	for _, code := range fatal[key] {
