@@ -3,10 +3,16 @@ package explore
 import (
 	"context"
 	"sync"
+	"time"
 )
 
-// The bounds of the window.
-const minEpisodes, maxEpisodes = 12, 400
+const (
+	// The bounds of the window.
+	minEpisodes, maxEpisodes = 12, 400
+	// fewEpisodes is the window below which pings may lag more, in proportion. Other processes then cause most of
+	// the lag, and fewer episodes would not end it.
+	fewEpisodes = 48
+)
 
 // running admits the episodes of all tests of the process.
 var running = newAdmission()
@@ -42,10 +48,10 @@ func (a *admission) enter(ctx context.Context) (leave func()) {
 	return nil
 }
 
-// observe adapts the window to whether a ping was late. It grows only while it is full.
-func (a *admission) observe(late bool) {
+// observe adapts the window to the lag of a ping. It grows only while it is full.
+func (a *admission) observe(lag, tolerated time.Duration) {
 	a.change(func() {
-		if late {
+		if lag > tolerated*fewEpisodes/time.Duration(min(a.window, fewEpisodes)) {
 			a.window = max(minEpisodes, min(a.window, a.count)-2)
 		} else if a.count >= a.window {
 			a.window = min(maxEpisodes, a.window+2)

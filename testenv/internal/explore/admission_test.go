@@ -21,13 +21,13 @@ func TestMoreEpisodesRunOnlyWhilePingsArePrompt(t *testing.T) {
 			}
 			return len(leaves)
 		}
-		a.observe(false)
+		a.observe(0, maxLag)
 		require.Equal(t, minEpisodes, fill(), "an unused window does not grow")
-		a.observe(false)
+		a.observe(0, maxLag)
 		require.Equal(t, minEpisodes+2, fill())
 
-		a.observe(true)
-		a.observe(true)
+		a.observe(time.Second, maxLag)
+		a.observe(time.Second, maxLag)
 		for _, leave := range leaves {
 			leave()
 			leave()
@@ -48,5 +48,16 @@ func TestEpisodeThatLingersGivesUpItsPlace(t *testing.T) {
 		looks := 0
 		require.True(t, r.awaitFor(time.Minute, func() bool { looks++; return looks > 1 }))
 		require.Equal(t, c.want, left)
+	}
+}
+
+func TestLagOfOtherProcessesShrinksTheWindowOnlyInProportion(t *testing.T) {
+	for lag, want := range map[time.Duration]int{maxLag: maxEpisodes, 2 * maxLag: fewEpisodes / 2, 10 * maxLag: minEpisodes} {
+		a := newAdmission()
+		for range maxEpisodes {
+			a.count = a.window
+			a.observe(lag, maxLag)
+		}
+		require.InDelta(t, want, a.window, 2, lag)
 	}
 }

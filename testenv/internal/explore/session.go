@@ -90,7 +90,7 @@ func (s *session) keepTime() {
 			continue
 		}
 		lag := time.Since(due)
-		running.observe(lag > min(tolerated, maxLag))
+		running.observe(lag, min(tolerated, maxLag))
 		if lag <= 2*tolerated {
 			s.healthy.Add(int64(tick + lag))
 		} else {
