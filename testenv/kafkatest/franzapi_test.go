@@ -2,13 +2,9 @@ package kafkatest_test
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	mrand "math/rand/v2"
-	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -45,6 +41,18 @@ func franzWithAPI() kafkatest.Client {
 			Helps:    "do not use BlockRebalanceOnPoll with a GroupTransactSession",
 		}},
 	}}
+}
+
+// franzOptions adds those that all kinds of clients have.
+func franzOptions(at kafkatest.Cluster, s episode.Setup, more ...kgo.Opt) []kgo.Opt {
+	all := append(options(at, more...), kgo.SeedBrokers(at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]...))
+	if episode.Pick(s, "log", "info", "debug") == "debug" { // the log may lag at each request
+		all = append(all, kgo.WithLogger(kgo.BasicLogger(at.Log, kgo.LogLevelDebug, nil)))
+	}
+	if episode.Pick(s, "idle-timeout", "usual", "1s") == "1s" {
+		all = append(all, kgo.ConnIdleTimeout(time.Second))
+	}
+	return all
 }
 
 func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
@@ -94,6 +102,8 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 		required := map[string]kgo.Acks{"all": kgo.AllISRAcks(), "leader": kgo.LeaderAck(), "none": kgo.NoAck()}
 		all = append(all, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(required[acks]))
 		p.Once, p.MayLose = false, acks == "none" || acks == "leader" && s.Failover
+		inFlight := episode.Pick(s, "in-flight", 1, 5)
+		all, p.Ordered = append(all, kgo.MaxProduceRequestsInflightPerBroker(inFlight)), inFlight == 1
 	}
 	produce := (*kgo.Client).Produce
 	switch episode.Pick(s, "limit", "none", "retries", "timeout", "bytes", "full-buffer") {
@@ -106,7 +116,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	case "bytes": // a larger record is rejected
 		all, p.Retries = append(all, kgo.MaxBufferedBytes(40)), false
 	}
-	c, err := kgo.NewClient(options(at, all...)...)
+	c, err := kgo.NewClient(franzOptions(at, s, all...)...)
 	if err != nil {
 		return p, err
 	}
@@ -131,6 +141,14 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 func franzNeighbors(c *kgo.Client, s episode.Setup) episode.Calls {
 	return episode.Calls{
 		"refresh": func(context.Context) { c.ForceMetadataRefresh() },
+		"admin": func(ctx context.Context) { // the client divides these among the leaders and coordinators
+			ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+			defer cancel()
+			newest := []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}, {Partition: 1, CurrentLeaderEpoch: -1, Timestamp: -1}}
+			c.RequestSharded(ctx, &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: s.Topic, Partitions: newest}}})
+			c.RequestSharded(ctx, &kmsg.DescribeGroupsRequest{Groups: []string{s.Group}})
+			_ = c.Ping(ctx)
+		},
 		"missing-topic": func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 			defer cancel()
@@ -155,7 +173,7 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	}
 	async, pace := episode.Pick(s, "async", false, true), episode.Pick(s, "pace", time.Millisecond, 15*time.Millisecond)
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
-		c, err := kgo.NewClient(options(at, all...)...)
+		c, err := kgo.NewClient(franzOptions(at, s, all...)...)
 		if err != nil {
 			return kafkatest.Transactions{}, err
 		}
@@ -191,170 +209,9 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	return p, err
 }
 
-func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
-	balancers := map[string]func() kgo.GroupBalancer{
-		"cooperative": kgo.CooperativeStickyBalancer, "sticky": kgo.StickyBalancer, "range": kgo.RangeBalancer, "round-robin": kgo.RoundRobinBalancer,
-	}
-	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
-	if !s.Defaults {
-		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond),
-			kgo.HeartbeatInterval(episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)))
-	}
-	if episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3) { // each member has its own addresses
-		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
-	}
-	if episode.Pick(s, "block-rebalance", false, true) {
-		all = append(all, kgo.BlockRebalanceOnPoll())
-	}
-	if episode.Pick(s, "slow-callbacks", false, true) {
-		slow := func(context.Context, *kgo.Client, map[string][]int32) { <-time.After(20 * time.Millisecond) }
-		all = append(all, kgo.OnPartitionsAssigned(slow), kgo.OnPartitionsLost(slow))
-	}
-	return all
-}
-
-func franzFetching(s episode.Setup) []kgo.Opt {
-	fetches, wait := episode.Pick(s, "fetches", 100, 100, 1), episode.Pick(s, "fetch-wait", 800*time.Millisecond, 100*time.Millisecond, 800*time.Millisecond)
-	if fetches == 1 { // each fetch of an idle broker delays the other one
-		wait = 100 * time.Millisecond
-	}
-	all := append(franzTimers(s, kgo.FetchMaxWait(wait)), kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(fetches))
-	if episode.Pick(s, "start", "earliest", "exact") == "exact" { // the client checks it against both ends of the partition
-		all = append(all, kgo.ConsumeResetOffset(kgo.NewOffset().At(0)))
-	}
-	if episode.Pick(s, "read-committed", false, true) {
-		all = append(all, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	}
-	if franzRefresh(s) < time.Second && episode.Pick(s, "regex", false, true) { // only a refresh finds a topic that was missing
-		return append(all, kgo.ConsumeRegex(), kgo.ConsumeTopics("^"+regexp.QuoteMeta(s.Topic)+"$"))
-	}
-	if topics := episode.Pick(s, "topics", "one", "two", "differing"); topics == "two" || topics == "differing" && mrand.N(2) == 0 {
-		return append(all, kgo.ConsumeTopics(s.Topic, s.IdleTopic))
-	}
-	return append(all, kgo.ConsumeTopics(s.Topic))
-}
-
-// franzSession commits its offsets in transactions.
-func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application, limit int) (episode.Consumer, error) {
-	session, err := kgo.NewGroupTransactSession(options(at, slices.Concat(franzFetching(s), franzGroup(at, s), []kgo.Opt{
-		kgo.TransactionalID(rand.Text()), kgo.TransactionTimeout(3 * time.Second), kgo.RequireStableFetchOffsets(), //nolint:staticcheck // Old releases need it.
-	})...)...)
-	if err != nil {
-		return episode.Consumer{}, err
-	}
-	produces := episode.Pick(s, "output", false, true)
-	run := func(ctx context.Context) error {
-		for ctx.Err() == nil {
-			fetches := session.PollRecords(ctx, limit)
-			app.ByDesign(fetches.Err())
-			records := fetches.Records()
-			err := session.Begin()
-			if err == nil {
-				failed := slices.ContainsFunc(records, func(r *kgo.Record) bool { return app.Handle(string(r.Value)) != nil })
-				if produces && !failed && len(records) > 0 {
-					err = session.ProduceSync(ctx, &kgo.Record{Topic: s.OutputTopic}).FirstErr()
-					app.ByDesign(err)
-				}
-				_, err = session.End(ctx, kgo.TransactionEndTry(!failed && err == nil))
-			}
-			if session.Client().AllowRebalance(); err != nil {
-				return err
-			}
-		}
-		return ctx.Err()
-	}
-	return episode.Consumer{
-		Run: run, Close: session.Client().CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Promises: episode.Promises{Releases: true},
-	}, nil
-}
-
-func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
-	all := franzFetching(s)
-	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group", "transactions"), episode.Pick(s, "poll", 0, 1, 4)
-	if commits == "transactions" {
-		return franzSession(at, s, app, 16*limit) // a transaction for each record would take too long
-	}
-	if commits != "no-group" {
-		all = slices.Concat(all, franzGroup(at, s), map[string][]kgo.Opt{"marks": {kgo.AutoCommitMarks()}, "manual": {kgo.DisableAutoCommit()}}[commits])
-	}
-	var polled atomic.Bool
-	blocks := commits != "no-group" && episode.Pick(s, "block-rebalance", false, true)
-	if blocks {
-		all = append(all, kgo.OnPartitionsRevoked(func(ctx context.Context, c *kgo.Client, _ map[string][]int32) {
-			if polled.Load() {
-				app.Error(errors.New("partitions are revoked between a poll and AllowRebalance"))
-			}
-			_ = c.CommitMarkedOffsets(ctx) // the next owner repeats the records
-		}))
-	}
-	c, err := kgo.NewClient(options(at, all...)...)
-	if err != nil {
-		return episode.Consumer{}, err
-	}
-	consumer := episode.Consumer{
-		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzRefresh(s) < time.Second, Reader: commits == "no-group",
-		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
-		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
-		Others: franzNeighbors(c, s), StaysPaused: true,
-	}
-	consumer.Others["rebalance"] = func(context.Context) { c.ForceRebalance() }
-	if !consumer.Reader { // a reader would begin again
-		consumer.Others["resubscribe"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic); c.AddConsumeTopics(s.Topic) }
-	}
-	if episode.Pick(s, "leave-first", false, true) {
-		consumer.Close = func() { c.AllowRebalance(); c.LeaveGroup(); c.CloseAllowingRebalance() }
-	}
-	if episode.Pick(s, "pause", "topic", "partition") == "partition" {
-		first := map[string][]int32{s.Topic: {0}}
-		consumer.StaysPaused = false
-		consumer.Pause, consumer.Resume = func() { c.PauseFetchPartitions(first) }, func() { c.ResumeFetchPartitions(first) }
-	}
-	timeout := episode.Pick(s, "poll-timeout", time.Hour, 5*time.Millisecond)
-	consumer.Run = func(ctx context.Context) error {
-		for ctx.Err() == nil {
-			poll, cancel := context.WithTimeout(ctx, timeout)
-			fetches := c.PollRecords(poll, limit)
-			cancel()
-			if fetches.IsClientClosed() {
-				return kgo.ErrClientClosed
-			}
-			if polled.Store(len(fetches) > 0); blocks {
-				<-time.After(5 * time.Millisecond) // the application flushes its output
-			}
-			fetches.EachError(func(_ string, _ int32, err error) {
-				switch {
-				case errors.Is(err, context.DeadlineExceeded):
-				case franzByDesign(err):
-					app.ByDesign(err)
-				default:
-					app.Error(err)
-				}
-			})
-			for _, r := range fetches.Records() {
-				for app.Handle(string(r.Value)) != nil { // The handler takes its time.
-				}
-				c.MarkCommitRecords(r)
-			}
-			if commits == "manual" && fetches.NumRecords() > 0 {
-				app.ByDesign(c.CommitRecords(ctx, fetches.Records()...)) // the next one makes up for an error
-			}
-			polled.Store(false)
-			c.AllowRebalance()
-		}
-		return ctx.Err()
-	}
-	if commits == "marks" {
-		consumer.Commit = c.CommitMarkedOffsets
-		consumer.CommitAsync = func(done func(error)) {
-			c.CommitOffsets(context.Background(), c.MarkedOffsets(), func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, _ *kmsg.OffsetCommitResponse, err error) { done(err) })
-		}
-	}
-	return consumer, nil
-}
-
-// franzByDesign reports whether the client has lost its place in the group, or takes a connection that is closed before
-// its first response for a sign of wrong settings. Old releases have no type for that error.
+// franzByDesign reports whether the client has lost its place in the group, has given up dialing a broker, or takes a
+// connection that is closed before its first response for a sign of wrong settings. Old releases have no types for those errors.
 func franzByDesign(err error) bool {
-	return strings.Contains(err.Error(), "broker closed the connection immediately") ||
+	return strings.Contains(err.Error(), "broker closed the connection immediately") || strings.Contains(err.Error(), "unable to dial") ||
 		slices.ContainsFunc([]error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}, func(target error) bool { return errors.Is(err, target) })
 }

@@ -23,7 +23,7 @@ const testenvDir = "../../../.."
 var archived = []string{
 	"clients/go.mod", "clients/go.sum", "clients/*/*.go",
 	"kafkatest/franz_test.go", "pulsartest/clientgo_test.go", "rocketmqtest/clients_test.go",
-	"kafkatest/franzapi_test.go", "pulsartest/clientgoapi_test.go", "rocketmqtest/clientsapi_test.go",
+	"kafkatest/franzapi*_test.go", "pulsartest/clientgoapi*_test.go", "rocketmqtest/clientsapi*_test.go",
 }
 
 func TestArchiveIsCurrent(t *testing.T) {
