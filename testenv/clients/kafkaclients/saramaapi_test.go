@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"net"
 	"reflect"
@@ -58,12 +59,25 @@ func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, 40*time.Millisecond)
 	c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff, c.Consumer.Retry.Backoff, c.Consumer.Group.Rebalance.Retry.Backoff = backoff, backoff, backoff, backoff
 	setField(c, "Producer.Transaction.Retry.Backoff", backoff)
+	if episode.Pick(s, "backoff-func", false, false, true) {
+		grow := func(least time.Duration, retries int) time.Duration {
+			return least + least*time.Duration(min(retries, 4))/8
+		}
+		c.Producer.Retry.BackoffFunc = func(retries, _ int) time.Duration { return grow(c.Producer.Retry.Backoff, retries) }
+		c.Metadata.Retry.BackoffFunc = func(retries, _ int) time.Duration { return grow(c.Metadata.Retry.Backoff, retries) }
+		c.Consumer.Retry.BackoffFunc = func(retries int) time.Duration { return grow(c.Consumer.Retry.Backoff, retries) }
+	}
 	c.Metadata.Retry.Max, c.Consumer.Group.Rebalance.Retry.Max = saramaRetries, saramaRetries
-	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond, 20*time.Millisecond)
+	c.Metadata.Full, c.Metadata.RefreshFrequency = false, episode.Pick(s, "refresh", c.Metadata.RefreshFrequency, 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond, 20*time.Millisecond, 0)
 	timeout := episode.Pick(s, "timeouts", time.Second, time.Minute)
 	c.Net.DialTimeout, c.Net.ReadTimeout, c.Net.WriteTimeout = time.Second, timeout, timeout
 	c.Producer.Timeout = 500 * time.Millisecond
 	return c
+}
+
+// saramaMetadataTimeout is only for clients that may give up, since it cuts their retries short.
+func saramaMetadataTimeout(s episode.Setup) time.Duration {
+	return episode.Pick(s, "metadata-timeout", 0, 500*time.Millisecond)
 }
 
 // saramaSeeds returns the addresses to start with. The client treats them differently from those in the metadata.
@@ -83,10 +97,11 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 		c.Producer.Partitioner = sarama.NewManualPartitioner
 	}
 	if !s.Defaults {
-		c.Producer.Retry.Max = episode.Pick(s, "retries", saramaRetries, 3, 1)
+		c.Producer.Retry.Max = episode.Pick(s, "retries", saramaRetries, 3, 1, saramaRetries, 0)
 		c.Metadata.Retry.Max = c.Producer.Retry.Max
 		if c.Producer.Retry.Max < saramaRetries { // a pause that is longer than a request shows when it is skipped
 			c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff = 200*time.Millisecond, 200*time.Millisecond
+			c.Metadata.Timeout = saramaMetadataTimeout(s)
 		}
 	}
 	return c
@@ -94,6 +109,7 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 
 func saramaIdempotent(c *sarama.Config) {
 	c.Producer.Idempotent, c.Producer.RequiredAcks, c.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
+	c.Producer.Retry.Max = max(c.Producer.Retry.Max, 1)
 }
 
 func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
@@ -109,35 +125,29 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	}
 	p := episode.Producer{
 		Concurrent: true, Once: c.Producer.Idempotent, Ordered: c.Net.MaxOpenRequests == 1, Retries: c.Producer.Retry.Max == saramaRetries,
-		Cooldown: saramaCooldown, RetriesFor: c.Producer.Retry.Backoff,
+		Cooldown: saramaCooldown, RetriesFor: c.Producer.Retry.Backoff * time.Duration(min(c.Producer.Retry.Max, 1)),
 		MayLose:  c.Producer.RequiredAcks == sarama.NoResponse || c.Producer.RequiredAcks == sarama.WaitForLocal && s.Failover,
 		Promises: episode.Promises{ClosesInOutage: c.Producer.Retry.Max != saramaRetries, Releases: true},
 	}
-	if episode.Pick(s, "api", "async", "async", "sync") == "sync" {
-		producer, err := sarama.NewSyncProducer(saramaSeeds(at, s), c)
-		p.Send = func(ctx context.Context, value string) error { return saramaSend(producer)(ctx, s.Topic, value) }
-		p.Close = func() { _ = producer.Close() }
+	shared, err := saramaShare(at, s, c)
+	if err != nil {
 		return p, err
 	}
-	open, release := sarama.NewAsyncProducer, func() {}
-	if episode.Pick(s, "client", "own", "shared") == "shared" {
-		client, err := sarama.NewClient(saramaSeeds(at, s), c)
-		if err != nil {
-			return p, err
+	p.Others = shared.calls
+	if api := episode.Pick(s, "api", "async", "async", "async", "sync", "batches"); api != "async" {
+		producer, err := saramaOpen(shared, sarama.NewSyncProducer, sarama.NewSyncProducerFromClient)
+		p.Send = func(_ context.Context, value string) error {
+			_, _, err := producer.SendMessage(saramaMessage(s, value, nil))
+			return err
 		}
-		open = func([]string, *sarama.Config) (sarama.AsyncProducer, error) {
-			return sarama.NewAsyncProducerFromClient(client)
+		if api == "batches" {
+			p.Send = inBatches(func(_ context.Context, values ...string) []error { return saramaSendAll(producer, s, values) })
 		}
-		stop := saramaNeighbor(client, s)
-		release = func() { stop(); _ = client.Close() }
-		p.Others = episode.Calls{
-			"refresh": func(context.Context) { _ = client.RefreshMetadata(s.Topic) },
-			"offset":  func(context.Context) { _, _ = client.GetOffset(s.Topic, 0, sarama.OffsetNewest) },
-		}
+		p.Close = func() { _ = producer.Close(); shared.release() }
+		return p, err
 	}
-	producer, err := open(saramaSeeds(at, s), c)
+	producer, err := saramaOpen(shared, sarama.NewAsyncProducer, sarama.NewAsyncProducerFromClient)
 	if err != nil {
-		release()
 		return p, err
 	}
 	var readers sync.WaitGroup
@@ -153,7 +163,7 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	})
 	p.SendAsync = func(ctx context.Context, value string, done func(error)) {
 		select {
-		case producer.Input() <- &sarama.ProducerMessage{Topic: s.Topic, Value: sarama.StringEncoder(value), Metadata: done}:
+		case producer.Input() <- saramaMessage(s, value, done):
 		case <-ctx.Done():
 			done(ctx.Err())
 		}
@@ -161,9 +171,76 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 	p.Close = func() { // Close would take results from the readers
 		producer.AsyncClose()
 		readers.Wait()
-		release()
+		shared.release()
 	}
 	return p, nil
+}
+
+func saramaMessage(s episode.Setup, value string, metadata any) *sarama.ProducerMessage {
+	m := &sarama.ProducerMessage{Topic: s.Topic, Value: sarama.StringEncoder(value), Metadata: metadata}
+	if episode.Pick(s, "keys", false, true) {
+		m.Key, m.Headers = sarama.StringEncoder(fmt.Sprint(rand.N(8))), []sarama.RecordHeader{{Key: []byte("trace"), Value: []byte("1")}}
+	}
+	return m
+}
+
+// saramaSendAll returns the outcome of each value.
+func saramaSendAll(p sarama.SyncProducer, s episode.Setup, values []string) []error {
+	messages, outcomes := make([]*sarama.ProducerMessage, len(values)), make([]error, len(values))
+	for i, v := range values {
+		messages[i] = saramaMessage(s, v, i)
+	}
+	var failed sarama.ProducerErrors
+	if err := p.SendMessages(messages); !errors.As(err, &failed) {
+		return slices.Repeat([]error{err}, len(values))
+	}
+	for _, f := range failed {
+		outcomes[f.Msg.Metadata.(int)] = f.Err
+	}
+	return outcomes
+}
+
+// saramaSharing has a client with other users, or a nil client if a producer or consumer creates its own.
+type saramaSharing struct {
+	seeds   []string
+	config  *sarama.Config
+	client  sarama.Client
+	calls   episode.Calls
+	release func()
+}
+
+func saramaShare(at kafkatest.Cluster, s episode.Setup, c *sarama.Config) (saramaSharing, error) {
+	shared := saramaSharing{seeds: saramaSeeds(at, s), config: c, release: func() {}}
+	if episode.Pick(s, "client", "own", "shared") == "own" {
+		return shared, nil
+	}
+	client, err := sarama.NewClient(shared.seeds, c)
+	if err != nil {
+		return shared, err
+	}
+	stop := saramaNeighbor(client, s)
+	shared.client, shared.release = client, sync.OnceFunc(func() { stop(); _ = client.Close() })
+	shared.calls = episode.Calls{
+		"refresh":             func(context.Context) { _ = client.RefreshMetadata(s.Topic) },
+		"offset":              func(context.Context) { _, _ = client.GetOffset(s.Topic, 0, sarama.OffsetNewest) },
+		"refresh-coordinator": func(context.Context) { _ = client.RefreshCoordinator(s.Group) },
+	}
+	if r, is := client.(interface{ RefreshBrokers(seeds []string) error }); is { // old releases lack it
+		shared.calls["refresh-brokers"] = func(context.Context) { _ = r.RefreshBrokers(shared.seeds) }
+	}
+	return shared, nil
+}
+
+// saramaOpen calls the constructor that fits. After an error, it releases the client.
+func saramaOpen[T any](shared saramaSharing, own func([]string, *sarama.Config) (T, error), from func(sarama.Client) (T, error)) (T, error) {
+	if shared.client == nil {
+		return own(shared.seeds, shared.config)
+	}
+	opened, err := from(shared.client)
+	if err != nil {
+		shared.release()
+	}
+	return opened, err
 }
 
 // saramaNeighbor is another user of a client, whose errors must not affect the episode's topic.
@@ -209,6 +286,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	}
 	if givesUp && !s.Defaults { // these retries end with the context
 		c.Consumer.Group.Rebalance.Retry.Max = episode.Pick(s, "join-retries", 100_000, 4)
+		c.Metadata.Timeout = saramaMetadataTimeout(s)
 	}
 	switch episode.Pick(s, "balancer", "range", "round-robin", "sticky") {
 	case "round-robin":
@@ -220,8 +298,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		c.Consumer.IsolationLevel = sarama.ReadCommitted
 	}
 	c.Consumer.Return.Errors = episode.Pick(s, "errors", "returned", "logged") == "returned"
-	if episode.Pick(s, "api", "group", "group", "partitions") == "partitions" {
-		return saramaReader(at, s, c, app, givesUp)
+	if api := episode.Pick(s, "api", "group", "group", "group", "group", "partitions", "offset-manager"); api != "group" {
+		return saramaReader(at, s, c, app, givesUp, api == "offset-manager")
 	}
 	static := episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0)
 	if static { // each member has its own addresses
@@ -232,7 +310,17 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		commits = "manual"
 	}
 	c.Consumer.Offsets.AutoCommit.Enable = commits == "auto" || !reflect.TypeFor[sarama.ConsumerGroupSession]().Implements(reflect.TypeFor[saramaCommitter]())
-	g, err := sarama.NewConsumerGroup(saramaSeeds(at, s), s.Group, c)
+	shared, err := saramaShare(at, s, c)
+	if err != nil {
+		return episode.Consumer{}, err
+	}
+	g, err := saramaOpen(shared,
+		func(seeds []string, c *sarama.Config) (sarama.ConsumerGroup, error) {
+			return sarama.NewConsumerGroup(seeds, s.Group, c)
+		},
+		func(client sarama.Client) (sarama.ConsumerGroup, error) {
+			return sarama.NewConsumerGroupFromClient(s.Group, client)
+		})
 	if err != nil {
 		return episode.Consumer{}, err
 	}
@@ -240,22 +328,23 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		for err := range g.Errors() {
 			if !givesUp && (errors.Is(err, sarama.ErrNotLeaderForPartition) || errors.Is(err, sarama.ErrLeaderNotAvailable)) {
 				app.Error(err)
-			} else {
+			} else if !errors.Is(err, errSaramaHandler) {
 				app.ByDesign(err)
 			}
 		}
 	}()
-	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable, retries: episode.Pick(s, "handler", "retries", "returns") == "retries"}
+	h := &saramaMember{app: app, commits: !c.Consumer.Offsets.AutoCommit.Enable, onError: episode.Pick(s, "handler", "retries", "returns", "fails")}
+	h.selects, h.failsSetup = episode.Pick(s, "claim-loop", "range", "select") == "select", episode.Pick(s, "setup-fails", false, false, false, true)
 	h.pauses.claims = map[sarama.ConsumerGroupClaim]context.Context{}
 	consumer := episode.Consumer{
-		Close: func() { _ = g.Close() }, Redelivers: true, Drains: true, Ordered: true,
-		Discovers: c.Metadata.RefreshFrequency < time.Second && !static, // a static member that returns starts no rebalance
+		Close: func() { _ = g.Close(); shared.release() }, Others: shared.calls, Redelivers: true, Drains: true, Ordered: true,
+		Discovers: c.Metadata.RefreshFrequency > 0 && c.Metadata.RefreshFrequency < time.Second && !static, // a static member that returns starts no rebalance
 		Promises:  episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
 		Commit:    func(context.Context) error { h.commit(); return nil },
 	}
 	if commits == "transactions" {
 		h.offsets = &saramaOffsets{at: at, setup: s, id: fmt.Sprint(s.Group, "-", rand.Int())}
-		consumer.Close, consumer.CloseAnytime, consumer.ClosesInOutage = func() { _ = g.Close(); h.offsets.close() }, false, false
+		consumer.Close, consumer.CloseAnytime, consumer.ClosesInOutage = func() { _ = g.Close(); shared.release(); h.offsets.close() }, false, false
 	}
 	if pauser, is := g.(saramaPauser); is {
 		h.pauses.group = pauser
@@ -271,9 +360,11 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 			if errors.Is(err, sarama.ErrClosedConsumerGroup) {
 				return err
 			}
-			if err != nil && !saramaReturnsByDesign(err) && !givesUp {
+			switch {
+			case err == nil || errors.Is(err, errSaramaHandler):
+			case !saramaReturnsByDesign(err) && !givesUp:
 				app.Error(err)
-			} else {
+			default:
 				app.ByDesign(err)
 			}
 			pause(ctx, 5*time.Millisecond)
@@ -283,42 +374,102 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	return consumer, nil
 }
 
-// saramaReader reads all partitions without a group.
-func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, app episode.Application, givesUp bool) (episode.Consumer, error) {
-	c, err := sarama.NewConsumer(saramaSeeds(at, s), config)
+// saramaReader reads all partitions without joining a group. With managed, an OffsetManager keeps its position.
+func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, app episode.Application, givesUp, managed bool) (episode.Consumer, error) {
+	shared, err := saramaShare(at, s, config)
+	if err == nil && managed && shared.client == nil {
+		shared.client, err = sarama.NewClient(shared.seeds, config)
+		shared.release = func() { _ = shared.client.Close() }
+	}
+	if err != nil {
+		return episode.Consumer{}, err
+	}
+	c, err := saramaOpen(shared, sarama.NewConsumer, sarama.NewConsumerFromClient)
+	report := func(errs <-chan *sarama.ConsumerError) {
+		for err := range errs {
+			app.ByDesign(err)
+		}
+	}
+	blocks := episode.Pick(s, "partition-close", "async", "blocking") == "blocking"
 	run := func(ctx context.Context) error {
 		partitions, err := c.Partitions(s.Topic)
 		if app.ByDesign(err); err != nil {
 			return nil // the service starts again
+		}
+		positions := map[int32]sarama.PartitionOffsetManager{}
+		if managed {
+			manager, err := sarama.NewOffsetManagerFromClient(s.Group, shared.client)
+			if err != nil {
+				return err
+			}
+			defer manager.Close()
+			for _, partition := range partitions {
+				position, err := manager.ManagePartition(s.Topic, partition)
+				if app.ByDesign(err); err != nil {
+					return nil
+				}
+				defer position.AsyncClose()
+				go report(position.Errors())
+				positions[partition] = position
+			}
 		}
 		ctx, stop := context.WithCancel(ctx)
 		var readers sync.WaitGroup
 		defer readers.Wait()
 		defer stop()
 		for _, partition := range partitions {
-			p, err := c.ConsumePartition(s.Topic, partition, sarama.OffsetOldest)
+			offset := sarama.OffsetOldest
+			if managed {
+				offset, _ = positions[partition].NextOffset()
+			}
+			p, err := c.ConsumePartition(s.Topic, partition, offset)
 			if app.ByDesign(err); err != nil {
 				return nil
 			}
-			context.AfterFunc(ctx, p.AsyncClose)
+			readers.Go(func() { report(p.Errors()) })
 			readers.Go(func() {
-				for err := range p.Errors() {
-					app.ByDesign(err)
+				if blocks {
+					defer p.Close()
+				} else {
+					context.AfterFunc(ctx, p.AsyncClose)
 				}
-			})
-			readers.Go(func() {
 				if s.Fatal { // a partition consumer closes itself if its offset is out of range
 					defer stop()
 				}
-				for m := range p.Messages() {
-					_ = app.Handle(string(m.Value)) // it fails only with Redelivers
+				for m := range saramaRecords(ctx, p.Messages(), blocks) {
+					if _ = app.Handle(string(m.Value)); managed { // it fails only with Redelivers
+						positions[partition].MarkOffset(m.Offset+1, "")
+					}
 				}
 			})
 		}
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	return episode.Consumer{Run: run, Close: func() { _ = c.Close() }, Ordered: true, Reader: true, Promises: episode.Promises{ClosesInOutage: givesUp, Releases: true}}, err
+	return episode.Consumer{
+		Run: run, Others: shared.calls, Close: func() { _ = c.Close(); shared.release() },
+		Ordered: true, Reader: !managed, Exclusive: true, Promises: episode.Promises{ClosesInOutage: givesUp, Releases: true},
+	}, err
+}
+
+// saramaRecords yields records until their channel is closed or, with selects, until the context ends.
+func saramaRecords(ctx context.Context, records <-chan *sarama.ConsumerMessage, selects bool) iter.Seq[*sarama.ConsumerMessage] {
+	var done <-chan struct{}
+	if selects {
+		done = ctx.Done()
+	}
+	return func(yield func(*sarama.ConsumerMessage) bool) {
+		for {
+			select {
+			case m, open := <-records:
+				if !open || !yield(m) {
+					return
+				}
+			case <-done:
+				return
+			}
+		}
+	}
 }
 
 // saramaReturnsByDesign reports whether Consume leaves it to its caller to retry after an error: one of the network,
@@ -367,13 +518,17 @@ func (p *saramaPauses) change(f func()) {
 	}
 }
 
+var errSaramaHandler = errors.New("the application's handler fails")
+
 // saramaMember handles the claims of one consumer.
 type saramaMember struct {
 	app episode.Application
 	// commits says that each claim commits whenever it has caught up.
 	commits bool
-	// retries says that a claim repeats a record that has failed. Otherwise it returns, which ends the session.
-	retries bool
+	// onError is what a claim does after a record has failed: it "retries", or ends the session and "returns" nil or "fails".
+	onError string
+	// selects says that a claim also waits for the end of its session, and failsSetup that the next Setup fails.
+	selects, failsSetup bool
 	// offsets is nil unless transactions commit them.
 	offsets *saramaOffsets
 	pauses  saramaPauses
@@ -382,7 +537,14 @@ type saramaMember struct {
 	session sarama.ConsumerGroupSession
 }
 
-func (m *saramaMember) Setup(s sarama.ConsumerGroupSession) error { return m.enter(s) }
+func (m *saramaMember) Setup(s sarama.ConsumerGroupSession) error {
+	if m.failsSetup {
+		m.failsSetup = false
+		return errSaramaHandler
+	}
+	return m.enter(s)
+}
+
 func (m *saramaMember) Cleanup(sarama.ConsumerGroupSession) error { return m.enter(nil) }
 
 func (m *saramaMember) enter(s sarama.ConsumerGroupSession) error {
@@ -403,10 +565,13 @@ func (m *saramaMember) commit() {
 func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
 	m.pauses.change(func() { m.pauses.claims[c] = s.Context() })
 	defer m.pauses.change(func() { delete(m.pauses.claims, c) })
-	for record := range c.Messages() {
+	for record := range saramaRecords(s.Context(), c.Messages(), m.selects) {
 		for m.app.Handle(string(record.Value)) != nil { // The handler takes its time.
-			if !m.retries {
+			switch m.onError {
+			case "returns":
 				return nil
+			case "fails":
+				return errSaramaHandler
 			}
 		}
 		if m.offsets == nil {
