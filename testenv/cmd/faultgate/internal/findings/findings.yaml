@@ -722,6 +722,20 @@
       reports:
         - https://github.com/IBM/sarama/issues/1430
 
+    - title: An idempotent producer can lose acknowledged records after another record has failed
+      id: sarama/stale-sequence
+      impact: loss
+      feature: v1.20.0
+      since: v1.60.2
+      fixed: v1.61.1
+      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_batch=1_3ms.produce.unknown-producer-id.x1_4ms.stream.b.x9, with: v1.61.0, sometimes: true}
+      description: >-
+        A failed record starts a new epoch, whose sequence numbers begin at zero. Queued records keep their old numbers, but
+        are sent in the new epoch. The broker takes a later record with the same number for a duplicate, and acknowledges it
+        without storing it.
+      workaround: >-
+        Set `Producer.Idempotent = false`, which uses no sequence numbers, and tolerate duplicates.
+
     - title: A producer stalls in the middle of a batch after its idle connection is closed
       cases: [kafkaclients/stalled-idempotent-batch, kafkaclients/stalled-batch]
       impact: stall
@@ -814,6 +828,17 @@
         `OUT_OF_ORDER_SEQUENCE_NUMBER`, which can follow a produce request that has timed out.
       workaround: >-
         Keep `Producer.Retry.Max` low for a transactional producer, and replace the producer after an error.
+
+    - title: An idempotent producer stops retrying a batch if the metadata lacks its partition
+      id: sarama/retry-without-leader
+      impact: errors
+      feature: v1.20.0
+      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_client=shared_31ms.stale-metadata.partition-missing.30ms_32ms.produce.not-leader-or-follower.x1, with: v1.62.0, sometimes: true}
+      description: >-
+        A batch is rejected with `NOT_LEADER_OR_FOLLOWER`, and stale metadata briefly lacks its partition. The lookup of the
+        leader fails, and the batch then fails with the first error, however many of `Producer.Retry.Max` are left.
+      workaround: >-
+        Send the records again after this error.
 
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
