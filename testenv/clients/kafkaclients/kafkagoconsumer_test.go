@@ -47,10 +47,9 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 	}
 	if !s.Defaults {
 		c.SessionTimeout, c.RebalanceTimeout, c.JoinGroupBackoff = 2*time.Second, 2*time.Second, c.ReadBackoffMax
-		c.HeartbeatInterval = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond)
+		// The shortest interval is rare: a heartbeat that overlaps a commit spins, which a busy machine prolongs to a busy loop.
+		c.HeartbeatInterval = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)
 	}
-	// The watcher is rare, because it has an open busy loop, which ends the process.
-	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, false, false, false, true), 300*time.Millisecond
 	if api == "generations" {
 		return kafkaGoGenerations(c, topics, s, app)
 	}
@@ -58,6 +57,8 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		setField(&c, "GroupTopics", topics)
 	}
 	c.GroupID, c.CommitInterval = s.Group, episode.Pick(s, "commit-interval", 0, 30*time.Millisecond, 500*time.Millisecond)
+	// The watcher is rare, because it has an open busy loop, which ends the process.
+	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, false, false, false, true), 300*time.Millisecond
 	r := kafka.NewReader(c)
 	var handled atomic.Pointer[kafka.Message]
 	return episode.Consumer{
@@ -83,19 +84,39 @@ func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, 
 	g, err := kafka.NewConsumerGroup(kafka.ConsumerGroupConfig{
 		ID: s.Group, Brokers: c.Brokers, Dialer: c.Dialer, Topics: topics, GroupBalancers: c.GroupBalancers, StartOffset: c.StartOffset, ErrorLogger: c.ErrorLogger,
 		HeartbeatInterval: c.HeartbeatInterval, SessionTimeout: c.SessionTimeout, RebalanceTimeout: c.RebalanceTimeout, JoinGroupBackoff: c.JoinGroupBackoff,
-		WatchPartitionChanges: c.WatchPartitionChanges, PartitionWatchInterval: c.PartitionWatchInterval,
 	})
-	var committing sync.Mutex // concurrent requests have the busy loop of the watcher
-	read := func(ctx context.Context, generation *kafka.Generation, assigned kafka.PartitionAssignment) {
-		c := c
-		c.Partition = assigned.ID
-		r := kafka.NewReader(c)
-		defer r.Close()
-		app.Error(r.SetOffset(assigned.Offset))
-		_ = kafkaGoLoop(ctx, r, s, app, func(records []kafka.Message) { // it ends only with the generation
-			committing.Lock()
-			defer committing.Unlock()
-			app.ByDesign(generation.CommitOffsets(map[string]map[int]int64{s.Topic: {assigned.ID: records[len(records)-1].Offset + 1}}))
+	start := func(generation *kafka.Generation) {
+		handled := make(chan kafka.Message)
+		for _, assigned := range generation.Assignments[s.Topic] {
+			c.Partition, c.ReadLagInterval = assigned.ID, -1
+			r := kafka.NewReader(c)
+			app.Error(r.SetOffset(assigned.Offset))
+			generation.Start(func(ctx context.Context) {
+				defer r.Close()
+				_ = kafkaGoLoop(ctx, r, s, app, func(records []kafka.Message) { // it ends only with the generation
+					select {
+					case handled <- records[len(records)-1]:
+					case <-ctx.Done():
+					}
+				})
+			})
+		}
+		// A request spins while a heartbeat's response is unread, so a commit for each record would use up the CPUs.
+		generation.Start(func(ctx context.Context) {
+			offsets := map[int]int64{}
+			for due := time.Tick(30 * time.Millisecond); ctx.Err() == nil; {
+				select {
+				case m := <-handled:
+					offsets[m.Partition] = m.Offset + 1
+					continue
+				case <-due:
+				case <-ctx.Done():
+				}
+				if len(offsets) > 0 {
+					app.ByDesign(generation.CommitOffsets(map[string]map[int]int64{s.Topic: offsets})) // the next one makes up for an error
+					clear(offsets)
+				}
+			}
 		})
 	}
 	run := func(ctx context.Context) error {
@@ -105,9 +126,7 @@ func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, 
 				return err
 			}
 			if app.ByDesign(err); err == nil {
-				for _, assigned := range generation.Assignments[s.Topic] {
-					generation.Start(func(ctx context.Context) { read(ctx, generation, assigned) })
-				}
+				start(generation)
 			}
 		}
 	}
@@ -189,7 +208,7 @@ func kafkaGoConns(c kafka.ReaderConfig, partitions []kafka.Partition, app episod
 // kafkaGoLoop handles records until the context ends. It passes each to handled or, if fetches have a deadline,
 // collects several until one expires.
 func kafkaGoLoop(ctx context.Context, r *kafka.Reader, s episode.Setup, app episode.Application, handled func([]kafka.Message)) error {
-	deadline := episode.Pick(s, "fetch-deadline", 0, 0, 2*time.Millisecond, 50*time.Millisecond)
+	deadline := episode.Pick(s, "fetch-deadline", 0, 0, 10*time.Millisecond, 50*time.Millisecond)
 	var records []kafka.Message
 	for ctx.Err() == nil {
 		fetch, cancel := ctx, func() {}
