@@ -84,6 +84,32 @@ func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
 	}
 }
 
+// Each round of a discovery plays this many episodes.
+const discoveryRounds, discoveryEpisodes = 6, 24
+
+// discover returns what the client has, after it has looked for the settings and calls of a schedule. A client may have
+// some only with other settings, and a schedule that has not been reduced names them nevertheless.
+func (s *session) discover(plan schedule.Schedule) generator {
+	for round := uint64(0); ; round++ {
+		d := draft{generator: s.generator(plan.Kind)}
+		unknown := slices.ContainsFunc(plan.Settings, func(set schedule.Setting) bool { return d.settings[set.Name] == nil }) ||
+			slices.ContainsFunc(plan.Steps, d.lacksOther)
+		if !unknown || len(d.settings) == 0 || round == discoveryRounds {
+			return d.generator
+		}
+		var plans []schedule.Schedule
+		for i := range uint64(discoveryEpisodes) {
+			plans = append(plans, schedule.Schedule{Kind: plan.Kind, Settings: d.drawSettings(round*discoveryEpisodes+i, 2)})
+		}
+		s.playAll(plans, limits{until: s.ctx, patience: shrinkPatience, firstUse: true})
+	}
+}
+
+// lacksOther reports whether a step is a further call that no episode has had.
+func (g generator) lacksOther(step schedule.Step) bool {
+	return strings.HasPrefix(step.Action, otherCall) && !slices.Contains(g.others, step.Action)
+}
+
 // alternatives returns the values with which the client sends a request, if the one that is set rules it out. A fault of
 // TxnOffsetCommit is wasted on a consumer without transactions, and one of Heartbeat on a consumer without a group.
 func (g generator) alternatives(request string, set schedule.Setting) []string {

@@ -1,10 +1,12 @@
 package explore
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
@@ -40,4 +42,24 @@ func TestCallIsDrawnOnlyIfSomeEpisodeHasHadIt(t *testing.T) {
 		pauses = pauses || plan.Has(pause)
 	}
 	require.True(t, pauses)
+}
+
+func TestReplayFindsWhatTheClientHasOnlyWithOtherSettings(t *testing.T) {
+	t.Parallel()
+	s, b := newFakeSession(t)
+	b.newProducer = func(path *Path, setup episode.Setup) (episode.Producer, error) {
+		p := b.producer(path, setup)
+		if episode.Pick(setup, "shared", false, true) && episode.Pick(setup, "purges", false, true) {
+			p.Others["purge"] = func(context.Context) {}
+		}
+		return p, nil
+	}
+	plan := parse(t, "producer_purges=true_0ms.call-purge.a")
+	s.playAll([]schedule.Schedule{plan}, limits{until: t.Context()})
+	require.True(t, s.generator(plan.Kind).lacksOther(plan.Steps[0]))
+
+	has := s.discover(plan)
+	require.Equal(t, []string{"false", "true"}, has.settings["purges"])
+	require.False(t, has.lacksOther(plan.Steps[0]))
+	require.NotContains(t, s.discover(parse(t, "producer_misspelled=true")).settings, "misspelled")
 }

@@ -383,14 +383,14 @@ func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, pl
 	if err := outcomes[0].unsupported; err != nil {
 		env.Unsupported("%v", err)
 	}
-	has := s.generator(plan.Kind)
+	has := s.discover(plan)
 	for _, set := range plan.Settings {
 		if !slices.Contains(has.settings[set.Name], set.Value) {
 			t.Fatalf("the client has no setting %s=%s; it has %v", set.Name, set.Value, has.settings)
 		}
 	}
 	for _, step := range plan.Steps {
-		if strings.HasPrefix(step.Action, otherCall) && !slices.Contains(has.others, step.Action) {
+		if has.lacksOther(step) {
 			env.Unsupported("the client has no %s; it has %v", step.Action, has.others)
 		}
 	}
