@@ -16,19 +16,24 @@ func spins(stop *atomic.Bool) {
 	}
 }
 
-func TestBusyLoopPanicsWithItsScheduleAndAPollingLoopDoesNot(t *testing.T) {
+func TestBusyLoopPanicsWithItsScheduleAndAPollingOrProgressingLoopDoesNot(t *testing.T) {
 	var stop atomic.Bool
 	defer stop.Store(true)
-	start := func(plan string, loop func()) {
+	start := func(plan string, loop func(*run)) {
 		r := new(session).newRun(parse(t, plan), limits{until: t.Context()}, func() {})
-		require.NoError(t, r.invoke("Send", 1, noError(func() { go loop() })))
+		require.NoError(t, r.invoke("Send", 1, noError(func() { go loop(r) })))
 	}
-	start("consumer", func() {
+	start("transactions", func(r *run) {
+		for !stop.Load() {
+			r.advance()
+		}
+	})
+	start("consumer", func(*run) {
 		for !stop.Load() {
 			time.Sleep(time.Millisecond)
 		}
 	})
-	start(oneLoss, func() { profiler.Next(); profiler.Next(); spins(&stop) }) // the other one would be found first
+	start(oneLoss, func(*run) { profiler.Next(); profiler.Next(); spins(&stop) }) // the others would be found first
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	defer func() {

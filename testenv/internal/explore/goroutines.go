@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/conformance/monitor"
@@ -50,15 +51,24 @@ func (s stack) origin() string {
 // profile has the goroutines of all episodes at one moment.
 type profile struct {
 	stacks map[int64][]stack
-	// running is the result of [monitor.Owner.RunningInstances].
+	// running is the result of [monitor.Owner.RunningInstances], without the episodes that have made progress since the
+	// previous profile. A client may spin while it waits for another goroutine, which a busy machine prolongs.
 	running map[string]string
 }
 
 // profiler lets all episodes of the process share goroutine profiles.
 var profiler = monitor.Profiler[profile]{Pause: profilePause, Take: func() profile {
 	text := monitor.Profile()
-	return profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
+	p := profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
+	for episode := range advanced.Range {
+		advanced.Delete(episode)
+		delete(p.running, strconv.FormatInt(episode.(int64), 10))
+	}
+	return p
 }}
+
+// advanced has the IDs of the episodes that have made progress since the latest profile.
+var advanced sync.Map
 
 // stacksOf returns the goroutines that an episode had at some time after the call began.
 func stacksOf(episode int64) []stack { return profiler.Next().stacks[episode] }

@@ -279,6 +279,7 @@ func (r *run) wake() {
 // advance restarts the clock of a stall. Only what happens a bounded number of times may call it.
 func (r *run) advance() {
 	r.progress.Store(int64(r.now()))
+	advanced.Store(r.id, true)
 	r.wake()
 }
 
