@@ -3,6 +3,7 @@ package pulsartest_test
 import (
 	"context"
 	"reflect"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -75,6 +76,10 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "producer/closes", Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
 			Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
 			Helps:    "set DisableBlockIfQueueFull",
+		}, {
+			Client: "v0.21.0", Check: "calls/complete", Fails: `^call-last-ids does not return from pulsar\.\(\*partitionConsumer\)\.getLastMessageID`, Open: "no public report is known",
+			Evidence: "a GetLastMessageIDs that races with Close waits forever for the event loop that Close has ended",
+			Helps:    "call Close only after all calls of GetLastMessageIDs have returned",
 		},
 			clientGoHasNext("calls/complete"), clientGoHasNext("consumer/closes"), clientGoHasNext("goroutines/released"),
 			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
@@ -98,11 +103,16 @@ func clientGoReconnects(check string) testenv.Combination {
 	}
 }
 
-// clientGoSet sets an option that old releases lack, so that the test compiles with them.
+// clientGoSet sets an option that old releases lack, so that the test compiles with them. A map has the fields of a nested struct.
 func clientGoSet(options any, name string, value any) {
 	field := reflect.ValueOf(options).Elem().FieldByName(name)
-	switch {
+	switch nested, isNested := value.(map[string]any); {
 	case !field.IsValid():
+	case isNested:
+		field.Set(reflect.New(field.Type().Elem()))
+		for name, value := range nested {
+			clientGoSet(field.Interface(), name, value)
+		}
 	case field.Kind() == reflect.Func: // its result has a type that old releases lack
 		result := reflect.ValueOf(value).Convert(field.Type().Out(0))
 		field.Set(reflect.MakeFunc(field.Type(), func([]reflect.Value) []reflect.Value { return []reflect.Value{result} }))
@@ -116,6 +126,13 @@ type clientGoBackoff time.Duration
 func (b clientGoBackoff) Next() time.Duration     { return time.Duration(b) }
 func (clientGoBackoff) IsMaxBackoffReached() bool { return false }
 func (clientGoBackoff) Reset()                    {}
+
+// clientGoNackBackoff grows with each redelivery.
+type clientGoNackBackoff struct{}
+
+func (clientGoNackBackoff) Next(redeliveries uint32) time.Duration {
+	return 10 * time.Millisecond << min(redeliveries, 4)
+}
 
 func clientGoTimeout(s episode.Setup) time.Duration {
 	timeout := episode.Pick(s, "timeouts", time.Second, 300*time.Millisecond, time.Minute)
@@ -137,9 +154,60 @@ func clientGoPromises(s episode.Setup) episode.Promises {
 // clientGoKept has the clients with which services make all their attempts, by group and URL.
 var clientGoKept sync.Map
 
+// clientGoClient is the client of one producer, consumer or reader.
+type clientGoClient struct {
+	pulsar.Client
+	// kept says that the client outlives its handle, which shows what that leaves behind. closesHandle leaves the handle to Client.Close.
+	kept, closesHandle bool
+}
+
+// release is called after the handle has been closed, or has failed to start.
+func (c clientGoClient) release() {
+	if !c.kept {
+		c.Close()
+	}
+}
+
+// closer returns the function with which a service closes a handle.
+func (c clientGoClient) closer(handle interface{ Close() }) func() {
+	if c.closesHandle {
+		return c.Close
+	}
+	return func() { handle.Close(); c.release() }
+}
+
+// withNeighbors adds the calls of a kept client's other users. All episodes share their topic, and ignore their errors.
+func (c clientGoClient) withNeighbors(s episode.Setup, calls episode.Calls) episode.Calls {
+	if !c.kept {
+		return calls
+	}
+	topic := s.Topic[:strings.LastIndexByte(s.Topic, '/')] + "/neighbors"
+	calls["other-producer"] = func(ctx context.Context) {
+		if p, err := c.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: 300 * time.Millisecond, DisableBlockIfQueueFull: true}); err == nil {
+			defer p.Close()
+			_, _ = p.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("0")})
+		}
+	}
+	calls["other-consumer"] = func(context.Context) {
+		for range 2 { // the subscription is exclusive, so the broker rejects the second consumer
+			if consumer, err := c.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "neighbors"}); err == nil {
+				defer consumer.Close()
+			}
+		}
+	}
+	calls["other-reader"] = func(ctx context.Context) {
+		if reader, err := c.CreateReader(pulsar.ReaderOptions{Topic: topic, StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: 4}); err == nil {
+			defer reader.Close()
+			ctx, cancel := context.WithTimeout(ctx, 20*time.Millisecond)
+			defer cancel()
+			_, _ = reader.Next(ctx)
+		}
+	}
+	return calls
+}
+
 // clientGoConnect makes a client, and shortens its timers and the back-off in the options of a producer or consumer.
-// release is called after that has been closed, or has failed to start. A client that a service keeps shows what they leave behind.
-func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pulsar.Client, release func(), err error) {
+func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c clientGoClient, err error) {
 	o := clientOptions(at)
 	if o.KeepAliveInterval = 0; !s.Defaults {
 		o.ConnectionTimeout, o.OperationTimeout = time.Second, clientGoTimeout(s)
@@ -155,17 +223,17 @@ func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c pul
 	clientGoSet(&o, "MemoryLimitBytes", episode.Pick(s, "memory", 0, 0, 30))
 	key := s.Group + at.URL
 	if kept, exists := clientGoKept.Load(key); exists {
-		return kept.(pulsar.Client), func() {}, nil
+		return kept.(clientGoClient), nil
 	}
-	if c, err = pulsar.NewClient(o); err != nil {
-		return nil, nil, err
+	if c.Client, err = pulsar.NewClient(o); err != nil {
+		return c, err
 	}
-	if episode.Pick(s, "client", "closed", "kept") == "kept" {
+	use := episode.Pick(s, "client", "closed", "kept", "kept", "kept", "closes-handle")
+	if c.kept, c.closesHandle = use == "kept", use == "closes-handle"; c.kept {
 		clientGoKept.Store(key, c)
 		at.CloseAtEnd("the client", func() { clientGoKept.Delete(key); c.Close() })
-		return c, func() {}, nil
 	}
-	return c, c.Close, nil
+	return c, nil
 }
 
 func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer, error) {
@@ -176,13 +244,20 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		MaxPendingMessages:      episode.Pick(s, "buffer", 1000, 1, 3),
 		CompressionType:         map[string]pulsar.CompressionType{"lz4": pulsar.LZ4, "zlib": pulsar.ZLib}[episode.Pick(s, "compression", "none", "none", "lz4", "zlib")],
 	}
-	limit := episode.Pick(s, "limit", "none", "timeout", "timeout", "full-queue")
+	api, limit := episode.Pick(s, "api", "anytime", "orderly", "async"), "full-queue"
+	if api != "async" { // there, no call may block
+		limit = episode.Pick(s, "limit", "none", "timeout", "timeout", "full-queue")
+	}
 	if !s.Defaults {
 		o.SendTimeout, o.PartitionsAutoDiscoveryInterval = -1, clientGoRefresh(s)
 	}
 	switch limit {
 	case "timeout":
 		o.SendTimeout = episode.Pick(s, "send-timeout", 300*time.Millisecond, 60*time.Millisecond)
+		// A producer that has used up its attempts lets all later sends time out, which only a fatal error excuses.
+		if s.Fatal && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
+			o.MaxReconnectToBroker = new(uint(1))
+		}
 	case "full-queue":
 		o.DisableBlockIfQueueFull = true
 	}
@@ -196,22 +271,30 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		clientGoSet(&o, "EnableChunking", true)
 		clientGoSet(&o, "ChunkMaxMessageSize", 24_000)
 	}
-	c, release, err := clientGoConnect(at, s, &o)
+	c, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Producer{}, err
 	}
 	p, err := c.CreateProducer(o)
 	if err != nil {
-		release()
+		c.release()
 		return episode.Producer{}, err
+	}
+	keys, stop := episode.Pick(s, "keys", 0, 1, 3), c.closer(p)
+	message := func(value string) *pulsar.ProducerMessage {
+		m := &pulsar.ProducerMessage{Payload: []byte(value)}
+		if keys > 0 {
+			m.Key = strconv.Itoa(int(value[len(value)-1]) % keys)
+		}
+		return m
 	}
 	made := episode.Producer{
 		Send: func(ctx context.Context, value string) error {
-			_, err := p.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(value)})
+			_, err := p.Send(ctx, message(value))
 			return err
 		},
 		SendAsync: func(ctx context.Context, value string, done func(error)) {
-			p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: []byte(value)}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { done(err) })
+			p.SendAsync(ctx, message(value), func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { done(err) })
 		},
 		Flush: func(ctx context.Context) error {
 			if p, is := p.(interface{ FlushWithCtx(context.Context) error }); is {
@@ -219,14 +302,16 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 			}
 			return p.Flush() //nolint:staticcheck // Old releases have only this one.
 		},
-		Close:      func() { p.Close(); release() },
-		Others:     episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }},
-		Concurrent: true, Once: true, Ordered: true, Retries: limit == "none", RetriesFor: o.SendTimeout,
+		Close:      stop,
+		Others:     c.withNeighbors(s, episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }}),
+		Concurrent: true, Once: true, Retries: limit == "none", RetriesFor: o.SendTimeout,
+		Ordered:  keys < 2 || o.BatcherBuilderType != pulsar.KeyBasedBatchBuilder, // such batches keep only the order of each key
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
 		Promises: clientGoPromises(s),
 	}
 	// Calls that race with Close have open bugs, which would hide those of any other Close.
-	if episode.Pick(s, "api", "anytime", "orderly") == "orderly" {
+	switch api {
+	case "orderly":
 		made.CloseAnytime, made.ClosesInOutage = false, false
 		made.Close = func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 300*time.Millisecond)
@@ -234,8 +319,15 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 			if made.Flush(ctx) != nil {
 				<-ctx.Done() // the other partitions send their batches meanwhile
 			}
-			p.Close()
-			release()
+			stop()
+		}
+	case "async": // Close has to fail the sends that are not acknowledged
+		made.CloseAnytime, made.Send, made.Flush = false, nil, nil
+		made.Close = func() {
+			for range 10 { // the last batches are sent meanwhile; one long pause could pass while the process stands still
+				<-time.After(15 * time.Millisecond)
+			}
+			stop()
 		}
 	}
 	return made, nil
@@ -273,26 +365,44 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	if !s.Defaults {
 		o.NackRedeliveryDelay, o.AutoDiscoveryPeriod = 30*time.Millisecond, clientGoRefresh(s)
 	}
+	nack := episode.Pick(s, "nack", "message", "id", "backoff")
+	if nack == "backoff" {
+		o.NackBackoffPolicy = clientGoNackBackoff{}
+	}
+	if size := episode.Pick(s, "ack-group", 1000, 1, 3); size < 1000 {
+		clientGoSet(&o, "AckGroupingOptions", map[string]any{"MaxSize": size, "MaxTime": 300 * time.Millisecond})
+	}
 	// With the other settings, a consumer that closes itself has open bugs.
 	if o.Topic != "" && !o.AckWithResponse && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
 		o.MaxReconnectToBroker = new(uint(1))
 	}
-	c, release, err := clientGoConnect(at, s, &o)
+	c, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	consumer, err := c.Subscribe(o)
 	if err != nil {
-		release()
+		c.release()
 		return episode.Consumer{}, err
 	}
-	loop := clientGoLoop(consumer.Receive, func(m pulsar.Message) {
-		if app.Handle(string(m.Payload())) != nil {
-			consumer.Nack(m)
-		} else {
+	next := consumer.Receive
+	if episode.Pick(s, "receive", "call", "channel") == "channel" {
+		next = clientGoFromChannel(consumer)
+	}
+	loop := clientGoLoop(next, func(m pulsar.Message) {
+		switch {
+		case app.Handle(string(m.Payload())) == nil:
 			app.ByDesign(clientGoAck(consumer, m, ack)) // the message comes again
+		case nack == "id":
+			consumer.NackID(m.ID())
+		default:
+			consumer.Nack(m)
 		}
 	})
+	others := episode.Calls{}
+	if lastIDs := reflect.ValueOf(consumer).MethodByName("GetLastMessageIDs"); lastIDs.IsValid() { // old releases lack its result's type
+		others["last-ids"] = func(context.Context) { lastIDs.Call(nil) }
+	}
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {
 			err := loop(ctx)
@@ -302,10 +412,25 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 			app.ByDesign(err)
 			return nil // it may give up, and the service starts again
 		},
-		Close:      func() { consumer.Close(); release() },
+		Close: c.closer(consumer), Others: c.withNeighbors(s, others),
 		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults && o.Topics == nil, Exclusive: o.Type == pulsar.Exclusive,
 		Promises: clientGoPromises(s),
 	}, nil
+}
+
+// clientGoFromChannel receives through Chan. An idle consumer turns to Receive, since the channel does not report that it has closed itself.
+func clientGoFromChannel(c pulsar.Consumer) func(context.Context) (pulsar.Message, error) {
+	return func(ctx context.Context) (pulsar.Message, error) {
+		select {
+		case m, open := <-c.Chan():
+			if open {
+				return m.Message, nil
+			}
+		case <-ctx.Done():
+		case <-time.After(300 * time.Millisecond):
+		}
+		return c.Receive(ctx)
+	}
 }
 
 // clientGoAck acknowledges a message in one of several ways. Old releases lack some of them.
@@ -326,14 +451,21 @@ func clientGoAck(c pulsar.Consumer, m pulsar.Message, how string) error {
 
 func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	o := pulsar.ReaderOptions{Topic: s.Topic, StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: episode.Pick(s, "queue", 1000, 1, 4)}
-	c, release, err := clientGoConnect(at, s, &o)
+	c, err := clientGoConnect(at, s, &o)
 	if err != nil {
 		return episode.Consumer{}, err
 	}
 	reader, err := c.CreateReader(o)
 	if err != nil {
-		release()
+		c.release()
 		return episode.Consumer{}, err
+	}
+	stop := c.closer(reader)
+	if episode.Pick(s, "seek", false, false, true) {
+		if err := reader.SeekByTime(time.Unix(1, 0)); err != nil {
+			stop()
+			return episode.Consumer{}, err
+		}
 	}
 	asks := episode.Pick(s, "has-next", false, false, true)
 	next := func(ctx context.Context) (pulsar.Message, error) {
@@ -344,8 +476,8 @@ func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Applicat
 	}
 	return episode.Consumer{
 		Run:     clientGoLoop(next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
-		Others:  episode.Calls{"has-next": func(context.Context) { reader.HasNext() }},
-		Close:   func() { reader.Close(); release() },
+		Others:  c.withNeighbors(s, episode.Calls{"has-next": func(context.Context) { reader.HasNext() }}),
+		Close:   stop,
 		Ordered: true, Reader: true, Promises: clientGoPromises(s),
 	}, nil
 }
