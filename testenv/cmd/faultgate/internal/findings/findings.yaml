@@ -306,6 +306,17 @@
       workaround: >-
         Call `Close` only after all calls of `Ack` and `HasNext` have returned.
 
+    - title: GetLastMessageIDs never returns if the consumer is closed during an outage
+      id: pulsar-client-go/last-ids-during-close
+      impact: stall
+      feature: v0.13.0
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_6ms.close-in-outage.b.30ms_24ms.call-last-ids.b, with: v0.21.0}
+      description: >-
+        `GetLastMessageIDs` retries its failed request without checking whether the consumer has been closed meanwhile.
+        It then waits for the event loop that `Close` has ended, whatever `OperationTimeout` is.
+      workaround: >-
+        Call `Close` only after all calls of `GetLastMessageIDs` have returned.
+
     - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
       id: pulsar-client-go/dead-letter-router-leak
       impact: leak
