@@ -58,20 +58,59 @@ func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 			}
 			return t.RollBack()
 		},
-		Close: stop, Concurrent: true, Promises: officialPromises,
+		Others: officialStopsEarly(func() (rmq.Producer, error) { return rmq.NewProducer(config(at, ""), rmq.WithTopics(s.Topic)) }),
+		Close:  stop, Concurrent: true, Promises: officialPromises,
 	}, nil
+}
+
+// officialStopsEarly stops another client that has not started, as a deferred stop does when a service fails to start.
+func officialStopsEarly[Client interface{ GracefulStop() error }](create func() (Client, error)) episode.Calls {
+	return episode.Calls{"stop-unstarted": func(context.Context) {
+		if c, err := create(); err == nil {
+			_ = c.GracefulStop()
+		}
+	}}
+}
+
+func officialPushConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) episode.Consumer {
+	cache, threads, extends := episode.Pick[int32](s, "cache", 1024, 4), episode.Pick[int32](s, "threads", 20, 1), episode.Pick(s, "extends", false, true)
+	create := func() (c rmq.PushConsumer, err error) {
+		listener := &rmq.FuncMessageListener{Consume: func(m *rmq.MessageView) rmq.ConsumerResult {
+			if extends {
+				app.ByDesign(c.ChangeInvisibleDuration(m, 3*time.Second))
+			}
+			if app.Handle(string(m.GetBody())) != nil {
+				return rmq.FAILURE
+			}
+			return rmq.SUCCESS
+		}}
+		return rmq.NewPushConsumer(config(at, s.Group), rmq.WithPushMaxCacheMessageCount(cache), rmq.WithPushConsumptionThreadCount(threads),
+			rmq.WithPushSubscriptionExpressions(map[string]*rmq.FilterExpression{s.Topic: rmq.SUB_ALL}), rmq.WithPushMessageListener(listener))
+	}
+	run := func(ctx context.Context) error {
+		c, err := create()
+		if err != nil {
+			return err
+		}
+		if err := c.Start(); err != nil {
+			_ = c.GracefulStop()
+			return err
+		}
+		<-ctx.Done()
+		return c.GracefulStop()
+	}
+	return episode.Consumer{Run: run, Others: officialStopsEarly(create), Redelivers: true, Drains: true, Promises: episode.Promises{Releases: true, Retains: officialPromises.Retains}}
 }
 
 func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	if episode.Pick(s, "api", "push", "simple") == "push" {
-		limits := []rmq.PushConsumerOption{
-			rmq.WithPushMaxCacheMessageCount(episode.Pick[int32](s, "cache", 1024, 4)), rmq.WithPushConsumptionThreadCount(episode.Pick[int32](s, "threads", 20, 1)),
-		}
-		run := func(ctx context.Context) error { return consumeWith(ctx, at, s.Topic, s.Group, app.Handle, limits...) }
-		return episode.Consumer{Run: run, Redelivers: true, Drains: true, Promises: episode.Promises{Releases: true, Retains: officialPromises.Retains}}, nil
+		return officialPushConsumer(at, s, app), nil
 	}
 	c, err := simple(at, s.Topic, s.Group)
 	if err != nil {
+		if c != nil { // Start has failed
+			_ = c.GracefulStop()
+		}
 		return episode.Consumer{}, err
 	}
 	batch := episode.Pick[int32](s, "batch", 16, 1)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"reflect"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,7 +34,7 @@ func clientGoWithAPI() rocketmqtest.Client {
 }
 
 // clientGoPromises allows for the connections and the sleeping goroutines that a stopped client keeps.
-var clientGoPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"receiveResponse", "(*statsItemSet).init", "(*pushConsumer).Start.func1.2"}}
+var clientGoPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"receiveResponse", "(*statsItemSet).init"}}
 
 func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
 	logFile() // before the first client logs
@@ -43,27 +45,31 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 		return episode.Producer{}, err
 	}
 	made := episode.Producer{Close: func() { _ = p.Shutdown() }, Concurrent: true, Promises: clientGoPromises}
+	// An episode sends one value at a time, so a batch repeats it.
+	size := episode.Pick(s, "batch", 1, 1, 2)
+	messages := func(value string) (batch []*primitive.Message) {
+		for range size {
+			batch = append(batch, primitive.NewMessage(s.Topic, []byte(value)))
+		}
+		return batch
+	}
 	made.Send = func(ctx context.Context, value string) error {
-		_, err := sendSync(ctx, p, s.Topic, value)
-		return err
+		return clientGoOutcome(p.SendSync(ctx, messages(value)...))
 	}
 	if made.MayLose = episode.Pick(s, "one-way", false, false, false, true); made.MayLose {
 		made.Send = func(ctx context.Context, value string) error {
-			return p.SendOneWay(ctx, primitive.NewMessage(s.Topic, []byte(value)))
+			return p.SendOneWay(ctx, messages(value)...)
 		}
 	}
 	if episode.Pick(s, "async", false, true) {
 		made.SendAsync = func(ctx context.Context, value string, done func(error)) {
 			err := p.SendAsync(ctx, func(_ context.Context, result *primitive.SendResult, err error) {
-				if err == nil && result.Status != primitive.SendOK {
-					err = fmt.Errorf("message not acknowledged: send status %d", result.Status)
-				}
-				done(err)
+				done(clientGoOutcome(result, err))
 				// v2.1.2 panics once this callback returns, which would restart the exploration. The case async-outage shows that.
 				if err != nil && err.Error() == "request timeout" {
 					runtime.Goexit()
 				}
-			}, primitive.NewMessage(s.Topic, []byte(value)))
+			}, messages(value)...)
 			if err != nil {
 				done(err)
 			}
@@ -73,6 +79,24 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 		made.CloseAnytime, made.Others = false, clientGoNeighbor(at, s)
 	}
 	return made, p.Start()
+}
+
+// clientGoOutcome returns an error also for a failed flush or replication, which the client reports as a status.
+func clientGoOutcome(result *primitive.SendResult, err error) error {
+	if err == nil && result.Status != primitive.SendOK {
+		return fmt.Errorf("message not acknowledged: send status %d", result.Status)
+	}
+	return err
+}
+
+// clientGoOption sets a field for which old releases have no option, so that the test compiles with them.
+func clientGoOption(name string, value any) consumer.Option {
+	return reflect.MakeFunc(reflect.TypeFor[consumer.Option](), func(options []reflect.Value) []reflect.Value {
+		if field := options[0].Elem().FieldByName(name); field.CanSet() {
+			field.Set(reflect.ValueOf(value).Convert(field.Type()))
+		}
+		return nil
+	}).Interface().(consumer.Option)
 }
 
 // clientGoNeighbor starts and stops another producer of the same instance. By default, all clients of a process share one.
@@ -92,33 +116,78 @@ func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	if ordered { // another instance would wait for a minute whenever an unlock is lost
 		later, at.Instance = consumer.SuspendCurrentQueueAMoment, s.Group
 	}
-	c, err := rocketmq.NewPushConsumer(consumer.WithNsResolver(resolver(at)), consumer.WithGroupName(s.Group), consumer.WithInstance(at.Instance),
+	options := []consumer.Option{
+		consumer.WithNsResolver(resolver(at)), consumer.WithGroupName(s.Group), consumer.WithInstance(at.Instance),
 		consumer.WithCredentials(credentials(at)), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithMaxReconsumeTimes(int32(at.Retries)),
 		consumer.WithPullBatchSize(episode.Pick[int32](s, "pull-batch", 32, 1)), consumer.WithConsumeMessageBatchMaxSize(episode.Pick(s, "batch", 1, 3)),
-		consumer.WithConsumerOrder(ordered))
-	if err != nil {
-		return episode.Consumer{}, err
+		consumer.WithConsumerOrder(ordered), clientGoOption("PullThresholdForTopic", episode.Pick(s, "cache", 102400, 4)),
 	}
-	stop := func() { _ = c.Shutdown() }
-	err = c.Subscribe(s.Topic, consumer.MessageSelector{}, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	made := episode.Consumer{Redelivers: true, Ordered: ordered, Exclusive: ordered, Promises: clientGoPromises}
+	// A goroutine of Start sleeps for the first ConsumeTimeout, by default 15 minutes. Its name depends on the release and the compiler.
+	if s.Defaults {
+		made.Retains = append(slices.Clone(made.Retains), "(*pushConsumer).Start")
+	} else {
+		options = append(options, clientGoOption("ConsumeTimeout", episode.Pick(s, "consume-timeout", 10*time.Second, 200*time.Millisecond)))
+	}
+	if episode.Pick(s, "instance", "own", "own", "shared") == "shared" {
+		made.CloseAnytime, made.Others = false, clientGoNeighbor(at, s)
+	}
+	handle := func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		for _, m := range messages {
 			if err := app.Handle(string(m.Body)); err != nil {
 				return later, err
 			}
 		}
 		return consumer.ConsumeSuccess, nil
-	})
+	}
+	// Old releases have no pull consumer that works.
+	if _, polls := reflect.TypeFor[rocketmq.PullConsumer]().MethodByName("Poll"); polls && !ordered && episode.Pick(s, "api", "push", "pull") == "pull" {
+		c, err := rocketmq.NewPullConsumer(options...)
+		if err != nil {
+			return made, err
+		}
+		made.Run, made.Close = clientGoPoll(c, handle), func() { _ = c.Shutdown() }
+		return made, clientGoStart(c, c.Subscribe(s.Topic, consumer.MessageSelector{}))
+	}
+	c, err := rocketmq.NewPushConsumer(options...)
+	if err != nil {
+		return made, err
+	}
+	made.Run, made.Close = func(ctx context.Context) error { <-ctx.Done(); return nil }, func() { _ = c.Shutdown() }
+	if c, is := c.(clientGoSuspender); is {
+		made.Pause, made.Resume = c.Suspend, c.Resume
+	}
+	return made, clientGoStart(c, c.Subscribe(s.Topic, consumer.MessageSelector{}, handle))
+}
+
+// clientGoStart starts a consumer unless its Subscribe has returned an error, and shuts it down after either has failed.
+func clientGoStart(c interface {
+	Start() error
+	Shutdown() error
+}, err error) error {
 	if err == nil {
 		err = c.Start()
 	}
 	if err != nil {
-		stop()
+		_ = c.Shutdown()
 	}
-	made := episode.Consumer{Run: func(ctx context.Context) error { <-ctx.Done(); return nil }, Close: stop, Redelivers: true, Ordered: ordered, Exclusive: ordered, Promises: clientGoPromises}
-	if c, is := c.(clientGoSuspender); is {
-		made.Pause, made.Resume = c.Suspend, c.Resume
+	return err
+}
+
+// clientGoPoll returns the Run of a pull consumer. Old releases lack Poll, ACK and the type that they exchange.
+func clientGoPoll(c rocketmq.PullConsumer, handle func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error)) func(context.Context) error {
+	of := reflect.ValueOf
+	return func(ctx context.Context) error {
+		for ctx.Err() == nil {
+			if polled := of(c).MethodByName("Poll").Call([]reflect.Value{of(ctx), of(time.Second)})[0]; !polled.IsNil() {
+				result, _ := handle(ctx, polled.Interface().(interface {
+					GetMsgList() []*primitive.MessageExt
+				}).GetMsgList()...) // the result has the error
+				of(c).MethodByName("ACK").Call([]reflect.Value{of(ctx), polled, of(result)})
+			}
+		}
+		return nil
 	}
-	return made, err
 }
 
 // clientGoSuspender has methods that old releases lack.
