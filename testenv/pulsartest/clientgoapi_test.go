@@ -67,6 +67,9 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy or for good, and an Ack that races with that waits forever, as does Receive with several topics",
 		}, {
+			Client: "v0.21.0", Check: "consumer/complete", Fails: `_keep-alive=500ms.*_topics=list.*\.request-delayed\.[a-c]\.x1\.1500ms`, Open: "no public report is known",
+			Evidence: "a consumer drops a stale connection that the broker still serves, and silently gives up a topic whose reconnect then gets ConsumerBusy",
+		}, {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `partitionProducer\)\.runEventsLoop.*` + closesItself, Open: "no public report is known",
 			Evidence: "a producer that has closed itself leaves the goroutine that reconnects it running",
 		}, {
@@ -96,8 +99,10 @@ func clientGoHasNext(check string) testenv.Combination {
 }
 
 func clientGoReconnects(check string) testenv.Combination {
+	// After a seek, or beside other users of its client, a running reader also meets the faults of a start.
+	const ofStart = `(_client=kept|_seek=true).*\.(metadata|lookup|subscribe)\.`
 	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `_api=reader.*(ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.`, Open: "no public report is known",
+		Client: "v0.21.0", Check: check, Fails: `_api=reader.*((ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.|` + ofStart + ")", Open: "no public report is known",
 		Evidence: "a reader that reconnects ignores the messages that it is dispatching, so it skips or repeats some",
 		Helps:    "use Subscribe, and acknowledge each message",
 	}
@@ -157,8 +162,10 @@ var clientGoKept sync.Map
 // clientGoClient is the client of one producer, consumer or reader.
 type clientGoClient struct {
 	pulsar.Client
-	// kept says that the client outlives its handle, which shows what that leaves behind. closesHandle leaves the handle to Client.Close.
-	kept, closesHandle bool
+	// kept says that the client outlives its handle, which shows what the handle leaves behind.
+	kept bool
+	// closesHandle says that the service closes only the client.
+	closesHandle bool
 }
 
 // release is called after the handle has been closed, or has failed to start.
