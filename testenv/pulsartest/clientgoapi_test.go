@@ -311,7 +311,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		},
 		Close:      stop,
 		Others:     c.withNeighbors(s, episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }}),
-		Concurrent: true, Once: true, Retries: limit == "none", RetriesFor: o.SendTimeout,
+		Concurrent: true, Once: true, Retries: limit == "none", RetriesFor: o.SendTimeout, Timeout: o.SendTimeout,
 		Ordered:  keys < 2 || o.BatcherBuilderType != pulsar.KeyBasedBatchBuilder, // such batches keep only the order of each key
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
 		Promises: clientGoPromises(s),

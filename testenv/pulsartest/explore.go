@@ -128,7 +128,7 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 		if frames.NamesTopic(sent) {
 			for _, code := range frames.FatalCodes(sent) {
 				f := explore.OnFrames(explore.ErrorName(code, false), number, link.Up, explore.Always(frames.Reject(code)))
-				f.Fatal = true
+				f.Fatal, f.Denies = true, true
 				q.Faults = append(q.Faults, f)
 			}
 			// A broker that waits for its metadata store keeps serving the connection.

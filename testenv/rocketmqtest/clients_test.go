@@ -200,18 +200,14 @@ func produceOrdered(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, f
 }
 
 func consume(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
-	return consumeWith(ctx, at, topic, group, handle)
-}
-
-func consumeWith(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error, more ...rmq.PushConsumerOption) error {
-	c, err := rmq.NewPushConsumer(config(at, group), append(more,
+	c, err := rmq.NewPushConsumer(config(at, group),
 		rmq.WithPushSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: rmq.SUB_ALL}),
 		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: func(m *rmq.MessageView) rmq.ConsumerResult {
 			if handle(string(m.GetBody())) != nil {
 				return rmq.FAILURE
 			}
 			return rmq.SUCCESS
-		}}))...)
+		}}))
 	if err != nil {
 		return err
 	}
