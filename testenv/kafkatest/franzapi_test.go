@@ -46,9 +46,6 @@ func franzWithAPI() kafkatest.Client {
 // franzOptions adds those that all kinds of clients have.
 func franzOptions(at kafkatest.Cluster, s episode.Setup, more ...kgo.Opt) []kgo.Opt {
 	all := append(options(at, more...), kgo.SeedBrokers(at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]...))
-	if episode.Pick(s, "log", "info", "debug") == "debug" { // the log may lag at each request
-		all = append(all, kgo.WithLogger(kgo.BasicLogger(at.Log, kgo.LogLevelDebug, nil)))
-	}
 	if episode.Pick(s, "idle-timeout", "usual", "1s") == "1s" {
 		all = append(all, kgo.ConnIdleTimeout(time.Second))
 	}

@@ -131,7 +131,6 @@ func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
-	r.log.lags = r.id%2 == 0
 	return r
 }
 
