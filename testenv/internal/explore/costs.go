@@ -27,7 +27,7 @@ const (
 	// otherTime is that of [episode.Calls].
 	otherTime                   = "call" + costs.Time
 	deliveredTwice, storedTwice = "delivery" + costs.Duplicates, "send" + costs.Duplicates
-	// faultRetries are the hits of persistent faults.
+	// faultRetries are the first hit of a persistent fault, and those in its last two thirds.
 	faultRetries = "fault" + costs.Retries
 )
 

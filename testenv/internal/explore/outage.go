@@ -3,6 +3,7 @@ package explore
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -12,7 +13,10 @@ import (
 // it takes effect. The time begins with the first hit. Later hits are no progress.
 func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) {
 	ctx, end := context.WithCancel(r.ctx)
+	var first time.Time
 	begin := sync.OnceFunc(func() {
+		first = time.Now()
+		r.count(faultRetries, 1)
 		hit()
 		go func() {
 			defer end()
@@ -22,8 +26,9 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 		}()
 	})
 	return ctx, func() {
-		r.count(faultRetries, 1)
-		begin()
+		if begin(); time.Since(first) > step.For/3 { // earlier retries are alike whether or not the back-off grows
+			r.count(faultRetries, 1)
+		}
 	}
 }
 

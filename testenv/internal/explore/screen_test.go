@@ -214,7 +214,7 @@ func TestEpisodeCountsRetriesTheirDuplicatesAndAMissingSignOff(t *testing.T) {
 	outcomes := s.playAll([]schedule.Schedule{parse(t, "producer"), parse(t, "producer_start.send.response-lost.100ms")}, limits{until: t.Context()})
 	quiet, faulty := outcomes[0].costs, outcomes[1].costs
 	require.Positive(t, faulty[faultRetries])
-	require.Equal(t, faulty[faultRetries], faulty[storedTwice])
+	require.GreaterOrEqual(t, faulty[storedTwice], faulty[faultRetries])
 	require.Equal(t, []int{1, 0, 0}, []int{quiet["leave-omissions"], quiet["unregister-omissions"], faulty["leave-omissions"]})
 	require.Subset(t, s.generator(schedule.Producer).costNames(schedule.Producer), slices.Collect(maps.Keys(quiet.Max(faulty))))
 }
