@@ -25,8 +25,11 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 	}
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
 	if !s.Defaults {
-		all = append(all, kgo.SessionTimeout(2*time.Second), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond),
-			kgo.HeartbeatInterval(episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)))
+		heartbeat, session := episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond), 2*time.Second
+		if 3*heartbeat < time.Second { // the longest handlers and faults outlast the short session
+			session = episode.Pick(s, "session", session, time.Second)
+		}
+		all = append(all, kgo.SessionTimeout(session), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond), kgo.HeartbeatInterval(heartbeat))
 	}
 	if franzStatic(at, s) { // each member has its own addresses
 		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
@@ -165,7 +168,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 			fetches.EachError(func(_ string, _ int32, err error) {
 				switch {
 				case errors.Is(err, context.DeadlineExceeded):
-				case franzByDesign(err):
+				case franzByDesign(err) && !errors.Is(err, context.Canceled): // the application has cancelled nothing
 					app.ByDesign(err)
 				default:
 					app.Error(err)

@@ -46,9 +46,8 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		topics = append(topics, s.IdleTopic)
 	}
 	if !s.Defaults {
-		c.SessionTimeout, c.RebalanceTimeout, c.JoinGroupBackoff = 2*time.Second, 2*time.Second, c.ReadBackoffMax
-		// The shortest interval is rare: a heartbeat that overlaps a commit spins, which a busy machine prolongs to a busy loop.
-		c.HeartbeatInterval = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)
+		c.HeartbeatInterval, c.SessionTimeout, c.RebalanceTimeout = groupTimers(s)
+		c.JoinGroupBackoff = c.ReadBackoffMax
 	}
 	if api == "generations" {
 		return kafkaGoGenerations(c, topics, s, app)

@@ -26,8 +26,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	c.Consumer.Fetch.Default = episode.Pick(s, "fetch-bytes", c.Consumer.Fetch.Default, 100)
 	if !s.Defaults {
 		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // it also limits a rebalance
-		c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout = 2*time.Second, 2*time.Second
-		c.Consumer.Group.Heartbeat.Interval = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)
+		c.Consumer.Group.Heartbeat.Interval, c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout = groupTimers(s)
 		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 100*time.Millisecond, episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond)
 		c.Consumer.MaxProcessingTime = episode.Pick(s, "max-processing", c.Consumer.MaxProcessingTime, 2*time.Millisecond)
 	}

@@ -61,10 +61,10 @@ func (g generator) costNames(kind schedule.Kind) []string {
 	return names
 }
 
-// countError counts an error that a transient fault may have caused, whether or not the client returns it by design. After
+// countError counts an error, whether or not the client returns it by design. A rebalance can cause one without any fault. With
 // a fatal fault, all are excused but that of a producer which stays broken. It reports whether the cost has risen.
 func (r *run) countError(cost string, err error) bool {
-	if err == nil || !r.triggers.fired.Load() {
+	if err == nil {
 		return false
 	}
 	if r.setup.Fatal && cost != fatalErrors {

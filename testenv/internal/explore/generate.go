@@ -203,7 +203,7 @@ func (d *draft) drawCall(among []action) schedule.Step {
 	if a.timed {
 		step.For = drawDuration(d.r)
 	}
-	if a.name == pause && d.r.IntN(3) == 0 {
+	if (a.name == pause || a.name == blockHandler) && d.r.IntN(3) == 0 {
 		step.For = pastTimeouts
 	}
 	return step

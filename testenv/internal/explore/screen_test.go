@@ -111,11 +111,11 @@ func TestEpisodeCountsWhatItCosts(t *testing.T) {
 	}
 }
 
-func TestErrorCountsOnlyAfterATransientFault(t *testing.T) {
+func TestErrorCountsUnlessAFaultIsFatal(t *testing.T) {
 	for _, c := range []struct {
 		hit, fatal bool
 		want       int
-	}{{true, false, 1}, {false, false, 0}, {true, true, 0}} {
+	}{{true, false, 1}, {false, false, 1}, {true, true, 0}} {
 		r := new(session).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
 		r.triggers.fired.Store(c.hit)
 		r.setup.Fatal = c.fatal
@@ -285,4 +285,20 @@ func TestDenialThatIsRetriedInSilenceIsARegressionIfTheBaseReportsIt(t *testing.
 			require.Equal(t, plan+"_max.error-omissions.0", s.Schedule)
 		}
 	}
+}
+
+func TestReducedScheduleOfAWarningBecomesASuspect(t *testing.T) {
+	t.Parallel()
+	head, _ := newFakeSession(t, "surfaces")
+	spent, end := context.WithCancel(t.Context())
+	end()
+	var suspects []costs.Suspect
+	s := &search{
+		session: head, isKnown: func(failure, schedule.Schedule) bool { return false }, drawing: spent, shrinking: t.Context(),
+		played: map[schedule.Kind]int{}, keep: func(suspect costs.Suspect) { suspects = append(suspects, suspect) },
+	}
+	s.record(head.playAll([]schedule.Schedule{parse(t, oneLoss+"_2ms.flush.b")}, limits{until: t.Context()})[0])
+	s.tasks.Wait()
+	require.Len(t, suspects, 2)
+	require.Equal(t, costs.Suspect{Schedule: oneLoss, Head: costs.Costs{"calls-errors-hidden-failures": 1}}, suspects[1])
 }

@@ -161,7 +161,10 @@ func (s *search) shrink(f *finding) {
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f.plan, f.shrunk = plan, true
+	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
+	if f.plan, f.shrunk = plan, true; s.keep != nil && s.warns(f.failure) {
+		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
+	}
 }
 
 func acquire(ctx context.Context, room chan<- struct{}) bool {
