@@ -262,7 +262,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	case "timeout":
 		o.SendTimeout = episode.Pick(s, "send-timeout", 300*time.Millisecond, 60*time.Millisecond)
 		// A producer that has used up its attempts lets all later sends time out, which only a fatal error excuses.
-		if s.Fatal && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
+		if episode.Pick(s, "reconnects", "unlimited", "1") == "1" && s.Fatal {
 			o.MaxReconnectToBroker = new(uint(1))
 		}
 	case "full-queue":
