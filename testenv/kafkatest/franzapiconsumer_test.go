@@ -141,7 +141,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 		Others: franzNeighbors(c, s), StaysPaused: true,
 	}
 	consumer.Others["rebalance"] = func(context.Context) { c.ForceRebalance() }
-	if !consumer.Reader { // a reader would begin again
+	if !consumer.Reader && !franzStatic(at, s) { // a reader would begin again, and a static member could return to its empty assignment
 		consumer.Others["resubscribe"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic); c.AddConsumeTopics(s.Topic) }
 	}
 	if episode.Pick(s, "leave-first", false, true) {
