@@ -3,7 +3,6 @@ package rocketmqclients
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"reflect"
 	"runtime"
 	"slices"
@@ -79,14 +78,6 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 		made.CloseAnytime, made.Others = false, clientGoNeighbor(at, s)
 	}
 	return made, p.Start()
-}
-
-// clientGoOutcome returns an error also for a failed flush or replication, which the client reports as a status.
-func clientGoOutcome(result *primitive.SendResult, err error) error {
-	if err == nil && result.Status != primitive.SendOK {
-		return fmt.Errorf("message not acknowledged: send status %d", result.Status)
-	}
-	return err
 }
 
 // clientGoOption sets a field for which old releases have no option, so that the test compiles with them.

@@ -70,10 +70,15 @@ func startProducer(env *testenv.Env, broker *testenv.RocketMQ, options ...produc
 // sendSync sends one message. The client reports a failed flush or replication as a status, without an error.
 func sendSync(ctx context.Context, p rocketmq.Producer, topic, value string) (*primitive.SendResult, error) {
 	result, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte(value)))
+	return result, clientGoOutcome(result, err)
+}
+
+// clientGoOutcome returns an error also for a failed flush or replication, which the client reports as a status.
+func clientGoOutcome(result *primitive.SendResult, err error) error {
 	if err == nil && result.Status != primitive.SendOK {
-		err = fmt.Errorf("message not acknowledged: send status %d", result.Status)
+		return fmt.Errorf("message not acknowledged: send status %d", result.Status)
 	}
-	return result, err
+	return err
 }
 
 // sends returns the probe that sends one message.
