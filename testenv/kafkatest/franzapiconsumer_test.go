@@ -48,9 +48,9 @@ func franzStatic(at kafkatest.Cluster, s episode.Setup) bool {
 	return episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3)
 }
 
-// franzDiscovers reports whether a group consumes a new partition soon. A static member that returns starts no rebalance.
-func franzDiscovers(at kafkatest.Cluster, s episode.Setup) bool {
-	return franzRefresh(s) < time.Second && !franzStatic(at, s)
+// franzDiscovers reports whether a new partition is consumed soon. A static member that returns starts no rebalance.
+func franzDiscovers(at kafkatest.Cluster, s episode.Setup, inGroup bool) bool {
+	return franzRefresh(s) < time.Second && (!inGroup || !franzStatic(at, s))
 }
 
 func franzFetching(s episode.Setup) []kgo.Opt {
@@ -110,7 +110,7 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 		return ctx.Err()
 	}
 	return episode.Consumer{
-		Run: run, Close: session.Client().CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzDiscovers(at, s), Promises: episode.Promises{Releases: true},
+		Run: run, Close: session.Client().CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzDiscovers(at, s, true), Promises: episode.Promises{Releases: true},
 	}, nil
 }
 
@@ -135,7 +135,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 		return episode.Consumer{}, err
 	}
 	consumer := episode.Consumer{
-		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzDiscovers(at, s), Reader: commits == "no-group",
+		Close: c.CloseAllowingRebalance, Redelivers: true, Ordered: true, Discovers: franzDiscovers(at, s, commits != "no-group"), Reader: commits == "no-group",
 		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Cancels: true, Releases: true},
 		Pause:    func() { c.PauseFetchTopics(s.Topic) }, Resume: func() { c.ResumeFetchTopics(s.Topic) },
 		Others: franzNeighbors(c, s), StaysPaused: true,
