@@ -241,13 +241,37 @@ func TestReducedScheduleHasNoSettingThatTheClientDidNotAskFor(t *testing.T) {
 	require.Equal(t, played, got)
 }
 
+func newSearch(t testing.TB, s *session) *search {
+	return &search{
+		session: s, isKnown: func(failure, schedule.Schedule) bool { return false }, drawing: t.Context(), shrinking: t.Context(),
+		shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{},
+	}
+}
+
+func TestStallIsNotReducedToASlowRecovery(t *testing.T) {
+	t.Parallel()
+	b := &fakeBroker{}
+	s := newSearch(t, newSession(t.Context(), Subject{Kinds: schedule.Kinds, Patience: 3 * time.Second}, b, fakeRequests, 1))
+	defer s.close()
+	b.newProducer = func(_ *Path, setup episode.Setup) (episode.Producer, error) {
+		stalls, recovery := episode.Pick(setup, "stalls", false, true), s.now()+s.Patience/3
+		return episode.Producer{MayLose: true, Send: func(context.Context, string) error {
+			if stalls || s.now() < recovery {
+				return errLost
+			}
+			return nil
+		}}, nil
+	}
+	s.record(s.playAll([]schedule.Schedule{parse(t, "producer_stalls=true")}, limits{until: t.Context(), patience: shrinkPatience})[0])
+	s.tasks.Wait()
+	require.Len(t, s.findings, 1)
+	require.Equal(t, "producer_stalls=true", s.findings[0].plan.String())
+}
+
 func TestSearchReportsEachCauseOnceWithItsSmallestSchedule(t *testing.T) {
 	t.Parallel()
 	session, _ := newFakeSession(t, "duplicates", "calls-twice")
-	s := &search{
-		session: session, isKnown: func(failure, schedule.Schedule) bool { return false }, drawing: t.Context(), shrinking: t.Context(),
-		shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{},
-	}
+	s := newSearch(t, session)
 	duplicates := parse(t, "producer_buffer=1_linger=1ms_start.send.response-lost.x1_0ms.send.a.x1_2ms.flush.b")
 	twice := parse(t, "producer_linger=1ms_0ms.close_0ms.cancel.a_300ms.send.a.x1")
 	for range 2 {

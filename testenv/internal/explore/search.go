@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -159,12 +160,31 @@ func (s *search) shrink(f *finding) {
 		}
 		return failed
 	})
+	if s.isOnlySlow(plan, f) {
+		plan = f.first.plan
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
 	if f.plan, f.shrunk = plan, true; s.keep != nil && s.warns(f.failure) {
 		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
 	}
+}
+
+// isOnlySlow reports whether a reduced schedule has lost its stall or leak. With the short limit of shrinking, a slow recovery
+// looks the same, and its replays would then pass with both versions of a client.
+func (s *search) isOnlySlow(reduced schedule.Schedule, f *finding) bool {
+	if f.symptom != evidence.Stall && !f.isLeak() || size(reduced) == size(f.first.plan) {
+		return false
+	}
+	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(reduced)+overtime)
+	defer abandon()
+	fails := func(plan schedule.Schedule, patience float64) bool {
+		outcomes := s.playAll(slices.Repeat([]schedule.Schedule{plan}, controlsPerRound), limits{until: until, patience: patience, firstUse: !f.isLeak()})
+		return slices.ContainsFunc(outcomes, func(o *outcome) bool { return o.has(f.key()) })
+	}
+	// A rare failure may show with neither schedule, and the reduced one then says more.
+	return !fails(reduced, 1) && fails(f.first.plan, shrinkPatience)
 }
 
 func acquire(ctx context.Context, room chan<- struct{}) bool {
