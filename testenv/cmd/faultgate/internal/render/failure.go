@@ -50,12 +50,16 @@ func ExplainChange(ch gate.Change) Failure {
 		f.Cell = ch.Base
 	}
 	r := resultOf(*f.Cell)
+	own, _ := r.Decisive()
 	// The gate puts its own remarks before the reason of a check.
 	remark := reason
 	for _, check := range r.Checks {
 		if before, found := strings.CutSuffix(reason, check.Reason); found {
 			r.Reason, remark = check.Reason, strings.TrimSuffix(before, ": ")
 		}
+	}
+	if deciding, _ := r.Decisive(); deciding.Reason != own.Reason {
+		r.Known = evidence.Combination{} // it describes another failure of the run
 	}
 	f.Explanation = r.Explain()
 	if _, found := r.Decisive(); !found && r.Kind != evidence.Panicked {

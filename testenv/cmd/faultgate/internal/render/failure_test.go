@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // streamed returns the report of one case with these attributes. With output, its process crashes.
@@ -65,4 +66,17 @@ func TestSlowerComparesTheSameWait(t *testing.T) {
 func TestConfirmedRegressionHasTheLabelledForm(t *testing.T) {
 	ch := gate.Compare("old", "new", swept(false), swept(true)).Changes[0]
 	require.Regexp(t, `(?s)^regression confirmed: `+ch.Case+`: stalled: .*\n  observed: .*\n  replay: .*\n  runs: `, ConfirmedText(ch))
+}
+
+func TestRegressionIsNotExplainedByTheKnownBugOfAnotherCheck(t *testing.T) {
+	old := evidence.FailedCheck{Check: "topic/atomic", Symptom: evidence.Loss, Reason: "it splits", Listed: true}
+	added := evidence.FailedCheck{Check: "topic/no-loss", Symptom: evidence.Loss, Reason: "it loses", Listed: true}
+	run := func(checks ...evidence.FailedCheck) *gate.Report {
+		return &gate.Report{Cells: []gate.Cell{{Case: "p/c", Verdict: evidence.NotRecovered, Reason: checks[0].Reason, KnownBad: "because " + checks[0].Reason, FailedChecks: checks}}}
+	}
+	explain := func(head *gate.Report) string {
+		return ExplainChange(gate.Compare("a", "b", run(old), head).Changes[0]).String()
+	}
+	assert.Contains(t, explain(run(added, old)), "because it loses")
+	assert.NotContains(t, explain(run(old, added)), "because")
 }
