@@ -127,7 +127,7 @@ func (k *Kafka) metadataOf(ctx context.Context, address, topic string) (*kmsg.Me
 // DeleteTopic deletes a topic and returns once no broker knows it. Brokers before
 // 0.10.1 have no such request.
 func (k *Kafka) DeleteTopic(ctx context.Context, topic string) error {
-	err := k.askController(ctx, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
+	err := k.changeTopic(ctx, topic, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
 		return kafka.DeleteTopic(ctx, address, k.version, topic)
 	})
 	if err != nil {
@@ -143,7 +143,7 @@ func (k *Kafka) DeleteTopic(ctx context.Context, topic string) error {
 
 func (k *Kafka) createTopic(ctx context.Context, t kafka.Topic) error {
 	if !k.Before(0, 10, 1) {
-		return k.askController(ctx, kerr.TopicAlreadyExists, func(ctx context.Context, address string) error {
+		return k.changeTopic(ctx, t.Name, kerr.TopicAlreadyExists, func(ctx context.Context, address string) error {
 			return kafka.CreateTopic(ctx, address, k.version, t)
 		})
 	}
@@ -152,6 +152,19 @@ func (k *Kafka) createTopic(ctx context.Context, t kafka.Topic) error {
 		return err
 	}
 	return kafka.RegisterTopic(ctx, address, t, k.topology.Brokers)
+}
+
+// changeTopic is askController for a creation or a deletion. A broker that loses its controller forwards a request
+// again, so even the first attempt can get done. That is an error only if it was already true before.
+func (k *Kafka) changeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
+	before, lookupErr := k.metadataOf(ctx, k.anyAdmin(), topic)
+	err := k.askController(ctx, done, ask)
+	if lookupErr == nil && errors.Is(err, done) {
+		if existed, creates := kafka.FindPartition(before, topic, 0) != nil, done == kerr.TopicAlreadyExists; existed != creates {
+			return nil
+		}
+	}
+	return err
 }
 
 // askController asks the brokers in turn, for without KRaft only the controller answers.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -40,6 +41,38 @@ func TestTopicIsMadeWhileTheControllerChanges(t *testing.T) {
 			require.Equal(t, test.asked, asked)
 		})
 	}
+}
+
+func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	requireRuntime(t)
+	e := New(t, Case{Name: "testenv/topic-twice", Claim: "a change of a topic succeeds if it is forwarded twice", Shares: true})
+	k := e.StartKafka(KafkaSpec{Version: "3.9.2"})
+	twice := func(topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
+		return k.changeTopic(t.Context(), topic, done, func(ctx context.Context, address string) error {
+			if err := ask(ctx, address); err != nil {
+				return err
+			}
+			return ask(ctx, address)
+		})
+	}
+	fresh, old := e.UniqueName("fresh"), e.UniqueName("old")
+	require.ErrorIs(t, k.DeleteTopic(t.Context(), old), kerr.UnknownTopicOrPartition)
+	require.NoError(t, k.CreateTopic(t.Context(), old, 1))
+	require.ErrorIs(t, k.CreateTopic(t.Context(), old, 1), kerr.TopicAlreadyExists)
+	require.NoError(t, twice(old, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
+		return kafka.DeleteTopic(ctx, address, k.version, old)
+	}))
+	e.Inject(Fault{Name: "a creation is forwarded twice", Apply: func(context.Context) error {
+		return twice(fresh, kerr.TopicAlreadyExists, func(ctx context.Context, address string) error {
+			return kafka.CreateTopic(ctx, address, k.version, kafka.Topic{Name: fresh, Partitions: 1, Replicas: 1})
+		})
+	}, Bites: func(ctx context.Context) error {
+		_, err := k.Leader(ctx, fresh, 0)
+		return err
+	}})
+	e.Recovers("the topic takes requests", time.Minute, func(ctx context.Context) error { return k.awaitLeaders(ctx, fresh) })
 }
 
 // A record without retries fails as long as the leader has not taken over its partition, which a
