@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -83,12 +84,15 @@ func (e *Env) isTrial() bool {
 // maxTrialLog is how much a trial reads of a broker's log, to which all other trials add as well.
 const maxTrialLog = 256 << 10
 
+// trimmedLog is how much of a broker's log outlasts episodes. It has room for a trial's part and a thread dump.
+const trimmedLog = 2 << 20
+
 // logStart returns where the test's part of a log begins, given the offset at which it got the broker.
 func (e *Env) logStart(log string, from int64) int64 {
 	if e.isTrial() {
 		return max(from, size(log)-maxTrialLog)
 	}
-	return from
+	return max(from, logfile.Start(log))
 }
 
 func (e *Env) bundleDir() (string, error) {

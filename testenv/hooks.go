@@ -3,6 +3,7 @@ package testenv
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/logfile"
 )
 
 // privateEnv implements hooks.Env. On Env itself, the methods would become part of the API.
@@ -12,3 +13,11 @@ func (p privateEnv) KeepHistory(h *history.History)    { p.e.histories = append(
 func (p privateEnv) History() *history.History         { return p.e.latestHistory() }
 func (p privateEnv) IsListed(check, claim string) bool { return p.e.isListed(check, claim) }
 func (p privateEnv) RecordRecovery(r hooks.Recovery)   { p.e.recordReading(r) }
+
+func (p privateEnv) TrimLogs() {
+	for _, b := range p.e.brokers {
+		for _, n := range b.nodes {
+			logfile.Trim(n.LogFile(), trimmedLog)
+		}
+	}
+}

@@ -167,6 +167,11 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 	env.Witness("the reference client is served", testenv.Independent(d.Ping))
 	s := newSession(env.Context(), e.Subject, d, e.Requests, e.settings.Scale)
 	go crashOnBusyLoop(s.ctx)
+	s.work.Go(func() {
+		for sleep(s.ctx, time.Second) {
+			hooks.Of(env).TrimLogs()
+		}
+	})
 	return s
 }
 

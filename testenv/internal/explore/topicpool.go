@@ -23,7 +23,7 @@ func (u Use) capacity() (concurrent, total int) {
 	case u.Dedicated:
 		return 1, 6
 	}
-	return 400, 400
+	return 200, 200
 }
 
 // topicPool hands out topics, and deletes each after its last episode.

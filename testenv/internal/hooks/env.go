@@ -30,6 +30,8 @@ type Env interface {
 	IsListed(check, claim string) bool
 	// RecordRecovery reports a recovery time.
 	RecordRecovery(Recovery)
+	// TrimLogs frees the disk space of all but the ends of the brokers' logs. Once the brokers have started, any goroutine may call it.
+	TrimLogs()
 }
 
 // Recovery is a passed wait that has its own clock.
