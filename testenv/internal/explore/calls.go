@@ -10,6 +10,7 @@ import (
 	"runtime/pprof"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -188,9 +189,20 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 // varying matches what differs between two occurrences of an error: numbers, and the names and addresses that have them.
 var varying = regexp.MustCompile(`[^\s"(),=]*\d[^\s"(),]*|\bepisodes-\w+`)
 
-// gist returns an error's text without what varies.
+// joined separates the parts of an error, such as those of several partitions.
+var joined = regexp.MustCompile(`; |\n`)
+
+// gist returns an error's text without what varies, and without the parts that it repeats.
 func gist(err error) string {
-	return fmt.Sprintf("%.160s", evidence.OneLine(varying.ReplaceAllString(text(err), "#")))
+	var kept string
+	for i, part := range joined.Split(varying.ReplaceAllString(text(err), "#"), -1) {
+		if i == 0 {
+			kept = part
+		} else if !strings.Contains(kept, part) {
+			kept += "; " + part
+		}
+	}
+	return fmt.Sprintf("%.160s", evidence.OneLine(kept))
 }
 
 // surfaced records an error that the client should have hidden.

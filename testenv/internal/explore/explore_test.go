@@ -228,6 +228,33 @@ func TestShrinkingFindsTheStepsOfAFlakyFailure(t *testing.T) {
 	require.Greater(t, minimal, 35)
 }
 
+// Many findings share the time after the budget, so each gets only a few rounds.
+func TestTwoRoundsOfShrinkingRemoveMostOfAFrequentFailure(t *testing.T) {
+	failed := parse(t, "producer_a=1_b=1_c=1_d=1_e=1_f=1_g=1_h=1_start.warm-up_0ms.send.a.x8_1ms.stream.b.x9_2ms.flush.b_2ms.send-sync.c.x2_3ms.cancel.a"+
+		"_4ms.send.response-lost.x3_5ms.close_6ms.stream.a.x4_7ms.stream.a.x4_7ms.stream.a.x4_8ms.send-large.a.x1")
+	needs := func(s schedule.Schedule) bool { return s.Has(flush) && s.Has(cancel) && s.Has(sendLarge) }
+	left := 0
+	for seed := range uint64(50) {
+		rounds := 0
+		got := shrink(rand.New(rand.NewPCG(seed, 0)), failed, func(plans []schedule.Schedule) (results []*schedule.Schedule) {
+			for _, s := range plans {
+				results = append(results, map[bool]*schedule.Schedule{true: &s}[needs(s)])
+			}
+			rounds++
+			return map[bool][]*schedule.Schedule{true: results}[rounds <= 2]
+		})
+		require.True(t, needs(got), got)
+		left += len(got.Steps) + len(got.Settings)
+	}
+	require.Less(t, left, 50*5, "each has 20 steps and settings, and needs 3")
+}
+
+func TestErrorsThatDifferInTheirNumberOfPartitionsHaveOneCause(t *testing.T) {
+	const one = "commit: topic episodes-abc partition 0: timed out"
+	require.Equal(t, gist(errors.New(one)), gist(errors.New(one+"; topic episodes-abc partition 1: timed out")))
+	require.NotEqual(t, gist(errors.New(one)), gist(errors.New(one+"; topic episodes-abc partition 1: denied")))
+}
+
 func TestReducedScheduleHasNoSettingThatTheClientDidNotAskFor(t *testing.T) {
 	played, rounds := parse(t, "producer"), 0
 	got := shrink(rand.New(rand.NewPCG(1, 0)), parse(t, "producer_inner=true_outer=true"), func(plans []schedule.Schedule) []*schedule.Schedule {
@@ -254,7 +281,7 @@ func TestStallIsNotReducedToASlowRecovery(t *testing.T) {
 	s := newSearch(t, newSession(t.Context(), Subject{Kinds: schedule.Kinds, Patience: 3 * time.Second}, b, fakeRequests, 1))
 	defer s.close()
 	b.newProducer = func(_ *Path, setup episode.Setup) (episode.Producer, error) {
-		stalls, recovery := episode.Pick(setup, "stalls", false, true), s.now()+s.Patience/3
+		stalls, recovery := episode.Pick(setup, "stalls", false, true), s.now()+s.Patience*2/3
 		return episode.Producer{MayLose: true, Send: func(context.Context, string) error {
 			if stalls || s.now() < recovery {
 				return errLost

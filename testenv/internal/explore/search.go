@@ -24,8 +24,9 @@ const (
 	// overtime ends what is still running after the budget, and the waves of a replay. Clients in a busy loop can all but stop
 	// the clock of stalls. It is counted from the limit of a stall.
 	overtime = 90 * time.Second
-	// shrinkPatience shortens the wait for a stall while shrinking. The result is replayed with the full limit.
-	shrinkPatience = 0.25
+	// shrinkPatience shortens the wait for a stall while shrinking, to the time within which a client has to get over a
+	// fault. The result is replayed with the full limit.
+	shrinkPatience = 0.5
 )
 
 // kindWeights give groups most of the time: they have three times as many faults as producers, and cost three times as much.
