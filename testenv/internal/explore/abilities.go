@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// silentEpisodes without a request show that a value of a setting rules it out.
-const silentEpisodes = 4
+// silentEpisodes without a request show that a value of a setting rules it out, and unsentEpisodes that the client lacks it.
+const silentEpisodes, unsentEpisodes = 4, 48
 
 // abilities is what the episodes of one kind have shown of a client: its settings, its calls and its requests.
 type abilities struct {
@@ -22,19 +22,40 @@ type abilities struct {
 	settings map[string][]string
 	// offered says for each optional call whether any episode has had it.
 	offered map[string]bool
-	// played counts the episodes with each value, and highest has their highest costs, which count their requests.
-	played  map[schedule.Setting]int
-	highest map[schedule.Setting]costs.Costs
+	// traffic is that of the episodes with each value of a setting, and under the zero Setting that of all.
+	traffic map[schedule.Setting]traffic
+}
+
+// traffic counts episodes, and those among them that have sent each request. Its map is never changed.
+type traffic struct {
+	episodes int
+	sending  map[string]int
+}
+
+func (t traffic) with(c costs.Costs) traffic {
+	next := traffic{t.episodes + 1, map[string]int{}}
+	maps.Copy(next.sending, t.sending)
+	for name := range c {
+		if request, is := strings.CutSuffix(name, costs.Requests); is {
+			next.sending[request]++
+		}
+	}
+	return next
+}
+
+// share returns the part of the episodes that have sent a request.
+func (t traffic) share(request string) float64 {
+	return float64(t.sending[request]) / float64(max(1, t.episodes))
 }
 
 func newAbilities() *abilities {
-	return &abilities{settings: map[string][]string{}, offered: map[string]bool{}, played: map[schedule.Setting]int{}, highest: map[schedule.Setting]costs.Costs{}}
+	return &abilities{settings: map[string][]string{}, offered: map[string]bool{}, traffic: map[schedule.Setting]traffic{}}
 }
 
 func (a *abilities) generator(requests []Request) generator {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	g := generator{requests: requests, settings: maps.Clone(a.settings), sent: map[schedule.Setting]costs.Costs{}}
+	g := generator{requests: requests, settings: maps.Clone(a.settings), traffic: maps.Clone(a.traffic)}
 	for _, action := range slices.Sorted(maps.Keys(a.offered)) {
 		if !a.offered[action] {
 			g.missing = append(g.missing, action)
@@ -42,12 +63,13 @@ func (a *abilities) generator(requests []Request) generator {
 			g.others = append(g.others, action)
 		}
 	}
-	for set, n := range a.played {
-		if n >= silentEpisodes {
-			g.sent[set] = a.highest[set]
-		}
-	}
 	return g
+}
+
+// hasRequest reports whether a kind of episode draws the faults of a request.
+func (g generator) hasRequest(q Request, kind schedule.Kind) bool {
+	all := g.traffic[schedule.Setting{}]
+	return q.Weights[kind] > 0 && (q.Sent == nil || q.Name == connections.Name || all.episodes < unsentEpisodes || all.share(q.Name) > 0)
 }
 
 func (a *abilities) addSetting(name string, values []string) {
@@ -77,10 +99,10 @@ func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) epis
 func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.traffic[schedule.Setting{}] = a.traffic[schedule.Setting{}].with(c)
 	for name, value := range chosen {
 		set := schedule.Setting{Name: name, Value: value}
-		a.played[set]++
-		a.highest[set] = c.Max(a.highest[set])
+		a.traffic[set] = a.traffic[set].with(c)
 	}
 }
 
@@ -113,10 +135,16 @@ func (g generator) lacksOther(step schedule.Step) bool {
 // alternatives returns the values with which the client sends a request, if the one that is set rules it out. A fault of
 // TxnOffsetCommit is wasted on a consumer without transactions, and one of Heartbeat on a consumer without a group.
 func (g generator) alternatives(request string, set schedule.Setting) []string {
-	silent := func(value string) bool {
-		return g.sent[schedule.Setting{Name: set.Name, Value: value}][request+costs.Requests] == 0
+	share := func(value string) float64 {
+		return g.traffic[schedule.Setting{Name: set.Name, Value: value}].share(request)
 	}
-	if g.sent[set] == nil || !silent(set.Value) {
+	best := 0.0
+	for _, value := range g.settings[set.Name] {
+		best = max(best, share(value))
+	}
+	// Other users of a client send a request now and then, whatever the setting is.
+	silent := func(value string) bool { return share(value) == 0 || best > 0.5 && share(value) < best/4 }
+	if g.traffic[set].episodes < silentEpisodes || !silent(set.Value) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(g.settings[set.Name]), silent)

@@ -28,6 +28,35 @@ func TestFaultGetsSettingsWithWhichItsRequestIsSent(t *testing.T) {
 		a.addEpisode(map[string]string{"commits": "transactions"}, costs.Costs{"send-requests": 1})
 	}
 	require.Equal(t, map[string]bool{"_commits=manual": true, "_commits=transactions": true}, values(), "an untried value is still drawn")
+	a.addEpisode(map[string]string{"commits": "auto"}, costs.Costs{"send-requests": 1})
+	require.Len(t, values(), 2, "a value that seldom sends it is avoided too")
+	a.addEpisode(map[string]string{"commits": "auto"}, costs.Costs{"send-requests": 1})
+	require.Len(t, values(), 3)
+}
+
+func TestFaultIsDrawnOnlyWhileItsRequestMayBeSent(t *testing.T) {
+	a, rare := newAbilities(), fakeRequests[0]
+	rare.Name, rare.Sent = "rare", SentFrames(0)
+	provoked := fakeRequests[0]
+	provoked.Causes = []string{"rare.response-lost"}
+	drawn := func() map[string]bool {
+		targets, g := map[string]bool{}, a.generator([]Request{provoked, rare, connections})
+		for seed := range uint64(100) {
+			for _, step := range g.draw(schedule.Producer, seed).Steps {
+				targets[step.Target()] = targets[step.Target()] || step.IsFault()
+			}
+		}
+		return targets
+	}
+	for range unsentEpisodes - 1 {
+		a.addEpisode(nil, costs.Costs{})
+	}
+	require.True(t, drawn()["rare"], "too few episodes have run")
+	a.addEpisode(nil, costs.Costs{})
+	require.NotContains(t, drawn(), "rare")
+	require.Subset(t, drawn(), map[string]bool{"send": true, "connections": true})
+	a.addEpisode(nil, costs.Costs{"rare-requests": 1})
+	require.True(t, drawn()["rare"])
 }
 
 func TestCallIsDrawnOnlyIfSomeEpisodeHasHadIt(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -78,8 +77,8 @@ type generator struct {
 	others []string
 	// missing has the calls that it has had in no episode so far.
 	missing []string
-	// sent has the highest costs with each value of a setting that has had enough episodes.
-	sent map[schedule.Setting]costs.Costs
+	// traffic is that of [abilities].
+	traffic map[schedule.Setting]traffic
 	// decks is nil if the schedule is the only one.
 	decks *decks
 }
@@ -256,8 +255,12 @@ func (d *draft) drawSettings(seed uint64, oneIn int) (settings []schedule.Settin
 
 // drawFault deals a fault from the decks of one role in the schedule.
 func (d *draft) drawFault(role string) (Request, Fault) {
-	q := deal(d, role, d.requests, func(q Request) int { return q.Weights[d.Kind] })
-	return q, dealOne(d, role+" "+q.Name, q.Faults...)
+	for {
+		// This ends, since the faults of connections are never left out.
+		if q := deal(d, role, d.requests, func(q Request) int { return q.Weights[d.Kind] }); d.hasRequest(q, d.Kind) {
+			return q, dealOne(d, role+" "+q.Name, q.Faults...)
+		}
+	}
 }
 
 // drawExtent returns the step of a fault, without its time.
