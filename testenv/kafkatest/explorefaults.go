@@ -25,7 +25,7 @@ func episodeRequests() []explore.Request {
 	all := []explore.Request{
 		faultsOf("api-versions", kmsg.ApiVersions, w(1, 1, 1), atStart, "connections.reset", "connections.closed"),
 		faultsOf("metadata", kmsg.Metadata, w(6, 2, 5), atStart, "produce.not-leader-or-follower", "produce.request-lost", "fetch.not-leader-or-follower", "fetch.response-lost", "join"),
-		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 2, 3), atStart, "heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
+		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 2, 3), atStart, "heartbeat.not-coordinator", "consumer-group-heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
 		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart, "produce.response-lost", "produce.unknown-producer-id"),
 		faultsOf("produce", kmsg.Produce, w(16, 8, 0), later, "send", "stream", "commit", "abort"),
 		faultsOf("add-partitions-to-txn", kmsg.AddPartitionsToTxn, w(0, 4, 0), later, "commit", "abort"),
@@ -33,7 +33,8 @@ func episodeRequests() []explore.Request {
 		faultsOf("join-group", kmsg.JoinGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
 		faultsOf("sync-group", kmsg.SyncGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
 		faultsOf("heartbeat", kmsg.Heartbeat, w(0, 0, 4), later),
-		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart, "join", "heartbeat.member-evicted"),
+		faultsOf("consumer-group-heartbeat", frames.ConsumerGroupHeartbeat, w(0, 0, 8), atStart, "join", "leave"),
+		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart, "join", "heartbeat.member-evicted", "consumer-group-heartbeat.member-evicted"),
 		faultsOf("list-offsets", kmsg.ListOffsets, w(0, 0, 3), atStart, "fetch.offset-out-of-range", "join"),
 		faultsOf("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, w(0, 0, 1), later, "topic.leader-moves", "fetch.fenced-leader-epoch"),
 		faultsOf("fetch", kmsg.Fetch, w(0, 0, 6), later, "append"),
@@ -63,7 +64,7 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 		Name: name, Weights: weights, AtStart: atStart, Causes: causes, Sent: explore.SentFrames(int(key)),
 		Faults: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key)),
 	}
-	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit || key == kmsg.JoinGroup || key == kmsg.SyncGroup || key == kmsg.TxnOffsetCommit {
+	if slices.Contains([]kmsg.Key{kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.TxnOffsetCommit}, key) {
 		q.Faults = append(q.Faults, eviction(key))
 	}
 	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {

@@ -39,8 +39,24 @@ func franzWithAPI() kafkatest.Client {
 			Client: "v1.22.4", Check: "consumer/complete", Fails: `_block-rebalance=true_commits=transactions`, Open: "no public report is known",
 			Evidence: "End waits for a heartbeat of a member that has lost its session, or for OnPartitionsLost, which BlockRebalanceOnPoll holds back",
 			Helps:    "do not use BlockRebalanceOnPoll with a GroupTransactSession",
-		}},
+		}, {
+			Client: "v1.22.4", Check: "calls/errors-hidden", Fails: `unable to commit transaction offsets.*(REQUEST_TIMED_OUT|UNKNOWN_TOPIC_OR_PARTITION)`, Open: "no public report is known",
+			Evidence: "End does not retry these errors of TxnOffsetCommit, although they are retriable",
+		}, {
+			Client: "v1.22.4", Check: "calls/complete", Fails: `^Transact does not return.*\.metadata\.former-address`, Open: "no public report is known",
+			Evidence: "the client ignores the address in the response to FindCoordinator, and refreshes no metadata while it cannot dial its coordinator",
+		},
+			franzDropsPartitions("consumer/resumes"), franzDropsPartitions("consumer/complete"), franzDropsPartitions("calls/errors-hidden"),
+		},
 	}}
+}
+
+func franzDropsPartitions(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v1.22.4", Check: check, Fails: `UNKNOWN_TOPIC_ID.*\.offset-fetch\.unknown-topic-id`, Open: "no public report is known",
+		Evidence: "after four such responses to OffsetFetch, a member keeps its partitions but never fetches them",
+		Helps:    "replace the client if a poll returns UNKNOWN_TOPIC_ID",
+	}
 }
 
 // franzOptions adds those that all kinds of clients have.
@@ -206,9 +222,10 @@ func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 	return p, err
 }
 
-// franzByDesign reports whether the client has lost its place in the group, has given up dialing a broker, or takes a
-// connection that is closed before its first response for a sign of wrong settings. Old releases have no types for those errors.
+// franzByDesign reports whether the client has lost its place in the group or waits for its former one to expire, has given up dialing a broker,
+// or takes a connection that is closed before its first response for a sign of wrong settings. Old releases have no types for those errors.
 func franzByDesign(err error) bool {
-	return strings.Contains(err.Error(), "broker closed the connection immediately") || strings.Contains(err.Error(), "unable to dial") ||
+	mentions := func(text string) bool { return strings.Contains(err.Error(), text) }
+	return slices.ContainsFunc([]string{"broker closed the connection immediately", "unable to dial", "UNRELEASED_INSTANCE_ID"}, mentions) ||
 		slices.ContainsFunc([]error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}, func(target error) bool { return errors.Is(err, target) })
 }

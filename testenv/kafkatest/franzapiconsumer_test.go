@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	mrand "math/rand/v2"
 	"regexp"
 	"slices"
@@ -24,6 +25,9 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 		"cooperative": kgo.CooperativeStickyBalancer, "sticky": kgo.StickyBalancer, "range": kgo.RangeBalancer, "round-robin": kgo.RoundRobinBalancer,
 	}
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
+	if option, _ := newerOption("serverSideBalancer", true); franzServerSide(s) { // older brokers and other balancers fall back
+		all = append(all, option)
+	}
 	if !s.Defaults {
 		heartbeat, session := episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond), 2*time.Second
 		if 3*heartbeat < time.Second { // the longest handlers and faults outlast the short session
@@ -42,6 +46,11 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 		all = append(all, kgo.OnPartitionsAssigned(slow), kgo.OnPartitionsLost(slow))
 	}
 	return all
+}
+
+// franzServerSide reports whether a member asks for the group protocol of KIP-848.
+func franzServerSide(s episode.Setup) bool {
+	return episode.Pick(s, "group-protocol", "classic", "consumer") == "consumer"
 }
 
 func franzStatic(at kafkatest.Cluster, s episode.Setup) bool {
@@ -115,6 +124,9 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 }
 
 func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+	if _, exists := newerOption("serverSideBalancer", true); !exists && !at.Before(4) && franzServerSide(s) {
+		return episode.Consumer{}, fmt.Errorf("KIP-848 needs kgo.ServerSideBalancer: %w", errors.ErrUnsupported)
+	}
 	all := franzFetching(s)
 	commits, limit := episode.Pick(s, "commits", "auto", "marks", "marks", "manual", "no-group", "transactions"), episode.Pick(s, "poll", 0, 1, 4)
 	if commits == "transactions" {
@@ -142,7 +154,11 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 	}
 	consumer.Others["rebalance"] = func(context.Context) { c.ForceRebalance() }
 	if !consumer.Reader && !franzStatic(at, s) { // a reader would begin again, and a static member could return to its empty assignment
-		consumer.Others["resubscribe"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic); c.AddConsumeTopics(s.Topic) }
+		consumer.Others["resubscribe"] = func(context.Context) {
+			owner.purged.Store(true)
+			c.PurgeTopicsFromClient(s.Topic)
+			c.AddConsumeTopics(s.Topic)
+		}
 	}
 	if episode.Pick(s, "leave-first", false, true) {
 		consumer.Close = func() { c.AllowRebalance(); c.LeaveGroup(); c.CloseAllowingRebalance() }
@@ -215,13 +231,15 @@ type franzOwner struct {
 	topic string
 	app   episode.Application
 	// polled is set from a poll until AllowRebalance.
-	polled     atomic.Bool
+	polled atomic.Bool
+	// purged says that the member has given up partitions, which needs no callback.
+	purged     atomic.Bool
 	partitions sync.Map
 }
 
 func (o *franzOwner) assign(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
 	for _, p := range assigned[o.topic] {
-		if _, owned := o.partitions.Swap(p, true); owned {
+		if _, owned := o.partitions.Swap(p, true); owned && !o.purged.Load() {
 			o.app.Error(errors.New("a partition is assigned twice"))
 		}
 	}

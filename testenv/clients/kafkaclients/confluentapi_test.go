@@ -117,10 +117,18 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 		"session.timeout.ms": 2000, "max.poll.interval.ms": 3000, "heartbeat.interval.ms": 200, "auto.commit.interval.ms": 100,
 		"fetch.wait.max.ms": 400, "fetch.error.backoff.ms": 10, "coordinator.query.interval.ms": 500,
 	})
+	if episode.Pick(s, "group-protocol", "classic", "consumer") == "classic" {
+		set["partition.assignment.strategy"] = episode.Pick(s, "balancer", "range", "roundrobin", "cooperative-sticky")
+	} else if err := confluentServerSide(at); err != nil {
+		return episode.Consumer{}, err
+	} else {
+		set["group.protocol"], set["group.remote.assignor"] = "consumer", episode.Pick(s, "assignor", "uniform", "range")
+		delete(set, "session.timeout.ms") // the broker has these timers
+		delete(set, "heartbeat.interval.ms")
+	}
 	c, err := kafka.NewConsumer(set.config(at, kafka.ConfigMap{
 		"group.id": s.Group, "auto.offset.reset": "earliest", "enable.auto.offset.store": false,
-		"partition.assignment.strategy": episode.Pick(s, "balancer", "range", "roundrobin", "cooperative-sticky"),
-		"max.partition.fetch.bytes":     episode.Pick(s, "fetch-bytes", 1<<20, 100),
+		"max.partition.fetch.bytes": episode.Pick(s, "fetch-bytes", 1<<20, 100),
 	}))
 	if err != nil {
 		return episode.Consumer{}, err

@@ -34,6 +34,7 @@ var fatal = map[kmsg.Key][]int16{
 	kmsg.AddOffsetsToTxn:      {groupDenied},
 	kmsg.TxnOffsetCommit:      {groupDenied},
 	kmsg.EndTxn:               {transactionDenied, serverError},
+	ConsumerGroupHeartbeat:    {groupDenied},
 }
 
 // Forgets reports whether the error says that the broker lacks a consumer's position or a producer's sequence.
