@@ -36,7 +36,8 @@ type Setup struct {
 	Topic, Group string
 	// IdleTopic has no records. A Kafka consumer may subscribe to it as well, in some or all of its members.
 	IdleTopic string
-	// OutputTopic takes what a Kafka consumer produces, as in a transaction with its offsets. No check reads it.
+	// OutputTopic takes what a Kafka or Pulsar consumer produces, as in a transaction with its offsets. No check reads it.
+	// On Pulsar, no other group uses it, so it can be a retry or dead-letter topic.
 	OutputTopic string
 	// Defaults asks for the library's own timers. Otherwise a constructor must shorten them, so that the
 	// client gets over any fault within five seconds. Leave periodic refreshes long in some episodes: they
@@ -136,6 +137,8 @@ type Consumer struct {
 	StaysPaused bool
 	// Exclusive says that the group cannot have a second member.
 	Exclusive bool
+	// Forwards says that a record may be committed before it is handled, since it comes again from [Setup.OutputTopic].
+	Forwards bool
 	// Reader says that the consumer has no group: it begins at the start of the topic, commits nothing, and gets each record once.
 	Reader bool
 	Promises

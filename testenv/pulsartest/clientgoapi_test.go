@@ -64,7 +64,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
 			Evidence: "a connection that is opened while the client closes stays open",
 		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|dead-letters=return|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy or for good, and an Ack that races with that waits forever, as does Receive with several topics",
 		}, {
 			Client: "v0.21.0", Check: "consumer/complete", Fails: `_keep-alive=500ms.*_topics=list.*\.request-delayed\.[a-c]\.x1\.1500ms`, Open: "no public report is known",
@@ -76,18 +76,36 @@ func clientGoWithAPI() pulsartest.Client {
 			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
 			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
 		}, {
-			Client: "v0.21.0", Check: "producer/closes", Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
-			Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
-			Helps:    "set DisableBlockIfQueueFull",
-		}, {
 			Client: "v0.21.0", Check: "calls/complete", Fails: `^call-last-ids does not return from pulsar\.\(\*partitionConsumer\)\.getLastMessageID`, Open: "no public report is known",
 			Evidence: "a GetLastMessageIDs that races with Close waits forever for the event loop that Close has ended",
 			Helps:    "call Close only after all calls of GetLastMessageIDs have returned",
+		}, {
+			Client: "v0.21.0", Check: "consumer/closes", Fails: `^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater.*ms\.close`, Open: "no public report is known",
+			Evidence: "a ReconsumeLater during or after Close waits forever for the router that Close has ended",
+			Helps:    "call Close only after all calls of ReconsumeLater have returned",
 		},
+			clientGoFullQueue("producer/closes"), clientGoFullQueue("calls/complete"),
+			clientGoBlockedReader("consumer/resumes"), clientGoBlockedReader("consumer/complete"),
 			clientGoHasNext("calls/complete"), clientGoHasNext("consumer/closes"), clientGoHasNext("goroutines/released"),
 			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
 		},
 	}}
+}
+
+func clientGoFullQueue(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v0.21.0", Check: check, Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
+		Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
+		Helps:    "set DisableBlockIfQueueFull",
+	}
+}
+
+func clientGoBlockedReader(check string) testenv.Combination {
+	return testenv.Combination{
+		Client: "v0.21.0", Check: check, Fails: `_ack-response=true.*_dead-letters=return|_batch-index-acks=true.*_dead-letters=return.*_queue=\d`, Open: "no public report is known",
+		Evidence: "ReconsumeLater needs the goroutine that reads the connection, which waits for the response to its own acknowledgement, or for room in the consumer's queue",
+		Helps:    "combine RetryEnable with neither AckWithResponse nor EnableBatchIndexAcknowledgment",
+	}
 }
 
 func clientGoHasNext(check string) testenv.Combination {
@@ -355,9 +373,6 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	}
 	clientGoSet(&o, "EnableBatchIndexAcknowledgment", episode.Pick(s, "batch-index-acks", false, true))
 	clientGoSet(&o, "EnableAutoScaledReceiverQueueSize", episode.Pick(s, "scaled-queue", false, true))
-	if episode.Pick(s, "dead-letters", false, false, true) {
-		o.DLQ = &pulsar.DLQPolicy{MaxDeliveries: 1000, DeadLetterTopic: s.Topic + "-dead"}
-	}
 	s.Silent = s.Silent || o.AckWithResponse // a broker ignores the acknowledgements of a consumer that it has closed
 	switch episode.Pick(s, "topics", "one", "one", "list", "pattern") {
 	case "pattern":
@@ -365,8 +380,14 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	case "list":
 		o.Topic, o.Topics = "", []string{s.Topic + "-partition-0", s.Topic + "-partition-1"}
 	}
+	switch deadLetters := episode.Pick(s, "dead-letters", "false", "false", "true", "return"); {
+	case deadLetters == "return" && o.TopicsPattern == "":
+		clientGoRetries(&o, s)
+	case deadLetters != "false":
+		o.DLQ = &pulsar.DLQPolicy{MaxDeliveries: 1000, DeadLetterTopic: s.Topic + "-dead"}
+	}
 	ack := episode.Pick(s, "ack", "message", "id", "list", "cumulative")
-	if ack == "cumulative" && (o.Type != pulsar.Exclusive || o.Topic == "") {
+	if ack == "cumulative" && (o.Type != pulsar.Exclusive || o.Topic == "" || o.RetryEnable) {
 		ack = "message"
 	}
 	if !s.Defaults {
@@ -380,7 +401,7 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		clientGoSet(&o, "AckGroupingOptions", map[string]any{"MaxSize": size, "MaxTime": 300 * time.Millisecond})
 	}
 	// With the other settings, a consumer that closes itself has open bugs.
-	if o.Topic != "" && !o.AckWithResponse && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
+	if o.Topic != "" && !o.RetryEnable && !o.AckWithResponse && episode.Pick(s, "reconnects", "unlimited", "1") == "1" {
 		o.MaxReconnectToBroker = new(uint(1))
 	}
 	c, err := clientGoConnect(at, s, &o)
@@ -398,6 +419,8 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	}
 	loop := clientGoLoop(next, func(m pulsar.Message) {
 		switch {
+		case o.RetryEnable && clientGoPostpones(m):
+			consumer.ReconsumeLater(m, 0)
 		case app.Handle(string(m.Payload())) == nil:
 			app.ByDesign(clientGoAck(consumer, m, ack)) // the message comes again
 		case nack == "id":
@@ -406,6 +429,8 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 			consumer.Nack(m)
 		}
 	})
+	promises := clientGoPromises(s)
+	promises.ClosesInOutage = promises.ClosesInOutage && !o.RetryEnable // ReconsumeLater waits for a producer, and takes no context
 	others := episode.Calls{}
 	if lastIDs := reflect.ValueOf(consumer).MethodByName("GetLastMessageIDs"); lastIDs.IsValid() { // old releases lack its result's type
 		others["last-ids"] = func(context.Context) { lastIDs.Call(nil) }
@@ -420,9 +445,25 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 			return nil // it may give up, and the service starts again
 		},
 		Close: c.closer(consumer), Others: c.withNeighbors(s, others),
-		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive, Discovers: !s.Defaults && o.Topics == nil, Exclusive: o.Type == pulsar.Exclusive,
-		Promises: clientGoPromises(s),
+		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive && !o.RetryEnable, Discovers: !s.Defaults && o.Topics == nil,
+		Exclusive: o.Type == pulsar.Exclusive, Forwards: o.RetryEnable, Promises: promises,
 	}, nil
+}
+
+// clientGoRetries makes the retry topic the dead-letter topic too, so that every message comes back.
+func clientGoRetries(o *pulsar.ConsumerOptions, s episode.Setup) {
+	o.RetryEnable, o.DLQ = true, &pulsar.DLQPolicy{MaxDeliveries: 1, DeadLetterTopic: s.OutputTopic, RetryLetterTopic: s.OutputTopic}
+	clientGoSet(o, "EnableAutoScaledReceiverQueueSize", false) // its messages would take the memory for which their retries wait
+	if !s.Defaults {
+		clientGoSet(o.DLQ, "ProducerOptions", pulsar.ProducerOptions{SendTimeout: 300 * time.Millisecond})
+	}
+}
+
+// clientGoPostpones sends a third of the messages through the retry topic, and a third through the dead-letter topic after that.
+func clientGoPostpones(m pulsar.Message) bool {
+	n, _ := strconv.Atoi(string(m.Payload()))
+	postponed, _ := strconv.Atoi(m.Properties()[pulsar.SysPropertyReconsumeTimes]) // a new message has none
+	return postponed < n%3
 }
 
 // clientGoFromChannel receives through Chan. An idle consumer turns to Receive, since the channel does not report that it has closed itself.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
@@ -43,7 +44,17 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	kept := new(closers)
 	at.CloseAtEnd, p.CloseRest = kept.add, kept.closeAll
 	p.Client = explore.Bind(e.client.API, func() Cluster { return at })
+	consumer := p.Consumer
+	p.Consumer = func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
+		s.OutputTopic = e.outputOf(s.Group)
+		return consumer(s, app)
+	}
 	return p, nil
+}
+
+// outputOf returns a group's [episode.Setup.OutputTopic], which the broker creates when it is first used.
+func (d *driver) outputOf(group string) string {
+	return "persistent://" + d.namespace + "/output-" + group
 }
 
 func (e episodeCluster) NewTopic(ctx context.Context, _ explore.Use) (explore.Topic, error) {
@@ -64,18 +75,26 @@ type episodeTopic struct {
 	cursors []*reference.Cursor
 	// changing admits one change of the topic at a time.
 	changing sync.Mutex
+	// groups has the names of its groups.
+	groups sync.Map
 }
 
 func (t *episodeTopic) Name() string { return t.topic }
 
 func (t *episodeTopic) Partitions() int { return int(t.count.Load()) }
 
-func (t *episodeTopic) AddGroup(context.Context, string) error { return nil }
+func (t *episodeTopic) AddGroup(_ context.Context, group string) error {
+	t.groups.Store(group, true)
+	return nil
+}
 
 func (t *episodeTopic) Delete(ctx context.Context) error {
 	t.reference.Disconnect()
 	for _, c := range t.cursors {
 		c.Close()
+	}
+	for group := range t.groups.Range {
+		_ = t.with(t.outputOf(group.(string)), "", nil).admin(ctx, http.MethodDelete, "?force=true", nil, nil) // most groups have none
 	}
 	return t.admin(ctx, http.MethodDelete, "/partitions?force=true", nil, nil)
 }

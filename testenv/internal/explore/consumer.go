@@ -369,7 +369,7 @@ func (c *consumerRun) handle(m *member, actor int, value string) error {
 
 // observeCommits returns the committed offsets, or nil if they cannot be observed.
 func (c *consumerRun) observeCommits() []int64 {
-	if c.isReader() {
+	if p := c.promises.Load(); p != nil && (p.Reader || p.Forwards) {
 		return nil
 	}
 	offsets, err := c.topic.Committed(c.ctx, c.setup.Group)

@@ -281,7 +281,8 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		}
 		return r, ok
 	}
-	return episode.Consumer{Redelivers: true, Ordered: true, Drains: true, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true}, Run: func(ctx context.Context) error {
+	forwards := episode.Pick(s, "forwards", false, true)
+	return episode.Consumer{Redelivers: true, Ordered: true, Drains: true, Forwards: forwards, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true}, Run: func(ctx context.Context) error {
 		running.Lock()
 		defer running.Unlock()
 		for ctx.Err() == nil {

@@ -30,6 +30,14 @@ func TestSendsOnlyHaveToCompleteAfterAFatalError(t *testing.T) {
 	}
 }
 
+func TestConsumerThatForwardsMustHandleItsRecordsWhateverItCommits(t *testing.T) {
+	t.Parallel()
+	for bug, want := range map[string][]string{"never-commits": nil, "stops-reading": {"consumer/complete: records are never handled"}} {
+		s, _ := newFakeSession(t, bug)
+		require.Equal(t, want, keys(s.playAll([]schedule.Schedule{parse(t, "consumer_forwards=true")}, limits{until: t.Context()})[0]), bug)
+	}
+}
+
 func TestFirstFailureMustFollowThePromisedRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for retried, failures := range map[time.Duration]int{time.Second: 0, time.Second - 1: 1} {

@@ -83,10 +83,10 @@ type Finding struct {
 type Sighting struct {
 	// Case has the form PACKAGE/CLAIM/CLIENT.
 	Case string
-	// With is the client's version.
-	With    string
-	Check   string
-	Symptom evidence.Symptom
+	// With is the client's version, and Broker the broker's, unless it is the default.
+	With, Broker string
+	Check        string
+	Symptom      evidence.Symptom
 	// Sometimes marks a failure that most runs do not have.
 	Sometimes bool
 }

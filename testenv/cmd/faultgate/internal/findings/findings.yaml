@@ -292,7 +292,7 @@
       seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
       description: >-
         The semaphore of `MaxPendingMessages` hands a free place to a waiting send over a channel without a buffer. If that
-        send's context has just ended, nothing receives it. The producer's goroutine blocks, and `Close` never returns.
+        send's context has just ended, nothing receives it. The goroutine that frees the place blocks, so callbacks or `Close` never complete.
       workaround: >-
         None has been tested. With `DisableBlockIfQueueFull`, no send waits for that semaphore.
 
@@ -316,6 +316,38 @@
         It then waits for the event loop that `Close` has ended, whatever `OperationTimeout` is.
       workaround: >-
         Call `Close` only after all calls of `GetLastMessageIDs` have returned.
+
+    - title: A ReconsumeLater that races with Close never returns
+      id: pulsar-client-go/reconsume-during-close
+      impact: stall
+      feature: v0.3.0
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_dead-letters=return_start.producer.request-delayed.a.x1.100ms_hit10ms.close.a, with: v0.21.0}
+      description: >-
+        `ReconsumeLater` hands its message to a goroutine over a channel without a buffer. `Close` ends that goroutine.
+      workaround: >-
+        Call `Close` only after all calls of `ReconsumeLater` have returned.
+
+    - title: With AckWithResponse, each ReconsumeLater blocks the connection until OperationTimeout
+      id: pulsar-client-go/reconsume-with-ack-response
+      impact: stall
+      feature: v0.9.0
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_ack-response=true_dead-letters=return_start.warm-up_max.recovery-ms.2000, with: v0.21.0}
+      description: >-
+        Once the retry topic has stored a message, the client acknowledges the original on the goroutine that reads the
+        connection. That goroutine then waits for a response which it would have to read itself. No fault is needed.
+      workaround: >-
+        Do not combine `RetryEnable` with `AckWithResponse`.
+
+    - title: With batch index acknowledgements, ReconsumeLater can deadlock a consumer whose queue is small
+      id: pulsar-client-go/reconsume-with-full-queue
+      impact: stall
+      feature: v0.10.0
+      seen: {case: pulsartest/explore/pulsar-client-go/consumer_ack=id_batch-index-acks=true_dead-letters=return_queue=4_timeouts=1m0s_start.warm-up_6ms.leave.a_22ms.close.b_33ms.call-other-consumer.b_33ms.block-handler.a.10ms_33ms.append.x1_93ms.join.c, with: v0.21.0}
+      description: >-
+        A new consumer gets batches that are partly acknowledged, and more of them than its queue holds. The goroutine that
+        reads the connection waits for room, while `ReconsumeLater` waits for a producer that needs the same connection.
+      workaround: >-
+        Do not combine `RetryEnable` with `EnableBatchIndexAcknowledgment`.
 
     - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
       id: pulsar-client-go/dead-letter-router-leak
@@ -593,6 +625,38 @@
         Only the end of its context frees `End`.
       workaround: >-
         Do not use `BlockRebalanceOnPoll` with a `GroupTransactSession`.
+
+    - title: A transaction waits for the next metadata refresh if its coordinator has a new address
+      id: franz-go/coordinator-address
+      impact: stall
+      seen: {case: kafkatest/explore/franz-go/transactions_start.metadata.former-address.x3_0ms.abort.x1, with: v1.22.4}
+      description: >-
+        The client's metadata has a former address of the transaction coordinator. It takes only the broker's ID from the
+        response to FindCoordinator, and keeps dialing that address without refreshing its metadata. Records wait meanwhile.
+      workaround: >-
+        None has been tested. `MetadataMaxAge` limits the time until the next refresh.
+
+    - title: A member never fetches its partitions after four `UNKNOWN_TOPIC_ID` responses to OffsetFetch
+      id: franz-go/offset-fetch-unknown-topic-id
+      impact: stall
+      feature: v1.21.0
+      brokers: {from: 4.2.0}
+      seen: {case: kafkatest/explore/franz-go/consumer_start.offset-fetch.unknown-topic-id.a.x4, with: v1.22.4, broker: 4.4.0}
+      description: >-
+        The coordinator's metadata lacks a topic for over 3 s. The client gives up after three retries, and one poll returns
+        the error. The member keeps its partitions, so no other member reads them either.
+      workaround: >-
+        None has been tested. A new client fetches the offsets again.
+
+    - title: GroupTransactSession.End does not retry a timeout of its offset commit
+      id: franz-go/txn-offset-commit-not-retried
+      impact: errors
+      seen: {case: kafkatest/explore/franz-go/consumer_commits=transactions_start.txn-offset-commit.applied-request-timed-out.a.x1, with: v1.22.4}
+      description: >-
+        One `REQUEST_TIMED_OUT` or `UNKNOWN_TOPIC_OR_PARTITION` in the response to TxnOffsetCommit makes `End` return an
+        error, although both are retriable.
+      workaround: >-
+        Replace the client after an error of `End`.
 
     - title: A consumer skips retained records after its offset falls out of range
       cases: [kafkaconsumer/retention]

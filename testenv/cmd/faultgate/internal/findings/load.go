@@ -126,7 +126,7 @@ func (db Database) link(cases []Case) error {
 				}
 			}
 			if s := f.Seen; s != nil {
-				f.cases = append(f.cases, Case{Name: s.Case, Client: p.Module, KnownBad: []gate.Combination{{Client: s.With, Sometimes: s.Sometimes}}})
+				f.cases = append(f.cases, Case{Name: s.Case, Client: p.Module, KnownBad: []gate.Combination{{Client: s.With, Broker: s.Broker, Sometimes: s.Sometimes}}})
 			}
 		}
 	}
