@@ -112,7 +112,10 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 				}
 				_, err = session.End(ctx, kgo.TransactionEndTry(!failed && err == nil))
 			}
-			if session.Client().AllowRebalance(); err != nil {
+			if session.Client().AllowRebalance(); err != nil && franzByDesign(err) {
+				app.ByDesign(err)
+				return nil // the service starts again
+			} else if err != nil {
 				return err
 			}
 		}
