@@ -80,7 +80,7 @@ func clientGoWithAPI() pulsartest.Client {
 			Evidence: "a GetLastMessageIDs that races with Close waits forever for the event loop that Close has ended",
 			Helps:    "call Close only after all calls of GetLastMessageIDs have returned",
 		}, {
-			Client: "v0.21.0", Check: "consumer/closes", Fails: `^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater.*ms\.close`, Open: "no public report is known",
+			Client: "v0.21.0", Check: "consumer/closes", Fails: `^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater.*(ms\.close|\.consumer-busy)`, Open: "no public report is known",
 			Evidence: "a ReconsumeLater during or after Close waits forever for the router that Close has ended",
 			Helps:    "call Close only after all calls of ReconsumeLater have returned",
 		},

@@ -324,6 +324,7 @@
       seen: {case: pulsartest/explore/pulsar-client-go/consumer_dead-letters=return_start.producer.request-delayed.a.x1.100ms_hit10ms.close.a, with: v0.21.0}
       description: >-
         `ReconsumeLater` hands its message to a goroutine over a channel without a buffer. `Close` ends that goroutine.
+        So does a consumer that closes itself because its reconnect is rejected with `ConsumerBusy`.
       workaround: >-
         Call `Close` only after all calls of `ReconsumeLater` have returned.
 
