@@ -120,7 +120,9 @@ func TestLinksBetweenTheDocumentsLeadSomewhere(t *testing.T) {
 func TestPagesThatReleasesNameAreThere(t *testing.T) {
 	for _, link := range []string{
 		"audit.md", "cases.md", "conformance.md#client-settings", "findings.md", "images.md", "settings.md", "sweep.md",
-		"writing-cases.md#in-your-own-repository",
+		"writing-cases.md#in-your-own-repository", "brokers.md", "explore.md", "performance.md", "service.md#findings",
+		"reference/benchmark.md", "reference/cases.md", "reference/checks.md", "reference/claims.md",
+		"reference/clients.md", "reference/commands.md", "reference/error-codes.md", "reference/settings.md",
 	} {
 		page, anchor, _ := strings.Cut(link, "#")
 		if all := anchors(t, root+"docs/"+page); anchor != "" {

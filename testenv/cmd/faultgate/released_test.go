@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -80,7 +81,7 @@ func TestReleasedWaitTextsExist(t *testing.T) {
 }
 
 func TestReleasedReportsOpenWhole(t *testing.T) {
-	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json"} {
+	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json", "run-23e3900.json"} {
 		report, err := gate.Read(releasedDir + name)
 		require.NoError(t, err)
 		assertKeepsFile(t, name, report)
@@ -101,6 +102,25 @@ func TestReleasedTrackRecordOpensWhole(t *testing.T) {
 	for _, s := range record { // Unknown fields are written back too, so check that these were decoded.
 		assert.NotContains(t, []string{s.Broker, s.BrokerVersion, s.Runtime, s.Symptom}, "", s.Case)
 	}
+}
+
+func TestReleasedHistoryOpensWhole(t *testing.T) {
+	const name = "history-23e3900.jsonl"
+	stored := releasedLines(t, name)
+	loaded, err := history.Load(strings.NewReader(strings.Join(stored, "\n")))
+	require.NoError(t, err)
+	var saved strings.Builder
+	require.NoError(t, loaded.Save(&saved))
+	written := strings.Split(strings.TrimSpace(saved.String()), "\n")
+	require.Len(t, written, len(stored))
+	for i := range stored {
+		var want, got any
+		require.NoError(t, json.Unmarshal([]byte(stored[i]), &want))
+		require.NoError(t, json.Unmarshal([]byte(written[i]), &got))
+		assertKeepsValue(t, fmt.Sprintf("%s:%d", name, i+1), want, got)
+	}
+	verdict, _ := says(t, gate.ExitOK, "judge", releasedDir+name)
+	require.Contains(t, verdict, ": recovered;")
 }
 
 // assertKeepsFile asserts that every value of a stored file is still there when its decoded form is written again.
