@@ -78,7 +78,7 @@ linters:
       - path: _test\.go$
         linters: [noctx]
       # The supervisor has to outlive every context of the process it watches.
-      - path: ^testenv/internal/supervisor/
+      - path: ^testenv/internal/cluster/supervisor/
         linters: [noctx]
 
 formatters:

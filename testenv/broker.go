@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // Broker selects the nodes of a running cluster that a fault applies to: all of them, or some.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
 )
 
 // askHostEvery is how often a test that waits for its turn to start a cluster asks for an idle one.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 

@@ -10,13 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // cluster is a set of placed nodes. It can outlive the test that started it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )

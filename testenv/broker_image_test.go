@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 )
 
 // readyAnswers is how long a cluster that was ready before may take to respond.

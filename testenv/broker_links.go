@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
 
 // Bypass returns the address behind one of the broker's client addresses (host:port). Network and

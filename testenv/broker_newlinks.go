@@ -7,9 +7,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 

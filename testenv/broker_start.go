@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
 // stopGrace is how long a node may take to end after TERM. RocketMQ's take 14 s, nearly

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Client names a client library through one of its functions, so that its
@@ -52,7 +52,7 @@ func (c Client) built() built.Client {
 	return built.Find(c.Module, c.Symbol)
 }
 
-func versionOf(s service.Source) string {
+func versionOf(s pins.Source) string {
 	if s.Version == "" {
 		return unversioned
 	}
@@ -89,9 +89,9 @@ func (e *Env) reportClient() {
 	e.say("client", "%s %s%s", e.c.Client.Module, e.c.Client.Version(), suffix)
 }
 
-var testsModule = sync.OnceValues(func() (*service.Module, error) { return service.Load(moduleRoot(built.Dir)) })
+var testsModule = sync.OnceValues(func() (*pins.Module, error) { return pins.Load(moduleRoot(built.Dir)) })
 
-var testedServices = sync.OnceValues(func() ([]*service.Module, error) {
+var testedServices = sync.OnceValues(func() ([]*pins.Module, error) {
 	tests, err := testsModule()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // A compiled test may run away from its source.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // outOfSpace is what the brokers' logs have of a write that the system refused for want of

@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // Env owns everything that a scenario starts. When the test ends, also after a

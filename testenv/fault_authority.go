@@ -3,7 +3,7 @@ package testenv
 import (
 	"context"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/certificates"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
 // FillDisk is the fault of a disk that is full: in the directory that the broker stores

@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // KafkaFrames says which requests or responses at the links of a Kafka a fault is for.

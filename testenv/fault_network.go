@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
 
 // Kill returns the fault of a crash: all nodes get SIGKILL, open connections end, and new ones are

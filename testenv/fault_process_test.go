@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
 // What fails for another reason than that nobody is there proves no cut and no kill.

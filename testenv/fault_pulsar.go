@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 

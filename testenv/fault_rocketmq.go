@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )

@@ -1,9 +1,9 @@
 package testenv
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/logfile"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
 // privateEnv implements hooks.Env. On Env itself, the methods would become part of the API.

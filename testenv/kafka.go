@@ -7,10 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 // KafkaSpec says which Kafka to start. Its zero value is one broker of the

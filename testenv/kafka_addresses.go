@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // otherAddresses are the addresses of a cluster that no broker advertises.

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/hostnames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/hostnames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // Resolver returns a resolver for the names of brokers that are started with [KafkaSpec.HostNames]. It works within

@@ -1,8 +1,8 @@
 package testenv
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
 
 // inspect installs the layers of a link. From the client to the broker, they are the record of request

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 // AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // sentRequests has what one test's clients have sent to each broker.

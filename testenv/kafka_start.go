@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 // StartKafka starts a Kafka cluster, or reuses one (Case.Shares). It returns once every broker lists all

@@ -8,12 +8,12 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance
@@ -62,8 +62,8 @@ func (e *Env) library() (module, version string) {
 
 // withoutHelpers returns the supported libraries among some modules, if there are any. A helper such as otelsarama
 // has a library's name too.
-func withoutHelpers(modules []service.Dependency) []service.Dependency {
-	libraries := slices.DeleteFunc(slices.Clone(modules), func(d service.Dependency) bool {
+func withoutHelpers(modules []pins.Dependency) []pins.Dependency {
+	libraries := slices.DeleteFunc(slices.Clone(modules), func(d pins.Dependency) bool {
 		_, supported := library.Of(d.Module)
 		return !supported
 	})

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
@@ -24,9 +24,9 @@ func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
 }
 
 func TestHelperModuleDoesNotHideTheLibrary(t *testing.T) {
-	sarama, helper := service.Dependency{Module: "github.com/IBM/sarama"}, service.Dependency{Module: "github.com/dnwe/otelsarama"}
-	require.Equal(t, []service.Dependency{sarama}, withoutHelpers([]service.Dependency{sarama, helper}))
-	require.Equal(t, []service.Dependency{helper}, withoutHelpers([]service.Dependency{helper}))
+	sarama, helper := pins.Dependency{Module: "github.com/IBM/sarama"}, pins.Dependency{Module: "github.com/dnwe/otelsarama"}
+	require.Equal(t, []pins.Dependency{sarama}, withoutHelpers([]pins.Dependency{sarama, helper}))
+	require.Equal(t, []pins.Dependency{helper}, withoutHelpers([]pins.Dependency{helper}))
 }
 
 func TestWrapperIsToldOfTheReleaseThatFixesItsFailure(t *testing.T) {

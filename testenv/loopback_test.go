@@ -16,8 +16,8 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
-	brokerruntime "github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	brokerruntime "github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // requireLoopbackOnly looks at what the broker listens on. Its wide addresses are left out.

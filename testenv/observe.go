@@ -3,8 +3,8 @@ package testenv
 import (
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 // observe records the settings of the client under test. Only in a claim are all requests on the links that

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // requireOwnFiles requires that the broker's processes map no files, native libraries above all,

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )

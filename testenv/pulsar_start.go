@@ -6,13 +6,13 @@ import (
 	"errors"
 	"net"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
-	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
 )
 
 // StartPulsar starts a Pulsar, or reuses that of another test (Case.Shares, Case.Concurrent), and returns

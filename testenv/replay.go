@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -47,13 +47,13 @@ func (e *Env) replay() string {
 		r.Settings = append(r.Settings, evidence.KeepGoing+"="+value)
 	}
 	clients := e.chosenClients()
-	if tests, err := service.Load(moduleRoot(e.dir)); err == nil {
-		r.Installed = service.IsBrokerfault(tests.Path) && !inCheckout(tests.Dir)
-		r.Own = !service.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
+	if tests, err := pins.Load(moduleRoot(e.dir)); err == nil {
+		r.Installed = pins.IsBrokerfault(tests.Path) && !inCheckout(tests.Dir)
+		r.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		client := e.c.Client.built()
 		source, selected := client.Source(), tests.Source(client.Path)
 		// The source of the build also replaces a query such as "latest".
-		if none := (service.Source{}); source != none && selected != none && (r.Installed || !source.Same(selected)) {
+		if none := (pins.Source{}); source != none && selected != none && (r.Installed || !source.Same(selected)) {
 			clients[client.Path] = source.String()
 		}
 	}
@@ -83,7 +83,7 @@ func (e *Env) chosenClients() map[string]string {
 	chosen := evidence.ChosenClients()
 	maps.DeleteFunc(chosen, func(module, _ string) bool {
 		return !slices.ContainsFunc(used, func(path string) bool {
-			return service.PartOf(library.Current(module), library.Current(path)) || service.Within(path, module)
+			return pins.PartOf(library.Current(module), library.Current(path)) || pins.Within(path, module)
 		})
 	})
 	return chosen

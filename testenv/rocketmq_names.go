@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 

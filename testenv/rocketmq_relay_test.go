@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 )
 
 func TestDeprecatedRelayFieldTakesPublicRules(t *testing.T) {

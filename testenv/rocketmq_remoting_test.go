@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 

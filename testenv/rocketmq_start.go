@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )

@@ -17,8 +17,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // requireNoBareEnd wants no connection that is made while something happens to be ended

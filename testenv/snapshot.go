@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
 )
 
 // snapshot is what shows only while a failure is fresh: the clean-up ends the very

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // processScheduler leases the clusters of this process. The supervisor stops idle ones when the process exits.

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // engineCPUs returns the CPUs of the container engine, which may run in a smaller virtual machine.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // anyProcess is a node that consists of a process.

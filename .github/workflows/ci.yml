@@ -75,14 +75,14 @@ jobs:
       - uses: actions/cache@v6
         with:
           path: ~/.cache/brokerfault
-          key: brokerfault-test-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/dist/*.go', 'testenv/internal/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
+          key: brokerfault-test-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/cluster/dist/*.go', 'testenv/internal/cluster/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
       - run: go test -short -race ./testenv/...
       - run: mkdir -p "$RUNNER_TEMP/evidence"
       - run: go test -tags harness -count=1 -timeout 30m -artifacts -outputdir "$RUNNER_TEMP/evidence" ./...
         env:
           BROKERFAULT_BACKEND: ${{ matrix.runtime }}
           BROKERFAULT_REQUIRE: "1"
-      - run: go test ./testenv/internal/conformance -run TestSuitesRunTheChecksOfEachClaim -evidence "$RUNNER_TEMP/evidence"
+      - run: go test ./testenv/internal/engine/conformance -run TestSuitesRunTheChecksOfEachClaim -evidence "$RUNNER_TEMP/evidence"
         if: matrix.runtime == 'process'
       - uses: actions/upload-artifact@v7
         if: failure()
@@ -114,7 +114,7 @@ jobs:
           java-version: "17"
           cache: maven
           cache-dependency-path: testenv/internal/*/jars.go
-      - run: go test -short ./testenv/internal/link ./testenv/internal/runtime/process
+      - run: go test -short ./testenv/internal/network/link ./testenv/internal/cluster/runtime/process
       - run: go test -tags harness -count=1 -timeout 30m -run TestEveryRuntimeRunsEveryBrokerAlike ./testenv
         env:
           BROKERFAULT_BACKEND: ${{ matrix.runtime }}
@@ -159,7 +159,7 @@ jobs:
       - uses: actions/cache@v6
         with:
           path: ~/.cache/brokerfault
-          key: brokerfault-controls-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/dist/*.go', 'testenv/internal/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
+          key: brokerfault-controls-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/cluster/dist/*.go', 'testenv/internal/cluster/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
       - run: >
           go tool faultgate controls -runtime ${{ matrix.runtime }} -artifacts "$RUNNER_TEMP/evidence"
           -packages ./pulsarquota,./kafkatxn,./rocketmqpop

@@ -1,6 +1,6 @@
 package kafkatest
 
-import "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+import "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 
 // aliases has the released texts of waits, by which users' KnownBad entries name checks.
 var aliases = func() conformance.Aliases {

@@ -3,9 +3,9 @@ package kafkatest
 import (
 	"context"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 type (

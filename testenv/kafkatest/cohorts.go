@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

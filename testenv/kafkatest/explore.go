@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 // Explore runs random episodes of calls, settings and faults for 10 s, or BROKERFAULT_EXPLORE_BUDGET. It reduces the

@@ -10,12 +10,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // episodeRequests has the weights of each request for producers, transactions and consumers, and its causes.

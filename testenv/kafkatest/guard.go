@@ -1,6 +1,6 @@
 package kafkatest
 
-import "github.com/brokerfault/brokerfault/testenv/internal/traffic"
+import "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 
 // guarded returns the client with functions whose panics are errors, and whose producers are made within a
 // minute. TryConsume stands in for a missing Consume.

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
 // sharedClaims returns the claims of the conformance engine.

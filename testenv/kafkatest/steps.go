@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 // arrange returns a step that comes before the topic is created.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance/trial"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 )
 
 // Sweep fails each request of a client in each way that a broker can. A fault-free run finds the

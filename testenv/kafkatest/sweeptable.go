@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 type (

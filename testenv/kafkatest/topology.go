@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 // silentHostLimit allows for a request timeout of 60 s, the longest default among the clients, and a dial timeout of 30 s.

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 )
 
 func TestReplacingATransactorIsNoCostIfItsCommitIsInDoubt(t *testing.T) {

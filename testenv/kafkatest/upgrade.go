@@ -2,7 +2,7 @@ package kafkatest
 
 import (
 	"github.com/brokerfault/brokerfault/testenv"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 // defaultUpgrade is the target of the claim rolling-upgrade, unless [testenv.Env.Upgrade] has one.

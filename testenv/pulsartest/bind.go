@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 var connectionGoroutines = regexp.MustCompile(`pulsar-client-go/pulsar/internal\.\(\*connection(Reader)?\)`)

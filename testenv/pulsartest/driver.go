@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )

@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
 // Explore runs random episodes of calls, settings and faults for 10 s, or BROKERFAULT_EXPLORE_BUDGET. It reduces the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )

@@ -23,8 +23,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 // Client is a client library, or a wrapper around one, with the settings that a service uses.

@@ -1,6 +1,6 @@
 package pulsartest
 
-import "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+import "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 
 const (
 	wasStored   = "what was acknowledged is stored, in order"

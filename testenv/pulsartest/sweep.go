@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Sweep fails each command of a client in each way that a broker can, and runs the checks of the claims on

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 // timerClaims are about code that runs only when one of the client's timers expires.

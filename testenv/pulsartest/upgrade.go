@@ -1,8 +1,8 @@
 package pulsartest
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 var upgradeClaims = []claim{{

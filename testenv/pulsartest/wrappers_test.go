@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic/traffictest"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 

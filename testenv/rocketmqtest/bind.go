@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/traffic"
 )
 
 // guarded returns the client with functions whose panics are errors, and whose producers are made within a

@@ -6,13 +6,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // grpcFaults has the weights of each method for producers, transactions and consumers.

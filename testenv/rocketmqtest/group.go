@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 

@@ -26,8 +26,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 

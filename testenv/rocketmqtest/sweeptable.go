@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/conformance/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 type (

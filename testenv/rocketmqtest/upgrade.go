@@ -1,8 +1,8 @@
 package rocketmqtest
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/claims"
-	engine "github.com/brokerfault/brokerfault/testenv/internal/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
 var upgradeClaims = []claim{{

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
 )
 

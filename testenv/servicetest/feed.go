@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 )
 
 // input hands messages of one key to the service. It returns nil if all are accepted.

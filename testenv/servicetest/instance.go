@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // The pause before a restart doubles with each exit.

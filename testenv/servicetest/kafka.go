@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/procfs"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
 // process is one execution of a command, with all its descendants.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )

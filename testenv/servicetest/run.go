@@ -22,12 +22,12 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
 )
 
 // run is one test of a claim. Its steps run on the test's goroutine.

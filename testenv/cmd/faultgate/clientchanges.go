@@ -11,8 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // dependency is a module in the version that one side is built with.
@@ -123,7 +123,7 @@ func pairClients(clients []string, parts suite.Parts, base, head map[string]buil
 // ownerOf returns the client whose repository has a module, as franz-go has pkg/kadm, or "".
 func ownerOf(module string, clients []string) string {
 	for _, client := range clients {
-		if service.Within(module, client) && family(module) != family(client) {
+		if pins.Within(module, client) && family(module) != family(client) {
 			return client
 		}
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
-	distributions "github.com/brokerfault/brokerfault/testenv/internal/catalogue"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	distributions "github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

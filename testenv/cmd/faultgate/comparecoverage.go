@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // maxUnexecuted is the most functions of a module that a note names.

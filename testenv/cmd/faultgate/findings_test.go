@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 const regenerate = "out of date; run: go generate ./testenv/cmd/faultgate"
@@ -36,7 +36,7 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 		assert.Equal(t, docgen.FindingsPage(p), string(page), regenerate)
 	}
 	var fixes []openbugs.Fix
-	text, err := os.ReadFile(root + "testenv/internal/openbugs/fixed.json")
+	text, err := os.ReadFile(root + "testenv/internal/knownbugs/openbugs/fixed.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &fixes))
 	assert.Equal(t, docgen.FixedBugs(db), fixes, regenerate)

@@ -9,7 +9,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // hiddenChanges finds what a comparison with a git revision would miss by looking at the selected versions alone.
@@ -39,7 +39,7 @@ func (p *compare) hiddenChanges(c *cobra.Command, sc *scope, at *about) error {
 		module := ch.module()
 		vendored := func(file string) bool {
 			root, _, found := strings.Cut(file, "/vendor/"+module+"/")
-			return found && slices.ContainsFunc(dirs, func(dir string) bool { return service.Within(dir, root) }) && !isOfAddOn(file, root, module, sc.head)
+			return found && slices.ContainsFunc(dirs, func(dir string) bool { return pins.Within(dir, root) }) && !isOfAddOn(file, root, module, sc.head)
 		}
 		switch {
 		case p.ignores(module):
@@ -55,7 +55,7 @@ func (p *compare) hiddenChanges(c *cobra.Command, sc *scope, at *about) error {
 // isOfAddOn reports whether a vendored file below a client's path belongs to another module, such as pkg/kadm.
 func isOfAddOn(file, root, client string, m *buildlist.Module) bool {
 	return slices.ContainsFunc(m.Requires(), func(other string) bool {
-		return strings.HasPrefix(other, client+"/") && service.Within(file, root+"/vendor/"+other)
+		return strings.HasPrefix(other, client+"/") && pins.Within(file, root+"/vendor/"+other)
 	})
 }
 

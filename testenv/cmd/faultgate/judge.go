@@ -13,9 +13,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 func newJudge() *cobra.Command {

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // savedHistory has two acknowledged records, of which some are stored.

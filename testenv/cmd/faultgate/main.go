@@ -26,10 +26,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
-//go:generate go generate ./internal/adapters ../../internal/check
+//go:generate go generate ./internal/adapters ../../internal/engine/check
 //go:generate go run ./internal/docgen/generate
 
 func main() {

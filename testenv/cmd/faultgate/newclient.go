@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // newClientTest writes the test and says what to run next.
@@ -31,7 +31,7 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 	if err != nil {
 		return err
 	}
-	tests, err := service.Load(filepath.Dir(module))
+	tests, err := pins.Load(filepath.Dir(module))
 	if err != nil {
 		return fmt.Errorf("the module of the new test: %w", err)
 	}
@@ -75,7 +75,7 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 
 // serviceOfNewTest returns the service that a new test is for, or nil, and the module path of the client to import.
 // A library's short name stands for the path that the service uses.
-func serviceOfNewTest(tests *service.Module, t scaffold.ClientTest) (*service.Module, string, error) {
+func serviceOfNewTest(tests *pins.Module, t scaffold.ClientTest) (*pins.Module, string, error) {
 	client, err := t.Module()
 	if err != nil {
 		return nil, "", err
@@ -100,9 +100,9 @@ func serviceOfNewTest(tests *service.Module, t scaffold.ClientTest) (*service.Mo
 }
 
 // pinService pins the service's versions in the tests module, and warns where the test will not have them.
-func pinService(c *cobra.Command, tests, owner *service.Module, client string) error {
+func pinService(c *cobra.Command, tests, owner *pins.Module, client string) error {
 	if owner == nil {
-		if !service.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
+		if !pins.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
 			c.PrintErrf("faultgate: warning: %s contains production code. Importing testenv there can raise the client versions "+
 				"that you ship; put the tests in a separate module, as docs/conformance.md shows\n", tests.Path)
 		}

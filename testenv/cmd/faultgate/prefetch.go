@@ -11,8 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/prefetch"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

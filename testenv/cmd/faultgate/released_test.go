@@ -16,7 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -68,7 +68,7 @@ func TestReleasedWaitTextsExist(t *testing.T) {
 		files, err := filepath.Glob(root + "testenv/" + pkg + "/*.go")
 		require.NoError(t, err)
 		for _, shared := range []string{"check", "conformance"} {
-			more, err := filepath.Glob(root + "testenv/internal/" + shared + "/*.go")
+			more, err := filepath.Glob(root + "testenv/internal/engine/" + shared + "/*.go")
 			require.NoError(t, err)
 			files = append(files, more...)
 		}

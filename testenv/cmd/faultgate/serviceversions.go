@@ -10,8 +10,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // servicesOf returns the directories of the services that a module tests. Their versions count, not the module's
@@ -20,14 +20,14 @@ func (o *options) servicesOf(m *buildlist.Module) ([]string, error) {
 	if !m.InPlace() || !o.own && !slices.ContainsFunc(m.Requires(), suite.IsIn) {
 		return nil, nil
 	}
-	tests, err := service.Load(m.Dir())
+	tests, err := pins.Load(m.Dir())
 	if err != nil {
 		return nil, err
 	}
 	if tests.HasProductionCode() {
 		return nil, nil
 	}
-	return service.Dirs(m.Dir())
+	return pins.Dirs(m.Dir())
 }
 
 // changesIn returns the broker clients of one module on both sides. base is nil for a new module.
@@ -41,7 +41,7 @@ func (o *options) changesIn(ctx context.Context, tested []string, parts suite.Pa
 	clients, parts := slices.Clone(known), parts.WithCarriers()
 	for _, module := range slices.Compact(required) {
 		switch owner := ownerOf(module, known); {
-		case slices.Contains(parts[owner], module), service.IsBrokerfault(module):
+		case slices.Contains(parts[owner], module), pins.IsBrokerfault(module):
 		case o.own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
 			parts[owner] = append(parts[owner], module)
 		case suite.IsBrokerClient(module), slices.ContainsFunc(known, func(c string) bool { return family(c) == family(module) }):
@@ -105,7 +105,7 @@ func (o *options) serviceHere(ctx context.Context, s *suite.Suite) ([]build, err
 		return nil, err
 	}
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
-	if err != nil || service.IsBrokerfault(here.Path()) {
+	if err != nil || pins.IsBrokerfault(here.Path()) {
 		return nil, err
 	}
 	dirs, err := o.servicesOf(here)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/versionrange"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
 // Combination is testenv.Combination, which documents the fields and converts to this type.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 )
 
 // SuiteWaitLimit is the longest wait of a suite. The extra time before the first fault does not extend it.

@@ -1,6 +1,6 @@
 package hooks
 
-import "github.com/brokerfault/brokerfault/testenv/internal/link"
+import "github.com/brokerfault/brokerfault/testenv/internal/network/link"
 
 // Package testenv sets these when it is initialized.
 var (

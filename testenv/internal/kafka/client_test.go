@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
 func TestHandshakeNeedsTheResponseToItsRequest(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 func TestKafkaTakesTheScalaAndTheLoggerOfItsRelease(t *testing.T) {

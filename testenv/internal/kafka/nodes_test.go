@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 )
 
 func TestSettingsOfOneBrokerAreOnTopOfThoseOfAll(t *testing.T) {

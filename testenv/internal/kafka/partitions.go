@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 // Partition is a broker's view of a partition. The requests about it need Kafka 2.4.

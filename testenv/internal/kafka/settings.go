@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 // dataDir is the directory of the logs, below the node's own.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // LoggedRejection matches what a broker logs when it closes a connection because of a request's version.

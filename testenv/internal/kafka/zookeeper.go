@@ -4,8 +4,8 @@ import (
 	"path"
 	"strconv"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 // zooKeeper returns the node of the ZooKeeper whose jars are part of Kafka's distribution.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 )
 
 // RegisterTopic creates a topic on brokers before 0.10.1: by an entry in their ZooKeeper, which

@@ -3,7 +3,7 @@ package pulsar
 import (
 	"regexp"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 const group = "org.apache.pulsar"

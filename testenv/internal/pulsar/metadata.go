@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 )
 
 const (

@@ -3,8 +3,8 @@
 package pulsar
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 // Names of standalone's only node and of the ports.

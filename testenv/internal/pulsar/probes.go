@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/zookeeper"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 )
 
 // Cluster is a running Pulsar, which may be standalone.

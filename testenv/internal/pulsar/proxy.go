@@ -6,8 +6,8 @@ import (
 	"path"
 	"strconv"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 // Proxy is the name of the node of a Pulsar proxy.

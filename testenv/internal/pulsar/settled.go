@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 

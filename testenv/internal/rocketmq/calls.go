@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 )
 
 // Methods of the proxy that need special handling.

@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/certificates"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 )
 
 // proxyCertificate returns the certificate of all proxies of this process: a proxy without one

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 )
 
 // popService begins the name of every method of the proxy. The messages below are encoded by

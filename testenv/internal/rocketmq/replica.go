@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

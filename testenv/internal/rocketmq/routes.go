@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
 
 // Routes has the address of the link of each broker, by the address that the broker advertises. The

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 // NewCache returns a cache for Kafka's lookups. Those include the placeholders of rejected requests.

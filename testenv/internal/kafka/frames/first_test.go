@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
 func TestFirstResponsesEndInsideTheirFrameWithoutAReset(t *testing.T) {

@@ -3,7 +3,7 @@ package frames
 import (
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
 )
 
 func FuzzFrames(f *testing.F) {

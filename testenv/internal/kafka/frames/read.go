@@ -3,7 +3,7 @@ package frames
 import (
 	"encoding/binary"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 const (

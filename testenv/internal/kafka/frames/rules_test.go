@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/framing/framingtest"
-	"github.com/brokerfault/brokerfault/testenv/internal/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 func TestFramesPassUntouchedHoweverTheyAreSplit(t *testing.T) {

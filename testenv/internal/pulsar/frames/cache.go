@@ -1,7 +1,7 @@
 package frames
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 

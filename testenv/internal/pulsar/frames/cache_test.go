@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 

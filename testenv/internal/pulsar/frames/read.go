@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 // headerBytes are the two sizes that a frame begins with.

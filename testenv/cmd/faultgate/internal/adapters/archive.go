@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 //go:generate go test -run TestArchiveIsCurrent -update

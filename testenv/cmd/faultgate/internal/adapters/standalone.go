@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // location says where the adapter of a library is.

@@ -8,7 +8,7 @@ import (
 	"regexp"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // starters has a short client for each library, under the library's name. The adapters cover every release, broker

@@ -14,8 +14,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // ErrNoModule is the error of [Open] for a directory that belongs to no module.
@@ -23,7 +23,7 @@ var ErrNoModule = errors.New("no go.mod")
 
 // Module is the module to audit.
 type Module struct {
-	*service.Module
+	*pins.Module
 	gomod *modfile.File
 }
 
@@ -44,7 +44,7 @@ func Open(path string) (*Module, error) {
 	if gomod.Module == nil {
 		return nil, fmt.Errorf("%s has no module directive", file)
 	}
-	m, err := service.Load(filepath.Dir(file))
+	m, err := pins.Load(filepath.Dir(file))
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (m *Module) candidates() (paths []string) {
 		// A module such as franz-go's kadm is covered by the client that it extends.
 		extends := func(client string) bool {
 			prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
-			return prefix != client && service.Within(prefix, client) && m.Source(client) != service.Source{}
+			return prefix != client && pins.Within(prefix, client) && m.Source(client) != pins.Source{}
 		}
 		if suite.IsBrokerClient(r.Mod.Path) && !slices.Contains(paths, r.Mod.Path) && !slices.ContainsFunc(paths, extends) {
 			paths = append(paths, r.Mod.Path)

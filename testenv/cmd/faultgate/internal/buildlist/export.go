@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // Export has the files of one side of a comparison in a place where they can be built. For a git revision that is

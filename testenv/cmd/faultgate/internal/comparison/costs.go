@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
 
 // maxBounded is the most schedules of a client that become trials because of their costs.

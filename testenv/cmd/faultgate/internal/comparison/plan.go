@@ -9,8 +9,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // Side is the base or the head of a comparison.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
 
 // maxRepeats limits the repeats of a case, even if they yield no results.

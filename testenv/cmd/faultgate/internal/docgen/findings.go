@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 // FindingsIndex returns the table of docs/findings.md.

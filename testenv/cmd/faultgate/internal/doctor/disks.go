@@ -7,9 +7,9 @@ import (
 	"os"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // judgeTemp checks the directory that brokers run in. With containers it has only the logs.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/tmpfs"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
 )
 
 // envExamine turns this test binary into a program that examines the machine and prints JSON,

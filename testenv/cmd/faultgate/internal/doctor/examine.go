@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // Examine checks this machine.

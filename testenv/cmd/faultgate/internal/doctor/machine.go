@@ -10,9 +10,9 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/container"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/process"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/process"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

@@ -9,7 +9,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
 // Command returns the shell command that reproduces the bug with the newest failing version. It is empty

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // Impacts lists what a bug can do to a service, the worst first.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // Entry is a case of the catalogue.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"path"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 )
 
 // maxCrashedEpisodes limits the restarts of an exploration, each of which costs a cluster.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // SharedBug is a known, intermittent data bug that both versions of a client have. It can hit any case, so a

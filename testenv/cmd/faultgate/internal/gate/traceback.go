@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
 
 // A sweep has hundreds of trials, and a client with a race fails some of them at random. So a trial needs much

@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
 // isSweep reports whether a case is the fault-free run of a sweep, PKG/sweep/CLIENT, or an exploration.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
 // Item is a download that a run needs.

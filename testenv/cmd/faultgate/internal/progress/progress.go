@@ -16,8 +16,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
 // IsTrial reports whether a case name is that of a sweep's trial.

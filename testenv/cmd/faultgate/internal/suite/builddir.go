@@ -4,8 +4,8 @@ import (
 	"context"
 	"io"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // buildDir returns the environment that makes go test build and run its programs in a directory of

@@ -6,8 +6,8 @@ import (
 	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // notClients are modules that have a broker in their path, but manage clusters or start them for tests.
@@ -25,7 +25,7 @@ func (src *source) builtOn(client string) []string {
 	var next []string
 	for path := range src.imported {
 		// What is built on testenv are the tests, where the wrapper is one's own.
-		if service.Within(path, client) && src.built[path] == "" {
+		if pins.Within(path, client) && src.built[path] == "" {
 			next = append(next, path)
 		}
 	}
@@ -41,7 +41,7 @@ func (src *source) builtOn(client string) []string {
 		p := src.imported[path]
 		next = append(next, p.Imports...)
 		m := p.Module
-		if m == nil || service.Within(m.Path, client) {
+		if m == nil || pins.Within(m.Path, client) {
 			continue
 		}
 		if _, known := library.Of(m.Path); known || !p.isLocal() && IsBrokerClient(m.Path) {
@@ -51,6 +51,6 @@ func (src *source) builtOn(client string) []string {
 	slices.Sort(found)
 	found = slices.Compact(found)
 	return slices.DeleteFunc(slices.Clone(found), func(m string) bool { // a companion goes with its client
-		return slices.ContainsFunc(found, func(other string) bool { return other != m && service.Within(m, other) })
+		return slices.ContainsFunc(found, func(other string) bool { return other != m && pins.Within(m, other) })
 	})
 }

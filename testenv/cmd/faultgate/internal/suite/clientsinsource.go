@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
 // ClientsInSource returns the clients that the cases are about, as the source of the tests names and imports

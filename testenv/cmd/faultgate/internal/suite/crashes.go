@@ -14,7 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // maxReruns limits the restarts of one package, for a client that crashes in every trial.
@@ -82,7 +82,7 @@ var skipFlag = regexp.MustCompile(`^--?(test\.)?skip=`)
 func (s *Suite) keepCrash(cell *gate.Cell, set Set) error {
 	r := evidence.Replay{
 		Settings: slices.Concat(s.Env, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
-		Installed: service.Within(cell.Package, rootModule), Own: true,
+		Installed: pins.Within(cell.Package, rootModule), Own: true,
 	}
 	for _, c := range set.Clients {
 		r.Clients = append(r.Clients, c.Module+"="+c.Version)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/directory"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/container"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // CheckDirectories tries the directories that the tests will work in, before they are built:

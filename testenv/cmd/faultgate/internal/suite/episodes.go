@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
 
 // Episodes says what the explorations among a suite's cases run.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 )
 
 // interruptGrace is how long go test has to end after an interrupt.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
 )
 
 type hostKey struct{}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Inputs returns those of the files, given by absolute paths, that can change what the cases do: the Go files that
@@ -44,7 +44,7 @@ func (s *Suite) Inputs(ctx context.Context, cases gate.Catalogue, files []string
 			return false
 		}
 		for root := range modules {
-			if service.Within(root, file) || service.Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
+			if pins.Within(root, file) || pins.Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
 				return true
 			}
 		}

@@ -15,9 +15,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // The cases of most libraries are in the module testenv/clients, so that importers of testenv do not require those
@@ -39,7 +39,7 @@ func (s *Suite) Builtin() bool { return s.builtin }
 
 // rootPackages returns the entries of Packages that are in the suite's own module.
 func (s *Suite) rootPackages() []string {
-	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return s.builtin && service.Within(importPattern(p), clientsModule) })
+	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return s.builtin && pins.Within(importPattern(p), clientsModule) })
 }
 
 func importPattern(pattern string) string {

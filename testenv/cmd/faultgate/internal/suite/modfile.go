@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // withClients is the environment in which the go command takes these versions of clients.
@@ -123,7 +123,7 @@ func (s *Suite) partsOfForks(ctx context.Context, gomod string, clients []Client
 			continue
 		}
 		for _, r := range f.Require {
-			if service.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
+			if pins.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
 				parts = append(parts, Client{Module: r.Mod.Path, Version: r.Mod.Version})
 			}
 		}

@@ -3,8 +3,8 @@ package suite
 import (
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Parts are the modules below a client's path that the client itself is built of, by client: pkg/kmsg of franz-go. They
@@ -41,7 +41,7 @@ func (src *source) parts() Parts {
 		client := p.Module.Path
 		for _, path := range p.Imports {
 			m := src.imported[path].Module
-			if m != nil && m.Path != client && service.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
+			if m != nil && m.Path != client && pins.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
 				all[client] = append(all[client], m.Path)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/internal/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 

@@ -65,7 +65,7 @@ func generate(ctx context.Context) error {
 	}
 	errs := []error{
 		writeRecord("internal/findings/cases.json", record),
-		writeRecord(root+"testenv/internal/openbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
+		writeRecord(root+"testenv/internal/knownbugs/openbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
 		writeFindings(db),
 	}
 	for _, s := range slices.Concat(benchmarks, examples, docgen.SettingsSections(), docgen.ErrorCodeSections(), []docgen.Section{
@@ -90,7 +90,7 @@ func generateFindings(context.Context) error {
 
 func writeFindings(db findings.Database) error {
 	errs := []error{
-		writeRecord(root+"testenv/internal/openbugs/fixed.json", docgen.FixedBugs(db)),
+		writeRecord(root+"testenv/internal/knownbugs/openbugs/fixed.json", docgen.FixedBugs(db)),
 		docgen.Marked("docs/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
 	}
 	for _, p := range db {

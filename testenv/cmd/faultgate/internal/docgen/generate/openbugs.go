@@ -7,7 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 // openBugs returns the open failures of each library's main adapter. The other adapters show settings

@@ -1,0 +1,99 @@
+package broker
+
+import "github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+
+// Node describes one JVM of a broker. It does not depend on a runtime: Launch gets a Site, which
+// describes where the node runs.
+type Node struct {
+	// Name is unique within the broker and a valid host name: "pulsar", "kafka-1".
+	Name string
+	// Bill is the distribution with the jars of the class path.
+	Bill dist.Bill
+	// Ports are all ports that the node listens on.
+	Ports []Port
+	// Launch returns what to start at a site.
+	Launch func(at Site) Launch
+	// Data is the directory below Home in which a broker stores messages. It contains no file
+	// that is rendered before each start. It is empty for a node that stores nothing.
+	Data string
+	// DataLimit is the size in bytes of a separate file system for Data; zero means that Data is
+	// in the same file system as everything else.
+	DataLimit int64
+	// Spare is set if the node is placed with the others, but stays down until a fault starts it.
+	Spare bool
+	// StopsLast is set if the other nodes need this one in order to stop, so that it is stopped
+	// after them.
+	StopsLast bool
+	// GivesUp is a text that the node logs when it exits because another node was slow to respond
+	// during its start; the node is then started again. Empty means that it never does so.
+	GivesUp string
+}
+
+// Port is a port that a node listens on.
+type Port struct {
+	// Name is unique within the node: "binary", "http".
+	Name string
+	// Inside is the port number in a node's own network (a container). A process gets a free port
+	// of the machine instead.
+	Inside int
+	// Client is set if clients use this port, so that it needs a link in front of it.
+	Client bool
+	// AsAdvertised is set if a node with its own network listens on the port number of its link
+	// instead of Inside: for a broker that connects to itself at its advertised address.
+	AsAdvertised bool
+	// Also are the offsets, from this port's number, of further ports that the node opens. They
+	// are reserved together with this port.
+	Also []int
+	// Everywhere is set if a process opens the port on every interface, because the broker has no
+	// setting for the address.
+	Everywhere bool
+}
+
+// Site describes where a node runs, as the node itself sees it.
+type Site struct {
+	// Node is the node's own name.
+	Node string
+	// Home is the absolute path of the node's own directory, which exists and is empty at its
+	// first start.
+	Home string
+	// Bind is the address to listen on.
+	Bind string
+	// Port returns the number to listen on for one of the node's own ports.
+	Port func(name string) int
+	// Peer returns the host:port at which the other nodes of the broker reach a node; the node
+	// itself can be one of them.
+	Peer func(node, port string) string
+	// Advertised returns the host:port of the link in front of one of the node's client ports:
+	// the address that the broker advertises.
+	Advertised func(port string) string
+}
+
+// Launch is everything that a start of a node needs.
+type Launch struct {
+	// Setup are programs that run to their end, in order, before the node's first start.
+	Setup []Program
+	// Makes is the directory below Home that Setup creates. It is set only if Setup writes
+	// nowhere else, and if the result is the same for the same MadeFrom and jars, so that it can
+	// be copied from an earlier node. Empty means that Setup always runs.
+	Makes string
+	// MadeFrom identifies everything that Setup's result depends on besides the jars.
+	MadeFrom string
+	// BeforeRestart are programs that run to their end, in order, before each start except the
+	// first: they remove remains of a killed node that would hinder its start. They must be idempotent,
+	// because a failure gets a second attempt.
+	BeforeRestart []Program
+	// Main is the broker itself.
+	Main Program
+	// JVM has the flags for the JVMs of all these programs, such as heap size and --add-opens.
+	JVM []string
+	// Env are environment variables, KEY=VALUE.
+	Env []string
+	// Files are rendered files: content by path below Home. They are written before each start.
+	Files map[string]string
+}
+
+// Program is a Java program.
+type Program struct {
+	Class string
+	Args  []string
+}

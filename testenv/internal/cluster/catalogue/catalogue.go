@@ -1,0 +1,44 @@
+// Package catalogue returns the distribution of a broker by the broker's name.
+package catalogue
+
+import (
+	"fmt"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// Jars returns the distribution of a broker, "kafka", "pulsar" or "rocketmq". The version is in
+// the notation of the broker's setting, which may also name an image.
+func Jars(broker, version string) (dist.Bill, error) {
+	if settings.IsImage(version) {
+		return InImage(broker, version)
+	}
+	switch broker {
+	case "kafka":
+		return kafka.Jars(version)
+	case "pulsar":
+		return pulsar.Jars(version)
+	case "rocketmq":
+		return rocketmq.Jars(rocketmq.Versions(version, ""))
+	}
+	return dist.Bill{}, unknown(broker)
+}
+
+// InImage returns the distribution of a broker that an image has. Its version is not known yet.
+func InImage(broker, ref string) (dist.Bill, error) {
+	if err := dist.CheckImage(ref); err != nil {
+		return dist.Bill{}, err
+	}
+	layouts := map[string]dist.Layout{"kafka": kafka.Layout, "pulsar": pulsar.Layout, "rocketmq": rocketmq.Layout}
+	layout, is := layouts[broker]
+	if !is {
+		return dist.Bill{}, unknown(broker)
+	}
+	return dist.Bill{Broker: broker, Image: layout.In(ref)}, nil
+}
+
+func unknown(broker string) error { return fmt.Errorf("there is no broker %q", broker) }

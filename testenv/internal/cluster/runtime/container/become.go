@@ -1,0 +1,130 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+)
+
+// Fetch implements runtime.Node.
+func (n *node) Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error {
+	_, err := n.whole(ctx, bill, progress)
+	return err
+}
+
+// Become implements runtime.Node. Another image needs another container, to which the node's data
+// are copied.
+func (n *node) Become(ctx context.Context, next broker.Node, progress func(format string, args ...any)) error {
+	if n.running() {
+		return fmt.Errorf("change %s: it is running", n.Name())
+	}
+	if err := runtime.Fits(n.node, next); err != nil {
+		return fmt.Errorf("change %s: %w", n.Name(), err)
+	}
+	image, err := n.whole(ctx, next.Bill, progress)
+	if err != nil {
+		return err
+	}
+	if image.ref != n.image.ref && n.made {
+		if err := n.move(ctx, image); err != nil {
+			return fmt.Errorf("change %s: %w", n.Name(), err)
+		}
+	}
+	next.Ports = n.node.Ports // with their numbers
+	n.image, n.node = image, next
+	n.heads = headstart.New(n.cache.Dir, image.key, nil)
+	return nil
+}
+
+// Wipe implements runtime.Node. The next start creates a new container.
+func (n *node) Wipe(ctx context.Context) error {
+	if n.running() {
+		return fmt.Errorf("wipe %s: it is running", n.Name())
+	}
+	if err := errors.Join(n.remove(ctx), n.removeDisk(ctx)); err != nil {
+		return fmt.Errorf("wipe %s: %w", n.Name(), err)
+	}
+	n.disk, n.begun, n.copied = nil, false, false
+	return nil
+}
+
+// move creates a container of another image and copies the node's home and the marks of its setup
+// there, but not the jars beside them. A disk of its own stays as it is.
+func (n *node) move(ctx context.Context, to image) error {
+	var written []string
+	if n.disk == nil {
+		written = append(written, home)
+	}
+	for i := range n.node.Launch(n.site).Setup {
+		written = append(written, fmt.Sprint(marks, i+1))
+	}
+	kept := map[string]*os.File{} // by path
+	for _, name := range written {
+		f, err := n.copyOut(ctx, name)
+		if errdefs.IsNotFound(err) {
+			continue // this setup has not run yet
+		}
+		if err != nil {
+			return fmt.Errorf("copy %s out of the old container: %w", name, err)
+		}
+		defer discard(f)
+		kept[name] = f
+	}
+	if err := n.remove(ctx); err != nil {
+		return err
+	}
+	n.image = to
+	if err := n.make(ctx); err != nil {
+		return err
+	}
+	// The image may not have the directories yet.
+	if err := n.copy(ctx, broker.Launch{}); err != nil {
+		return err
+	}
+	for name, f := range kept {
+		_, err := n.engine.CopyToContainer(ctx, n.container, client.CopyToContainerOptions{DestinationPath: path.Dir(name), Content: f})
+		if err != nil {
+			return fmt.Errorf("copy %s into the new container: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// copyOut copies a path of the container to a temporary file, and returns that file ready to be
+// read.
+func (n *node) copyOut(ctx context.Context, name string) (*os.File, error) {
+	out, err := n.engine.CopyFromContainer(ctx, n.container, client.CopyFromContainerOptions{SourcePath: name})
+	if err != nil {
+		return nil, err
+	}
+	defer out.Content.Close()
+	f, err := os.CreateTemp(n.session.Dir, "moved-")
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(f, out.Content)
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		discard(f)
+		return nil, err
+	}
+	return f, nil
+}
+
+func discard(f *os.File) {
+	_ = f.Close()
+	_ = os.Remove(f.Name())
+}

@@ -1,0 +1,169 @@
+package container
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// given is what a look into an image showed that was not built here.
+type given struct {
+	id string
+	// java is the version that its Java prints, and major the first number of it.
+	java  string
+	major int
+	libs  string
+	// version is that of the broker.
+	version string
+}
+
+func (g *given) String() string { return fmt.Sprintf("%.19s, Java %s", g.id, g.java) }
+
+// flags returns the JVM flags that this Java knows: there are no modules before 9.
+func (g *given) flags(all []string) []string {
+	if g.major >= 9 {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(flag string) bool { return strings.HasPrefix(flag, "--add-") })
+}
+
+// given returns the image that a bill names, and pulls it if the engine does not have it.
+func (r *Runtime) given(ctx context.Context, bill dist.Bill, report progress) (image, error) {
+	ref := bill.Image.Ref
+	id, err := r.pull(ctx, ref, report)
+	if err != nil {
+		return image{}, fmt.Errorf("get the image %q: %w; check its name, log in to its registry (docker login), or load it into the engine", ref, err)
+	}
+	found, err := r.lookOnce(ctx, id, bill)
+	if err != nil {
+		return image{}, fmt.Errorf("use the image %q: %w", ref, err)
+	}
+	if !dist.Covers(bill.Version, found.version) {
+		return image{}, fmt.Errorf("use the image %q: it has %s %s, not %s: ask for that version, or for none", ref, bill.Broker, found.version, bill.Version)
+	}
+	key := fmt.Sprintf("%s-image-%.12s", bill.Broker, strings.TrimPrefix(id, "sha256:"))
+	return image{ref: ref, key: key, libs: found.libs, given: found}, nil
+}
+
+// lookOnce looks into an image once a process.
+func (r *Runtime) lookOnce(ctx context.Context, id string, bill dist.Bill) (*given, error) {
+	if known, is := r.looked.Load(id); is {
+		return known.(*given), nil
+	}
+	said, err := r.look(ctx, bill.Image)
+	if err != nil {
+		return nil, err
+	}
+	found, err := said.understood(bill)
+	if err != nil {
+		return nil, err
+	}
+	found.id = id
+	r.looked.Store(id, found)
+	return found, nil
+}
+
+// looks numbers the containers of look.
+var looks atomic.Int64
+
+// look lists the Java and the jars of an image, in a container of it that does nothing else.
+func (r *Runtime) look(ctx context.Context, i dist.Image) (looked, error) {
+	name := fmt.Sprintf("brokerfault-%s-look-%d", strings.TrimPrefix(r.session.ID, "session-"), looks.Add(1))
+	_, err := r.engine.ContainerCreate(ctx, client.ContainerCreateOptions{
+		Name: name,
+		Config: &container.Config{
+			Image:       i.Ref,
+			Entrypoint:  []string{"/bin/sh"}, // which waits for input
+			OpenStdin:   true,
+			User:        "0",
+			Labels:      map[string]string{supervisor.Label: r.session.ID},
+			Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
+		},
+		HostConfig: &container.HostConfig{NetworkMode: "none"},
+	})
+	defer func() {
+		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
+		defer cancel()
+		_ = r.removeContainer(tidy, name) // the supervisor removes it if this fails
+	}()
+	if err != nil {
+		return looked{}, fmt.Errorf("create a container: %w", err)
+	}
+	if _, err := r.engine.ContainerStart(ctx, name, client.ContainerStartOptions{}); err != nil {
+		return looked{}, fmt.Errorf("start its /bin/sh, which the start of a broker needs: %w", err)
+	}
+	output, status, err := r.exec(ctx, name, fmt.Sprintf(lookScript, dist.FindJava, i.Libs, i.VendorLibs))
+	if err == nil && status != 0 {
+		err = fmt.Errorf("list its jars: exit status %d: %s", status, tail(output, 3))
+	}
+	return parseLook(output), err
+}
+
+// lookScript needs no program but the shell and java.
+const lookScript = `%s
+if command -v java >/dev/null; then
+	echo "java $(java -version 2>&1)"
+	echo
+fi
+set -- %s
+[ -d "$1" ] || set -- %s
+for libs in "$@"; do
+	[ -d "$libs" ] || continue
+	echo "libs $libs"
+	for jar in "$libs"/*.jar; do
+		[ -e "$jar" ] && echo "jar ${jar##*/}"
+	done
+done
+exit 0
+`
+
+// looked is what lookScript printed.
+type looked struct {
+	// java is what java -version prints; empty means that there is no java.
+	java string
+	// libs are the directories that match the layout, and jars the names of the jars in them.
+	libs, jars []string
+}
+
+func parseLook(output string) looked {
+	var l looked
+	if text, is := strings.CutPrefix(output, "java "); is {
+		l.java, output, _ = strings.Cut(text, "\n\n")
+	}
+	for line := range strings.Lines(output) {
+		switch what, name, _ := strings.Cut(strings.TrimSpace(line), " "); what {
+		case "libs":
+			l.libs = append(l.libs, name)
+		case "jar":
+			l.jars = append(l.jars, name)
+		}
+	}
+	return l
+}
+
+// understood returns an error that says what the image lacks to run the broker of a bill.
+func (l looked) understood(bill dist.Bill) (*given, error) {
+	layout := bill.Image.Layout
+	java, major, isJava := runtime.JavaVersion(l.java)
+	switch {
+	case l.java == "":
+		return nil, fmt.Errorf("it has no java in JAVA_HOME or PATH; name one that runs %s with Java, as %s does", bill.Broker, layout.Official)
+	case !isJava:
+		return nil, fmt.Errorf("its java -version prints no version, but %q", tail(l.java, 3))
+	case len(l.jars) == 0:
+		return nil, fmt.Errorf("it has no jars in %s; it has to be laid out as %s", layout.Libs, layout.Official)
+	case len(l.libs) > 1:
+		return nil, fmt.Errorf("it has several directories of jars, %s; it has to be laid out as %s, with one", strings.Join(l.libs, " and "), layout.Official)
+	}
+	version, err := layout.VersionAmong(l.jars)
+	return &given{java: java, major: major, libs: l.libs[0], version: version}, err
+}

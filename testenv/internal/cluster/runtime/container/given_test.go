@@ -1,0 +1,123 @@
+package container
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/moby/moby/client"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+)
+
+// registry is one of this machine that has no image, and lets only this user in. It returns its
+// host:port. An engine needs no certificate of a registry on loopback.
+func registry(t *testing.T, user, password string) string {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		name, secret, _ := r.BasicAuth()
+		switch {
+		case name != user || secret != password:
+			w.Header().Set("WWW-Authenticate", `Basic realm="test"`)
+			w.WriteHeader(http.StatusUnauthorized)
+			_, _ = fmt.Fprint(w, `{"errors":[{"code":"UNAUTHORIZED","message":"authentication required"}]}`)
+		case r.URL.Path != "/v2/":
+			w.WriteHeader(http.StatusNotFound)
+			_, _ = fmt.Fprint(w, `{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown"}]}`)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func TestImageIsPulledWithTheUsersLogin(t *testing.T) {
+	r := newRuntime(t)
+	host := registry(t, "ann", "secret")
+	bill := dist.Bill{Broker: "kafka", Image: kafka.Layout.In(host + "/acme/kafka:7")}
+	config := t.TempDir()
+	t.Setenv("DOCKER_CONFIG", config)
+	for login, want := range map[string]string{
+		"ann:secret": "manifest unknown",
+		"ann:other":  "no basic auth credentials|unauthorized|authentication required",
+	} {
+		text := fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, host, base64.StdEncoding.EncodeToString([]byte(login)))
+		require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"), []byte(text), 0o600))
+		_, err := r.Prepare(t.Context(), bill, t.Logf)
+		require.ErrorContains(t, err, fmt.Sprintf("get the image %q: ", bill.Image.Ref))
+		require.ErrorContains(t, err, "log in to its registry (docker login)")
+		require.Regexp(t, want, err.Error(), login)
+	}
+	require.NoError(t, r.engine.Close())
+}
+
+func TestImageWithoutJarsIsRefused(t *testing.T) {
+	r := newRuntime(t)
+	_, err := r.Prepare(t.Context(), dist.Bill{Broker: "kafka", Image: kafka.Layout.In(r.base)}, t.Logf)
+	require.EqualError(t, err, fmt.Sprintf("use the image %q: it has no jars in /opt/kafka/libs; it has to be laid out as apache/kafka", r.base))
+	require.NoError(t, r.engine.Close())
+}
+
+func TestLookAtAnImageSaysWhatItLacks(t *testing.T) {
+	const (
+		java = "java openjdk version \"21.0.4\" 2024-07-16 LTS\nOpenJDK Runtime Environment\n\n"
+		libs = "libs /opt/kafka/libs\n"
+		jar  = "jar kafka_2.13-3.9.2.jar\n"
+	)
+	bill := dist.Bill{Broker: "kafka", Image: kafka.Layout.In("acme/kafka:7")}
+	for output, want := range map[string]string{
+		"":                            "it has no java in JAVA_HOME or PATH; name one that runs kafka with Java, as apache/kafka does",
+		libs + jar:                    "it has no java",
+		"java Segmentation fault\n\n": `its java -version prints no version, but "Segmentation fault"`,
+		java:                          "it has no jars in /opt/kafka/libs; it has to be laid out as apache/kafka",
+		java + libs:                   "it has no jars in /opt/kafka/libs",
+		java + libs + "jar x.jar\n":   "none of the 1 jars in /opt/kafka/libs is named like kafka_2.13-3.9.2.jar, which would give the version",
+		java + libs + jar + "libs /opt/kafka/old\n": "it has several directories of jars, /opt/kafka/libs and /opt/kafka/old",
+	} {
+		_, err := parseLook(output).understood(bill)
+		require.ErrorContains(t, err, want, output)
+	}
+	found, err := parseLook(java + libs + "jar a.jar\n" + jar).understood(bill)
+	require.NoError(t, err)
+	require.Equal(t, &given{java: "21.0.4", major: 21, libs: "/opt/kafka/libs", version: "3.9.2"}, found)
+}
+
+func TestOldJavaGetsNoFlagsOfModules(t *testing.T) {
+	all := []string{"-Xmx1g", "--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED", "-Da=--add-b"}
+	require.Equal(t, all, (&given{major: 11}).flags(all))
+	require.Equal(t, []string{"-Xmx1g", "-Da=--add-b"}, (&given{major: 8}).flags(all))
+	require.Len(t, all, 4)
+}
+
+func TestVendorDirectoryIsUsedOnlyWithoutTheOfficialOne(t *testing.T) {
+	dir := t.TempDir()
+	for _, libs := range []string{"vendor", "official"} {
+		require.NoError(t, os.Mkdir(filepath.Join(dir, libs), 0o700))
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", fmt.Sprintf(lookScript, "PATH=.", "offici*", "other vendor"))
+		cmd.Dir = dir
+		output, err := cmd.Output()
+		require.NoError(t, err)
+		require.Equal(t, []string{libs}, parseLook(string(output)).libs)
+	}
+}
+
+func TestImageIsBuiltDespiteAFailingCredentialHelper(t *testing.T) {
+	r := newRuntime(t)
+	useDockerConfig(t, `{"credHelpers": {"cloud.example": "expired"}}`)
+	_, err := r.pull(t.Context(), r.base, t.Logf)
+	require.NoError(t, err)
+	archive, err := r.buildContext(t.Context(), zookeeperBill, t.Logf)
+	require.NoError(t, err)
+	defer archive.Close()
+	require.NoError(t, r.build(t.Context(), "brokerfault-test/helper", r.session.ID, archive))
+	_, err = r.engine.ImageRemove(t.Context(), "brokerfault-test/helper:"+r.session.ID, client.ImageRemoveOptions{})
+	require.NoError(t, err)
+	require.NoError(t, r.engine.Close())
+}

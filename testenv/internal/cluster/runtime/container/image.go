@@ -1,0 +1,198 @@
+package container
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/containerd/errdefs"
+	"github.com/gofrs/flock"
+	"github.com/moby/moby/client"
+	"github.com/moby/moby/client/pkg/jsonmessage"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+)
+
+const (
+	imageLabel = "io.brokerfault"
+	// layout is part of the tag: increment it when the paths in an image change.
+	layout = "1"
+	// lockPoll is how often a lock held by another process is tried.
+	lockPoll = 200 * time.Millisecond
+)
+
+type progress func(format string, args ...any)
+
+// image is what the containers of a node are created from.
+type image struct {
+	ref string
+	// key identifies the jars.
+	key string
+	// libs is the directory of the jars.
+	libs string
+	// classes are the main classes for which it has class-data archives.
+	classes map[string]bool
+	// given describes an image that was not built here; nil means that it was.
+	given *given
+}
+
+// whole returns the image of a bill: the one that it names, or one that is built, with class-data
+// archives if their class lists are known.
+func (r *Runtime) whole(ctx context.Context, bill dist.Bill, report progress) (image, error) {
+	if bill.Image.Ref != "" {
+		return r.given(ctx, bill, report)
+	}
+	ref, err := r.image(ctx, bill, report)
+	if err != nil {
+		return image{}, err
+	}
+	return r.withClasses(ctx, image{ref: ref, key: bill.Key(), libs: dist.LibDir}, report), nil
+}
+
+// image returns the reference of a bill's image, and builds the image if it does not exist.
+func (r *Runtime) image(ctx context.Context, bill dist.Bill, report progress) (string, error) {
+	base, err := r.pull(ctx, r.base, report)
+	if err != nil {
+		return "", fmt.Errorf("get the base image %q: %w; load it into the engine, or set BROKERFAULT_BASE_IMAGE to an image that has Java 17 or newer", r.base, err)
+	}
+	repo := "brokerfault/" + bill.Broker
+	sum := sha256.Sum256([]byte(layout + "\n" + bill.Key() + "\n" + base))
+	tag := strings.ReplaceAll(strings.ToLower(bill.Version), "+", "_") + "-" + hex.EncodeToString(sum[:])[:12]
+	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return r.buildContext(ctx, bill, report) })
+}
+
+// once builds an image unless it exists, and returns its reference.
+func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, prepare func() (*dist.Archive, error)) (string, error) {
+	there, err := r.has(ctx, repo+":"+tag)
+	if err != nil || there {
+		return repo + ":" + tag, err
+	}
+	unlock, err := r.lock(ctx, strings.ReplaceAll(repo, "/", "-")+"-"+tag)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if there, err = r.has(ctx, repo+":"+tag); err != nil || there {
+		return repo + ":" + tag, err
+	}
+	archive, err := prepare()
+	if err != nil {
+		return "", err
+	}
+	defer archive.Close()
+	report("build the image %s:%s", repo, tag)
+	return repo + ":" + tag, r.build(ctx, repo, tag, archive)
+}
+
+// Prepare implements runtime.Runtime.
+func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, report func(format string, args ...any)) (runtime.Prepared, error) {
+	made, err := r.whole(ctx, bill, report)
+	if err != nil {
+		return runtime.Prepared{}, err
+	}
+	info, err := r.engine.ImageInspect(ctx, made.ref)
+	if err != nil {
+		return runtime.Prepared{}, fmt.Errorf("inspect the image %s: %w", made.ref, err)
+	}
+	prepared := runtime.Prepared{Name: made.ref, Bytes: info.Size, Version: bill.Version}
+	if made.given != nil {
+		prepared.Version = made.given.version
+	}
+	return prepared, nil
+}
+
+// buildContext prefers Maven on this machine, because it uses the user's settings and mirrors.
+func (r *Runtime) buildContext(ctx context.Context, bill dist.Bill, report progress) (*dist.Archive, error) {
+	jars, err := r.cache.WithProgress(report).Jars(ctx, bill)
+	if err == nil {
+		return jars.BuildContext(r.base)
+	}
+	if !errors.Is(err, dist.ErrNoMaven) {
+		return nil, err
+	}
+	if _, err := r.pull(ctx, r.maven, report); err != nil {
+		return nil, fmt.Errorf("get jars without Maven on this machine: get the image %q: %w; install Maven, or load that image into the engine", r.maven, err)
+	}
+	return bill.BuildStage(r.base, r.maven)
+}
+
+func (r *Runtime) build(ctx context.Context, repo, tag string, archive *dist.Archive) error {
+	var output bytes.Buffer
+	// The base images are local by now, so the build needs no credentials.
+	building, err := r.engine.ImageBuild(ctx, archive, client.ImageBuildOptions{
+		Tags: []string{repo + ":" + tag}, Labels: map[string]string{imageLabel: "image"}, Remove: true, ForceRemove: true,
+	})
+	if err == nil {
+		defer building.Body.Close()
+		err = jsonmessage.DisplayStream(building.Body, &output)
+	}
+	if err != nil {
+		return fmt.Errorf("build the image %s:%s: %w; the build's last lines:\n%s", repo, tag, err, tail(output.String(), 20))
+	}
+	return nil
+}
+
+// pull returns the ID of an image, and pulls the image if the engine does not have it.
+func (r *Runtime) pull(ctx context.Context, ref string, report progress) (string, error) {
+	info, err := r.engine.ImageInspect(ctx, ref)
+	if errdefs.IsNotFound(err) {
+		report("pull the image %s", ref)
+		if err := r.download(ctx, ref); err != nil {
+			return "", err
+		}
+		info, err = r.engine.ImageInspect(ctx, ref)
+	}
+	return info.ID, err
+}
+
+// download pulls an image with the user's credentials for its registry. If they cannot be read, it
+// tries without, since the image may be public.
+func (r *Runtime) download(ctx context.Context, ref string) error {
+	auth, authErr := registryAuth(ref)
+	pulling, err := r.engine.ImagePull(ctx, ref, client.ImagePullOptions{RegistryAuth: auth})
+	if err == nil {
+		err = pulling.Wait(ctx)
+	}
+	if err != nil && authErr != nil {
+		return fmt.Errorf("%w (pulled without credentials: %w)", err, authErr)
+	}
+	return err
+}
+
+func (r *Runtime) has(ctx context.Context, ref string) (bool, error) {
+	_, err := r.engine.ImageInspect(ctx, ref)
+	if errdefs.IsNotFound(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("look for the image %s: %w", ref, err)
+	}
+	return true, nil
+}
+
+// lock prevents two processes from building the same image at once, which would take twice the
+// time and leave an image without a name.
+func (r *Runtime) lock(ctx context.Context, name string) (unlock func(), err error) {
+	dir := filepath.Join(r.cache.Dir, "images")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, fmt.Errorf("create the directory of image locks: %w", err)
+	}
+	lock := flock.New(filepath.Join(dir, name+".lock"))
+	if _, err := lock.TryLockContext(ctx, lockPoll); err != nil {
+		return nil, fmt.Errorf("wait for another process to build the image (%s): %w", lock.Path(), err)
+	}
+	return func() { _ = lock.Close() }, nil
+}
+
+func tail(text string, lines int) string {
+	all := strings.Split(strings.TrimSpace(text), "\n")
+	return strings.Join(all[max(0, len(all)-lines):], "\n")
+}

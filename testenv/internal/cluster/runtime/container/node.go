@@ -1,0 +1,213 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// loopback is the only address that a port is published on.
+var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+type node struct {
+	*placement
+	name      string
+	node      broker.Node // Become replaces it, and the image
+	image     image
+	disk      *disk  // of its data, from the first start on; nil without a DataLimit
+	container string // by name, which is known before the engine returns an ID
+	log       string
+	site      broker.Site
+	died      func(string, error)
+
+	heads   headstart.Store
+	copied  bool // the files of an earlier node's setup were copied
+	begun   bool
+	made    bool
+	closed  bool
+	paused  bool
+	run     *run
+	watches sync.WaitGroup
+	pid     atomic.Int64
+
+	mu        sync.Mutex
+	addresses map[string]string
+}
+
+func (n *node) Name() string          { return n.name }
+func (n *node) LogFile() string       { return n.log }
+func (n *node) Launch() broker.Launch { return n.node.Launch(n.site) }
+
+func (n *node) Where() string {
+	if n.image.given != nil {
+		return "image " + n.image.ref + ", " + n.image.given.String()
+	}
+	return "image " + n.image.ref + " on " + n.base
+}
+
+func (n *node) Address(port string) (string, error) {
+	if _, ok := n.ports[n.Name()][port]; !ok {
+		return "", fmt.Errorf("%s has no port %q", n.Name(), port)
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	// The engine may assign the port of a stopped node to another container.
+	if n.addresses[port] == "" {
+		return "", fmt.Errorf("find port %q of %s: %w", port, n.Name(), runtime.ErrNotRunning)
+	}
+	return n.addresses[port], nil
+}
+
+func (n *node) setAddresses(a map[string]string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.addresses = a
+}
+
+func (n *node) Start(ctx context.Context) error {
+	if err := n.start(ctx); err != nil {
+		return fmt.Errorf("start %s: %w", n.Name(), err)
+	}
+	return nil
+}
+
+func (n *node) start(ctx context.Context) error {
+	switch {
+	case n.closed:
+		return errors.New("it is closed")
+	case n.running():
+		return errors.New("it is already running")
+	}
+	if err := n.make(ctx); err != nil {
+		return err
+	}
+	l := n.Launch()
+	if !n.begun {
+		l.BeforeRestart = nil
+	}
+	if err := n.copy(ctx, n.withHeadStart(l)); err != nil {
+		return err
+	}
+	n.paused = false
+	if err := n.begin(ctx); err != nil {
+		return err
+	}
+	n.begun = true
+	if err := n.locate(ctx); err != nil {
+		n.abandon()
+		return err
+	}
+	return nil
+}
+
+// Rewrite implements runtime.Node. It writes the start script as well, which is not in use any more.
+func (n *node) Rewrite(ctx context.Context) error {
+	if err := n.copy(ctx, n.Launch()); err != nil {
+		return fmt.Errorf("change files of %s: %w", n.Name(), err)
+	}
+	return nil
+}
+
+// copy copies the files of a launch and its start script into the container.
+func (n *node) copy(ctx context.Context, l broker.Launch) error {
+	if n.image.given != nil {
+		l.JVM = n.image.given.flags(l.JVM)
+	}
+	files, err := archive(l, n.classFlags(l.Main.Class), n.image.libs)
+	if err != nil {
+		return err
+	}
+	_, err = n.engine.CopyToContainer(ctx, n.container, client.CopyToContainerOptions{DestinationPath: "/", Content: files})
+	if err != nil {
+		return fmt.Errorf("copy its files: %w", err)
+	}
+	return nil
+}
+
+// make creates the container, at the first start.
+func (n *node) make(ctx context.Context) error {
+	if n.made {
+		return nil
+	}
+	if err := n.makeDisk(ctx); err != nil {
+		return fmt.Errorf("create the disk of its data: %w", err)
+	}
+	// This does not use testcontainers-go: settings that users make for their own containers,
+	// such as a registry's prefix, would apply here too.
+	config := &container.Config{
+		Image:        n.image.ref,
+		Hostname:     n.Name(),
+		Entrypoint:   []string{"/bin/sh"},
+		Cmd:          []string{scriptFile},
+		WorkingDir:   home,
+		User:         "0", // the user of a base image may have no write access
+		Labels:       map[string]string{supervisor.Label: n.session.ID},
+		ExposedPorts: network.PortSet{},
+		Healthcheck:  &container.HealthConfig{Test: []string{"NONE"}}, // one of an image knows other ports
+	}
+	host := &container.HostConfig{ExtraHosts: n.hosts, PortBindings: network.PortMap{}}
+	if n.disk != nil {
+		host.VolumesFrom = []string{n.keeper()}
+	}
+	for _, p := range n.node.Ports {
+		port := network.MustParsePort(portKey(p))
+		config.ExposedPorts[port] = struct{}{}
+		host.PortBindings[port] = []network.PortBinding{{HostIP: loopback}}
+	}
+	networks := &network.NetworkingConfig{}
+	if n.network != "" {
+		host.NetworkMode = container.NetworkMode(n.network)
+		networks.EndpointsConfig = map[string]*network.EndpointSettings{n.network: {
+			Aliases:    []string{n.Name()},
+			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.fixed[n.Name()]},
+		}}
+	}
+	_, err := n.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: n.container, Config: config, HostConfig: host, NetworkingConfig: networks})
+	if err != nil {
+		// The container may exist all the same, half created.
+		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
+		defer cancel()
+		return errors.Join(fmt.Errorf("create its container: %w", err), n.remove(tidy))
+	}
+	n.made = true
+	return nil
+}
+
+// locate reads which ports of this machine the engine chose, and the PID of the container. A
+// container that has exited by now has neither; the watch reports its exit.
+func (n *node) locate(ctx context.Context) error {
+	found, err := n.engine.ContainerInspect(ctx, n.container, client.ContainerInspectOptions{})
+	if err != nil {
+		return fmt.Errorf("find its ports: %w", err)
+	}
+	if found.Container.NetworkSettings == nil || found.Container.State == nil || !found.Container.State.Running {
+		return nil
+	}
+	n.pid.Store(int64(visible(found.Container.State.Pid, found.Container.ID)))
+	addresses := map[string]string{}
+	for _, p := range n.node.Ports {
+		bound := found.Container.NetworkSettings.Ports[network.MustParsePort(portKey(p))]
+		if len(bound) == 0 {
+			return fmt.Errorf("find its ports: the engine does not publish %q", p.Name)
+		}
+		addresses[p.Name] = net.JoinHostPort(loopback.String(), bound[0].HostPort)
+	}
+	n.setAddresses(addresses)
+	if !n.running() {
+		n.setAddresses(nil)
+	}
+	return nil
+}

@@ -1,0 +1,154 @@
+package container
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/containerd/errdefs"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+)
+
+// placements numbers the placements of this process, which share a session.
+var placements atomic.Int64
+
+// placement is the state that the nodes of one broker share.
+type placement struct {
+	*Runtime
+	// prefix begins the names of the containers.
+	prefix string
+	ports  map[string]map[string]broker.Port // by node and port
+	// fixed has the addresses in the network, and hosts the same as lines for a hosts file.
+	fixed map[string]netip.Addr
+	hosts []string
+
+	mu sync.Mutex
+	// network is empty for a single node: an engine can create only some thirty networks in
+	// total.
+	network string
+	open    int // nodes that are not closed
+}
+
+// Place builds the images and creates the network.
+func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Node, error) {
+	report := progress(p.Progress)
+	if report == nil {
+		report = func(string, ...any) {}
+	}
+	shared := &placement{
+		Runtime: r,
+		prefix:  fmt.Sprintf("brokerfault-%s-%d-", strings.TrimPrefix(r.session.ID, "session-"), placements.Add(1)),
+		ports:   map[string]map[string]broker.Port{},
+		open:    len(p.Nodes),
+	}
+	images := map[string]image{}
+	placed := make([]runtime.Node, 0, len(p.Nodes))
+	for _, b := range p.Nodes {
+		if shared.ports[b.Name] != nil {
+			return nil, fmt.Errorf("place nodes: two are named %q", b.Name)
+		}
+		shared.ports[b.Name] = map[string]broker.Port{}
+		b.Ports = slices.Clone(b.Ports)
+		for i, port := range b.Ports {
+			if port.AsAdvertised {
+				number, err := numberOf(p.Advertised(b.Name, port.Name))
+				if err != nil {
+					return nil, fmt.Errorf("place %s: %w", b.Name, err)
+				}
+				port.Inside = number
+				b.Ports[i] = port
+			}
+			shared.ports[b.Name][port.Name] = port
+		}
+		key := b.Bill.Key()
+		if _, there := images[key]; !there {
+			made, err := r.whole(ctx, b.Bill, report)
+			if err != nil {
+				return nil, err
+			}
+			images[key] = made
+		}
+		placed = append(placed, &node{
+			placement: shared,
+			name:      b.Name,
+			node:      b,
+			image:     images[key],
+			heads:     headstart.New(r.cache.Dir, images[key].key, nil),
+			container: shared.prefix + b.Name,
+			log:       filepath.Join(p.LogDir, b.Name+".log"),
+			site:      shared.site(b.Name, p.Advertised),
+			died:      p.Died,
+		})
+	}
+	if len(p.Nodes) > 1 {
+		if err := shared.connect(ctx, p.Nodes); err != nil {
+			return nil, err
+		}
+	}
+	return placed, nil
+}
+
+// numberOf returns the port of a host:port.
+func numberOf(address string) (int, error) {
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(port)
+}
+
+// site gives the node its own name as its address: its peers use the same name, so all nodes
+// agree on the address that it advertises to them.
+func (p *placement) site(name string, advertised func(node, port string) string) broker.Site {
+	return broker.Site{
+		Node: name,
+		Home: home,
+		Bind: "0.0.0.0",
+		Port: func(port string) int { return p.port(name, port).Inside },
+		Peer: func(node, port string) string {
+			return net.JoinHostPort(node, strconv.Itoa(p.port(node, port).Inside))
+		},
+		Advertised: func(port string) string { return advertised(name, port) },
+	}
+}
+
+// port panics if the broker's description has no such port: that is an error of this program, not
+// of the machine it runs on.
+func (p *placement) port(node, port string) broker.Port {
+	found, ok := p.ports[node][port]
+	if !ok {
+		panic(fmt.Sprintf("the broker has no port %q at node %q", port, node))
+	}
+	return found
+}
+
+// release removes the network with the last node, and closes the client's idle connections.
+func (p *placement) release(ctx context.Context) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.open > 1 {
+		p.open--
+		return nil
+	}
+	if p.network != "" {
+		if err := p.removeNetwork(ctx, p.network); err != nil {
+			return err
+		}
+		p.network = ""
+	}
+	p.open = 0
+	return p.engine.Close()
+}
+
+// gone reports whether an error means that a container has exited or does not exist.
+func gone(err error) bool { return errdefs.IsConflict(err) || errdefs.IsNotFound(err) }

@@ -1,0 +1,52 @@
+package process
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
+)
+
+// freezeLimit is ample: a thread stops when it is next scheduled.
+const freezeLimit = 5 * time.Second
+
+// awaitFrozen waits until every thread of a process is stopped. The signal goes through the
+// supervisor, which may be slow on a busy machine, and the process would still answer a request
+// that arrives before the signal.
+func awaitFrozen(ctx context.Context, pid int) error {
+	ctx, cancel := context.WithTimeout(ctx, freezeLimit)
+	defer cancel()
+	for !frozen(pid) || runtime.GOOS != "linux" && !stopped(ctx, pid) {
+		select {
+		case <-time.After(time.Millisecond):
+		case <-ctx.Done():
+			return fmt.Errorf("wait until process %d is stopped: %w", pid, context.Cause(ctx))
+		}
+	}
+	return nil
+}
+
+// frozen is also true without /proc, and for a process that has exited.
+func frozen(pid int) bool {
+	for _, stat := range procfs.ThreadFiles(pid, "stat") {
+		text, err := os.ReadFile(stat)
+		// The state follows the name, which is in parentheses and may contain parentheses itself.
+		_, state, found := bytes.Cut(text[bytes.LastIndexByte(text, ')')+1:], []byte(" "))
+		if err == nil && found && state[0] != 'T' {
+			return false
+		}
+	}
+	return true
+}
+
+// stopped asks ps, for systems without /proc. A process that has exited counts as stopped.
+func stopped(ctx context.Context, pid int) bool {
+	state, err := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
+	return err != nil || bytes.ContainsAny(state, "TZ")
+}

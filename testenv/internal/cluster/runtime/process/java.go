@@ -1,0 +1,67 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+)
+
+// OldestJava is the oldest Java that runs every broker version here.
+const OldestJava = 17
+
+// ErrNoJava is returned if there is no Java that can run the brokers.
+var ErrNoJava = errors.New("no java that runs the brokers")
+
+// Java is an installed Java that can run the brokers.
+type Java struct {
+	Path string
+	// Version is the version that java -version prints: "17.0.15".
+	Version string
+}
+
+// FindJava finds java in PATH and checks its version.
+func FindJava(ctx context.Context) (Java, error) {
+	const remedy = "install Java 17 or newer (Debian: openjdk-17-jre-headless), put it first in PATH, or use containers (BROKERFAULT_BACKEND=container)"
+	path, err := exec.LookPath("java")
+	if err != nil {
+		return Java{}, fmt.Errorf("%w: java is not in PATH: %s", ErrNoJava, remedy)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, path, "-version")
+	cmd.WaitDelay = time.Second
+	out, err := cmd.CombinedOutput()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return Java{}, fmt.Errorf("run %s -version: %w", path, context.Cause(ctx))
+	}
+	if ctx.Err() != nil {
+		return Java{}, fmt.Errorf("%w: %s -version did not exit: %w", ErrNoJava, path, context.Cause(ctx))
+	}
+	if err != nil {
+		return Java{}, fmt.Errorf("%w: %s -version: %w: %s", ErrNoJava, path, err, strings.TrimSpace(string(out)))
+	}
+	version, major, ok := runtime.JavaVersion(string(out))
+	if !ok {
+		return Java{}, fmt.Errorf("%w: %s -version prints no version: %q", ErrNoJava, path, out)
+	}
+	if major < OldestJava {
+		return Java{}, fmt.Errorf("%w: %s is Java %d: %s", ErrNoJava, path, major, remedy)
+	}
+	return Java{path, version}, nil
+}
+
+// javaBuild returns the exact build of a java.
+func javaBuild(java string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, java, "-Xinternalversion").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("get the build of %s: %w", java, err)
+	}
+	return strings.TrimSpace(string(out)), nil
+}

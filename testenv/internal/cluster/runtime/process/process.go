@@ -1,0 +1,140 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/ports"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+)
+
+// loopback is the only address that a broker listens on.
+const loopback = "127.0.0.1"
+
+// Runtime runs nodes as processes.
+type Runtime struct {
+	cache   *dist.Cache
+	java    string
+	build   func() (string, error) // the exact build of java
+	version string                 // for people
+	session *supervisor.Session
+}
+
+// New returns ErrNoJava if this machine has no Java that can run the brokers.
+func New(ctx context.Context, cache *dist.Cache) (*Runtime, error) {
+	java, err := FindJava(ctx)
+	if err != nil {
+		return nil, err
+	}
+	session, err := supervisor.Current()
+	if err != nil {
+		return nil, err
+	}
+	if err := directory.CheckProcesses(ctx, cache.Dir); err != nil {
+		return nil, err
+	}
+	build := sync.OnceValues(func() (string, error) { return javaBuild(java.Path) })
+	return &Runtime{cache: cache, java: java.Path, version: "Java " + java.Version, build: build, session: session}, nil
+}
+
+// Name is "process".
+func (*Runtime) Name() string { return "process" }
+
+// Relays is false: a client's connection goes to the broker's own socket.
+func (*Runtime) Relays() bool { return false }
+
+// Place gets the jars, holds the ports and creates the directories.
+func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Node, error) {
+	for _, n := range p.Nodes {
+		if n.DataLimit > 0 {
+			return nil, fmt.Errorf("limit the data of %s to %d bytes: this needs a separate file system, which only a container can have: "+
+				"set BROKERFAULT_BACKEND=container", n.Name, n.DataLimit)
+		}
+	}
+	cache := r.cache.WithProgress(p.Progress)
+	nodes := make(map[string]*node, len(p.Nodes))
+	placed := make([]runtime.Node, 0, len(p.Nodes))
+	for _, n := range p.Nodes {
+		jars, err := cache.Jars(ctx, n.Bill)
+		if err == nil {
+			nodes[n.Name], err = r.place(n, jars, p)
+		}
+		if err != nil {
+			return nil, errors.Join(err, closeAll(ctx, placed))
+		}
+		placed = append(placed, nodes[n.Name])
+	}
+	peer := func(name, port string) string { return nodes[name].address(port) }
+	for _, n := range nodes {
+		n.site.Peer = peer
+	}
+	findArchives(ctx, slices.Collect(maps.Values(nodes)))
+	if err := context.Cause(ctx); err != nil {
+		return nil, errors.Join(err, closeAll(ctx, placed))
+	}
+	return placed, nil
+}
+
+func closeAll(ctx context.Context, nodes []runtime.Node) error {
+	var errs error
+	for _, n := range nodes {
+		errs = errors.Join(errs, n.Close(context.WithoutCancel(ctx)))
+	}
+	return errs
+}
+
+// Prepare implements runtime.Runtime.
+func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (runtime.Prepared, error) {
+	jars, err := r.cache.WithProgress(progress).Jars(ctx, bill)
+	if err != nil {
+		return runtime.Prepared{}, err
+	}
+	size, err := jars.Size()
+	return runtime.Prepared{Name: jars.Dir, Bytes: size, Version: bill.Version}, err
+}
+
+func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*node, error) {
+	home, err := os.MkdirTemp(r.session.Dir, n.Name+"-")
+	if err != nil {
+		return nil, fmt.Errorf("make a directory for %q: %w", n.Name, err)
+	}
+	made := &node{
+		name: n.Name, node: n, runtime: r, jars: jars, home: home, ports: map[string]*ports.Port{},
+		start: r.store(jars.Key, p.Progress),
+		log:   filepath.Join(p.LogDir, n.Name+".log"), died: p.Died,
+	}
+	if directory.Misread(home) {
+		home = directory.Own // all programs of a node run in its directory
+	}
+	made.site = broker.Site{
+		Node:       n.Name,
+		Home:       home,
+		Bind:       loopback,
+		Port:       func(name string) int { return made.ports[name].Number },
+		Advertised: func(port string) string { return p.Advertised(n.Name, port) },
+	}
+	for _, want := range n.Ports {
+		held, err := ports.Hold(want.Also...)
+		if err != nil {
+			return nil, errors.Join(err, made.Close(context.Background()))
+		}
+		made.ports[want.Name] = held
+	}
+	return made, nil
+}
+
+func (n *node) address(port string) string {
+	return net.JoinHostPort(loopback, strconv.Itoa(n.ports[port].Number))
+}

@@ -1,0 +1,132 @@
+package supervisor
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+)
+
+const (
+	lockFile   = "session.lock"
+	gateFile   = "sessions.lock"
+	engineFile = "engine"
+	prefix     = "session-"
+)
+
+// Root returns the directory that holds the session directories of this user. It is absolute where
+// TMPDIR is not, because the supervisor and the brokers have working directories of their own.
+func Root() string {
+	root := filepath.Join(os.TempDir(), "brokerfault-"+strconv.Itoa(os.Getuid()))
+	if abs, err := filepath.Abs(root); err == nil {
+		return abs
+	}
+	return root
+}
+
+// newDir creates a locked session directory and removes abandoned ones. Both happen under one
+// lock: otherwise another process could see the new directory before it is locked, and remove it
+// as abandoned.
+func newDir(root string) (string, *os.File, error) {
+	temp := directory.Temp()
+	temp.Path = filepath.Dir(root)
+	if err := temp.CheckName(); err != nil {
+		return "", nil, err
+	}
+	if err := temp.CheckWrite(); err != nil {
+		return "", nil, err
+	}
+	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", nil, fmt.Errorf("make the directory of sessions: %w", err)
+	}
+	gate, err := lockFileAt(filepath.Join(root, gateFile), lockExclusive)
+	if err != nil {
+		return "", nil, err
+	}
+	defer gate.Close()
+	removeAbandoned(root)
+	dir, err := os.MkdirTemp(root, prefix)
+	if err != nil {
+		return "", nil, fmt.Errorf("make a session directory: %w", err)
+	}
+	lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)
+	if err != nil {
+		return "", nil, err
+	}
+	return dir, lock, nil
+}
+
+// sessionDirs lists the session directories. It globs below root, so that a '*' in the name of
+// root itself is not read as a pattern.
+func sessionDirs(root string) ([]string, error) {
+	names, err := fs.Glob(os.DirFS(root), prefix+"*")
+	for i, name := range names {
+		names[i] = filepath.Join(root, name)
+	}
+	return names, err
+}
+
+// removeAbandoned removes the sessions whose lock nobody holds: both the
+// process and its supervisor are gone.
+func removeAbandoned(root string) {
+	dirs, _ := sessionDirs(root)
+	unreachable := map[string]bool{} // by engine, so that each of them is tried once
+	for _, dir := range dirs {
+		lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)
+		if err != nil {
+			continue
+		}
+		removeTempDirs(dir)
+		text, err := os.ReadFile(filepath.Join(dir, engineFile))
+		engine := strings.TrimSpace(string(text))
+		if err != nil {
+			engine = ""
+		}
+		if !unreachable[engine] {
+			unreachable[engine] = !removeSession(dir, engine)
+		} else {
+			keepManifest(dir)
+		}
+		lock.Close()
+	}
+}
+
+// removeSession removes the containers and the directory of a session. If the container engine
+// does not respond, it keeps the file that names the engine, so that a later run can retry, and
+// returns false.
+func removeSession(dir, engine string) bool {
+	if engine != "" && removeContainers(engine, filepath.Base(dir)) != nil {
+		keepManifest(dir)
+		return false
+	}
+	_ = os.RemoveAll(dir)
+	return true
+}
+
+// keepManifest removes everything in a session directory except the files that a later run needs
+// to remove the containers.
+func keepManifest(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if name := entry.Name(); name != lockFile && name != engineFile {
+			_ = os.RemoveAll(filepath.Join(dir, name))
+		}
+	}
+}
+
+func lockFileAt(path string, how int) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("open lock %q: %w", path, err)
+	}
+	if err := lockOpenFile(f, how); err != nil {
+		f.Close()
+		return nil, fmt.Errorf("lock %q: %w", path, err)
+	}
+	return f, nil
+}

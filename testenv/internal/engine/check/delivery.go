@@ -1,0 +1,178 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// The checks of what is delivered and committed.
+var (
+	ConsumerComplete = define(Check{
+		ID: "consumer/complete", Text: "every stored record is handled", Limit: ConsumerLimit, Rule: Outstanding, Finding: "not handled",
+		Doc: "Every stored record is handled. A reader skips none.",
+	})
+	ConsumerCommitsAll = define(Check{
+		ID: "consumer/commits-all", Text: "every handled record is committed", Limit: ConsumerLimit, Rule: Uncommitted, Finding: "not committed",
+		Doc: "Every handled record is committed.",
+	})
+	ConsumerNoEarlyCommit = define(Check{
+		ID: "consumer/no-early-commit", Text: "no record is committed before it is handled", Symptom: evidence.Loss, Stage: Consumed, Rule: committedEarly,
+		Doc: "The committed offset never passes an unhandled record.",
+	})
+	ConsumerOrder = define(Check{
+		ID: "consumer/order", Text: "records are delivered in the promised order", Symptom: evidence.Order, Stage: Consumed, Rule: deliveredLate,
+		Hint: "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
+		Doc:  "First deliveries are in the promised order.",
+	})
+	ConsumerNoPhantoms = define(Check{
+		ID: "consumer/no-phantoms", Text: "no aborted or unknown record is delivered", Symptom: evidence.Phantom, Stage: Consumed, Rule: phantoms,
+		Hint: "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
+		Doc:  "No aborted record or transaction marker is delivered.",
+	})
+	ConsumerNoReplay = define(Check{
+		ID: "consumer/no-replay", Text: "a restarted consumer gets no committed record", Symptom: evidence.Duplicates, Stage: Consumed, Rule: replayed,
+		Doc: "A consumer that restarts or takes over a partition gets no committed record. A reader gets no record twice.",
+	})
+	ConsumerNoRewind = define(Check{
+		ID: "consumer/no-rewind", Level: Expected, Text: "the group never goes back to records that it had committed before the fault", Symptom: evidence.Duplicates,
+		Stage: Consumed, Rule: rewound, When: func(v *View) bool { return len(replayed(v)) == 0 }, // a replay is also a rewind
+		Doc: "Records that were committed before the fault are not delivered again, and stay committed. It applies to claims that start with one member, on Kafka, and on Pulsar unless a process fails.",
+	})
+	ConsumerRetryOrder = define(Check{
+		ID: "consumer/retry-order", Level: Expected, Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
+		Stage: Consumed, Rule: overtookRetry, When: func(v *View) bool { return v.RetriesInOrder && len(Outstanding(v))+len(Uncommitted(v)) == 0 },
+		Hint: "if the consumer retries through another topic or queue, set Client.DeadLetters",
+		Doc:  "No record overtakes one whose handler has failed, within the promised order (Kafka, without `DeadLetters`).",
+	})
+	ConsumerKeepsFailedRecord = define(Check{
+		ID: "consumer/keeps-failed-record", Level: Expected, Text: "a record whose handler keeps failing is not committed", Symptom: evidence.Loss,
+		Rule: dropped, Finding: "committed although its handler has only failed",
+		Hint: "if the consumer moves such records elsewhere, set Client.DeadLetters",
+		Doc:  "A record whose handler keeps failing is not committed (in `handler-keeps-failing`).",
+	})
+	ConsumerRetriesCommit = define(Check{
+		ID: "consumer/retries-commit", Level: Advisory, Text: "the rejected commits are repeated", Limit: UsualLimit, Rule: Uncommitted, Finding: "not committed",
+		Doc: "A rejected commit is repeated without a further record (in `commits-rejected`).",
+	})
+	ConsumerReadsRetained = define(Check{
+		ID: "consumer/reads-retained", Level: Expected, Text: "the records that retention has left are handled", Limit: ProducerLimit, Rule: Unhandled, Finding: "not handled",
+		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`). One that reads nothing any more also fails `consumer/resumes`.",
+	})
+	ConsumerDetectsTruncation = define(Check{
+		ID: "consumer/detects-truncation", Level: Expected, Text: "the records that replace the truncated ones are handled", Limit: 5 * time.Second,
+		Symptom: evidence.Loss, Needs: []string{"consumer/resumes"}, Rule: Unhandled, Finding: "skipped records",
+		Doc: "After the log was truncated, the consumer gets the records that reuse the offsets (in `unclean-election`).",
+	})
+)
+
+// Outstanding returns the records that the consumer still has to handle. Those that a group has committed will
+// not come any more: [ConsumerNoEarlyCommit] reports them.
+func Outstanding(v *View) []Violation {
+	return v.Where(func(p Placed) bool {
+		if v.Reader {
+			return len(p.Deliveries) == 0
+		}
+		return p.Handled == 0 && v.CommittedAt(p) == 0
+	})
+}
+
+// Unhandled returns the stored records that are not handled.
+func Unhandled(v *View) []Violation { return v.Where(func(p Placed) bool { return p.Handled == 0 }) }
+
+// Uncommitted returns the stored records that were not seen to be committed.
+func Uncommitted(v *View) []Violation {
+	return v.Where(func(p Placed) bool { return v.CommittedAt(p) == 0 })
+}
+
+func committedEarly(v *View) (found []Violation) {
+	for p := range v.Deliverable() {
+		switch at := v.CommittedAt(p); {
+		case at > 0 && p.Handled == 0 && len(p.Deliveries) == 0:
+			found = append(found, p.violation(" [never delivered]"))
+		case at > 0 && (p.Handled == 0 || p.Handled > at):
+			found = append(found, p.violation(""))
+		}
+	}
+	return found
+}
+
+// dropped leaves a record that is committed at its first error to committedEarly.
+func dropped(v *View) []Violation {
+	return v.Where(func(p Placed) bool {
+		return p.Rejected && len(p.Deliveries) > 1 && p.Handled == 0 && v.CommittedAt(p) > 0
+	})
+}
+
+// unordered is also true after a truncation: a record that was delivered before it may be stored again after it.
+func (v *View) unordered() bool { return v.AnyOrder && !v.Reader || v.Truncated }
+
+// deliveredLate compares first deliveries only, since a group may go back to its committed offset.
+func deliveredLate(v *View) []Violation {
+	return v.inversions("delivered before", func(p Placed) (caller, rank int) {
+		if v.unordered() || len(p.Deliveries) == 0 || p.Discarded {
+			return 0, 0
+		}
+		return 0, p.Deliveries[0].At
+	})
+}
+
+// overtookRetry returns the records that were last delivered before an earlier one, which had failed, was handled.
+func overtookRetry(v *View) []Violation {
+	retried := map[lane]int{}
+	return v.Where(func(p Placed) bool {
+		if v.unordered() || len(p.Deliveries) == 0 || v.Copies(p.ID) > 1 {
+			return false
+		}
+		l := v.laneOf(p, 0)
+		overtook := p.Deliveries[len(p.Deliveries)-1].At < retried[l]
+		if p.Rejected && !p.Excused && len(p.Deliveries) > 1 {
+			retried[l] = max(retried[l], p.Handled)
+		}
+		return overtook
+	})
+}
+
+// phantoms leaves the foreign values that are also stored to [TopicNoPhantoms].
+func phantoms(v *View) []Violation {
+	found := v.WhereSent(func(id history.ID) bool { return v.is(id, history.Aborted) && len(v.Record(id).Deliveries) > 0 })
+	for i := range found {
+		found[i].Text += " (aborted)"
+	}
+	stored := map[string]bool{}
+	for _, records := range v.Read.Partitions {
+		for _, r := range records {
+			if r.ID == 0 {
+				stored[r.Foreign] = true
+			}
+		}
+	}
+	for _, value := range v.Foreign {
+		if !stored[value] {
+			found = append(found, Violation{Text: fmt.Sprintf("%.40q", value)})
+		}
+	}
+	return found
+}
+
+func replayed(v *View) []Violation {
+	return v.Where(func(p Placed) bool {
+		if v.Reader {
+			return len(p.Deliveries) > v.Copies(p.ID)
+		}
+		return !v.Replays && v.Copies(p.ID) == 1 &&
+			slices.ContainsFunc(p.Deliveries, func(d history.Delivery) bool { return p.Elsewhere || p.Below(v.Resumed[d.Member]) })
+	})
+}
+
+// rewound returns the records below the floor that were later delivered again, or seen to be uncommitted.
+func rewound(v *View) []Violation {
+	return v.Where(func(p Placed) bool {
+		again := len(p.Deliveries) > 1 && p.Deliveries[len(p.Deliveries)-1].At > v.Floor.At
+		return p.Below(v.Floor.Offsets) && v.Copies(p.ID) == 1 &&
+			(again || slices.ContainsFunc(v.Commits, func(c history.Commit) bool { return c.At > v.Floor.At && !p.Below(c.Offsets) }))
+	})
+}

@@ -1,0 +1,162 @@
+package check
+
+import (
+	"fmt"
+	"iter"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+)
+
+// Topic is one read of a topic, with the history that it is judged against.
+type Topic struct {
+	// Read is the event with the records. Its Seq is zero if it is not part of the history.
+	Read    history.Event
+	history *history.History
+	copies  map[history.ID]int
+}
+
+// Record appends a read of the topic to a history, and returns it for judging. asOf is [history.History.Now]
+// before the read began: only records that were acknowledged by then must be among those read.
+func Record(h *history.History, asOf int, partitions [][]history.Stored) *Topic {
+	t := Peek(h, asOf, partitions)
+	t.Read.Seq = h.Append(t.Read)
+	return t
+}
+
+// Peek is [Record] for a read that decides no check, and so need not be kept.
+func Peek(h *history.History, asOf int, partitions [][]history.Stored) *Topic {
+	return topicOf(h, history.Event{Kind: history.Read, AsOf: asOf, Partitions: partitions})
+}
+
+func topicOf(h *history.History, read history.Event) *Topic {
+	t := &Topic{Read: read, history: h, copies: map[history.ID]int{}}
+	for _, records := range read.Partitions {
+		for _, r := range records {
+			t.copies[r.ID]++
+		}
+	}
+	return t
+}
+
+// Copies returns how often a record is stored.
+func (t *Topic) Copies(id history.ID) int { return t.copies[id] }
+
+// Query calls a function with the current view. The history does not change meanwhile.
+func Query[T any](t *Topic, read func(*View) T) T {
+	return history.Query(t.history, func(s *history.State) T { return read(&View{s, t}) })
+}
+
+// View is all that a rule may look at: the promises, the state of the history, and one read of the topic.
+type View struct {
+	*history.State
+	*Topic
+}
+
+// Violation is one record that violates a rule.
+type Violation struct {
+	// ID is zero for a value that nobody sent.
+	ID   history.ID
+	Text string
+}
+
+func (v Violation) String() string { return v.Text }
+
+// Placed is a stored record with its history.
+type Placed struct {
+	history.Stored
+	*history.Record
+	Partition int
+}
+
+// Below reports whether offsets commit the record.
+func (p Placed) Below(offsets []int64) bool {
+	return p.Partition < len(offsets) && p.Offset < offsets[p.Partition]
+}
+
+func (p Placed) violation(remark string) Violation {
+	return Violation{p.ID, fmt.Sprintf("%d (partition %d, offset %d)%s", p.ID, p.Partition, p.Offset, remark)}
+}
+
+// Deliverable yields the stored records that a consumer must get, in the order of each partition.
+func (v *View) Deliverable() iter.Seq[Placed] {
+	return func(yield func(Placed) bool) {
+		for partition, records := range v.Read.Partitions {
+			for _, r := range records {
+				if r.ID != 0 && !v.is(r.ID, history.Aborted) && !yield(Placed{r, v.Record(r.ID), partition}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Where returns the deliverable records that violate a rule.
+func (v *View) Where(violates func(Placed) bool) (found []Violation) {
+	for p := range v.Deliverable() {
+		if violates(p) {
+			found = append(found, p.violation(""))
+		}
+	}
+	return found
+}
+
+// WhereSent returns the records that violate a rule, stored or not.
+func (v *View) WhereSent(violates func(history.ID) bool) (found []Violation) {
+	for id := range v.All().IDs() {
+		if violates(id) {
+			found = append(found, Violation{id, id.String()})
+		}
+	}
+	return found
+}
+
+func (v *View) is(id history.ID, outcome history.Kind) bool {
+	actual, _ := v.Outcome(id)
+	return actual == outcome
+}
+
+// IsDue reports whether a record was acknowledged before the topic was read.
+func (v *View) IsDue(id history.ID) bool {
+	outcome, at := v.Outcome(id)
+	return outcome == history.Acknowledged && at <= v.Read.AsOf
+}
+
+// CommittedAt returns when a record was first seen to be committed, or zero.
+func (v *View) CommittedAt(p Placed) int {
+	for _, c := range v.Commits {
+		if p.Below(c.Offsets) {
+			return c.At
+		}
+	}
+	return 0
+}
+
+// lane is a sequence of records whose order is promised.
+type lane struct {
+	partition, caller int
+	key               string
+}
+
+func (v *View) laneOf(p Placed, caller int) lane {
+	if v.Reader {
+		return lane{p.Partition, caller, ""}
+	}
+	return lane{p.Partition, caller, p.OrderKey}
+}
+
+// inversions returns the records that rank lower than an earlier one of the same lane, and names that one. It
+// skips duplicates, and records of rank zero.
+func (v *View) inversions(relation string, rankOf func(Placed) (caller, rank int)) (found []Violation) {
+	highest, holder := map[lane]int{}, map[lane]history.ID{}
+	for p := range v.Deliverable() {
+		caller, rank := rankOf(p)
+		switch l := v.laneOf(p, caller); {
+		case rank == 0 || v.Copies(p.ID) > 1:
+		case rank < highest[l]:
+			found = append(found, p.violation(fmt.Sprintf(" [%s %d]", relation, holder[l])))
+		default:
+			highest[l], holder[l] = rank, p.ID
+		}
+	}
+	return found
+}

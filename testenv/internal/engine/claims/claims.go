@@ -1,0 +1,216 @@
+// Package claims runs the claims of the conformance suites kafkatest, pulsartest and
+// rocketmqtest: each is a subtest, and a case of its own.
+package claims
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+)
+
+// Subject is the client under test.
+type Subject struct {
+	// Client names the library whose version the verdicts have.
+	Client testenv.Client
+	// Name ends the names of the cases. Empty is the library's name in its module's path.
+	Name string
+	// Empty says that the client has no functions, so that no claim could run.
+	Empty bool
+	// Claims are the names of those to test. Empty is all.
+	Claims []string
+	// KnownBad and KnownGood have the combinations of a [testenv.Case], by the claim's name.
+	KnownBad, KnownGood map[string][]testenv.Combination
+}
+
+// Claim is what a client is held to.
+type Claim struct {
+	// Name is short, and the name of the subtest: "leader-killed".
+	Name string
+	// Text is a sentence.
+	Text string
+	// Issue is the address of a public report, or empty.
+	Issue string
+	// Concurrent says that the claim's faults hit nothing but the test's own topics, groups and
+	// connections, so that others are tested on the same broker at the same time.
+	Concurrent bool
+	// Cohort is equal for claims that inject the same kills and restarts in the same order. Tests that wait for a
+	// cluster at the same time then share it and its faults. A pause does not qualify, because a slow
+	// test would prolong it for the others. Empty is a claim that shares no fault.
+	Cohort string
+	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts
+	// after the other claims of its kind.
+	Heavy bool
+	// Long says that the claim mostly waits. It starts immediately, and no claim waits for it.
+	Long bool
+	// KnownBad has the subject's entries for the claim. It is set for [Suite.Run].
+	KnownBad []testenv.Combination
+}
+
+// Suite is all claims about clients of a kind of broker. T is what a claim's test is given
+// besides its Env.
+type Suite[T any] struct {
+	// Broker is "kafka", "pulsar" or "rocketmq".
+	Broker string
+	Claims []Claim
+	// InTurn says that a process cannot run two tests of the client at the same time.
+	InTurn bool
+	// Run tests one of them.
+	Run func(t testing.TB, env *testenv.Env, c Claim, with T)
+}
+
+// help has the settings with which each client passes the claims, and leads to what it fails all the same.
+const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conformance.md#client-settings"
+
+// NewEnv begins the case of a claim, a trial or an episode. All of them share their brokers.
+func NewEnv(t testing.TB, c testenv.Case) *testenv.Env {
+	t.Helper()
+	c.Shares, c.Help = true, help
+	return testenv.New(hooks.Suite{TB: t}, c)
+}
+
+// Test runs every claim with a client, concurrently as far as the scheduler has brokers for them and
+// go test's -parallel allows. With InTurn, they run one at a time.
+func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
+	t.Helper()
+	name, err := s.check(subject)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := packagename.OfTest()
+	var wanted []Claim
+	for _, c := range s.Claims {
+		if len(subject.Claims) == 0 || slices.Contains(subject.Claims, c.Name) {
+			c.Concurrent = c.Concurrent && !s.InTurn
+			wanted = append(wanted, c)
+		}
+	}
+	limit := cmp.Or(parallel.Asked(), len(s.Claims))
+	if s.InTurn {
+		limit = 1
+	}
+	if min(limit, len(wanted)) > 1 {
+		defer awaitTurn(t)()
+	}
+	eachOf(wanted, limit, func(c Claim) {
+		t.Run(c.Name, func(t *testing.T) { s.test(t, path.Join(in, c.Name, name), c, subject, with) })
+	})
+}
+
+// eachOf calls test for at most limit claims at a time. Heavy claims follow the others of their kind.
+func eachOf(claims []Claim, limit int, test func(Claim)) {
+	slots := make(chan struct{}, limit)
+	wave := func(includes func(Claim) bool) {
+		var running sync.WaitGroup
+		defer running.Wait()
+		for _, c := range claims {
+			if includes(c) {
+				slots <- struct{}{}
+				running.Go(func() {
+					defer func() { <-slots }()
+					test(c)
+				})
+			}
+		}
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { wave(func(c Claim) bool { return c.Long }) })
+	for _, concurrent := range []bool{true, false} {
+		running.Go(func() {
+			for _, heavy := range []bool{false, true} {
+				wave(func(c Claim) bool { return !c.Long && c.Concurrent == concurrent && c.Heavy == heavy })
+			}
+		})
+	}
+}
+
+// TestClaim tests a client for one claim, in the test that calls it.
+func (s Suite[T]) TestClaim(t testing.TB, subject Subject, claim string, with T) {
+	t.Helper()
+	subject.Claims = []string{claim}
+	name, err := s.check(subject)
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := slices.IndexFunc(s.Claims, func(c Claim) bool { return c.Name == claim })
+	s.test(t, path.Join(packagename.OfTest(), claim, name), s.Claims[i], subject, with)
+}
+
+// test is the test of a claim, as a case with this name.
+func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with T) {
+	t.Helper()
+	t.Attr("claim_id", c.Name)
+	t.Attr("subject", path.Base(name))
+	if s.InTurn {
+		c.Cohort = ""
+	}
+	env := NewEnv(t, testenv.Case{
+		Name:       name,
+		Claim:      c.Text,
+		Issue:      c.Issue,
+		Broker:     s.Broker,
+		Client:     subject.Client,
+		Concurrent: c.Concurrent,
+		Cohort:     c.Cohort,
+		KnownBad:   subject.KnownBad[c.Name],
+		KnownGood:  subject.KnownGood[c.Name],
+	})
+	c.KnownBad = subject.KnownBad[c.Name]
+	s.Run(t, env, c, with)
+}
+
+var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+
+// CheckedName returns the name that ends the subject's case names, or an error if the subject is invalid.
+func (subject Subject) CheckedName() (string, error) {
+	name := subject.Name
+	if name == "" {
+		name = evidence.LibraryName(subject.Client.Module)
+	}
+	if !plainName.MatchString(name) {
+		return "", fmt.Errorf("the client's name %q is invalid: set Client.Name to letters, digits, dots and dashes, such as \"orders-bus\"", name)
+	}
+	if subject.Empty {
+		return "", fmt.Errorf("the client %q has no functions, so nothing would be tested: set Client.Produce or Client.Consume", name)
+	}
+	return name, nil
+}
+
+// check returns the subject's name. A misspelled claim would go untested, or leave a known bug
+// unlisted, so it is an error.
+func (s Suite[T]) check(subject Subject) (string, error) {
+	name, err := subject.CheckedName()
+	if err != nil {
+		return "", err
+	}
+	all := make([]string, len(s.Claims))
+	for i, c := range s.Claims {
+		all[i] = c.Name
+	}
+	for _, claim := range subject.Claims {
+		if !slices.Contains(all, claim) {
+			return "", fmt.Errorf("%s is to be tested for the claim %q, which does not exist: the claims are %s", name, claim, strings.Join(all, ", "))
+		}
+	}
+	for _, listed := range []map[string][]testenv.Combination{subject.KnownBad, subject.KnownGood} {
+		for _, claim := range slices.Sorted(maps.Keys(listed)) {
+			if !slices.Contains(all, claim) && !sweep.IsKey(claim) {
+				return "", fmt.Errorf("KnownBad or KnownGood of %s lists the claim %q, which does not exist: the claims are %s", name, claim, strings.Join(all, ", "))
+			}
+		}
+	}
+	return name, nil
+}

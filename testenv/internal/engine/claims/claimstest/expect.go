@@ -1,0 +1,140 @@
+// Package claimstest tests the claims of the conformance suites: each has to blame clients that are wrong,
+// and only those.
+package claimstest
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Expectation is a client with the checks that it must fail in a claim. Without any, it must pass.
+type Expectation[T any] struct {
+	Name, Claim  string
+	Client       T
+	Fails, Warns []string
+	// Waits are like Fails, but name the checks by their released texts.
+	Waits []string
+	// Known are further entries of KnownBad, whose failures must not hide the others.
+	Known []testenv.Combination
+	// Says is a part of the reason that is given.
+	Says string
+	// Rejected are parts of the reason with which the claim must end before any fault.
+	Rejected []string
+	// Full leaves it to the profile "full".
+	Full bool
+	// Containers says that the claim does not run with brokers as processes.
+	Containers bool
+}
+
+func full() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
+
+// onSharedBroker limits the clients that a process tests at a time for concurrent claims. A hundred of them
+// delay the broker by tens of seconds, which is a fault that no expectation is about.
+var onSharedBroker = make(chan struct{}, 6*runtime.NumCPU())
+
+// Expect tests the clients concurrently, so that they share a broker.
+func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.Subject, T), all []Expectation[T]) {
+	t.Helper()
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("faulty clients are not cases")
+	}
+	t.Parallel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, e := range all {
+		if e.Full && !full() {
+			continue
+		}
+		subject, client := prepare(e.Client)
+		subject.Name, subject.KnownBad = e.Name, map[string][]testenv.Combination{e.Claim: slices.Clone(e.Known)}
+		for _, id := range e.Fails { // a claim continues after listed failures
+			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Check: id, Open: "on purpose"})
+		}
+		for _, text := range e.Waits {
+			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Fails: text, Open: "on purpose"})
+		}
+		running.Go(func() {
+			if slices.ContainsFunc(suite.Claims, func(c claims.Claim) bool { return c.Name == e.Claim && c.Concurrent }) {
+				onSharedBroker <- struct{}{}
+				defer func() { <-onSharedBroker }()
+			}
+			t.Run(e.Claim+","+e.Name, func(t *testing.T) {
+				reported := map[string]string{}
+				t.Run("verdict", func(t *testing.T) {
+					suite.TestClaim(expecting{&attributes{t, reported}, slices.Concat(e.Fails, e.Warns)}, subject, e.Claim, client)
+				})
+				e.compare(t, reported)
+			})
+		})
+	}
+}
+
+func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
+	t.Helper()
+	if e.Containers && reported["verdict"] == "not run" {
+		t.Skip(reported["reason"])
+	}
+	ids := func(attribute string) (ids []string) {
+		var checks []evidence.FailedCheck
+		require.NoError(t, json.Unmarshal([]byte(cmp.Or(reported[attribute], "[]")), &checks))
+		for _, c := range checks {
+			ids = append(ids, c.Check, c.Claim)
+		}
+		return ids
+	}
+	require.Subset(t, ids("failed_checks"), slices.Concat(e.Fails, e.Waits), reported["reason"])
+	require.Subset(t, ids("warnings"), e.Warns, reported["reason"])
+	for _, part := range append([]string{e.Says}, e.Rejected...) {
+		require.Contains(t, reported["reason"], part)
+	}
+	if len(e.Rejected) > 0 {
+		require.Equal(t, "environment", reported["verdict"])
+	} else if len(e.Fails)+len(e.Waits) == 0 {
+		require.Equal(t, "recovered", reported["verdict"], reported["reason"])
+	} else {
+		require.Equal(t, "client", reported["at_fault"], reported["reason"])
+	}
+}
+
+// expecting is a test that knows which checks will fail.
+type expecting struct {
+	*attributes
+	checks []string
+}
+
+// Shortens tells the conformance engine not to wait long for such a check.
+func (e expecting) Shortens(check string) bool { return !full() && slices.Contains(e.checks, check) }
+
+func (e expecting) Attr(key, value string) {
+	if of, part, is := evidence.Continues(key, value); is {
+		e.reported[of] += part
+	}
+	e.attributes.Attr(key, value)
+}
+
+// attributes keeps what a test reports.
+type attributes struct {
+	testing.TB
+	reported map[string]string
+}
+
+func (a *attributes) Attr(key, value string) {
+	a.reported[key] = value
+	a.TB.Attr(key, value)
+}
+
+// Fatal skips the test: the expectation judges its verdict.
+func (a *attributes) Fatal(args ...any) { a.Skip(args...) }
+
+func (a *attributes) Fatalf(format string, args ...any) { a.Skipf(format, args...) }

@@ -1,0 +1,87 @@
+package conformance
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+)
+
+// Last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
+func Last(d time.Duration) Step { return func(r *Run) { r.BacksOff(d, nil) } }
+
+// BacksOff lets the latest fault last, and checks the rate of connections and lookups. failing counts the
+// requests that the fault hits, if those are metered too. It may be nil.
+func (r *Run) BacksOff(d time.Duration, failing func() int) {
+	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
+	if w, ok := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note); ok && !r.Verify(check.RetriesBackOff, w.NoStorm) {
+		r.busy.Excuse()
+	}
+	awaitBusyLoops(r)
+}
+
+func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.Window {
+	w := monitor.Window{Extends: extends}
+	if extends {
+		defer r.instruments.CacheLookups()()
+	}
+	counter, counts := r.driver.(Counter)
+	lookups, failed := monitor.Growth(nil), monitor.Growth(failing)
+	if counts {
+		lookups = monitor.Growth(counter.Lookups)
+	}
+	dials := monitor.Growth(func() int { made, _ := r.instruments.ConnectionCounts(); return made })
+	records := monitor.Growth(func() int { return int(r.producers.Records.Load()) })
+	requests := func() int { return max(lookups(), failed()) }
+
+	began, roundTrip := time.Now(), make(chan time.Duration, 1)
+	ctx, cancel := context.WithTimeout(r.env.Context(), d)
+	defer cancel()
+	go func() {
+		var total, pings time.Duration
+		for ; ctx.Err() == nil; workload.Sleep(ctx, 100*time.Millisecond) {
+			if sent := time.Now(); counts && (extends || requests() >= monitor.MinLoop/4) {
+				counter.Ping(ctx)
+				total, pings = total+time.Since(sent), pings+1
+			}
+		}
+		roundTrip <- total / max(1, pings)
+	}()
+	r.LatestFault().Last(d)
+	w.Requests, w.Attempts, w.Took = requests(), max(dials()+lookups(), failed()), time.Since(began)
+	w.Limit = monitor.AttemptLimit(w.Took, 1+len(r.group.Members), records())
+	w.RoundTrip = <-roundTrip
+	return w
+}
+
+// maxQuietEvents is the most events between two profiles that leave a client with nothing much to do.
+const maxQuietEvents = 600
+
+// busyLoops are the suspects among the client's goroutines.
+type busyLoops struct {
+	monitor.BusyLoops
+	// profiles counts those that were taken, whether or not they were sampled.
+	profiles atomic.Int64
+}
+
+func (r *Run) watchBusyLoops(ctx context.Context) {
+	for ctx.Err() == nil {
+		before := r.history.Now()
+		if running := r.instruments.Running(r.shared.Owner); r.history.Now()-before <= maxQuietEvents {
+			r.busy.Sample(running)
+		}
+		r.busy.profiles.Add(1)
+	}
+}
+
+// observed returns the goal that enough profiles have been taken from now on to make a new loop a suspect.
+func (b *busyLoops) observed() Goal {
+	enough := b.profiles.Load() + 2
+	return Until(func() bool { return b.profiles.Load() >= enough })
+}
+
+// awaitBusyLoops keeps everything as it is until a suspicion is confirmed or cleared.
+func awaitBusyLoops(r *Run) { r.Allow(check.UsualLimit, Until(r.busy.Decided)) }

@@ -1,0 +1,157 @@
+package conformance
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+)
+
+// Claim is a sequence of steps, which all checks follow. S is what a suite needs to set its broker up for it.
+type Claim[S any] struct {
+	// Claim has the name, the text and the scheduling.
+	claims.Claim
+	// Needs is the part of the client that is tested. The reference client stands in for a producer.
+	Needs Part
+	// AboutConsumer says that a claim with both parts is pointless without the consumer.
+	AboutConsumer bool
+	// Uses is what the suite must provide or verify before the claim runs.
+	Uses Feature
+	// Retries says that the claim does not apply to a consumer with a dead-letter queue.
+	Retries bool
+	// On reports whether a shared claim applies to a type of driver. Nil is every driver.
+	On    func(Driver) bool
+	Setup S
+	Steps []Step
+	// Aliases has the texts that checks had in earlier releases. A check runs under such a text if
+	// [Client.KnownBad] names it in Fails.
+	Aliases Aliases
+}
+
+// Plain is a claim that needs no setup.
+type Plain = Claim[struct{}]
+
+// Part is a part of a client.
+type Part int
+
+// Either stands for the parts that the client has.
+const (
+	Either Part = iota
+	Producer
+	Consumer
+	// TransactionalProducer is tested with the consumer, if that is read-committed.
+	TransactionalProducer
+)
+
+// Feature is something that not every client or broker version has.
+type Feature int
+
+// The features.
+const (
+	HandlerErrors Feature = iota + 1
+	ReadCommitted
+	MetadataRefresh
+	LeaderMoves
+	SmallBuffers
+	Timeouts
+	ByteLimits
+)
+
+// Abilities are the parts that a client has, as far as they are known before a broker is started.
+type Abilities struct {
+	Produce, Consume, Transact, HandlerErrors, ReadCommitted, DeadLetters bool
+}
+
+// Inapplicable returns why the claim is not run with a client, or "" if it is.
+func (c Claim[S]) Inapplicable(has Abilities) string {
+	switch {
+	case c.Uses == HandlerErrors && !has.HandlerErrors:
+		return "the client has no handler that can fail (Client.TryConsume)"
+	case c.Uses == ReadCommitted && (!has.Consume || !has.ReadCommitted):
+		return "the client has no read-committed consumer (Client.ReadCommitted)"
+	case c.Needs == Producer && !has.Produce:
+		return "the client has no producer"
+	case (c.Needs == Consumer || c.AboutConsumer) && !has.Consume:
+		return "the client has no consumer"
+	case c.Needs == TransactionalProducer && !has.Transact:
+		return "the client has no transactions"
+	case c.Needs == Either && !has.Produce && !has.Consume:
+		return "the client has no producer and no consumer"
+	case c.Retries && has.DeadLetters:
+		return "the consumer may give a record up (Client.DeadLetters)"
+	}
+	return ""
+}
+
+// Require ends the test as not run unless the claim applies to a client.
+func (c Claim[S]) Require(env *testenv.Env, has Abilities) {
+	if why := c.Inapplicable(has); why != "" {
+		env.Unsupported("%s", why)
+	}
+}
+
+// Test runs the claim's steps and then all checks.
+func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
+	t.Helper()
+	c.Require(env, Abilities{
+		Produce: client.Produce != nil, Consume: client.Consume != nil, Transact: client.Transact != nil,
+		HandlerErrors: true, ReadCommitted: client.ReadCommitted, DeadLetters: client.DeadLetters,
+	})
+	switch c.Needs {
+	case Producer:
+		client.Consume = nil
+	case Consumer:
+		client.Produce = nil
+	case TransactionalProducer:
+		client.OneCaller, client.IgnoresContext = true, true
+		if !client.ReadCommitted {
+			client.Consume = nil
+		}
+	}
+	r := newRun(t, env, d, client, c.Needs == TransactionalProducer)
+	r.aliases, r.eitherPart = c.Aliases, c.Needs == Either && !c.AboutConsumer
+	r.Do(c.Steps...)
+	verify(r)
+}
+
+// Shared returns the shared claims that apply to a type of driver. d may be a nil pointer. adapt sets each claim
+// up for the suite, and reports whether to keep it. overrides then changes single claims, by name; a nil function
+// drops the claim. A name that matches no claim panics, so that a rename cannot drop an exception silently.
+func Shared[S any](d Driver, adapt func(*Claim[S]) bool, overrides map[string]func(*Claim[S])) (all []Claim[S]) {
+	unused := maps.Clone(overrides)
+	for _, c := range table {
+		row := Claim[S]{Claim: c.Claim, Needs: c.Needs, AboutConsumer: c.AboutConsumer, Uses: c.Uses, Retries: c.Retries, Steps: slices.Clone(c.Steps)}
+		if c.On != nil && !c.On(d) || !adapt(&row) {
+			continue
+		}
+		delete(unused, c.Name)
+		if override, found := overrides[c.Name]; override != nil {
+			override(&row)
+		} else if found {
+			continue
+		}
+		all = append(all, row)
+	}
+	if len(unused) > 0 {
+		panic(fmt.Sprintf("conformance: no shared claim of %T is named %q", d, slices.Sorted(maps.Keys(unused))))
+	}
+	return all
+}
+
+// Suite returns claims as a suite that tests a client of type T. The row that test gets has the client's
+// entries in KnownBad.
+func Suite[S, T any](broker string, rows []Claim[S], test func(testing.TB, *testenv.Env, Claim[S], T)) claims.Suite[T] {
+	s := claims.Suite[T]{Broker: broker, Run: func(t testing.TB, env *testenv.Env, listed claims.Claim, client T) {
+		t.Helper()
+		row := rows[slices.IndexFunc(rows, func(row Claim[S]) bool { return row.Name == listed.Name })]
+		row.Claim = listed
+		test(t, env, row, client)
+	}}
+	for _, row := range rows {
+		s.Claims = append(s.Claims, row.Claim)
+	}
+	return s
+}

@@ -1,0 +1,164 @@
+// Package conformance is the engine of the claims that all brokers share. It records, and then judges.
+//
+// A [Claim] is a row of steps. Steps drive the client through package workload, inject faults, and append what
+// happens to a history, which is saved with the evidence. They never edit it: a deleted topic or a record that
+// another member has handled is an event too. Each check is a row of package check. Its safety rules are pure
+// functions of the history; its liveness checks go through the one wait in wait.go. Every claim ends with the
+// checks in verify.go.
+//
+// A suite supplies a [Driver] for its broker and the [Client] under test. Package trial builds the sweep from
+// the same steps, and package memory runs them without a broker, to test the engine.
+package conformance
+
+import (
+	"context"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// Driver is the reference client for one topic and one consumer group. Its connections must bypass
+// the links, so that it cannot absorb a fault or satisfy its proof.
+type Driver interface {
+	workload.Store
+	// Links returns the broker whose links the client under test uses.
+	Links() *testenv.Broker
+	// Size returns the initial number of partitions, and the number of records in the largest burst.
+	Size() (partitions, burst int)
+	// CreateTopic spreads the partitions over all brokers.
+	CreateTopic(ctx context.Context, partitions int) error
+}
+
+type (
+	// Record is a stored record.
+	Record = workload.Record
+	// Send is the blocking call of a producer.
+	Send = workload.Send
+	// Transactions is the transactional API of a producer.
+	Transactions = workload.Transactions
+)
+
+// Network is what steps use of the links between client and broker.
+type Network interface {
+	Cut() testenv.Fault
+	CutToBroker() testenv.Fault
+	CutToClients() testenv.Fault
+	Unreachable() testenv.Fault
+	ResetConnections() testenv.Fault
+	Latency(time.Duration) testenv.Fault
+	BytesFromClients() int64
+	ConnectionCounts() (made, open int)
+}
+
+// Instruments are the means by which a run observes the client from outside.
+type Instruments struct {
+	Network
+	// HeldSockets counts the sockets that the client has not closed, even if their connections have ended.
+	HeldSockets func() int
+	// CacheLookups makes the links respond to repeated lookups themselves, until stop is called.
+	CacheLookups func() (stop func())
+	// Profile returns a new goroutine profile, and Running the result of [monitor.Owner.RunningIn] for one.
+	// Each returns once a second at most.
+	Profile func() string
+	Running func(monitor.Owner) map[string]string
+}
+
+func instrumentsOf(d Driver) Instruments {
+	if s, ok := d.(Simulator); ok {
+		return s.Instruments()
+	}
+	links := d.Links()
+	return Instruments{
+		Network:      links,
+		HeldSockets:  func() int { return hooks.HeldSockets(links) },
+		CacheLookups: func() func() { return hooks.CacheLookups(links) },
+		Profile:      monitor.SharedProfile,
+		Running:      func(o monitor.Owner) map[string]string { return o.RunningIn(monitor.SharedProfile()) },
+	}
+}
+
+// A driver implements those of the following interfaces that apply to its broker. They decide which
+// claims and checks it gets.
+type (
+	// Committer has groups with a committed position.
+	Committer interface {
+		// Committed returns, for each partition, the offset below which all records are committed.
+		// It returns nil if commits cannot be observed, which skips their checks.
+		Committed(ctx context.Context, partitions int) ([]int64, error)
+	}
+	// Coordinator has groups whose members divide the partitions.
+	Coordinator interface {
+		// Members returns the size of the group, including members that are still joining.
+		Members(ctx context.Context) (int, error)
+		// Evict removes all members, which saves waiting for their session timeout.
+		Evict(ctx context.Context) error
+	}
+	// Rebalancer has groups that another member can keep from finishing a rebalance.
+	Rebalancer interface {
+		Coordinator
+		KeepRebalancing() testenv.Fault
+	}
+	// Namer finds out whether the client ignores the names that it is given. Its errors have both names.
+	Namer interface {
+		// WrongTopic is called repeatedly while the client fails to start.
+		WrongTopic() error
+		// WrongGroup is called when the consumer has started.
+		WrongGroup(ctx context.Context) error
+	}
+	// Witness checks parts of the broker that the client needs and the reference client bypasses.
+	Witness interface {
+		Witness(ctx context.Context) error
+	}
+	// Interceptor sees the client's frames.
+	Interceptor interface {
+		// Lose returns the fault that drops one kind of frame and resets its connection.
+		Lose(Frames) testenv.Fault
+	}
+	// Counter counts requests.
+	Counter interface {
+		// Lookups counts the requests that neither send, fetch nor commit records.
+		Lookups() int
+		// Ping returns when the broker has responded to a cheap request, or when that has failed.
+		Ping(ctx context.Context)
+	}
+	// Mover can take partitions away from their leaders.
+	Mover interface {
+		MoveLeaders(partitions int) testenv.Fault
+	}
+	// Grower can raise the number of partitions.
+	Grower interface {
+		Grow(ctx context.Context, partitions int) error
+	}
+	// Refresher has clients that poll for new partitions.
+	Refresher interface {
+		Grower
+		// FailRefreshes returns the fault that fails those requests.
+		FailRefreshes() testenv.Fault
+	}
+	// Discarder has a broker that may give a record up although no handler has rejected it.
+	Discarder interface {
+		// Discarded returns the values of those records.
+		Discarded(ctx context.Context) ([]string, error)
+	}
+	// Transactor can append values in a transaction.
+	Transactor interface {
+		Transact(ctx context.Context, byPartition [][]string, commit bool) error
+	}
+	// Simulator has no real broker, so its Links are not used.
+	Simulator interface {
+		Instruments() Instruments
+	}
+)
+
+// Frames is a kind of frame.
+type Frames int
+
+// The frames that acknowledge a send, deliver records, and commit them.
+const (
+	Acks Frames = iota
+	Deliveries
+	Commits
+)

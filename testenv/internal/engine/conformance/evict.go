@@ -1,0 +1,81 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+)
+
+// rejoinTime covers a heartbeat and a long poll. Many clients do not rejoin at all until their handler returns.
+const rejoinTime = 18 * time.Second
+
+// EvictWhileBusy returns the step in which a member loses its partitions while its handler hangs, and a successor
+// handles and commits all their records. It checks that the member does not take that commit back when its handler
+// returns ("consumer/no-stale-commit"). evict keeps the group empty until it is healed.
+func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx context.Context, offsets []int64) error) Step {
+	return func(r *Run) {
+		r.Do(Idle, HangHandler, Inject(evict))
+		var taken []int64
+		if !r.Prepare("the reference client handles and commits all records", func(ctx context.Context) error {
+			topic, err := r.topic.Peek(ctx)
+			if err != nil {
+				return err
+			}
+			taken = r.takeOver(topic)
+			return commit(r.driver.(D), ctx, taken)
+		}) {
+			return
+		}
+		r.group.Commits.Observe(r.env.Context())
+		since := r.history.Now()
+		stale := func() []string {
+			return history.Query(r.history, func(s *history.State) []string { return commitsBelow(s, taken, since) })
+		}
+		healLatest(r)
+		// The coordinator rejects a commit of the old generation, so only a member that has rejoined can do harm.
+		r.Allow(rejoinTime, r.groupHas(1))
+		defer r.group.Commits.WatchClosely()()
+		r.Do(Last(2*time.Second), releaseHandler)
+		r.Allow(Period, Until(func() bool { return stale() != nil }))
+		r.Verify(check.ConsumerNoStaleCommit, func(context.Context) error { return check.Listing("the committed offset went back", stale()) })
+	}
+}
+
+// takeOver records that the reference client has handled all stored records, and returns the offsets that follow them.
+func (r *Run) takeOver(topic *check.Topic) []int64 {
+	next := make([]int64, len(topic.Read.Partitions))
+	for _, e := range check.Query(topic, func(v *check.View) (events []history.Event) {
+		for p := range v.Deliverable() {
+			if len(p.Deliveries) == 0 {
+				events = append(events, history.Event{Kind: history.Delivered, Actor: history.Reference, Span: history.One(p.ID)})
+			}
+			if p.Handled == 0 {
+				events = append(events, history.Event{Kind: history.HandledElsewhere, Actor: history.Reference, Span: history.One(p.ID)})
+			}
+			next[p.Partition] = p.Offset + 1
+		}
+		return events
+	}) {
+		r.history.Append(e)
+	}
+	return next
+}
+
+// commitsBelow describes the first commit after an event that is below these offsets.
+func commitsBelow(s *history.State, offsets []int64, since int) (found []string) {
+	for _, c := range s.Commits {
+		for p, offset := range c.Offsets {
+			if c.At > since && offset < offsets[p] {
+				found = append(found, fmt.Sprintf("partition %d from %d to %d", p, offsets[p], offset))
+			}
+		}
+		if found != nil {
+			break
+		}
+	}
+	return found
+}

@@ -1,0 +1,129 @@
+package conformance
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// Resume checks that all callers and all partitions make progress.
+func Resume(r *Run) {
+	producerResumes(r)
+	if r.hasMembers() {
+		r.recover(&wait{run: r, check: check.ConsumerResumes, goal: r.group.Consumes()})
+	}
+}
+
+func producerResumes(r *Run) {
+	r.recover(&wait{run: r, check: check.ProducerResumes, goal: r.producer.Acknowledges(2)})
+}
+
+// Recovery is a part of the client that has to resume within a time that a claim states. It returns nil if the
+// run does not have that part.
+type Recovery func(*Run) *wait
+
+// Sending is the recovery that every caller gets new acknowledgements ("producer/resumes").
+func Sending(limit time.Duration) Recovery {
+	return func(r *Run) *wait {
+		return &wait{run: r, check: check.ProducerResumes.Within(limit), goal: r.producer.Acknowledges(2), stated: true}
+	}
+}
+
+// Consuming is the recovery that a new record of every partition is handled ("consumer/resumes"). Unlike
+// [Resume], it also fails if Consume has returned.
+func Consuming(limit time.Duration) Recovery {
+	return func(r *Run) *wait {
+		if !r.hasMembers() {
+			return nil
+		}
+		return &wait{
+			run: r, check: check.ConsumerResumes.Saying("the same consumer reads every partition").Within(limit), goal: r.group.Consumes(), stated: true,
+			broken: func() error { return testenv.WithSymptom(testenv.Stall, r.group.GaveUp.Take()) },
+		}
+	}
+}
+
+// Committing is the recovery that the committed offset of every partition advances ("consumer/commits"). The
+// driver must be a [Committer].
+func Committing(limit time.Duration) Recovery {
+	return func(r *Run) *wait {
+		if !r.hasMembers() {
+			return nil
+		}
+		return &wait{run: r, check: check.ConsumerCommits.Within(limit), goal: r.CommitsAdvance(), stated: true}
+	}
+}
+
+// ResumeWithin returns the step that checks recoveries. All their limits count from the beginning of the step.
+func ResumeWithin(recoveries ...Recovery) Step {
+	return func(r *Run) {
+		var waits []*wait
+		for _, recovery := range recoveries {
+			if w := recovery(r); w != nil {
+				waits = append(waits, w)
+			}
+		}
+		r.recover(waits...)
+	}
+}
+
+// recover runs waits concurrently, and reports them in order. A part may depend on one that has failed, so it then
+// gets its whole limit anew. The first pass of each check since a fault began or ended is its recovery time.
+func (r *Run) recover(waits ...*wait) {
+	r.t.Helper()
+	interrupts := make([]func() <-chan outcome, len(waits))
+	for i, w := range waits {
+		w.begin()
+		if interrupts[i] = func() <-chan outcome { return nil }; i > 0 {
+			interrupts[i] = w.runAhead()
+		}
+	}
+	failed := false
+	for i, w := range waits {
+		switch {
+		case !w.finish(interrupts[i](), failed):
+			failed = true
+		case !slices.Contains(r.faults.recovered, w.check.ID):
+			r.faults.recovered = append(r.faults.recovered, w.check.ID)
+			hooks.Of(r.env).RecordRecovery(hooks.Recovery{Claim: w.check.Text, At: w.reachedAt, Reading: w.reading, Limit: w.limit})
+		}
+	}
+}
+
+// replaced notes that the harness has replaced a part of the client, so that the successor's first success is
+// not reported as a recovery. A successor that starts under a fault recovers when that is healed.
+func (r *Run) replaced(part check.Check) { r.faults.recovered = append(r.faults.recovered, part.ID) }
+
+// restartStalled replaces a consumer that has missed records, so that the remaining checks can run. It first
+// requires the same consumer to read new records of some partitions: one that does not has stalled for good.
+func (r *Run) restartStalled(partitions int) {
+	if partitions > 0 {
+		r.Await(check.ConsumerResumes.Within(check.UsualLimit), r.group.ConsumesFirst(partitions))
+	}
+	r.env.Note("the harness restarts the consumer for the remaining checks, which is no recovery")
+	r.Do(LeaveAll, Rejoin)
+}
+
+// Share checks that every member gets records.
+func Share(r *Run) { r.Await(check.ConsumerShares, r.group.Shares()) }
+
+// Discover checks that the group finds new partitions.
+func Discover(r *Run) {
+	if r.Await(check.MetadataDiscovers, r.group.Consumes()) {
+		return
+	}
+	known := 0
+	if initial, _ := r.driver.Size(); r.topic.Partitions() > initial {
+		known = initial
+	}
+	r.restartStalled(known)
+}
+
+// Recovers checks a recovery that only one suite has.
+func (r *Run) Recovers(c check.Check, probe testenv.Probe) {
+	r.t.Helper()
+	r.recover(&wait{run: r, check: c, goal: Succeeds(probe), stated: true})
+}

@@ -1,0 +1,80 @@
+package conformance
+
+import (
+	"context"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+)
+
+// Append has the reference client append n records to each partition. The consumer must get them.
+func (r *Run) Append(ctx context.Context, n int) error {
+	_, err := r.topic.AppendToAll(ctx, n)
+	return err
+}
+
+// Backlog fills the consumer's queues, also while the client's producer is cut off.
+func Backlog(r *Run) {
+	if r.group.Exists() {
+		r.Prepare("the reference client appends a backlog", func(ctx context.Context) error {
+			return r.Append(ctx, int(r.producers.BurstSize.Load())/2/r.topic.Partitions())
+		})
+	}
+}
+
+// readTopic returns nil if the reference client fails.
+func (r *Run) readTopic() *check.Topic {
+	var topic *check.Topic
+	if !r.Prepare(check.ReferenceWorks.Text, func(ctx context.Context) (err error) {
+		topic, err = r.topic.Read(ctx)
+		return err
+	}) {
+		return nil
+	}
+	return topic
+}
+
+// ResetWitness registers the engine's witness, after a step that had its own.
+func (r *Run) ResetWitness() {
+	r.env.WitnessUnderFault("the reference client writes and reads every partition", testenv.Independent(r.witness))
+}
+
+func (r *Run) witness(ctx context.Context) error {
+	topic, err := r.topic.Peek(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := r.committed(ctx); err != nil {
+		return err
+	}
+	if w, ok := r.driver.(Witness); ok {
+		if err := w.Witness(ctx); err != nil {
+			return err
+		}
+	}
+	return check.Listing("the broker lost records of the reference client", check.Query(topic, check.LostByBroker))
+}
+
+// HandleElsewhere plays a second consumer that has just been assigned a partition. It appends records,
+// handles the whole partition and calls commit. The client must never get the new records.
+func (r *Run) HandleElsewhere(ctx context.Context, partition int, commit func(offset int64) error) error {
+	added := r.topic.Issue(history.Reference, 3)
+	if err := r.topic.AppendTo(ctx, partition, added); err != nil {
+		return err
+	}
+	records, err := r.topic.ReadPartition(ctx, partition, added.Last())
+	if err != nil {
+		return err
+	}
+	for _, record := range records {
+		if record.ID != 0 && !r.history.IsHandled(record.ID) {
+			r.history.Append(history.Event{Kind: history.HandledElsewhere, Actor: history.Reference, Span: history.One(record.ID)})
+		}
+	}
+	if err := commit(records[len(records)-1].Offset + 1); err != nil {
+		return err
+	}
+	r.history.Append(history.Event{Kind: history.CommittedElsewhere, Actor: history.Reference, Span: added})
+	return nil
+}

@@ -1,0 +1,158 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// suspectAfter is how long a client may take to start before the driver looks for a wrong name.
+const suspectAfter = 3 * time.Second
+
+var errElsewhere = errors.New("nothing has come to the address that Produce was given: Produce must create a new client each time")
+
+// CreateTopic creates the topic, and begins to observe the group's commits.
+func CreateTopic(r *Run) {
+	partitions, _ := r.driver.Size()
+	if err := r.driver.CreateTopic(r.env.Context(), partitions); err != nil {
+		r.t.Fatal(err)
+	}
+	r.topic.SetPartitions(partitions)
+	r.env.Go(r.group.Commits.Run)
+}
+
+// Start returns the step that creates the topic, waits until a producer and a group of this size work, and
+// sizes the bursts.
+func Start(members int) Step { return Repeat(1, StartLight(members), calibrate, markFloor) }
+
+// StartLight is [Start] for a claim without bursts, which saves the traffic that sizes them.
+func StartLight(members int) Step {
+	return func(r *Run) {
+		r.Do(CreateTopic, awaitProducer)
+		for range members {
+			Join(r)
+		}
+		if r.hasMembers() && r.lacks(r.group.Consumes()) {
+			r.group.Retire()
+		}
+		if !r.hasMembers() {
+			return
+		}
+		r.Await(check.ConsumerStarts, r.diagnosed(r.group.Consumes()))
+		if n, ok := r.driver.(Namer); ok {
+			r.Verify(check.ConsumerStarts.Saying("the consumer is in its group"), n.WrongGroup)
+		}
+		r.Allow(check.UsualLimit, r.group.Shares())
+		markFloor(r)
+	}
+}
+
+// awaitProducer starts the first producer, and checks that its records reach the topic.
+func awaitProducer(r *Run) {
+	before := r.instruments.BytesFromClients()
+	connected := func() error {
+		if r.hasProducer() && r.instruments.BytesFromClients() == before {
+			return errElsewhere
+		}
+		return nil
+	}
+	StartProducer(r)
+	if r.lacks(workload.Closed(r.producer.Created, "Produce has not returned")) {
+		r.producers.Produce = nil
+		StartProducer(r)
+	}
+	acknowledged := r.diagnosed(r.producer.Acknowledges(1))
+	r.Await(check.ProducerStarts, func(ctx context.Context) (int, error) {
+		left, err := acknowledged(ctx)
+		if err == nil {
+			return left, nil
+		}
+		if _, pending := workload.Closed(r.producer.Created, "Produce has not returned a producer")(ctx); pending != nil {
+			return left, errors.Join(err, pending)
+		}
+		return left, errors.Join(err, connected())
+	})
+	if r.hasProducer() {
+		r.Await(check.TopicAsSent, r.diagnosed(Succeeds(func(ctx context.Context) error {
+			if err := connected(); err != nil {
+				return err
+			}
+			return r.storedAsSent(ctx)
+		})))
+	}
+}
+
+// calibrate sizes the bursts to the client: it sends growing ones until one is slow.
+func calibrate(r *Run) {
+	const growth, quick = 4, 4 * time.Second
+	_, largest := r.driver.Size()
+	// A call shows no progress until it returns, so a single caller begins with a small one.
+	for size := int64(3 * max(growth, r.producer.Callers())); size < int64(largest); size *= growth {
+		began := time.Now()
+		if !r.Allow(quick, r.producer.SendBurst(size)) || r.hasMembers() && !r.Allow(quick-time.Since(began), r.group.Consumes()) {
+			break
+		}
+		fits := int64(float64(size) * quick.Seconds() / time.Since(began).Seconds())
+		r.producers.BurstSize.Store(min(growth*size, max(workload.MaxCallers, size, fits)))
+		if fits < 3*size/2 {
+			break
+		}
+	}
+	r.env.RecordCount("burst size", int(r.producers.BurstSize.Load()))
+}
+
+// diagnosed gives up on an overdue goal if the client uses another topic than it was given.
+func (r *Run) diagnosed(g Goal) Goal {
+	n, ok := r.driver.(Namer)
+	began := time.Now()
+	return func(ctx context.Context) (int, error) {
+		left, err := g(ctx)
+		if ok && err != nil && !evidence.IsOfHarness(err) && time.Since(began) > r.Scaled(suspectAfter) {
+			if wrong := n.WrongTopic(); wrong != nil {
+				return left, testenv.Permanent(wrong)
+			}
+		}
+		return left, err
+	}
+}
+
+// storedAsSent looks for one record of the client. A client that stores them elsewhere, or in another
+// encoding, would seem to lose them all.
+func (r *Run) storedAsSent(ctx context.Context) error {
+	topic, err := r.topic.Peek(ctx)
+	if err != nil || check.Query(topic, func(v *check.View) bool {
+		return len(v.Where(func(p check.Placed) bool { return p.Caller != history.Reference })) > 0
+	}) {
+		return err
+	}
+	workload.Sleep(ctx, 500*time.Millisecond)
+	if foreign := check.Query(topic, check.NeverSent); len(foreign) > 0 {
+		return fmt.Errorf("%s is stored, and no value that was sent: if the client encodes values, set Client.Encode and Client.Decode", foreign[0])
+	}
+	return fmt.Errorf("nothing is stored (%v): the client must send to the topic that it is given", r.driver)
+}
+
+// lacks reports whether the part of the client that is starting returns errors.ErrUnsupported, and the
+// claim can continue with the other part.
+func (r *Run) lacks(started Goal) bool {
+	if !r.eitherPart || !r.hasProducer() || !r.group.Exists() || r.Allow(2*time.Second, started) || !errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
+		return false
+	}
+	for _, m := range r.group.Members {
+		m.Stop()
+		select {
+		case <-m.Done:
+		case <-time.After(check.UsualLimit):
+			return false
+		}
+	}
+	r.env.Note("the claim continues without this part of the client: %v", r.shared.Fatal.Take())
+	return true
+}

@@ -1,0 +1,117 @@
+package conformance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+)
+
+// maxLateCalls allows each worker of a pool to have taken one record when Consume returns.
+const maxLateCalls = 2 * workload.MaxCallers
+
+// verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
+func verify(r *Run) {
+	Heal(r)
+	observed := r.busy.observed()
+	Resume(r)
+	r.Await(check.ProducerStopsFailing, r.producer.StopsFailing())
+	r.Allow(check.UsualLimit, observed) // a quick recovery must not end the claim before a loop is seen
+	r.Do(awaitBusyLoops, stopProducer)
+	topic := r.readTopic()
+	if topic == nil {
+		return
+	}
+	r.env.RecordCount("acknowledged", check.Query(topic, func(v *check.View) int { return len(v.WhereSent(v.IsDue)) }))
+	r.judgeStage(topic, check.Stored)
+	if r.group.Exists() {
+		r.verifyConsumer(topic)
+	}
+	r.Verify(check.ProducerNoTimeouts, func(context.Context) error { return r.producers.TimedOut.Load() })
+	r.Verify(check.GoroutinesNoBusyLoop, func(context.Context) error {
+		return check.Listing("goroutines that keep running without work", r.busy.Found())
+	})
+	verifyReleased(r)
+}
+
+func (r *Run) verifyConsumer(topic *check.Topic) {
+	settled := r.awaitConsumer(topic)
+	r.judgeStage(topic, check.Consumed)
+	if settled {
+		r.Await(check.ConsumerDeliversOnce, Succeeds(r.deliversOnce))
+	}
+	r.Verify(check.ConsumerKeepsRunning, func(context.Context) error { return r.group.GaveUp.Load() })
+	LeaveAll(r)
+	r.Verify(check.ConsumerStopsHandling, func(context.Context) error {
+		if n := r.group.LateCalls.Load(); n > maxLateCalls && !r.client.Drains {
+			return fmt.Errorf("the handler was called %d more times, so it overlaps with the next consumer", n)
+		}
+		return nil
+	})
+}
+
+// awaitConsumer waits until the stored records are handled and committed, and reports whether they are.
+func (r *Run) awaitConsumer(topic *check.Topic) bool {
+	defer r.group.Commits.WatchClosely()()
+	settled := r.awaitRule(topic, check.ConsumerComplete, r.noteDiscarded)
+	r.noteDiscarded(r.env.Context()) // a record that was handled may have been given up too
+	if offsets, err := r.committed(r.env.Context()); (offsets != nil || err != nil) && settled {
+		settled = r.awaitRule(topic, check.ConsumerCommitsAll, r.trickle())
+	}
+	return settled
+}
+
+// noteDiscarded appends an event for each further record that the broker has given up.
+func (r *Run) noteDiscarded(ctx context.Context) {
+	d, ok := r.driver.(Discarder)
+	if !ok {
+		return
+	}
+	values, _ := d.Discarded(ctx) // the witness reports a broker that does not respond
+	for _, value := range values {
+		id := r.history.Stored(0, value).ID
+		if id != 0 && !history.Query(r.history, func(s *history.State) bool { return s.Record(id).Discarded }) {
+			r.env.Note("the broker has given up record %v, although no handler has rejected it", id)
+			r.history.Append(history.Event{Kind: history.Discarded, Span: history.One(id)})
+		}
+	}
+}
+
+// trickle returns a function that appends a few records now and then. A commit may be lost or overwritten in a
+// rebalance, and a client need not repeat it until it has handled another record.
+func (r *Run) trickle() func(context.Context) {
+	since := time.Now()
+	return func(ctx context.Context) {
+		if time.Since(since) > 10*time.Second {
+			since = time.Now()
+			_ = r.Append(ctx, 1) // the witness reports a broker that rejects them
+		}
+	}
+}
+
+// deliversOnce is the probe that one round of new records is delivered without a duplicate. A late rebalance
+// spoils one round; a consumer that runs twice spoils all.
+func (r *Run) deliversOnce(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, r.Scaled(check.ConsumerLimit))
+	defer cancel()
+	round, err := r.topic.AppendToAll(ctx, 1)
+	if err != nil {
+		return err
+	}
+	for slices.ContainsFunc(round, func(id history.ID) bool { return !r.history.IsHandled(id) }) {
+		workload.Sleep(ctx, workload.PollInterval)
+		if ctx.Err() != nil {
+			return check.Listing("not all handled", round)
+		}
+	}
+	workload.Sleep(ctx, 500*time.Millisecond) // time for a second delivery
+	twice := history.Query(r.history, func(s *history.State) []history.ID {
+		return slices.DeleteFunc(round, func(id history.ID) bool { return len(s.Record(id).Deliveries) < 2 })
+	})
+	return testenv.WithSymptom(testenv.Duplicates, check.Listing("delivered twice", twice))
+}

@@ -1,0 +1,222 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// Goal returns nil once it is reached. Until then, left measures the remaining work.
+type Goal = workload.Goal
+
+// wait gives a client time to reach a goal. One clock decides it, and is what a recovery reports. That clock
+// runs slower while the broker itself is slow, and a client that keeps getting closer to the goal never fails.
+type wait struct {
+	run   *Run
+	check check.Check
+	goal  Goal
+	// stated says that the limit is the one in the claim's text, which counts from the beginning of the wait.
+	// Otherwise it counts from the client's latest progress.
+	stated bool
+	// broken, if it is not nil, returns an error that fails the wait even if the goal was reached.
+	broken func() error
+	// ruling is nil unless the goal applies the check's rule.
+	ruling *ruling
+
+	limit time.Duration
+	clock *monitor.Stopwatch
+	least int
+	// progressAt is when the client last got closer, and reading the highest time that was held against the limit.
+	progressAt, reading time.Duration
+	// harnessErr is the latest failure of the reference client, and harnessAt when it happened.
+	harnessErr error
+	harnessAt  time.Duration
+	reachedAt  time.Time
+}
+
+// Limit returns the time limit of a check. One that is listed to fail is not scaled: the defect may be over by
+// then. The test of a deliberately faulty client may shorten it.
+func (r *Run) Limit(c check.Check) time.Duration {
+	d := max(c.Limit, r.client.Limits[c.ID])
+	if t, ok := r.t.(interface{ Shortens(check string) bool }); ok && t.Shortens(c.ID) {
+		return d / 8
+	}
+	if hooks.Of(r.env).IsListed(c.ID, r.text(c)) {
+		return d
+	}
+	return r.Scaled(d)
+}
+
+// begin starts the clock, or starts it again.
+func (w *wait) begin() {
+	r, c := w.run, w.check
+	var ping func(context.Context)
+	if counter, ok := r.driver.(Counter); ok && !r.isEverListed(c) { // more time could let a known bug pass
+		ping = counter.Ping
+	}
+	w.limit = r.Limit(c)
+	w.clock, w.least = monitor.NewStopwatch(ping), math.MaxInt
+	w.progressAt, w.reading, w.harnessErr = 0, 0, nil
+}
+
+// look tries the goal once, and reports whether the wait is over.
+func (w *wait) look(ctx context.Context) (over bool, err error) {
+	left, err := w.goal(ctx)
+	if err == nil {
+		w.reachedAt = time.Now()
+		return true, nil
+	}
+	now, steady := w.clock.Elapsed(ctx), min(w.limit, w.run.Scaled(Period))
+	if evidence.IsOfHarness(err) {
+		w.harnessErr, w.harnessAt = err, now
+	}
+	if left < w.least {
+		w.least, w.progressAt = left, now
+	}
+	reading := now - w.progressAt
+	if w.stated && reading > steady {
+		reading = now
+	}
+	if reading <= w.limit {
+		w.reading = max(w.reading, reading)
+		return poll.IsStopped(err), err
+	}
+	// The client can show nothing while the reference client fails, so it gets some time after that has ended.
+	if w.harnessErr != nil && now-w.harnessAt <= steady {
+		if reading <= w.limit+check.UsualLimit {
+			return poll.IsStopped(err), err
+		}
+		err = w.harnessErr
+	}
+	// The deadline error makes it a stall, unless the check or the goal has another symptom.
+	return true, testenv.Permanent(fmt.Errorf("%w (%w)", err, expired{w.limit, w.stated}))
+}
+
+type expired struct {
+	limit  time.Duration
+	stated bool
+}
+
+func (e expired) Error() string {
+	if e.stated {
+		return "it has not resumed within " + e.limit.String()
+	}
+	return "no progress for " + e.limit.String()
+}
+
+func (expired) Unwrap() error { return context.DeadlineExceeded }
+
+// outcome is the end of a wait that ran in the background. over is false if it was only interrupted.
+type outcome struct {
+	over bool
+	err  error
+}
+
+// runAhead looks in the background, so that the wait's clock is right although the test's goroutine is still busy
+// with another check. The function that it returns interrupts that.
+func (w *wait) runAhead() func() <-chan outcome {
+	var stop atomic.Bool
+	result := make(chan outcome, 1)
+	w.run.env.Go(func(ctx context.Context) {
+		var o outcome
+		for !o.over && !stop.Load() && ctx.Err() == nil {
+			workload.Sleep(ctx, workload.PollInterval)
+			o.over, o.err = w.look(ctx)
+		}
+		result <- o
+	})
+	return func() <-chan outcome {
+		stop.Store(true)
+		return result
+	}
+}
+
+// finish makes the wait's result that of its check. ahead is nil unless the wait has run ahead. With afresh, a
+// failure in the background does not count, and the clock starts again.
+func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
+	r := w.run
+	r.t.Helper()
+	look := func(ctx context.Context) (bool, error) {
+		if ahead != nil {
+			o := <-ahead
+			ahead = nil
+			switch {
+			case o.over && (o.err == nil || !afresh):
+				return true, o.err
+			case afresh:
+				w.clock, w.least, w.harnessErr = w.clock.Restarted(), math.MaxInt, nil
+			}
+		}
+		return w.look(ctx)
+	}
+	reached := r.record(w.check, w.ruling, func(named testenv.NamedCheck, text string, observed observer) bool {
+		r.t.Helper()
+		return named.Within(text, hooks.SuiteWaitLimit, observed(func(ctx context.Context) error {
+			if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
+				return nil
+			} else if fatal != nil {
+				return testenv.Permanent(fatal)
+			}
+			if w.broken != nil {
+				if err := w.broken(); err != nil {
+					return testenv.Permanent(err)
+				}
+			}
+			over, err := look(ctx)
+			if !over {
+				workload.Sleep(ctx, workload.PollInterval)
+			}
+			return err
+		}))
+	})
+	if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
+		r.env.Unsupported("%v", fatal)
+	}
+	return reached
+}
+
+// Await checks that the client reaches a goal. It fails after the check's limit without progress.
+func (r *Run) Await(c check.Check, g Goal) bool {
+	r.t.Helper()
+	w := &wait{run: r, check: c, goal: g}
+	w.begin()
+	return w.finish(nil, false)
+}
+
+// Allow gives the client some time to reach a goal that it is not held to.
+func (r *Run) Allow(limit time.Duration, g Goal) bool {
+	ctx, cancel := context.WithTimeout(r.env.Context(), limit)
+	defer cancel()
+	for ; ctx.Err() == nil && r.shared.Fatal.Load() == nil; workload.Sleep(ctx, workload.PollInterval) {
+		if _, err := g(ctx); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// Succeeds returns the goal that a probe succeeds.
+func Succeeds(probe testenv.Probe) Goal {
+	return func(ctx context.Context) (int, error) { return 1, probe(ctx) }
+}
+
+// Until returns the goal that a condition holds.
+func Until(holds func() bool) Goal {
+	return func(context.Context) (int, error) {
+		if !holds() {
+			return 1, errors.New("not yet")
+		}
+		return 0, nil
+	}
+}

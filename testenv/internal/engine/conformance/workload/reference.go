@@ -1,0 +1,139 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Store is the reference client for one topic.
+type Store interface {
+	// String names the topic and the group.
+	String() string
+	// Append stores values in a partition. It is called concurrently.
+	Append(ctx context.Context, partition int, values []string) error
+	// Read returns the records of a partition, at least up to the value last. It omits aborted records.
+	Read(ctx context.Context, partition int, last string) ([]Record, error)
+}
+
+// Record is a stored value. Offsets do not decrease within a partition.
+type Record struct {
+	Offset int64
+	Value  string
+	// Key is empty if the record has none, or if keys do not choose partitions.
+	Key string
+}
+
+// Topic is the topic of a run, as the reference client writes and reads it. Its errors are [evidence.HarnessError].
+type Topic struct {
+	Store   Store
+	History *history.History
+	// Key returns the key within which the client promises order. It may be nil.
+	Key func(value string) string
+	Payloads
+
+	partitions atomic.Int64
+}
+
+// Partitions returns their number, which is zero until the topic exists.
+func (t *Topic) Partitions() int { return int(t.partitions.Load()) }
+
+// SetPartitions notes that the topic was created or has grown.
+func (t *Topic) SetPartitions(n int) {
+	if t.partitions.Swap(int64(n)) > 0 {
+		t.History.Append(history.Event{Kind: history.PartitionsAdded})
+	}
+}
+
+// Issue returns the new records of one call.
+func (t *Topic) Issue(caller, n int) history.Span {
+	call := t.History.Send(caller, n)
+	t.draw(call)
+	return call
+}
+
+// Texts returns what is sent for some records.
+func (t *Topic) Texts(records history.Span) []string { return t.texts(records) }
+
+// AppendToAll appends n records to each partition, and returns the last record of each.
+func (t *Topic) AppendToAll(ctx context.Context, n int) ([]history.ID, error) {
+	last := make([]history.ID, t.Partitions())
+	var group errgroup.Group
+	for p := range last {
+		group.Go(func() error {
+			records := t.Issue(history.Reference, n)
+			last[p] = records.Last()
+			return t.AppendTo(ctx, p, records)
+		})
+	}
+	return last, group.Wait()
+}
+
+// AppendTo appends records to one partition.
+func (t *Topic) AppendTo(ctx context.Context, partition int, records ...history.Span) error {
+	var texts []string
+	for _, span := range records {
+		texts = append(texts, t.texts(span)...)
+	}
+	if err := t.Store.Append(ctx, partition, texts); err != nil {
+		return evidence.OfHarness(fmt.Errorf("append to partition %d: %w", partition, err))
+	}
+	for _, span := range records {
+		t.History.Append(history.Event{Kind: history.Acknowledged, Span: span})
+	}
+	return nil
+}
+
+// issueWithOneKey returns up to five new records with the same key. Those that it passes over are never sent.
+func (t *Topic) issueWithOneKey() (records []history.Span) {
+	for i := 0; i < 500 && len(records) < 5; i++ {
+		if next := t.Issue(history.Reference, 1); i == 0 || t.Key(t.text(next.First)) == t.Key(t.text(records[0].First)) {
+			records = append(records, next)
+		}
+	}
+	return records
+}
+
+// Read reads the whole topic, and keeps what it has read in the history.
+func (t *Topic) Read(ctx context.Context) (*check.Topic, error) { return t.read(ctx, check.Record) }
+
+// Peek is Read for a read that no rule judges.
+func (t *Topic) Peek(ctx context.Context) (*check.Topic, error) { return t.read(ctx, check.Peek) }
+
+func (t *Topic) read(ctx context.Context, result func(*history.History, int, [][]history.Stored) *check.Topic) (*check.Topic, error) {
+	asOf := t.History.Now()
+	last, err := t.AppendToAll(ctx, 1)
+	if err != nil {
+		return nil, err
+	}
+	partitions := make([][]history.Stored, len(last))
+	for p := range partitions {
+		if partitions[p], err = t.ReadPartition(ctx, p, last[p]); err != nil {
+			return nil, err
+		}
+	}
+	return result(t.History, asOf, partitions), nil
+}
+
+// ReadPartition returns the records of a partition, at least up to the record last.
+func (t *Topic) ReadPartition(ctx context.Context, partition int, last history.ID) ([]history.Stored, error) {
+	records, err := t.Store.Read(ctx, partition, t.text(last))
+	if err != nil {
+		return nil, evidence.OfHarness(fmt.Errorf("read partition %d: %w", partition, err))
+	}
+	stored := make([]history.Stored, len(records))
+	for i, r := range records {
+		stored[i] = t.History.Stored(r.Offset, t.value(r.Value))
+		stored[i].Key = r.Key
+		if t.Key != nil && stored[i].ID != 0 {
+			stored[i].OrderKey = t.Key(r.Value)
+		}
+	}
+	return stored, nil
+}

@@ -1,0 +1,129 @@
+// Package costs compares what one episode costs with two versions of a client: failed checks, errors, time, requests and duplicates.
+//
+// No cost is a regression in itself, so only faultgate compare can judge one. It runs the exploration of a client three times,
+// and each run hands the remaining suspects to the next in a file:
+//
+//  1. The head explores, and writes the costs of its episodes.
+//  2. The base replays those, and keeps the ones in which it always costs far less.
+//  3. The head replays these, and keeps the ones in which it costs that much again. It adds a bound to their schedules.
+//
+// A schedule with a bound is a trial like any other.
+package costs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// Costs has those of an episode, by names such as "send-errors", "close-ms" and "metadata-requests".
+type Costs map[string]int
+
+// The units with which the names end.
+const (
+	// Failures follows the name of a check. Both versions may fail it, in different episodes.
+	Failures   = "-failures"
+	Errors     = "-errors"
+	Duplicates = "-duplicates"
+	Time       = "-ms"
+	// Omissions follows the name of what a client has left out, such as the request with which it signs off.
+	Omissions = "-omissions"
+	// Retries are requests that a fault has failed. No other traffic blurs them, so they have a narrower margin.
+	Retries  = "-retries"
+	Requests = "-requests"
+)
+
+// Excused counts the errors that are no cost, such as those after a cancellation. It only shows that a client has given up.
+const Excused = "excused"
+
+// Unreported is a denial that the client keeps retrying without an error for the application. Quiet is no cost: it shows that
+// an episode had no error, whether or not its denial took effect.
+const (
+	Unreported = "error" + Omissions
+	Quiet      = "quiet"
+)
+
+// margin says what is far more than the base's cost: more than factor times it, plus slack.
+type margin struct {
+	unit          string
+	factor, slack int
+	// traffic says that only the broker bears the cost.
+	traffic bool
+}
+
+func (m margin) bound(base int) int { return m.factor*base + m.slack }
+
+// margins begins with what matters most to an application.
+var margins = []margin{
+	{unit: Failures}, {unit: Errors}, {unit: Duplicates, factor: 3, slack: 3}, {unit: Time, factor: 2, slack: 500}, {unit: Omissions},
+	{unit: Retries, factor: 2, slack: 4, traffic: true}, {unit: Requests, factor: 3, slack: 20, traffic: true},
+}
+
+func rank(name string) int {
+	return slices.IndexFunc(margins, func(m margin) bool { return strings.HasSuffix(name, m.unit) })
+}
+
+// Max returns the higher of each cost.
+func (c Costs) Max(other Costs) Costs {
+	all := Costs{}
+	for _, one := range []Costs{c, other} {
+		for name, n := range one {
+			all[name] = max(all[name], n)
+		}
+	}
+	return all
+}
+
+// Exceeded returns the bounds that the base keeps with a margin and c does not, the most important first.
+func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
+	var gaveUp, waited bool
+	for name, n := range base {
+		gaveUp = gaveUp || (name == Excused || strings.HasSuffix(name, Errors)) && n > c[name]
+		waited = waited || strings.HasSuffix(name, Time) && n > margins[rank(Time)].bound(c[name])
+	}
+	for name, n := range c {
+		i := rank(name)
+		if i < 0 {
+			continue
+		}
+		m := margins[i]
+		switch {
+		case m.factor == 0 && base[name] > 0: // how many calls one fault fails is a matter of timing
+		case m.factor > 0 && gaveUp: // the base has saved the time and the requests of the head's further attempts
+		case m.traffic && base[name] == 0: // the head has a new feature
+		case name == Unreported && base[Quiet] > 0: // the base does not always report it, or does not always meet it
+		case m.unit == Retries && waited: // they are how the head recovers sooner
+		case n > m.bound(base[name]):
+			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.bound(base[name])})
+		}
+	}
+	slices.SortFunc(bounds, func(a, b schedule.Bound) int { return byImportance(a.Cost, b.Cost) })
+	return bounds
+}
+
+// Failed reports whether a check has failed.
+func (c Costs) Failed() bool { return len(c.in(Failures)) > 0 }
+
+// Errors returns the costs of that unit.
+func (c Costs) Errors() Costs { return c.in(Errors) }
+
+func (c Costs) in(unit string) Costs {
+	c = maps.Clone(c)
+	maps.DeleteFunc(c, func(name string, _ int) bool { return !strings.HasSuffix(name, unit) })
+	return c
+}
+
+// Notable reports whether any base could cost far less.
+func (c Costs) Notable() bool { return len(c.Exceeded(c.cheapestBase())) > 0 }
+
+func (c Costs) cheapestBase() Costs {
+	least := Costs{}
+	for name := range c {
+		if i := rank(name); i >= 0 && margins[i].traffic {
+			least[name] = 1
+		}
+	}
+	return least
+}

@@ -1,0 +1,151 @@
+package explore
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// silentEpisodes without a request show that a value of a setting rules it out, and unsentEpisodes that the client lacks it.
+const silentEpisodes, unsentEpisodes = 4, 48
+
+// abilities is what the episodes of one kind have shown of a client: its settings, its calls and its requests.
+type abilities struct {
+	mu sync.Mutex
+	// settings has the values of those that the client has asked for.
+	settings map[string][]string
+	// offered says for each optional call whether any episode has had it.
+	offered map[string]bool
+	// traffic is that of the episodes with each value of a setting, and under the zero Setting that of all.
+	traffic map[schedule.Setting]traffic
+}
+
+// traffic counts episodes, and those among them that have sent each request. Its map is never changed.
+type traffic struct {
+	episodes int
+	sending  map[string]int
+}
+
+func (t traffic) with(c costs.Costs) traffic {
+	next := traffic{t.episodes + 1, map[string]int{}}
+	maps.Copy(next.sending, t.sending)
+	for name := range c {
+		if request, is := strings.CutSuffix(name, costs.Requests); is {
+			next.sending[request]++
+		}
+	}
+	return next
+}
+
+// share returns the part of the episodes that have sent a request.
+func (t traffic) share(request string) float64 {
+	return float64(t.sending[request]) / float64(max(1, t.episodes))
+}
+
+func newAbilities() *abilities {
+	return &abilities{settings: map[string][]string{}, offered: map[string]bool{}, traffic: map[schedule.Setting]traffic{}}
+}
+
+func (a *abilities) generator(requests []Request) generator {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	g := generator{requests: requests, settings: maps.Clone(a.settings), traffic: maps.Clone(a.traffic)}
+	for _, action := range slices.Sorted(maps.Keys(a.offered)) {
+		if !a.offered[action] {
+			g.missing = append(g.missing, action)
+		} else if strings.HasPrefix(action, otherCall) {
+			g.others = append(g.others, action)
+		}
+	}
+	return g
+}
+
+// hasRequest reports whether a kind of episode draws the faults of a request.
+func (g generator) hasRequest(q Request, kind schedule.Kind) bool {
+	all := g.traffic[schedule.Setting{}]
+	return q.Weights[kind] > 0 && (q.Sent == nil || q.Name == connections.Name || all.episodes < unsentEpisodes || all.share(q.Name) > 0)
+}
+
+func (a *abilities) addSetting(name string, values []string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.settings[name] = values
+}
+
+var notLetters = regexp.MustCompile(`[^a-z]+`)
+
+// addCalls takes a client's further calls, and whether it has each optional one. It returns the former by their actions.
+func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) episode.Calls {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for action, has := range optional {
+		a.offered[action] = a.offered[action] || has
+	}
+	byAction := episode.Calls{}
+	for name, call := range named {
+		action := otherCall + notLetters.ReplaceAllString(strings.ToLower(name), "-")
+		byAction[action], a.offered[action] = call, true
+	}
+	return byAction
+}
+
+// addEpisode takes the value of each setting that an episode has asked for, and its costs.
+func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.traffic[schedule.Setting{}] = a.traffic[schedule.Setting{}].with(c)
+	for name, value := range chosen {
+		set := schedule.Setting{Name: name, Value: value}
+		a.traffic[set] = a.traffic[set].with(c)
+	}
+}
+
+// Each round of a discovery plays this many episodes.
+const discoveryRounds, discoveryEpisodes = 6, 24
+
+// discover returns what the client has, after it has looked for the settings and calls of a schedule. A client may have
+// some only with other settings, and a schedule that has not been reduced names them nevertheless.
+func (s *session) discover(plan schedule.Schedule) generator {
+	for round := uint64(0); ; round++ {
+		d := draft{generator: s.generator(plan.Kind)}
+		unknown := slices.ContainsFunc(plan.Settings, func(set schedule.Setting) bool { return d.settings[set.Name] == nil }) ||
+			slices.ContainsFunc(plan.Steps, d.lacksOther)
+		if !unknown || len(d.settings) == 0 || round == discoveryRounds {
+			return d.generator
+		}
+		var plans []schedule.Schedule
+		for i := range uint64(discoveryEpisodes) {
+			plans = append(plans, schedule.Schedule{Kind: plan.Kind, Settings: d.drawSettings(round*discoveryEpisodes+i, 2)})
+		}
+		s.playAll(plans, limits{until: s.ctx, patience: shrinkPatience, firstUse: true})
+	}
+}
+
+// lacksOther reports whether a step is a further call that no episode has had.
+func (g generator) lacksOther(step schedule.Step) bool {
+	return strings.HasPrefix(step.Action, otherCall) && !slices.Contains(g.others, step.Action)
+}
+
+// alternatives returns the values with which the client sends a request, if the one that is set rules it out. A fault of
+// TxnOffsetCommit is wasted on a consumer without transactions, and one of Heartbeat on a consumer without a group.
+func (g generator) alternatives(request string, set schedule.Setting) []string {
+	share := func(value string) float64 {
+		return g.traffic[schedule.Setting{Name: set.Name, Value: value}].share(request)
+	}
+	best := 0.0
+	for _, value := range g.settings[set.Name] {
+		best = max(best, share(value))
+	}
+	// Other users of a client send a request now and then, whatever the setting is.
+	silent := func(value string) bool { return share(value) == 0 || best > 0.5 && share(value) < best/4 }
+	if g.traffic[set].episodes < silentEpisodes || !silent(set.Value) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(g.settings[set.Name]), silent)
+}

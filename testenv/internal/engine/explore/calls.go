@@ -1,0 +1,283 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"runtime/debug"
+	"runtime/pprof"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+)
+
+// call is a call of the client, or a callback that it owes.
+type call struct {
+	name     string
+	callback bool
+	who      int
+	// seq is that of its event.
+	seq int
+	// began is on the clock of stalls.
+	began time.Duration
+	// overtaken says that a Flush has returned while the call was pending.
+	overtaken atomic.Bool
+}
+
+func (r *run) begin(name string, who int, callback bool) *call {
+	c := &call{name: name, callback: callback, who: who, began: r.now()}
+	if callback {
+		name = "the callback of " + name
+	}
+	c.seq = r.history.Append(history.Event{Kind: history.Called, Actor: who, Name: name})
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.pending = append(r.pending, c)
+	return c
+}
+
+// complete ends a call, and reports whether it was pending.
+func (r *run) complete(c *call, err error) bool {
+	r.history.Append(history.Event{Kind: history.Returned, Ref: c.seq, Text: text(err)})
+	if cost, counts := callTimes[c.name]; counts {
+		r.countTime(cost, c.began)
+	}
+	r.mu.Lock()
+	i := slices.Index(r.pending, c)
+	if i >= 0 {
+		r.pending = slices.Delete(r.pending, i, i+1)
+	}
+	r.mu.Unlock()
+	r.wake()
+	return i >= 0
+}
+
+func text(err error) string {
+	if err == nil {
+		return ""
+	}
+	return cmp.Or(err.Error(), "an error without text")
+}
+
+// call calls the client, and records that.
+func (r *run) call(name string, who int, f func() error) error {
+	c := r.begin(name, who, false)
+	err := r.invoke(name, who, f)
+	r.complete(c, err)
+	return err
+}
+
+// cancelPatience is how long a call may outlast its context or its timeout. The longest faults last three times as long.
+const cancelPatience = 500 * time.Millisecond
+
+// callWith is call for a function that takes a context.
+func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who int, f func(context.Context) error) error {
+	var ended atomic.Pointer[time.Duration]
+	defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
+	err := r.call(name, who, func() error { return f(ctx) })
+	at := ended.Load()
+	if at == nil {
+		return err
+	}
+	if name != "Transact" || p.Cancels { // otherwise it may still abort the transaction
+		r.countTime(cancelTime, *at)
+	}
+	if p.Cancels {
+		r.requirePrompt(name+" outlasts its context", *at)
+	}
+	return err
+}
+
+// requirePrompt takes a call that has just completed, and the time at which it was due, on the clock of stalls.
+func (r *run) requirePrompt(cause string, due time.Duration) {
+	if limit := time.Duration(float64(cancelPatience) * r.scale); r.now()-due > limit {
+		r.fail(failure{check: check.CallsCancel, cause: cause, detail: fmt.Sprint("by more than ", limit)})
+	}
+}
+
+// invoke calls the client on a goroutine that is labeled as the episode's, as are all that the client starts.
+func (r *run) invoke(name string, who int, f func() error) (err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			at, _ := panicking.Where()
+			err = &panicking.Client{Function: name, Value: value, At: at}
+			r.keepStacks([]stack{{text: string(debug.Stack())}})
+			r.fail(failure{check: check.CallsNoPanic, cause: fmt.Sprintf("%s panics at %s", name, at), detail: fmt.Sprint(value)})
+		}
+	}()
+	labels := pprof.Labels(episodeLabel, strconv.FormatInt(r.id, 10), schedule.Label, r.name, callLabel, callOf(name, who))
+	pprof.Do(r.ctx, labels, func(context.Context) { err = f() })
+	return err
+}
+
+// callback returns the function that the client has to call exactly once. It passes the first outcome to then.
+func (r *run) callback(name string, who int, then func(*call, error)) (*call, func(error)) {
+	c := r.begin(name, who, true)
+	var once sync.Once
+	return c, func(err error) {
+		once.Do(func() { then(c, err) })
+		if !r.complete(c, err) {
+			r.fail(failure{check: check.CallsOnce, cause: "the callback of " + name + " is called twice", detail: "the second time with: " + cmp.Or(text(err), "nil")})
+		}
+	}
+}
+
+func (r *run) markOvertaken(calls []*call) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.pending {
+		if slices.Contains(calls, c) {
+			c.overtaken.Store(true)
+		}
+	}
+}
+
+// oldestPending returns the call that is most likely to hold up the others, or nil.
+func (r *run) oldestPending() *call {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.pending) == 0 {
+		return nil
+	}
+	if i := slices.IndexFunc(r.pending, func(c *call) bool { return c.name == "Close" }); i >= 0 { // it would have ended the others
+		return r.pending[i]
+	}
+	return r.pending[max(0, slices.IndexFunc(r.pending, func(c *call) bool { return c.callback }))]
+}
+
+// stalled records that the client has made no progress. A call that has been pending all the while is the cause, if
+// there is one.
+func (r *run) stalled(c check.Check, cause string) { r.stalledFor(r.limit(), c, cause) }
+
+func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
+	if r.broken() {
+		return
+	}
+	suspect, stacks := r.oldestPending(), stacksOf(r.id)
+	r.keepStacks(stacks)
+	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", limit)}
+	switch {
+	case suspect == nil || r.now()-suspect.began < r.limit()/2: // those of a retry loop come and go
+	case suspect.callback:
+		f.check, f.cause = check.CallsComplete, "the callback of "+suspect.name+" is never called"
+	default:
+		f.check, f.cause = check.CallsComplete, suspect.name+" does not return"
+		if closes := suspect.name == "Close" || suspect.name == "Run"; closes && r.plan.Kind == schedule.Consumer {
+			f.check = check.ConsumerCloses
+		} else if closes {
+			f.check = check.ProducerCloses
+		}
+		if i := slices.IndexFunc(stacks, func(s stack) bool { return s.call == callOf(suspect.name, suspect.who) && s.inCall() }); i >= 0 {
+			f.cause += " from " + stacks[i].functions[0]
+		}
+	}
+	r.fail(f)
+}
+
+// varying matches what differs between two occurrences of an error: numbers, and the names and addresses that have them.
+var varying = regexp.MustCompile(`[^\s"(),=]*\d[^\s"(),]*|\bepisodes-\w+`)
+
+// joined separates the parts of an error, such as those of several partitions.
+var joined = regexp.MustCompile(`; |\n`)
+
+// gist returns an error's text without what varies, and without the parts that it repeats.
+func gist(err error) string {
+	var kept string
+	for i, part := range joined.Split(varying.ReplaceAllString(text(err), "#"), -1) {
+		if i == 0 {
+			kept = part
+		} else if !strings.Contains(kept, part) {
+			kept += "; " + part
+		}
+	}
+	return fmt.Sprintf("%.160s", evidence.OneLine(kept))
+}
+
+// surfaced records an error that the client should have hidden.
+func (r *run) surfaced(name string, err error) {
+	if err != nil && !r.setup.Fatal && !errors.As(err, new(*panicking.Client)) {
+		r.fail(failure{check: check.CallsErrorsHidden, cause: fmt.Sprintf("%s fails with %q", name, gist(err))})
+	}
+}
+
+// gate keeps calls apart from Close, for a client that does not allow them together.
+type gate struct {
+	mu sync.Mutex
+	// anytime is [episode.Promises.CloseAnytime].
+	anytime, closing bool
+	calls            sync.WaitGroup
+}
+
+// enter reports whether a call may be made. If so, leave must follow it.
+func (g *gate) enter() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.anytime {
+		return true
+	}
+	if !g.closing {
+		g.calls.Add(1)
+	}
+	return !g.closing
+}
+
+func (g *gate) leave() {
+	if !g.anytime {
+		g.calls.Done()
+	}
+}
+
+// shut reports whether Close may be called, as soon as it may.
+func (g *gate) shut() bool {
+	g.mu.Lock()
+	first := !g.closing
+	g.closing = true
+	g.mu.Unlock()
+	if first {
+		g.calls.Wait()
+	}
+	return first || g.anytime
+}
+
+func (g *gate) isShut() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.closing
+}
+
+// through makes a call if the gate allows it.
+func (g *gate) through(f func()) {
+	if g.enter() {
+		defer g.leave()
+		f()
+	}
+}
+
+// callOther makes one of the client's further calls, if it has it with these settings.
+func (r *run) callOther(others episode.Calls, step schedule.Step) {
+	if call := others[step.Action]; call != nil {
+		defer r.countTime(otherTime, r.now())
+		_ = r.call(step.Action, step.Who, noError(func() { call(r.ctx) })) // a panic is recorded
+	}
+}
+
+func noError(f func()) func() error {
+	return func() error {
+		if f != nil {
+			f()
+		}
+		return nil
+	}
+}

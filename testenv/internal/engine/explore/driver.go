@@ -1,0 +1,192 @@
+// Package explore runs random episodes of a client on a real broker, and reduces those that fail.
+//
+// An episode is a [schedule.Schedule]: settings, calls and faults. It creates a client behind links of its own, plays
+// the schedule, lets the client settle, and judges its history with the rules of package check. Every fault ends
+// by itself or with Close, so a correct client completes every call. Hundreds of episodes share one broker and a few topics.
+//
+// generate.go and aim.go draw schedules, producer.go and consumer.go play them, search.go groups their failures, shrink.go
+// reduces them, and suite.go reports them as cases. A suite supplies a [Driver].
+package explore
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
+)
+
+// Driver is the reference client of one cluster. It is used concurrently, and bypasses all links.
+type Driver interface {
+	// Connect returns a new path to the cluster, with the client under test bound to it.
+	Connect(log io.Writer) (*Path, error)
+	NewTopic(ctx context.Context, use Use) (Topic, error)
+	// Ping returns nil once the broker has responded to a cheap request.
+	Ping(ctx context.Context) error
+}
+
+// Use is equal for episodes that can share a topic.
+type Use struct {
+	Kind schedule.Kind
+	// Failover says that they have a fault with [Fault.Failover], which then hits them all.
+	Failover bool
+	// Dedicated says that they have a fault with [Fault.Dedicated], and so take turns.
+	Dedicated bool
+}
+
+// Topic is a topic that several episodes use.
+type Topic interface {
+	Name() string
+	// Partitions returns their current number.
+	Partitions() int
+	Append(ctx context.Context, partition int, values []string) error
+	// ReadNew returns, for each partition, the committed records that earlier calls have not returned. Calls do not overlap.
+	ReadNew(ctx context.Context) ([][]Record, error)
+	// AddGroup does what a new group needs before its first member starts.
+	AddGroup(ctx context.Context, group string) error
+	// Committed returns, for each partition, the offset below which a group has committed all records. It returns
+	// nil if commits cannot be observed.
+	Committed(ctx context.Context, group string) ([]int64, error)
+	Delete(ctx context.Context) error
+}
+
+// Persist repeats a request of a driver for up to 30 s, until it succeeds.
+func Persist(ctx context.Context, request func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	return retry(ctx, request)
+}
+
+// Record is a stored value.
+type Record struct {
+	Offset int64
+	Value  string
+}
+
+// Path is the way of one producer or member to the cluster.
+type Path struct {
+	Client
+	Rules *framing.Rules
+	// Relay is nil unless the client uses gRPC.
+	Relay *rawgrpc.Relay
+	// CloseRest closes what has outlived the path's producer or consumers, and may be called again. It may be nil.
+	CloseRest func()
+	// links has the path's links by the cluster's address that each stands for.
+	links map[string]*link.Link
+}
+
+// NewPath opens links with these rules to a *testenv.Kafka, *testenv.Pulsar or *testenv.RocketMQ. The cache may be nil.
+func NewPath(broker any, rules *framing.Rules, cache *framing.Cache) (*Path, error) {
+	inspect := link.Inspector(rules.Inspect)
+	if cache != nil {
+		inspect = cache.Behind(inspect)
+	}
+	links, err := hooks.NewLinks(broker, inspect)
+	return &Path{Rules: rules, links: links}, err
+}
+
+// Link returns the link that stands for a client address of the cluster.
+func (p *Path) Link(address string) *link.Link { return p.links[address] }
+
+// Addresses returns those of the links that stand for client addresses of the cluster.
+func (p *Path) Addresses(of ...string) (addresses []string) {
+	for _, address := range of {
+		addresses = append(addresses, p.Link(address).Address())
+	}
+	return addresses
+}
+
+func (p *Path) allLinks() []*link.Link { return slices.Collect(maps.Values(p.links)) }
+
+// cut ends all traffic but keeps the ports, so that a client that still dials them reaches no other test.
+func (p *Path) cut() {
+	for _, l := range p.links {
+		l.Cut()
+	}
+	if p.Relay != nil {
+		_ = p.Relay.Close()
+	}
+}
+
+func (p *Path) close() {
+	p.cut()
+	for _, l := range p.links {
+		_ = l.Close()
+	}
+}
+
+// Client has the constructors of the client under test, for one path.
+type Client struct {
+	Producer, Transactor func(episode.Setup) (episode.Producer, error)
+	Consumer             func(episode.Setup, episode.Application) (episode.Consumer, error)
+}
+
+// Bind returns an API's constructors for one cluster. Those that it lacks must not be called.
+func Bind[Cluster any](api episode.API[Cluster], at func() Cluster) Client {
+	return Client{
+		Producer:   func(s episode.Setup) (episode.Producer, error) { return api.Producer(at(), s) },
+		Transactor: func(s episode.Setup) (episode.Producer, error) { return api.Transactor(at(), s) },
+		Consumer: func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
+			return api.Consumer(at(), s, app)
+		},
+	}
+}
+
+// Request is a kind of request with the ways in which it can fail.
+type Request struct {
+	Name string
+	// Weights says how often a kind of episode draws it. The faults of connections have 5 to 7.
+	Weights map[schedule.Kind]int
+	// AtStart says that a client sends it mostly when it connects.
+	AtStart bool
+	// Causes are calls and faults that make a running client send it. Those that an episode cannot have are ignored.
+	Causes []string
+	// Sent returns how many the client has sent on a path. It may be nil.
+	Sent   func(*Path) int
+	Faults []Fault
+}
+
+// Weights returns [Request.Weights].
+func Weights(producer, transactions, consumer int) map[schedule.Kind]int {
+	return map[schedule.Kind]int{schedule.Producer: producer, schedule.Transactions: transactions, schedule.Consumer: consumer}
+}
+
+// Fault is one way to fail. It must end by itself, or with its context.
+type Fault struct {
+	Name string
+	// Counted says that it takes [Injection.Times], and Timed that it takes [Injection.For]. A fault that is only
+	// counted may get zero times, and then applies until the context of Inject ends.
+	Counted, Timed bool
+	// Failover is [episode.Setup.Failover].
+	Failover bool
+	// Silent is [episode.Setup.Silent]. Such a fault never persists while a client closes.
+	Silent bool
+	// Fatal is [episode.Setup.Fatal].
+	Fatal bool
+	// Denies says that only an operator can end it, as with a missing permission. It is fatal too.
+	Denies bool
+	// Forgets says that the broker has lost a producer's sequence or a consumer's position, so that records may come again.
+	Forgets bool
+	// Dedicated says that the episode needs the topic to itself.
+	Dedicated bool
+	// Inject may block. Its error is one of the harness.
+	Inject func(ctx context.Context, in Injection) error
+}
+
+// Injection is where and for how long a fault applies.
+type Injection struct {
+	*Path
+	Topic Topic
+	Group string
+	Times int
+	For   time.Duration
+	// Hit is to be called whenever the fault takes effect. It does not block.
+	Hit func()
+}

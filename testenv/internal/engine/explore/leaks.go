@@ -1,0 +1,50 @@
+package explore
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+)
+
+// checkReleased waits for the goroutines of a closed client to end.
+func (r *run) checkReleased(p episode.Promises) {
+	if r.idle(); !p.Releases || r.firstUse || r.broken() {
+		return
+	}
+	var left []stack
+	retained := func(s stack) bool {
+		return slices.ContainsFunc(p.Retains, func(text string) bool { return strings.Contains(s.text, text) })
+	}
+	if r.await(func() bool {
+		left = slices.DeleteFunc(slices.Clone(stacksOf(r.id)), retained)
+		return len(left) == 0 && (len(p.Retains) > 0 || r.openConnections() == 0)
+	}) {
+		r.mu.Lock()
+		r.released = len(p.Retains) == 0
+		r.mu.Unlock()
+		return
+	}
+	var origins []string
+	for _, s := range left {
+		origins = append(origins, s.origin())
+	}
+	if slices.Sort(origins); len(origins) > 0 {
+		r.keepStacks(left)
+		r.fail(failure{check: check.GoroutinesReleased, cause: "a goroutine of " + origins[0] + " outlives Close", detail: strings.Join(slices.Compact(origins), ", ")})
+	} else if r.openConnections() > 0 {
+		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close"})
+	}
+}
+
+func (r *run) openConnections() (open int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.allPaths() {
+		for _, l := range p.allLinks() {
+			open += l.Open()
+		}
+	}
+	return open
+}

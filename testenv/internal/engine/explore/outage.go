@@ -1,0 +1,71 @@
+package explore
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// persist returns the context of a counted fault that has a time in place of a count, and the function that it calls when
+// it takes effect. The time begins with the first hit. Later hits are no progress.
+func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) {
+	ctx, end := context.WithCancel(r.ctx)
+	var first time.Time
+	begin := sync.OnceFunc(func() {
+		first = time.Now()
+		r.count(faultRetries, 1)
+		hit()
+		go func() {
+			defer end()
+			for wait := step.For; sleep(ctx, wait) && r.closing[step.Who].Load() > 0; {
+				wait = tick
+			}
+		}()
+	})
+	return ctx, func() {
+		if begin(); time.Since(first) > step.For/3 { // earlier retries are alike whether or not the back-off grows
+			r.count(faultRetries, 1)
+		}
+	}
+}
+
+// holdFaults keeps the persistent faults of a path from ending while its client closes, if that promises
+// [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent faults are not
+// held: a correct Close may wait out one timeout for each retry, which looks like a stall.
+func (r *run) holdFaults(who int, p episode.Promises) (release func()) {
+	r.closesInOutage.Store(p.ClosesInOutage)
+	if !p.ClosesInOutage || r.setup.Silent {
+		return func() {}
+	}
+	r.closing[who].Add(1)
+	return func() { r.closing[who].Add(-1) }
+}
+
+// beginOutage cuts a client off from its broker for good, and returns after the time of the step. A client without the promise
+// ClosesInOutage may wait for its calls or its broker, so its outage ends here.
+func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
+	path := r.path(step.Who)
+	if path == nil {
+		return
+	}
+	for _, l := range path.allLinks() {
+		if l.Cut(); !p.ClosesInOutage {
+			defer l.Restore()
+		}
+	}
+	r.markHit(step)
+	sleep(r.ctx, step.For)
+}
+
+// retirePath gives the next consumer of a member new links. The old ones stay as they are until the episode ends.
+func (r *run) retirePath(who int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p := r.paths[who]; p != nil && r.ctx.Err() == nil {
+		delete(r.paths, who)
+		r.retired = append(r.retired, p)
+	}
+}

@@ -1,0 +1,401 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// largePadding makes eight records overflow the buffers of a connection that is not read.
+const largePadding = 64 << 10
+
+// fatalAttempts is how many sends follow a fatal error before the producer counts as rightly broken.
+const fatalAttempts = 8
+
+var errClosed = errors.New("the producer is closed")
+
+// ReplacedError is an error of Transact after which the producer has had to replace its client, although no commit was in doubt.
+type ReplacedError struct{ Err error }
+
+func (e ReplacedError) Error() string { return e.Err.Error() }
+func (e ReplacedError) Unwrap() error { return e.Err }
+
+// producerRun is an episode of a producer, with or without transactions.
+type producerRun struct {
+	*run
+	episode.Producer
+	gate    gate
+	callers [schedule.Actors + 1]caller
+	// cancelled says that a context has ended. That may fail the records of other callers in the same batch.
+	cancelled atomic.Bool
+	// lanes numbers the sends whose order is not promised, each of which counts as a caller.
+	lanes atomic.Int64
+	// padded has the records with largePadding, and costly the first record of each call that counts as one of sendErrors.
+	padded, costly sync.Map
+	lastError      atomic.Pointer[error]
+	busy           busyTime
+
+	// accepted has the callbacks of the sends that have returned.
+	acceptedMu sync.Mutex
+	accepted   []*call
+}
+
+// caller is a goroutine of the application. Its sends take turns.
+type caller struct {
+	turn sync.Mutex
+
+	mu     sync.Mutex
+	ctx    context.Context
+	cancel context.CancelFunc
+}
+
+// context returns the context of the caller's next call.
+func (c *caller) context(parent context.Context) context.Context {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ctx == nil {
+		c.ctx, c.cancel = context.WithCancel(parent)
+	}
+	return c.ctx
+}
+
+// giveUp ends the context of the caller's calls so far.
+func (c *caller) giveUp() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ctx != nil {
+		c.cancel()
+		c.ctx = nil
+	}
+}
+
+func (r *run) produce() {
+	// Whether duplicates are allowed is known only once the producer exists.
+	r.history = history.New(history.Promises{Strict: r.Strict, Transactional: r.plan.Kind == schedule.Transactions})
+	defer r.topic.openInbox(r.id)()
+	r.injectAtStart()
+	p := &producerRun{run: r}
+	if !p.start() {
+		return
+	}
+	defer func() {
+		if !p.gate.isShut() { // the episode has failed or is abandoned
+			go p.close()
+		}
+	}()
+	if r.plan.Has(warmUp) && !p.resume() {
+		return
+	}
+	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
+		r.idle()
+		p.judge()
+		r.checkReleased(p.Promises)
+	}
+}
+
+func (p *producerRun) start() bool {
+	path := p.path(0)
+	if path == nil {
+		return false
+	}
+	construct := path.Producer
+	if p.plan.Kind == schedule.Transactions {
+		construct = path.Transactor
+	}
+	p.spawn(func() {
+		created := p.create(p.ctx, "the constructor", 0, func() (err error) {
+			if p.Producer, err = construct(p.setup); err == nil && !p.canSend() {
+				err = errors.New("the producer has no function that sends")
+			}
+			return p.note(err)
+		})
+		p.MayLose = p.MayLose || p.Enqueue != nil && p.setup.Fatal
+		p.Others = p.learned[p.plan.Kind].addCalls(p.Others, map[string]bool{flush: p.Flush != nil})
+		if p.gate.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
+			p.close()
+		}
+	})
+	return p.finish(check.ProducerStarts, p.keepsFailing("the constructor"))
+}
+
+func (p *producerRun) canSend() bool {
+	if p.plan.Kind == schedule.Transactions {
+		return p.Transact != nil
+	}
+	return p.Send != nil || p.SendAsync != nil || p.Enqueue != nil
+}
+
+func (p *producerRun) note(err error) error {
+	if err != nil {
+		p.lastError.Store(&err)
+	}
+	return err
+}
+
+func (p *producerRun) keepsFailing(what string) func() string {
+	return func() string {
+		if err := p.lastError.Load(); err != nil {
+			return what + " keeps failing with " + `"` + gist(*err) + `"`
+		}
+		return what + " does not succeed"
+	}
+}
+
+// resume reports whether the producer sends a record, after as many attempts as it takes. After a fatal error they only
+// have to complete.
+func (p *producerRun) resume() bool {
+	defer p.countTime(recoveryTime, p.now())
+	p.spawn(func() {
+		attempts := 0
+		_ = retry(p.ctx, func() error { // finish reports it
+			if attempts++; p.setup.Fatal && attempts > fatalAttempts {
+				p.countError(fatalErrors, errors.New(p.keepsFailing("a send")()))
+				return nil
+			}
+			if p.plan.Kind == schedule.Transactions {
+				return p.transact(1, true)
+			}
+			return p.sendOne(0, 0, true)
+		})
+	})
+	return p.finishWithin(p.limit()+p.Cooldown, check.ProducerResumes, p.keepsFailing("a send"))
+}
+
+func (p *producerRun) stop() bool {
+	p.spawn(p.close)
+	return p.finish(check.ProducerCloses, because("Close does not return"))
+}
+
+func (p *producerRun) close() {
+	defer p.holdFaults(0, p.Promises)()
+	if p.gate.shut() {
+		_ = p.call("Close", 0, noError(p.Close)) // a panic is recorded
+	}
+}
+
+func (p *producerRun) perform(step schedule.Step) {
+	switch step.Action {
+	case closeClient:
+		p.close()
+	case closeInOutage:
+		p.beginOutage(step, p.Promises)
+		p.close()
+	case cancel:
+		p.cancelled.Store(true)
+		p.history.Append(history.Event{Kind: history.Noted, Actor: step.Who, Text: "the context ends"})
+		p.callers[step.Who].giveUp()
+	case flush:
+		p.flush(step.Who)
+	case commit, abort:
+		_ = p.transact(step.Times, step.Action == commit) // the history has it
+	case send, stream, sendSync, sendLarge:
+		p.sendAll(step)
+	default:
+		p.gate.through(func() { p.callOther(p.Others, step) })
+	}
+}
+
+func (p *producerRun) sendAll(step schedule.Step) {
+	padding := 0
+	if step.Action == sendLarge && !p.SmallRecords && !slices.Contains(p.Untuned, p.plan.Kind) { // Client.Encode may take only numbers
+		padding = largePadding
+	}
+	if p.SendAsync == nil && p.Enqueue == nil && step.Action == send && p.Concurrent {
+		for range step.Times { // this is how a blocking API gets a batch
+			p.spawn(func() { _ = p.sendOne(step.Who, padding, false) })
+		}
+		return
+	}
+	turn := &p.callers[step.Who].turn
+	if !p.Concurrent {
+		turn = &p.callers[0].turn
+	}
+	turn.Lock()
+	defer turn.Unlock()
+	for i := 0; i < step.Times && p.ctx.Err() == nil; i++ {
+		_ = p.sendOne(step.Who, padding, step.Action == sendSync || p.SendAsync == nil) // the history has it
+		if p.advance(); step.Action == stream {
+			sleep(p.ctx, time.Millisecond)
+		}
+	}
+}
+
+// sendOne sends a record. With wait, it returns the outcome. Caller zero probes, so its failures are no progress.
+func (p *producerRun) sendOne(who, padding int, wait bool) error {
+	if !p.gate.enter() {
+		return errClosed
+	}
+	left := sync.OnceFunc(p.gate.leave)
+	defer left()
+	lane := who
+	if inOrder := p.Ordered && (p.SendAsync != nil && (!wait || p.Send == nil) || p.Enqueue != nil); !inOrder {
+		// A blocking send may overtake those that are buffered, but not the caller's previous blocking send.
+		if lane += schedule.Actors + 1; !wait || p.Enqueue != nil {
+			lane = 2*(schedule.Actors+1) + int(p.lanes.Add(1))
+		}
+	}
+	record, ctx := p.history.Send(lane, 1), p.callers[who].context(p.ctx)
+	if padding > 0 {
+		p.padded.Store(record.First, true)
+	}
+	v := value(p.id, record.First, padding)
+	p.busy.begin()
+	switch {
+	case p.Enqueue != nil:
+		err := p.call("Enqueue", who, func() error { return p.Enqueue(v) })
+		if p.CloseAnytime && p.gate.isShut() {
+			err = errors.Join(err, errClosed)
+		}
+		return p.resolve("Enqueue", record, err)
+	case p.Send != nil && (wait || p.SendAsync == nil):
+		return p.resolve("Send", record, p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
+	}
+	outcome := make(chan error, 1)
+	var accepted atomic.Pointer[time.Duration]
+	callback, done := p.callback("SendAsync", who, func(c *call, err error) {
+		// A send that the client rejects was never buffered, so Flush need not wait for its callback.
+		if err == nil && c.overtaken.Load() {
+			p.fail(failure{check: check.ProducerFlushes, cause: "Flush returns nil before an earlier send is acknowledged"})
+		}
+		if at := accepted.Load(); at != nil && p.Timeout > 0 {
+			p.requirePrompt("SendAsync outlasts its timeout", *at+2*p.Timeout) // a client may look only once in each period
+		}
+		if outcome <- p.resolve("SendAsync", record, err); who > 0 {
+			p.advance()
+		}
+	})
+	if err := p.callWith(ctx, p.Promises, "SendAsync", who, func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
+		return err
+	}
+	accepted.Store(new(p.now()))
+	p.acceptedMu.Lock()
+	p.accepted = append(p.accepted, callback)
+	p.acceptedMu.Unlock()
+	if left(); !wait {
+		return nil
+	}
+	select {
+	case err := <-outcome:
+		return err
+	case <-p.ctx.Done():
+		return p.ctx.Err()
+	}
+}
+
+// resolve records the outcome of a send, and returns it.
+func (p *producerRun) resolve(name string, records history.Span, err error) error {
+	switch early := p.busy.end(err, p.RetriesFor); {
+	case err != nil:
+		p.history.Append(history.Event{Kind: history.Failed, Span: records, Text: text(err)})
+		if p.cancelled.Load() || p.gate.isShut() {
+			p.countError(costs.Excused, err)
+			break
+		}
+		if p.countError(sendErrors, err) {
+			p.costly.Store(records.First, true)
+		}
+		if (p.Retries || early) && (p.ByDesign == nil || !p.ByDesign(err)) {
+			p.surfaced(name, err)
+		}
+	case !p.MayLose:
+		p.history.Append(history.Event{Kind: history.Acknowledged, Span: records})
+	}
+	return p.note(err)
+}
+
+func (p *producerRun) flush(who int) {
+	if p.Flush == nil {
+		return
+	}
+	p.gate.through(func() {
+		p.acceptedMu.Lock()
+		earlier := slices.Clone(p.accepted)
+		p.acceptedMu.Unlock()
+		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.gate.isShut() {
+			p.markOvertaken(earlier)
+		}
+	})
+}
+
+func (p *producerRun) transact(n int, commits bool) error {
+	c := &p.callers[0]
+	c.turn.Lock()
+	defer c.turn.Unlock()
+	if !p.gate.enter() {
+		return errClosed
+	}
+	defer p.gate.leave()
+	if p.SingleTransactions {
+		n = 1
+	}
+	lane := 0
+	if !p.Ordered { // a broker may apply commits concurrently
+		lane = int(p.lanes.Add(1))
+	}
+	records, ctx := p.history.Send(lane, n), c.context(p.ctx)
+	var values []string
+	for id := range records.IDs() {
+		values = append(values, value(p.id, id, 0))
+	}
+	if !commits {
+		p.history.Append(history.Event{Kind: history.Aborted, Span: records})
+	}
+	p.busy.begin()
+	err := p.callWith(ctx, p.Promises, "Transact", 0, func(ctx context.Context) error { return p.Transact(ctx, values, commits) })
+	// After a fatal error or a cancellation, a client may refuse to continue for the sake of safety.
+	if errors.As(err, new(ReplacedError)) && !p.setup.Fatal && ctx.Err() == nil {
+		p.countError(fatalErrors, err)
+	}
+	if commits {
+		return p.resolve("Transact", records, err)
+	}
+	p.busy.end(err, 0)
+	p.countError(costs.Excused, err)
+	return err
+}
+
+// judge reads the episode's records back. A broker makes some of them readable shortly after it has acknowledged
+// them, so missing ones are waited for, whatever the client's timers are.
+func (p *producerRun) judge() {
+	asOf, stored := p.history.Now(), [][]history.Stored(nil)
+	p.awaitFor(min(p.limit(), time.Duration(float64(shortPatience)*p.scale)), func() bool {
+		partitions, err := p.topic.read(p.session.ctx, p.id)
+		stored = p.identify(partitions)
+		t := check.Peek(p.history, asOf, stored)
+		return !p.must(err) || t.Evaluate(check.TopicNoLoss).Err() == nil && t.Evaluate(check.TopicAtomic).Err() == nil
+	})
+	if p.broken() {
+		return
+	}
+	p.countStored(stored)
+	p.report(slices.DeleteFunc(check.Record(p.history, asOf, stored).Judge(check.Stored), func(r check.Result) bool {
+		return r.Check.ID == check.TopicNoDuplicates.ID && !p.Once
+	}))
+}
+
+func (p *producerRun) identify(partitions [][]Record) [][]history.Stored {
+	stored := make([][]history.Stored, len(partitions))
+	for i, records := range partitions {
+		for _, r := range records {
+			_, id, _ := splitValue(r.Value)
+			padding := 0
+			if _, large := p.padded.Load(id); large {
+				padding = largePadding
+			}
+			if r.Value == value(p.id, id, padding) {
+				r.Value = id.String()
+			}
+			stored[i] = append(stored[i], p.history.Stored(r.Offset, r.Value))
+		}
+	}
+	return stored
+}

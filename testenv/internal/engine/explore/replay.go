@@ -1,0 +1,77 @@
+package explore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// replays are the sizes of the waves in which a schedule is played again, until it has failed three times.
+var replays = map[schedule.Kind][]int{
+	schedule.Producer: {20, 60, 160}, schedule.Transactions: {12, 36, 48}, schedule.Consumer: {12, 24, 44},
+}
+
+// replayGrace is how long the episodes of a replay may continue after the overtime. On a busy machine the clock of
+// stalls is slow, so the episodes that are left then are those that matter.
+const replayGrace = 3 * time.Minute
+
+// replay plays a schedule many times, and returns the outcomes. wanted says which failures count.
+func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
+	starting, stop := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime)
+	defer stop()
+	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(plan)+overtime+replayGrace)
+	defer abandon()
+	if plan.Bound.Cost == "" {
+		return s.playWaves(starting, until, plan, wanted)
+	}
+	stop() // A bound is about a rate, which the first wave shows.
+	outcomes, undecided = s.playWaves(starting, until, plan, wanted)
+	excuseRareExcess(outcomes)
+	return outcomes, undecided
+}
+
+// excuseRareExcess drops the failures of a bound unless a quarter of the episodes have one. Costs vary with the interleaving.
+func excuseRareExcess(outcomes []*outcome) {
+	isExcess := func(f failure) bool { return f.check.ID == check.CostsBounded.ID }
+	within := slices.DeleteFunc(slices.Clone(outcomes), func(o *outcome) bool { return slices.ContainsFunc(o.failures, isExcess) })
+	if 4*(len(outcomes)-len(within)) < len(outcomes) {
+		for _, o := range outcomes {
+			o.failures = slices.DeleteFunc(o.failures, isExcess)
+		}
+	}
+}
+
+// playWaves starts the later waves only until starting ends, and abandons all episodes when until does. undecided counts
+// the abandoned ones, unless enough others have failed.
+func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
+	var mu sync.Mutex
+	owed, failed, others := 0, 0, 0
+	record := func(o *outcome) {
+		mu.Lock()
+		defer mu.Unlock()
+		if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
+			failed++
+		} else if slices.ContainsFunc(o.failures, func(f failure) bool { return !s.warns(f) }) {
+			others++
+		}
+	}
+	admitting := until
+	for wave, n := range replays[plan.Kind] {
+		var episodes sync.WaitGroup
+		for range n {
+			if s.start(admitting, &episodes, plan, limits{until: until}, record) || wave == 0 {
+				owed++
+			}
+		}
+		// Another failure may end its episodes before most checks, and leave their clients behind.
+		if episodes.Wait(); failed >= 3 || others >= frequent {
+			return outcomes, 0
+		}
+		admitting = starting
+	}
+	return outcomes, owed - len(outcomes)
+}

@@ -1,0 +1,416 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	// shortPatience is twice the time within which a client with short timers has to get over a fault.
+	shortPatience = 10 * time.Second
+	// longPatience lets a group with default timers wait out two rebalance timeouts.
+	longPatience = 150 * time.Second
+	// lookPause lets one evaluation of a condition serve a burst of events.
+	lookPause = 3 * time.Millisecond
+)
+
+// limits are those of one episode.
+type limits struct {
+	// until abandons the episode when it ends.
+	until context.Context
+	// patience multiplies the time for which the client may make no progress. Zero is 1.
+	patience float64
+	// firstUse excuses the goroutines that a library starts once for the whole process.
+	firstUse bool
+}
+
+// failure is a failed check of an episode.
+type failure struct {
+	check   check.Check
+	symptom evidence.Symptom
+	// cause is equal for failures that look alike. detail has what differs between them, and may be empty.
+	cause, detail string
+	// trace returns what happened to a record that violates a rule. It is nil for other checks.
+	trace func() *evidence.Trace
+}
+
+// isLeak reports whether the failure was found after Close.
+func (f failure) isLeak() bool {
+	return f.check.ID == check.GoroutinesReleased.ID || f.check.ID == check.ConnectionsReleased.ID
+}
+
+func (f failure) key() string { return f.check.ID + ": " + f.cause }
+
+// outcome is what is kept of an episode.
+type outcome struct {
+	// plan has only the settings that the client has asked for.
+	plan     schedule.Schedule
+	failures []failure
+	// unsupported is the constructor's error if the client cannot run this kind of episode.
+	unsupported error
+	// hit says that a fault took effect.
+	hit   bool
+	costs costs.Costs
+	// boundedError is the first that counts towards the bound of the schedule.
+	boundedError error
+	// The evidence is kept only after a failure.
+	history         *history.History
+	log, goroutines string
+}
+
+// has reports whether the episode was judged and has a failure with this key.
+func (o *outcome) has(key string) bool {
+	return o != nil && slices.ContainsFunc(o.failures, func(f failure) bool { return f.key() == key })
+}
+
+var episodeIDs atomic.Int64
+
+// run is an episode in progress.
+type run struct {
+	*session
+	limits
+	id   int64
+	plan schedule.Schedule
+	// name is the plan as text.
+	name string
+	ctx  context.Context
+	end  context.CancelFunc
+	// idle gives up the episode's place among the running ones, once its client is closed or it lingers.
+	idle func()
+	// began is on the clock of stalls.
+	began time.Duration
+	topic *sharedTopic
+	setup episode.Setup
+	// forgets and denies say that a fault has [Fault.Forgets] or [Fault.Denies].
+	forgets, denies bool
+	history         *history.History
+	log             clientLog
+	// changed wakes the episode's goroutine, and progress is the time of the latest step forward.
+	changed  chan struct{}
+	progress atomic.Int64
+	triggers triggers
+	// denials counts the hits of faults with [Fault.Denies].
+	denials atomic.Int64
+	// steps counts those that have not finished.
+	steps atomic.Int64
+	// closesInOutage is the promise of that name, once a client has begun to close.
+	closesInOutage atomic.Bool
+	// closing counts, for each path, the calls that its persistent faults have to outlast.
+	closing [schedule.Actors + 1]atomic.Int64
+
+	mu      sync.Mutex
+	paths   map[int]*Path
+	retired []*Path
+	pending []*call
+	// chosen has the value of each setting that the client has asked for.
+	chosen  map[string]string
+	costs   costs.Costs
+	outcome outcome
+	// released says that the client is known to have no goroutines left.
+	released bool
+}
+
+func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
+	r := &run{
+		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
+		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
+	}
+	r.ctx, r.end = context.WithCancel(l.until)
+	return r
+}
+
+// play returns nil if the episode was abandoned.
+func (r *run) play() *outcome {
+	defer r.idle()
+	defer r.end()
+	dedicated := false
+	for _, step := range r.plan.Steps {
+		f, _ := generator{requests: r.requests}.find(step.Action)
+		dedicated, r.forgets, r.denies = dedicated || f.Dedicated, r.forgets || f.Forgets, r.denies || f.Denies
+		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
+	}
+	use := Use{r.plan.Kind, r.setup.Failover, dedicated}
+	// The topic outlives this episode, so it is not created with its context.
+	topic, err := r.topics.acquire(r.session.ctx, use)
+	if !r.must(err) {
+		return nil
+	}
+	defer r.topics.release(r.session.ctx, use, topic)
+	r.topic, r.setup.Topic, r.setup.Group = topic, topic.Name(), fmt.Sprint(baseName(topic.Name()), "-", r.id)
+	r.setup.Defaults, r.setup.Choose = r.plan.Defaults, r.choose
+	if r.plan.Kind == schedule.Consumer {
+		r.consume()
+	} else {
+		r.produce()
+	}
+	r.idle()
+	return r.conclude()
+}
+
+func baseName(topic string) string { return topic[strings.LastIndexByte(topic, '/')+1:] }
+
+func (r *run) conclude() *outcome {
+	r.mu.Lock()
+	abandoned := r.ctx.Err() != nil
+	r.end()
+	o, paths, chosen, released := r.outcome, r.allPaths(), maps.Clone(r.chosen), r.released
+	r.mu.Unlock()
+	for _, p := range paths {
+		if released {
+			p.close()
+		} else {
+			go r.invoke("Close", 0, noError(p.CloseRest)) //nolint:errcheck // The episode is over.
+			r.park(p)
+		}
+	}
+	if abandoned {
+		return nil
+	}
+	o.plan, o.costs = r.plan, r.totalCosts(paths)
+	o.applyBound()
+	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return chosen[s.Name] == "" })
+	r.learned[r.plan.Kind].addEpisode(chosen, o.costs)
+	if o.hit = r.triggers.fired.Load(); o.hit {
+		r.hits.Add(1)
+	}
+	if len(o.failures) > 0 {
+		o.history, o.log = r.history, r.log.String()
+	}
+	return &o
+}
+
+// must reports whether the harness has succeeded. Otherwise it ends the session, unless the episode is over.
+func (r *run) must(err error) bool {
+	if err != nil && r.ctx.Err() == nil {
+		r.abort(err)
+		r.end()
+	}
+	return err == nil
+}
+
+func (r *run) choose(setting string, values []string) int {
+	setting, words := schedule.Word(setting), make([]string, len(values))
+	for i, v := range values {
+		words[i] = schedule.Word(v)
+	}
+	r.learned[r.plan.Kind].addSetting(setting, words)
+	index := 0
+	if i := slices.IndexFunc(r.plan.Settings, func(s schedule.Setting) bool { return s.Name == setting }); i >= 0 {
+		index = max(0, slices.Index(words, r.plan.Settings[i].Value)) // a replay reports an unknown value
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.chosen[setting] = words[index]
+	return index
+}
+
+// path returns the path of a member, or with zero that of the producer. It returns nil once the episode is over.
+func (r *run) path(who int) *Path {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.paths[who] != nil || r.ctx.Err() != nil {
+		return r.paths[who]
+	}
+	p, err := r.driver.Connect(&r.log)
+	if !r.must(err) {
+		if p != nil {
+			p.close()
+		}
+		return nil
+	}
+	if r.paths[who] = p; r.plan.Has(unread) {
+		for _, l := range p.allLinks() {
+			r.must(l.ShrinkBuffers())
+		}
+	}
+	return p
+}
+
+// allPaths includes the retired ones. The caller holds mu.
+func (r *run) allPaths() []*Path {
+	return slices.AppendSeq(slices.Clone(r.retired), maps.Values(r.paths))
+}
+
+// fail records a failure, unless one with the same cause has been recorded, or a fault excuses it.
+func (r *run) fail(f failure) {
+	f.symptom = cmp.Or(f.symptom, f.check.Symptom, evidence.Violation)
+	if r.forgets && slices.Contains([]string{check.TopicNoDuplicates.ID, check.TopicOrder.ID, check.ConsumerNoReplay.ID}, f.check.ID) {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.outcome.has(f.key()) && r.ctx.Err() == nil {
+		r.outcome.failures = append(r.outcome.failures, f)
+	}
+	r.wake()
+}
+
+// broken reports whether the episode cannot continue.
+func (r *run) broken() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ctx.Err() != nil || r.outcome.unsupported != nil ||
+		slices.ContainsFunc(r.outcome.failures, func(f failure) bool { return f.symptom == evidence.Panic || f.symptom == evidence.Stall })
+}
+
+func (r *run) wake() {
+	select {
+	case r.changed <- struct{}{}:
+	default:
+	}
+}
+
+// advance restarts the clock of a stall. Only what happens a bounded number of times may call it.
+func (r *run) advance() {
+	r.progress.Store(int64(r.now()))
+	advanced.Store(r.id, true)
+	r.wake()
+}
+
+// patienceFor returns the time for which a client may make no progress once its faults have ended.
+func (s *session) patienceFor(plan schedule.Schedule) time.Duration {
+	patience := cmp.Or(s.Patience, shortPatience)
+	if plan.Defaults || slices.Contains(s.Untuned, plan.Kind) {
+		patience = longPatience
+	}
+	return time.Duration(float64(patience) * s.scale)
+}
+
+// limit returns the time for which the client may make no progress in this episode.
+func (r *run) limit() time.Duration {
+	var longest time.Duration // a delayed frame counts as a hit when it arrives, not when it is released
+	for _, step := range r.plan.Steps {
+		longest = max(longest, step.For*time.Duration(max(1, step.Times)), step.At)
+	}
+	return time.Duration(float64(r.patienceFor(r.plan))*cmp.Or(r.patience, 1)) + longest
+}
+
+// await reports whether a condition became true before the client stalled or the episode broke. Only the episode's
+// goroutine calls it.
+func (r *run) await(done func() bool) bool { return r.awaitFor(r.limit(), done) }
+
+func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
+	r.progress.Store(int64(r.now()))
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for !r.broken() {
+		if done() {
+			return true
+		}
+		if r.now()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
+			return false
+		}
+		if r.now()-r.began > lingering {
+			r.idle()
+		}
+		sleep(r.ctx, lookPause)
+		select {
+		case <-r.changed:
+		case <-ticker.C:
+		}
+	}
+	return false
+}
+
+// spawn runs f in the background, as a step that the episode waits for.
+func (r *run) spawn(f func()) {
+	r.steps.Add(1)
+	go func() {
+		defer r.advance()
+		defer r.steps.Add(-1)
+		f()
+	}()
+}
+
+// finish waits for all steps and calls, and reports whether they have completed. Otherwise it records a stall: that
+// of a pending call, or else of the check.
+func (r *run) finish(c check.Check, cause func() string) bool {
+	return r.finishWithin(r.limit(), c, cause)
+}
+
+func (r *run) finishWithin(limit time.Duration, c check.Check, cause func() string) bool {
+	if r.awaitFor(limit, func() bool { return r.steps.Load() == 0 && r.oldestPending() == nil }) {
+		return true
+	}
+	r.stalledFor(limit, c, cause())
+	return false
+}
+
+func because(cause string) func() string { return func() string { return cause } }
+
+// retry calls try, with growing pauses, until it succeeds or ctx ends. It returns the last error.
+func retry(ctx context.Context, try func() error) error {
+	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
+		if err := try(); err == nil || errors.Is(err, errors.ErrUnsupported) || !sleep(ctx, pause) {
+			return err
+		}
+	}
+}
+
+// create calls a constructor until it succeeds, as a service does that is restarted.
+func (r *run) create(ctx context.Context, name string, who int, construct func() error) bool {
+	err := retry(ctx, func() error {
+		err := r.call(name, who, construct)
+		r.countError(constructorErrors, err)
+		return err
+	})
+	if errors.Is(err, errors.ErrUnsupported) {
+		r.mu.Lock()
+		r.outcome.unsupported = err
+		r.mu.Unlock()
+	}
+	return err == nil
+}
+
+// report records the violations of safety rules.
+func (r *run) report(results []check.Result) {
+	for _, result := range results {
+		f := failure{check: result.Check, cause: "records violate " + result.Check.ID, detail: result.Err().Error()}
+		if id, h := result.Violations[0].ID, r.history; id != 0 {
+			f.trace = func() *evidence.Trace {
+				trace := &evidence.Trace{Record: id.String()}
+				for _, s := range h.Trace(id, result.Read) {
+					trace.Events = append(trace.Events, evidence.TraceEvent{MS: s.At.Milliseconds(), Kind: s.Kind, Text: s.Text})
+				}
+				return trace
+			}
+		}
+		r.fail(f)
+	}
+}
+
+// closeRest closes what the client has kept for the end of the episode, and reports whether that has returned.
+func (r *run) closeRest(c check.Check) bool {
+	r.mu.Lock()
+	paths := r.allPaths()
+	r.mu.Unlock()
+	for _, p := range paths {
+		if p.CloseRest != nil {
+			r.spawn(func() { _ = r.call("Close", 0, noError(p.CloseRest)) }) // a panic is recorded
+		}
+	}
+	return r.finish(c, because("Close does not return"))
+}
+
+func (r *run) keepStacks(stacks []stack) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range stacks {
+		r.outcome.goroutines += s.text + "\n\n"
+	}
+}

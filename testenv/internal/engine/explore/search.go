@@ -1,0 +1,201 @@
+package explore
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	// variantsPerCause is how many unrelated schedules are reported for failures that look alike.
+	variantsPerCause = 3
+	maxFindings      = 30
+	// frequent is the number of stalls after which the search avoids a finding, since each leaves a client behind.
+	frequent = 10
+	// shrinkTime is how long shrinking may continue after the budget is spent.
+	shrinkTime = 30 * time.Second
+	// overtime ends what is still running after the budget, and the waves of a replay. Clients in a busy loop can all but stop
+	// the clock of stalls. It is counted from the limit of a stall.
+	overtime = 90 * time.Second
+	// shrinkPatience shortens the wait for a stall while shrinking, to the time within which a client has to get over a
+	// fault. The result is replayed with the full limit.
+	shrinkPatience = 0.5
+)
+
+// kindWeights give groups most of the time: they have three times as many faults as producers, and cost three times as much.
+var kindWeights = map[schedule.Kind]int{schedule.Producer: 7, schedule.Transactions: 3, schedule.Consumer: 6}
+
+// finding is a group of failures that probably have one cause.
+type finding struct {
+	failure
+	// first is the episode that found it, and plan the smallest schedule that is known to fail.
+	first *outcome
+	plan  schedule.Schedule
+	count int
+	// known says that a KnownBad entry lists it, and shrunk that plan is final.
+	known, shrunk bool
+}
+
+// search draws episodes, and groups and shrinks their failures.
+type search struct {
+	*session
+	isKnown func(failure, schedule.Schedule) bool
+	// crashed are the schedules that have ended earlier attempts.
+	crashed []schedule.Schedule
+	// announce is called with each new finding, so that it outlasts a crash. It may be nil.
+	announce func(*finding)
+	// keep is called with each episode whose costs are worth a comparison. It may be nil.
+	keep func(costs.Suspect)
+	// drawing ends with the budget. shrinking ends the shrinking, and shrinkers limits how much of the budget it takes.
+	drawing, shrinking context.Context
+	shrinkers          chan struct{}
+	// shrinkAfter is how long a finding waits while episodes are drawn.
+	shrinkAfter time.Duration
+	tasks       sync.WaitGroup
+
+	mu       sync.Mutex
+	findings []*finding
+	played   map[schedule.Kind]int
+}
+
+// explore starts episodes of some kinds until the budget is spent, and returns when all have been judged.
+func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint64) {
+	drawing, stop := context.WithTimeout(s.ctx, budget)
+	defer stop()
+	// An episode with the library's defaults may wait for minutes, and the next run draws others.
+	defaults, abandon := context.WithTimeout(s.ctx, budget+5*time.Second)
+	defer abandon()
+	shrinking, stopShrinking := context.WithTimeout(s.ctx, budget+s.longestStall(kinds...)+overtime)
+	defer stopShrinking()
+	// Shrinking one finding takes as many episodes as a short budget has.
+	s.drawing, s.shrinking, s.shrinkAfter = drawing, shrinking, time.Minute
+	var episodes sync.WaitGroup
+	for r, left := rand.New(rand.NewPCG(seed, 1)), newDecks(seed); drawing.Err() == nil; {
+		kind := weighted(r, kinds, func(k schedule.Kind) int { return kindWeights[k] })
+		g := s.generator(kind)
+		g.decks = left
+		plan, l, exempt := g.draw(kind, r.Uint64()), limits{until: shrinking}, r.IntN(8) == 0
+		if slices.Contains(s.Untuned, kind) {
+			plan.Defaults = false
+		} else if plan.Defaults {
+			l.until = defaults
+		}
+		if mayCrash(plan, s.crashed) {
+			sleep(drawing, time.Millisecond) // it may be all that there are
+		} else if exempt || !s.avoids(plan) {
+			s.start(drawing, &episodes, plan, l, s.record)
+		}
+	}
+	episodes.Wait()
+	go func() {
+		for end := s.now() + time.Duration(float64(shrinkTime)*s.scale); s.now() < end && sleep(shrinking, tick); { // It only waits.
+		}
+		stopShrinking()
+	}()
+	s.tasks.Wait()
+}
+
+func (s *session) longestStall(kinds ...schedule.Kind) (longest time.Duration) {
+	for _, kind := range kinds {
+		longest = max(longest, s.patienceFor(schedule.Schedule{Kind: kind}))
+	}
+	return longest
+}
+
+func (s *search) record(o *outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.played[o.plan.Kind]++
+	if s.keep != nil {
+		if suspect, is := o.suspect(); is {
+			s.keep(suspect)
+		}
+	}
+	for _, f := range o.failures {
+		known, variants := s.isKnown(f, o.plan), 0
+		i := slices.IndexFunc(s.findings, func(other *finding) bool {
+			if other.key() != f.key() || other.plan.Kind != o.plan.Kind || other.known != known {
+				return false
+			}
+			variants++
+			return known || !other.shrunk || other.covers(o.plan) || variants == variantsPerCause
+		})
+		switch {
+		case i >= 0:
+			s.findings[i].count++
+		case len(s.findings) < maxFindings || f.check.Level != check.Advisory && len(s.findings) < 2*maxFindings:
+			found := &finding{failure: f, first: o, plan: o.plan, count: 1, known: known}
+			if s.announce != nil {
+				s.announce(found)
+			}
+			if s.findings = append(s.findings, found); !known {
+				s.tasks.Go(func() { s.shrink(found) })
+			}
+		}
+	}
+}
+
+func (s *search) shrink(f *finding) {
+	if sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
+		<-s.drawing.Done()
+	}
+	if acquire(s.drawing, s.shrinkers) {
+		defer func() { <-s.shrinkers }()
+	}
+	plan := shrink(rand.New(rand.NewPCG(uint64(size(f.first.plan)), 2)), f.first.plan, func(plans []schedule.Schedule) []*schedule.Schedule {
+		failed := make([]*schedule.Schedule, len(plans))
+		for i, o := range s.playAll(plans, limits{until: s.shrinking, patience: shrinkPatience, firstUse: !f.isLeak()}) {
+			if o.has(f.key()) {
+				failed[i] = &o.plan
+			}
+		}
+		if s.shrinking.Err() != nil {
+			return nil
+		}
+		return failed
+	})
+	if s.isOnlySlow(plan, f) {
+		plan = f.first.plan
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
+	if f.plan, f.shrunk = plan, true; s.keep != nil && s.warns(f.failure) {
+		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
+	}
+}
+
+// isOnlySlow reports whether a reduced schedule has lost its stall or leak. With the short limit of shrinking, a slow recovery
+// looks the same, and its replays would then pass with both versions of a client.
+func (s *search) isOnlySlow(reduced schedule.Schedule, f *finding) bool {
+	if f.symptom != evidence.Stall && !f.isLeak() || size(reduced) == size(f.first.plan) {
+		return false
+	}
+	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(reduced)+overtime)
+	defer abandon()
+	fails := func(plan schedule.Schedule, patience float64) bool {
+		outcomes := s.playAll(slices.Repeat([]schedule.Schedule{plan}, controlsPerRound), limits{until: until, patience: patience, firstUse: !f.isLeak()})
+		return slices.ContainsFunc(outcomes, func(o *outcome) bool { return o.has(f.key()) })
+	}
+	// A rare failure may show with neither schedule, and the reduced one then says more.
+	return !fails(reduced, 1) && fails(f.first.plan, shrinkPatience)
+}
+
+func acquire(ctx context.Context, room chan<- struct{}) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+	select {
+	case room <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

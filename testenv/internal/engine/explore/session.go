@@ -1,0 +1,158 @@
+package explore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+const (
+	// tick is the pause between two pings.
+	tick = 50 * time.Millisecond
+	// lagsPerPatience relates the lag that a ping may have to the client's timers: 12.5 ms for short ones. A client's request
+	// passes a link and queues behind its others, so it takes ten times as long as a ping, and a rebalance needs many.
+	lagsPerPatience = 800
+	// maxLag keeps the steps of an episode near their times, however patient its client is.
+	maxLag = 25 * time.Millisecond
+	// lingering is when an episode gives up its place among the running ones. By then it is waiting for a timer or a stall.
+	lingering = 2500 * time.Millisecond
+	// maxParked is how many paths stay open for clients that may still be running.
+	maxParked = 256
+)
+
+// Subject is what episodes need to know about the client under test.
+type Subject struct {
+	// Kinds are the episodes that it has a constructor for.
+	Kinds []schedule.Kind
+	// Untuned are the kinds whose constructor has no settings, and keeps the timers that the client was given.
+	Untuned []schedule.Kind
+	// SmallRecords rules out padding, and SingleTransactions transactions of several records.
+	SmallRecords, SingleTransactions bool
+	// Strict turns most warnings into failures.
+	Strict bool
+	// Patience replaces the time for which a client with short timers may make no progress, unless it is zero.
+	Patience time.Duration
+}
+
+// warns reports whether a failure is only a warning for this client.
+func (s Subject) warns(f failure) bool { return f.check.Warns(history.Promises{Strict: s.Strict}) }
+
+// session runs episodes on one cluster.
+type session struct {
+	Subject
+	driver   Driver
+	requests []Request
+	// scale multiplies all limits.
+	scale float64
+	ctx   context.Context
+	// abort ends the session because the harness has failed.
+	abort   context.CancelCauseFunc
+	topics  topicPool
+	learned map[schedule.Kind]*abilities
+	// healthy is the time for which this process and the broker have been responsive. Stalls are measured on this
+	// clock, which slows down or stops on an overloaded machine.
+	healthy atomic.Int64
+	// hits counts the episodes in which a fault took effect.
+	hits atomic.Int64
+	// abandoned counts those that ran out of time before the clock of stalls could decide, except while shrinking.
+	abandoned atomic.Int64
+	work      sync.WaitGroup
+
+	mu     sync.Mutex
+	parked []*Path
+}
+
+func newSession(ctx context.Context, subject Subject, d Driver, requests []Request, scale float64) *session {
+	s := &session{Subject: subject, driver: d, requests: requests, scale: scale, learned: map[schedule.Kind]*abilities{}}
+	s.topics = topicPool{driver: d, open: map[Use][]*sharedTopic{}}
+	s.ctx, s.abort = context.WithCancelCause(ctx)
+	for _, kind := range schedule.Kinds {
+		s.learned[kind] = newAbilities()
+	}
+	s.work.Go(s.keepTime)
+	return s
+}
+
+// keepTime pings the broker. A prompt response advances the clock of stalls by a tick, and a late one by less.
+func (s *session) keepTime() {
+	patience := longPatience
+	if len(s.Untuned) < len(schedule.Kinds) {
+		patience = max(shortPatience, s.Patience)
+	}
+	tolerated := patience / lagsPerPatience
+	for due := time.Now().Add(tick); sleep(s.ctx, tick); due = time.Now().Add(tick) {
+		if s.driver.Ping(s.ctx) != nil {
+			continue
+		}
+		lag := time.Since(due)
+		running.observe(lag, min(tolerated, maxLag))
+		if lag <= 2*tolerated {
+			s.healthy.Add(int64(tick + lag))
+		} else {
+			s.healthy.Add(int64(tick) * 2 * int64(tolerated) / int64(lag))
+		}
+	}
+}
+
+func (s *session) now() time.Duration { return time.Duration(s.healthy.Load()) }
+
+// err returns why the session has ended early, or nil.
+func (s *session) err() error { return context.Cause(s.ctx) }
+
+// close must be called after all episodes have ended.
+func (s *session) close() {
+	s.topics.close(s.ctx)
+	s.abort(nil)
+	s.work.Wait()
+	for _, p := range s.parked {
+		p.close()
+	}
+}
+
+func (s *session) generator(kind schedule.Kind) generator {
+	return s.learned[kind].generator(s.requests)
+}
+
+func (s *session) park(p *Path) {
+	p.cut()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.parked = append(s.parked, p); len(s.parked) > maxParked {
+		s.work.Go(s.parked[0].close)
+		s.parked = slices.Delete(s.parked, 0, 1)
+	}
+}
+
+// start waits for room, and then plays a schedule in the background. It starts nothing if ctx ends
+// first. The episode is abandoned when limits.until ends, and done is called unless it was.
+func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome)) (started bool) {
+	leave := running.enter(ctx)
+	if leave == nil {
+		return false
+	}
+	episodes.Go(func() {
+		r := s.newRun(plan, l, leave)
+		if o := r.play(); o != nil {
+			done(o)
+		} else if !plan.Defaults && l.patience == 0 {
+			s.abandoned.Add(1)
+		}
+	})
+	return true
+}
+
+// playAll plays schedules concurrently, and returns their outcomes in the same order. That of an abandoned one is nil.
+func (s *session) playAll(plans []schedule.Schedule, l limits) []*outcome {
+	outcomes := make([]*outcome, len(plans))
+	var episodes sync.WaitGroup
+	for i, plan := range plans {
+		s.start(l.until, &episodes, plan, l, func(o *outcome) { outcomes[i] = o })
+	}
+	episodes.Wait()
+	return outcomes
+}

@@ -1,0 +1,471 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+const (
+	defaultBudget = 10 * time.Second
+	// warmUpPatience allows for a broker that has just started.
+	warmUpPatience = 4
+)
+
+// Suite explores one client on one kind of broker.
+type Suite struct {
+	// Broker is "kafka", "pulsar" or "rocketmq".
+	Broker string
+	// Client names the cases and the library.
+	Client claims.Subject
+	Subject
+	KnownBad []testenv.Combination
+	// Requests are the broker's. The faults of connections are added to them.
+	Requests []Request
+	// Start starts the cluster, or shares one.
+	Start func(t testing.TB, env *testenv.Env) Driver
+}
+
+// Complete returns an API whose missing constructors are those of basic, and the subject that it makes.
+func Complete[Cluster any](api, basic episode.API[Cluster], strict bool) (episode.API[Cluster], Subject) {
+	s := Subject{Strict: strict}
+	add := func(kind schedule.Kind, own, isBasic bool) {
+		if own || isBasic {
+			s.Kinds = append(s.Kinds, kind)
+		}
+		if !own {
+			s.Untuned = append(s.Untuned, kind)
+		}
+	}
+	add(schedule.Producer, api.Producer != nil, basic.Producer != nil)
+	add(schedule.Transactions, api.Transactor != nil, basic.Transactor != nil)
+	add(schedule.Consumer, api.Consumer != nil, basic.Consumer != nil)
+	if api.Producer == nil {
+		api.Producer = basic.Producer
+	}
+	if api.Transactor == nil {
+		api.Transactor = basic.Transactor
+	}
+	if api.Consumer == nil {
+		api.Consumer = basic.Consumer
+	}
+	return api, s
+}
+
+// explorer is one test of a suite.
+type explorer struct {
+	Suite
+	settings settings.Settings
+	// client is the name that ends the names of the cases.
+	client string
+	// patterns has the Fails of each entry of KnownBad.
+	patterns []*regexp.Regexp
+}
+
+func (s Suite) explorer(t testing.TB) *explorer {
+	t.Helper()
+	e := &explorer{Suite: s}
+	e.Requests, e.Client.Empty = append(slices.Clip(s.Requests), connections), len(s.Kinds) == 0
+	var settingsErr, err error
+	e.settings, settingsErr = settings.FromEnvironment()
+	e.client, err = e.Client.CheckedName()
+	for _, bad := range s.KnownBad {
+		pattern, invalid := regexp.Compile(bad.Fails)
+		if _, exists := check.Find(bad.Check); invalid != nil || !exists {
+			err = errors.Join(err, fmt.Errorf("invalid entry of API.KnownBad: Check (%q) must be the ID of a check, and Fails (%q) a regular expression", bad.Check, bad.Fails))
+		}
+		e.patterns = append(e.patterns, pattern)
+	}
+	if err = errors.Join(settingsErr, err, generator{requests: e.Requests}.validateCauses()); err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+// Explore runs random episodes as the case PKG/explore/CLIENT, and replays each finding as a case below it. If
+// schedules are named, it replays those instead. The settings override the argument.
+func (s Suite) Explore(t *testing.T, named []string) {
+	t.Helper()
+	e := s.explorer(t)
+	name := path.Join(packagename.OfTest(), sweep.Explore, e.client)
+	var findings []*finding
+	if e.settings.Trials != "" || e.settings.ExploreBudget > 0 {
+		named = slices.DeleteFunc(strings.Split(e.settings.Trials, ","), func(trial string) bool { return !schedule.IsNamed(trial) })
+	}
+	if len(named) == 0 || e.settings.List {
+		named = nil
+		t.Run(sweep.Explore, func(t *testing.T) { findings = e.search(t, name) })
+	}
+	var cases sync.WaitGroup
+	defer cases.Wait()
+	run := func(plan schedule.Schedule, found []*finding) {
+		cases.Go(func() {
+			t.Run(plan.String(), func(t *testing.T) { e.replay(t, path.Join(name, plan.String()), plan, found) })
+		})
+	}
+	for _, text := range named {
+		run(e.parse(t, text), nil)
+	}
+	byPlan := map[string][]*finding{}
+	for _, f := range findings {
+		byPlan[f.plan.String()] = append(byPlan[f.plan.String()], f)
+	}
+	t.Attr("trials", fmt.Sprint(len(named)+len(byPlan)))
+	for _, found := range byPlan {
+		run(found[0].plan, found)
+	}
+}
+
+// Replay plays one schedule as the case PKG/SCHEDULE/CLIENT.
+func (s Suite) Replay(t testing.TB, text string) {
+	t.Helper()
+	e := s.explorer(t)
+	e.replay(t, path.Join(packagename.OfTest(), text, e.client), e.parse(t, text), nil)
+}
+
+func (e *explorer) parse(t testing.TB, text string) schedule.Schedule {
+	t.Helper()
+	plan, err := schedule.Parse(text)
+	if err == nil {
+		err = generator{requests: e.Requests}.validate(plan)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan
+}
+
+func (e *explorer) newEnv(t testing.TB, name, claim string, known []testenv.Combination) *testenv.Env {
+	t.Helper()
+	return claims.NewEnv(t, testenv.Case{Name: name, Claim: claim, Broker: e.Broker, Client: e.Client.Client, Concurrent: true, KnownBad: known})
+}
+
+func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
+	t.Helper()
+	d := e.Start(t, env)
+	env.Witness("the reference client is served", testenv.Independent(d.Ping))
+	s := newSession(env.Context(), e.Subject, d, e.Requests, e.settings.Scale)
+	go crashOnBusyLoop(s.ctx)
+	s.work.Go(func() {
+		for sleep(s.ctx, time.Second) {
+			hooks.Of(env).TrimLogs()
+		}
+	})
+	return s
+}
+
+// warmUp plays an episode without faults of each kind, and returns the outcomes of the kinds that the client has.
+// If the client does not even start, the test ends with the verdict environment.
+func (e *explorer) warmUp(env *testenv.Env, s *session, kinds []schedule.Kind) []*outcome {
+	var plans []schedule.Schedule
+	for _, kind := range kinds {
+		if slices.Contains(e.Kinds, kind) {
+			plans = append(plans, schedule.Schedule{Kind: kind, Steps: []schedule.Step{{Action: warmUp}}})
+		}
+	}
+	l := limits{until: s.ctx, patience: warmUpPatience, firstUse: true}
+	if len(e.Untuned) == len(schedule.Kinds) {
+		l.patience = 1
+	}
+	outcomes, reason := s.playAll(plans, l), errors.New("the client has no such constructor")
+	requireHarness(env, s)
+	outcomes = slices.DeleteFunc(outcomes, func(o *outcome) bool { reason = cmp.Or(o.unsupported, reason); return o.unsupported != nil })
+	if len(outcomes) == 0 {
+		env.Unsupported("no episode of the kinds %v can run: %v", kinds, reason)
+	}
+	for _, o := range outcomes {
+		for _, f := range o.failures {
+			if f.symptom == evidence.Stall && f.check.ID != check.ProducerCloses.ID && f.check.ID != check.ConsumerCloses.ID {
+				keepEvidence(env, o)
+				env.Named(f.check.ID).Check(fmt.Sprintf("a %s episode without faults passes", o.plan.Kind), failing(f, f.cause))
+			}
+		}
+	}
+	return outcomes
+}
+
+// requireHarness ends the test with the verdict environment if the harness has failed. No fault may have been injected.
+func requireHarness(env *testenv.Env, s *session) {
+	if err := s.err(); err != nil {
+		env.Named(check.ReferenceWorks.ID).Check("the reference client serves the episodes", func(context.Context) error { return evidence.OfHarness(err) })
+	}
+}
+
+// prove records the episodes as the fault of a test.
+func prove(env *testenv.Env, name string, proof error) {
+	env.Inject(testenv.Fault{Name: name, Apply: func(context.Context) error { return nil }, Bites: testenv.NoRetry(func(context.Context) error { return proof })})
+}
+
+// conclude is the last check of a test.
+func conclude(env *testenv.Env, d Driver) {
+	env.Named(check.ReferenceWorks.ID).Check("the broker has served all episodes", func(ctx context.Context) error { return evidence.OfHarness(d.Ping(ctx)) })
+}
+
+func (e *explorer) search(t testing.TB, name string) []*finding {
+	env := e.newEnv(t, name, "random episodes of calls, settings and faults run; each failure is a case of its own", nil)
+	s := &search{session: e.newSession(t, env), shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{}}
+	defer s.close()
+	s.isKnown = e.isKnown
+	s.announce = func(f *finding) { env.Note("found %s in %s", f.key(), f.plan) }
+	for text := range strings.SplitSeq(e.settings.ExploreAvoid, ",") {
+		if plan, err := schedule.Parse(text); err == nil { // only an empty setting is invalid
+			s.crashed = append(s.crashed, plan)
+			env.Note("episodes like %s are skipped", plan)
+		}
+	}
+	if dir := os.Getenv(costs.Out); dir != "" {
+		s.keep = func(suspect costs.Suspect) {
+			if err := costs.Append(dir, name, suspect); err != nil {
+				s.abort(err)
+			}
+		}
+	}
+	var kinds []schedule.Kind
+	for _, o := range e.warmUp(env, s.session, schedule.Kinds) {
+		kinds = append(kinds, o.plan.Kind)
+	}
+	budget := cmp.Or(e.settings.ExploreBudget, defaultBudget)
+	if dir := os.Getenv(costs.In); dir != "" && s.keep != nil {
+		s.screenFile(env, dir, name, budget)
+		return nil
+	}
+	env.Note("episodes for %v with BROKERFAULT_EXPLORE_SEED=%d", budget, e.settings.ExploreSeed)
+	s.explore(kinds, budget, e.settings.ExploreSeed)
+	requireHarness(env, s.session)
+	for _, kind := range kinds {
+		env.RecordCount(string(kind)+" episodes", s.played[kind])
+	}
+	if n := s.abandoned.Load(); n > 0 {
+		env.Note("%d episodes had no verdict long after the budget: the machine is overloaded, or the client is in a busy loop", n)
+		env.RecordCount("abandoned episodes", int(n))
+	}
+	var proof error
+	if s.hits.Load() == 0 {
+		proof = errors.New("no fault of any episode took effect: raise the budget")
+	}
+	prove(env, "random calls and faults", proof)
+	conclude(env, s.driver)
+	return s.findings
+}
+
+// screenFile screens the suspects that an earlier run of the exploration has written.
+func (s *search) screenFile(env *testenv.Env, dir, name string, budget time.Duration) {
+	suspects, err := costs.Read(dir, name)
+	if err != nil {
+		s.abort(err)
+	}
+	suspects = slices.DeleteFunc(suspects, func(suspect costs.Suspect) bool {
+		plan, err := schedule.Parse(suspect.Schedule)
+		return err == nil && mayCrash(plan, s.crashed)
+	})
+	compared := s.screen(suspects, budget, s.keep)
+	env.RecordCount("compared episodes", compared)
+	env.RecordCount("uncompared episodes", len(suspects)-compared)
+	requireHarness(env, s.session)
+	prove(env, "the calls and faults of earlier episodes", nil)
+	conclude(env, s.driver)
+}
+
+// entry returns the entry of KnownBad that describes a failure, preferably one for the client's version.
+func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combination, listed bool) {
+	for i, bad := range e.KnownBad {
+		if bad.Check == f.check.ID && e.patterns[i].MatchString(f.cause+": "+plan.String()) {
+			if found, listed = bad, true; evidence.Combination(bad).Covers(e.Client.Client.Version()) {
+				break
+			}
+		}
+	}
+	return found, listed
+}
+
+// isKnown reports whether KnownBad lists a failure for the client's version.
+func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
+	bad, listed := e.entry(f, plan)
+	return listed && evidence.Combination(bad).Covers(e.Client.Client.Version())
+}
+
+// listedClaim returns the claim under which a listed failure is checked. A case knows its entries before
+// it knows its failures, and matches them by the claim.
+func listedClaim(bad testenv.Combination) string {
+	c, _ := check.Find(bad.Check)
+	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
+}
+
+// observation is a failure with the episodes that had it.
+type observation struct {
+	failure
+	example *outcome
+	count   int
+	// found is nil unless the search has found it.
+	found *finding
+}
+
+// replay plays a schedule as a case. found has what the search has seen of it.
+func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, found []*finding) {
+	t.Helper()
+	var known []testenv.Combination
+	for _, bad := range e.KnownBad {
+		bad.Fails, bad.Check, bad.Sometimes = listedClaim(bad), "", true
+		known = append(known, bad)
+	}
+	env := e.newEnv(t, name, "the client survives the episode "+plan.String(), known)
+	s := e.newSession(t, env)
+	defer s.close()
+	var seen []*observation
+	for _, f := range found {
+		seen = append(seen, &observation{failure: f.failure, example: f.first, found: f})
+	}
+	var outcomes []*outcome
+	var undecided int
+	if found == nil {
+		e.warmUp(env, s, []schedule.Kind{plan.Kind})
+	}
+	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
+		outcomes, undecided = s.replay(plan, e.wants(plan, found))
+		requireHarness(env, s)
+	}
+	if found == nil && len(outcomes) > 0 {
+		e.requireReached(t, env, s, plan, outcomes)
+	}
+	for _, o := range outcomes {
+		for _, f := range o.failures {
+			i := slices.IndexFunc(seen, func(other *observation) bool { return other.key() == f.key() })
+			if i < 0 {
+				i, seen = len(seen), append(seen, &observation{failure: f})
+			}
+			seen[i].failure, seen[i].example = f, o
+			seen[i].count++
+		}
+	}
+	for _, line := range plan.Lines() {
+		env.Note("%s", line)
+	}
+	env.RecordCount("replays", len(outcomes))
+	prove(env, strings.Join(strings.Fields(strings.Join(plan.Lines(), "; ")), " "), nil)
+	e.judge(env, plan, seen, len(outcomes))
+	if undecided > 0 {
+		env.Named(check.ReferenceWorks.ID).Check("every replay has a verdict", func(context.Context) error {
+			return evidence.OfHarness(fmt.Errorf("%d replays have not ended in time: the machine is overloaded, or the client is in a busy loop", undecided))
+		})
+	}
+	conclude(env, s.driver)
+}
+
+// wants returns which failures a replay looks for: those that the search has found, or else any that fails the case.
+func (e *explorer) wants(plan schedule.Schedule, found []*finding) func(failure) bool {
+	if found == nil {
+		return func(f failure) bool { return !e.warns(f) && !e.isKnown(f, plan) }
+	}
+	return func(f failure) bool {
+		return slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
+	}
+}
+
+// requireReached ends the test if a schedule that the user has named was not played as it is written.
+func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, plan schedule.Schedule, outcomes []*outcome) {
+	t.Helper()
+	if err := outcomes[0].unsupported; err != nil {
+		env.Unsupported("%v", err)
+	}
+	has := s.discover(plan)
+	for _, set := range plan.Settings {
+		if !slices.Contains(has.settings[set.Name], set.Value) {
+			t.Fatalf("the client has no setting %s=%s; it has %v", set.Name, set.Value, has.settings)
+		}
+	}
+	for _, step := range plan.Steps {
+		if has.lacksOther(step) {
+			env.Unsupported("the client has no %s; it has %v", step.Action, has.others)
+		}
+	}
+	reached := slices.ContainsFunc(outcomes, func(o *outcome) bool { return o.hit || len(o.failures) > 0 })
+	if !reached && slices.ContainsFunc(plan.Steps, schedule.Step.IsFault) {
+		env.Unsupported("not reached: no fault of the schedule took effect in %d episodes", len(outcomes))
+	}
+}
+
+// judge fails the checks. The first one that is neither a warning nor listed ends the test, so those come last.
+func (e *explorer) judge(env *testenv.Env, plan schedule.Schedule, seen []*observation, replays int) {
+	type verdict struct {
+		*observation
+		claim string
+		warns bool
+		rank  int
+	}
+	var verdicts []verdict
+	for _, o := range seen {
+		v := verdict{observation: o, claim: o.check.Text, rank: 2 + slices.Index(evidence.Symptoms, o.symptom)}
+		// A busy machine can cause one stall, but no loss. Two occurrences are no accident.
+		occurrences := o.count
+		if o.found != nil {
+			occurrences += o.found.count
+		}
+		v.warns = e.warns(o.failure) || occurrences < 2 && (o.symptom == evidence.Stall || o.isLeak())
+		if bad, listed := e.entry(o.failure, o.example.plan); listed {
+			v.claim, v.rank = listedClaim(bad), 1
+		}
+		if v.warns {
+			v.rank = 0
+		}
+		verdicts = append(verdicts, v)
+	}
+	slices.SortStableFunc(verdicts, func(a, b verdict) int { return a.rank - b.rank })
+	for _, v := range verdicts {
+		rate := fmt.Sprintf("in %d of %d replays", v.count, replays)
+		switch {
+		case replays == 0:
+			rate = fmt.Sprintf("in %d random episodes", v.found.count)
+		case v.count == 0 && v.example.plan.String() != plan.String():
+			rate += fmt.Sprintf(", but in %d random episodes, the first of which was %s", v.found.count, v.example.plan)
+		case v.found != nil:
+			rate += fmt.Sprintf(", and in %d random episodes", v.found.count)
+		}
+		keepEvidence(env, v.example)
+		c := env.Named(v.check.ID)
+		if v.warns {
+			c = c.Advisory()
+		}
+		observed := v.cause
+		if v.detail != "" {
+			observed += " (" + v.detail + ")"
+		}
+		c.Check(v.claim, failing(v.failure, observed+"; "+rate))
+	}
+}
+
+func failing(f failure, observed string) testenv.Probe {
+	err := errors.New(observed)
+	if f.trace != nil {
+		err = &evidence.TracedError{Err: err, Trace: f.trace}
+	}
+	return func(context.Context) error { return testenv.WithSymptom(f.symptom, hooks.SeparateError{Err: err}) }
+}
+
+func keepEvidence(env *testenv.Env, o *outcome) {
+	heading := fmt.Sprintf("# %s %s\n", time.Now().Format(time.TimeOnly), o.plan)
+	// Logs return no error.
+	_, _ = fmt.Fprint(env.Log("client"), heading, o.log)
+	_, _ = fmt.Fprint(env.Log("episode-goroutines"), heading, o.goroutines)
+	hooks.Of(env).KeepHistory(o.history)
+}

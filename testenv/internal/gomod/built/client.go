@@ -1,0 +1,129 @@
+package built
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+)
+
+// Client is a client library, or a wrapper of one, in the test binary.
+type Client struct {
+	// Path is a module path or a package path.
+	Path string
+
+	pkg, file string // of the symbol
+}
+
+// Find returns the client with a path and a symbol, as testenv.Client has them.
+func Find(path string, symbol any) Client {
+	pkg, file := locate(symbol)
+	c := Client{Path: cmp.Or(path, pkg), pkg: pkg, file: file}
+	// The symbol shows which of a library's paths is in use.
+	if actual := libraryOf(pkg); actual != "" && library.Current(actual) == library.Current(path) {
+		c.Path = actual
+	}
+	return c
+}
+
+// libraryOf returns the module path of the supported library that contains a package, or "".
+func libraryOf(pkg string) string {
+	for _, l := range library.All {
+		for _, path := range l.Paths() {
+			if pins.Within(pkg, path) {
+				return path
+			}
+		}
+	}
+	return ""
+}
+
+// Validate returns an error if the path and the symbol belong to different libraries.
+func (c Client) Validate() error {
+	if named, actual := libraryOf(c.Path), libraryOf(c.pkg); named != "" && actual != "" && named != actual {
+		return fmt.Errorf("the client's Module is %q, but its Symbol belongs to %q", c.Path, actual)
+	}
+	return nil
+}
+
+// Source returns the source of the client's module, or zero if it is unknown.
+func (c Client) Source() pins.Source {
+	if c.Path == "" || c.Validate() != nil {
+		return pins.Source{}
+	}
+	if version := c.cachedVersion(); version != "" {
+		return pins.Source{Version: version}
+	}
+	g, _ := load()
+	return g.sources[g.moduleOf(c.Path)]
+}
+
+// cachedVersion returns the version in the symbol's source path, if that is the client's module in the module cache.
+// A path shortened by -trimpath is of no use: it has the required version even if the module is replaced.
+func (c Client) cachedVersion() string {
+	escaped, err := module.EscapePath(c.Path)
+	if err != nil || !filepath.IsAbs(c.file) {
+		return ""
+	}
+	_, rest, _ := strings.Cut(c.file, "/"+escaped+"@")
+	version, _, _ := strings.Cut(rest, "/")
+	version, _ = module.UnescapeVersion(version)
+	return version
+}
+
+// Under returns the broker's client modules that a wrapper imports, directly or not. An empty broker means any.
+func (c Client) Under(broker string) []pins.Dependency {
+	if _, isLibrary := library.Of(c.Path); c.Path == "" || isLibrary {
+		return nil
+	}
+	g, _ := load()
+	own := g.moduleOf(c.Path)
+	starts := [][]string{{c.pkg}, g.below(c.Path)}
+	if g.sources[own].Version == "" {
+		starts = append(starts, g.tests) // The test may pass the client to the service's wrapper through an interface.
+	}
+	for _, packages := range starts {
+		var found []pins.Dependency
+		for _, m := range g.reach(packages) {
+			_, isLibrary := library.Of(m)
+			if m != own && speaksTo(m, broker) && (isLibrary || g.sources[m].Dir == "") {
+				found = append(found, pins.Dependency{Module: m, Source: g.sources[m]})
+			}
+		}
+		if len(found) > 0 {
+			return slices.DeleteFunc(slices.Clone(found), func(d pins.Dependency) bool {
+				_, isLibrary := library.Of(d.Module)
+				return !isLibrary && slices.ContainsFunc(found, func(o pins.Dependency) bool { return o != d && pins.Within(d.Module, o.Module) })
+			})
+		}
+	}
+	return nil
+}
+
+func speaksTo(module, broker string) bool {
+	return slices.ContainsFunc(library.All, func(l library.Library) bool { return evidence.SpeaksTo(module, cmp.Or(broker, l.Broker)) })
+}
+
+// Build returns the client modules in the test binary. If go list fails, it returns what the symbol shows, and the error.
+func (c Client) Build(broker string) (pins.Build, error) {
+	g, err := load()
+	own := cmp.Or(g.moduleOf(c.Path), c.Path)
+	b := pins.Build{Clients: []string{own}, Sources: map[string]pins.Source{}}
+	for _, d := range c.Under(broker) {
+		b.Clients = append(b.Clients, d.Module)
+	}
+	for _, m := range g.reach(g.tests) {
+		b.Sources[m] = g.sources[m]
+	}
+	if source := c.Source(); source != (pins.Source{}) {
+		b.Sources[own] = source
+	}
+	return b, err
+}

@@ -1,0 +1,141 @@
+// Package built finds the client modules that the running test binary was built with. A test binary has no list
+// of its modules, so they come from source paths and from go list.
+package built
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+)
+
+// Dir is the directory of the test's package. Like the environment, it is read before a test can change it.
+var (
+	Dir, _      = os.Getwd()
+	environment = os.Environ()
+)
+
+// graph is the import graph of a test binary. It is empty if go list failed.
+type graph struct {
+	tests   []string               // the test's package and its external test package
+	imports map[string][]string    // by package
+	modules map[string]string      // by package
+	sources map[string]pins.Source // by module
+	// replaced has the version that go.mod requires of each replaced module.
+	replaced map[string]string
+}
+
+var load = sync.OnceValues(func() (graph, error) {
+	args := []string{"list", "-e", "-deps", "-test", "-buildvcs=false", "-json=ImportPath,Imports,Module,DepOnly"}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "-tags" {
+				args = append(args, "-tags="+s.Value)
+			}
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "go", append(args, ".")...)
+	cmd.Dir, cmd.Env, cmd.Stderr = Dir, environment, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return graph{}, fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return decode(out)
+})
+
+type listedModule struct {
+	Path, Version, Dir string
+	Replace            *listedModule
+}
+
+func (m *listedModule) source() pins.Source {
+	from := m
+	if m.Replace != nil {
+		from = m.Replace
+	}
+	if from.Version == "" {
+		return pins.Source{Dir: from.Dir}
+	}
+	return pins.Release(m.Path, from.Path, from.Version)
+}
+
+func decode(listing []byte) (graph, error) {
+	g := graph{imports: map[string][]string{}, modules: map[string]string{}, sources: map[string]pins.Source{}, replaced: map[string]string{}}
+	for d := json.NewDecoder(bytes.NewReader(listing)); d.More(); {
+		var p struct {
+			ImportPath string
+			Imports    []string
+			Module     *listedModule
+			DepOnly    bool
+		}
+		if err := d.Decode(&p); err != nil {
+			return graph{}, fmt.Errorf("decode the output of go list: %w", err)
+		}
+		if p.Module == nil {
+			continue
+		}
+		path := withoutVariant(p.ImportPath)
+		if !p.DepOnly {
+			g.tests = append(g.tests, path)
+		}
+		for _, imported := range p.Imports {
+			g.imports[path] = append(g.imports[path], withoutVariant(imported))
+		}
+		g.modules[path], g.sources[p.Module.Path] = p.Module.Path, p.Module.source()
+		if p.Module.Replace != nil {
+			g.replaced[p.Module.Path] = p.Module.Version
+		}
+	}
+	return g, nil
+}
+
+// withoutVariant turns "orders [orders.test]" into "orders".
+func withoutVariant(path string) string {
+	path, _, _ = strings.Cut(path, " ")
+	return path
+}
+
+// moduleOf returns the module that contains a package or module path, or "".
+func (g graph) moduleOf(path string) string {
+	found := ""
+	for module := range g.sources {
+		if pins.Within(path, module) && len(module) > len(found) {
+			found = module
+		}
+	}
+	return found
+}
+
+// below returns the packages at or below a path, except the test's own.
+func (g graph) below(path string) []string {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(g.modules)), func(p string) bool {
+		return !pins.Within(p, path) || slices.Contains(g.tests, p)
+	})
+}
+
+// reach returns the modules that packages are built from, sorted. It does not follow imports of the harness.
+func (g graph) reach(packages []string) []string {
+	seen, modules := map[string]bool{}, map[string]bool{}
+	for next := slices.Clone(packages); len(next) > 0; next = next[1:] {
+		p := next[0]
+		if seen[p] || g.modules[p] == "" {
+			continue
+		}
+		seen[p], modules[g.modules[p]] = true, true
+		next = append(next, slices.DeleteFunc(slices.Clone(g.imports[p]), pins.IsBrokerfault)...)
+	}
+	return slices.Sorted(maps.Keys(modules))
+}

@@ -1,0 +1,92 @@
+package pins
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// Build describes the client modules in a test binary.
+type Build struct {
+	// Clients are the module of the client under test, followed by the client modules that it wraps.
+	Clients []string
+	// Sources has the modules that the test imports, other than through the harness.
+	Sources map[string]Source
+}
+
+// Check returns an error unless the build has the client versions of one of the services. The error ends with the
+// command that fixes the tests module. Modules that were chosen deliberately are exempt, with their parts.
+func (m *Module) Check(ctx context.Context, services []*Module, b Build, chosen []string) error {
+	m.checking.Lock()
+	defer m.checking.Unlock()
+	if i := slices.IndexFunc(services, func(s *Module) bool { return s.Path == b.Clients[0] }); i >= 0 {
+		services = services[i : i+1] // The wrapper identifies its service.
+	}
+	var first error
+	for _, s := range services {
+		if err := s.complete(ctx); err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(b.Clients, func(client string) bool { return s.PathOf(client) != "" }) {
+			continue
+		}
+		err := m.compare(s, b, chosen)
+		// After an edit of go.mod without go mod tidy, the listed carrier may be too old for the client.
+		if err != nil && s.resolveBuildList(ctx) == nil {
+			err = m.compare(s, b, chosen)
+		}
+		if err == nil {
+			return nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+func (m *Module) compare(s *Module, b Build, chosen []string) error {
+	isChosen := func(module string) bool {
+		return slices.ContainsFunc(chosen, func(c string) bool { return library.Current(c) == library.Current(module) })
+	}
+	var pins []Dependency
+	var differences []string
+	for _, client := range b.Clients {
+		path := s.PathOf(client)
+		if path == "" || isChosen(client) || client == m.Path {
+			continue
+		}
+		if path != client {
+			return fmt.Errorf("the test imports %s, but the service %s uses %s; change the imports, or write a new test with: go tool faultgate new -client %[3]s",
+				client, s.Path, path)
+		}
+		for _, module := range slices.Sorted(maps.Keys(b.Sources)) {
+			got, want := b.Sources[module], s.Source(module)
+			if PartOf(module, client) && module != m.Path && !isChosen(module) && want != (Source{}) && !want.Same(got) {
+				pins = append(pins, Dependency{module, want})
+				differences = append(differences, fmt.Sprintf("%s is %s in the test and %s in the service", module, got, want))
+			}
+		}
+	}
+	if len(pins) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the test is not built with the versions of %s: %s; to fix this, run: %s", s.Path, strings.Join(differences, ", "), m.pinCommand(pins))
+}
+
+// PathOf returns the path under which the module uses a client: the given one, another path of the same library, or "".
+func (m *Module) PathOf(client string) string {
+	paths := []string{client}
+	if l, ok := library.Of(client); ok {
+		paths = append(paths, l.Paths()...)
+	}
+	for _, path := range paths {
+		if m.Source(path) != (Source{}) {
+			return path
+		}
+	}
+	return ""
+}

@@ -1,0 +1,111 @@
+package pins
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+)
+
+// Dependency is a module with its source.
+type Dependency struct {
+	Module string
+	Source Source
+}
+
+// Pin edits the tests module's go.mod so that it imports a service's packages and builds with the service's version
+// of a client library. It returns the replace directives that it wrote, as "OLD => NEW".
+func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, error) {
+	if err := s.complete(ctx); err != nil {
+		return nil, err
+	}
+	var written []string
+	for _, d := range s.pins(client) {
+		if d.Module == m.Path || slices.ContainsFunc(m.peers, func(peer *Module) bool { return peer.Path == d.Module }) {
+			continue // The workspace provides it.
+		}
+		to := m.target(d)
+		err := m.file.AddReplace(d.Module, "", to.Path, to.Version)
+		if d.Module == s.Path && !m.dependsOn(s) {
+			_, major, _ := module.SplitPathVersion(s.Path)
+			err = errors.Join(err, m.file.AddRequire(s.Path, cmp.Or(module.PathMajorPrefix(major), "v0")+".0.0"))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("pin %s: %w", d.Module, err)
+		}
+		written = append(written, strings.TrimSpace(d.Module+" => "+to.Path+" "+to.Version))
+	}
+	m.file.Cleanup()
+	return written, directory.ReplaceFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
+}
+
+// pins returns the service itself, its versions of a client's modules, and the replacements without which its packages
+// do not build: replace directives apply only in the main module.
+func (m *Module) pins(client string) []Dependency {
+	pins := []Dependency{{m.Path, Source{Dir: m.Dir}}}
+	paths := m.requirements()
+	for _, peer := range m.peers {
+		pins = append(pins, Dependency{peer.Path, Source{Dir: peer.Dir}})
+		paths = append(paths, peer.requirements()...)
+	}
+	slices.Sort(paths)
+	for _, path := range paths {
+		source := m.Source(path)
+		ofClient := m.PathOf(client) == client && PartOf(path, client)
+		unpublished := source.Dir != "" || source.Fork != "" || m.required(path) == "v0.0.0" || module.IsZeroPseudoVersion(m.required(path))
+		if (ofClient || unpublished) && !slices.ContainsFunc(pins, func(d Dependency) bool { return d.Module == path }) {
+			pins = append(pins, Dependency{path, source})
+		}
+	}
+	return slices.DeleteFunc(pins, func(d Dependency) bool { return IsBrokerfault(d.Module) })
+}
+
+// target returns the right side of the tests module's replace directive for a dependency.
+func (m *Module) target(d Dependency) module.Version {
+	if d.Source.Dir == "" {
+		return module.Version{Path: cmp.Or(d.Source.Fork, d.Module), Version: d.Source.Version}
+	}
+	rel, err := filepath.Rel(m.Dir, d.Source.Dir)
+	switch {
+	case err != nil:
+		rel = d.Source.Dir
+	case !modfile.IsDirectoryPath(rel):
+		rel = "./" + rel
+	}
+	return module.Version{Path: filepath.ToSlash(rel)}
+}
+
+// pinCommand returns a shell command that pins dependencies in the tests module, from any directory.
+func (m *Module) pinCommand(pins []Dependency) string {
+	edit := []string{"go", "mod", "edit"}
+	for _, d := range pins {
+		edit = append(edit, "-replace="+d.Module+"="+m.target(d).String())
+	}
+	steps := []string{"cd " + shellescape.Quote(m.Dir), shellescape.QuoteCommand(edit)}
+	return "(" + strings.Join(append(steps, m.UpdateCommands("./...")...), " && ") + ")"
+}
+
+// UpdateCommands returns the shell commands that bring checksums and the vendor directory up to date for packages
+// after an edit of go.mod.
+func (m *Module) UpdateCommands(packages string) []string {
+	if m.work != nil { // The go command updates go.work.sum by itself.
+		if exists(filepath.Dir(m.work.Syntax.Name), "vendor/modules.txt") {
+			return []string{"go work vendor"}
+		}
+		return nil
+	}
+	commands := []string{"go get -t " + shellescape.Quote(packages)}
+	if exists(m.Dir, "vendor/modules.txt") {
+		commands = append(commands, "go mod vendor")
+	}
+	return commands
+}

@@ -1,0 +1,114 @@
+package framing
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// Lookups describes the requests of a protocol that have no effect, and whose responses may be stale.
+// Its functions get whole frames, and must not change them.
+type Lookups struct {
+	Types []int
+	// Ordered says that the responses of a connection come in the order of its requests.
+	Ordered bool
+	// Uniform says that all nodes give the same responses.
+	Uniform bool
+	// Request returns the ID of a lookup, and a key that is equal for lookups that differ only in their ID.
+	Request func(frame []byte) (id uint64, key string)
+	// Answers reports whether a frame is the response to the lookup with this ID.
+	Answers func(frame []byte, id uint64) bool
+	// WithID returns a copy of a response with another ID.
+	WithID func(response []byte, id uint64) []byte
+}
+
+// Cache lets links respond to repeated lookups themselves, so that a slow broker does not pace a client
+// that repeats them without a pause. It does nothing until it is used.
+type Cache struct {
+	protocol Protocol
+	lookups  Lookups
+	// responses maps a cacheKey to a frame. It is nil while the cache is not in use.
+	responses atomic.Pointer[sync.Map]
+}
+
+type cacheKey struct {
+	// link is unique to a link, since each node has its own responses.
+	link    *link.Inspector
+	request string
+}
+
+// NewCache returns a cache for the links of one broker.
+func NewCache(p Protocol, l Lookups) *Cache { return &Cache{protocol: p, lookups: l} }
+
+// Use starts caching. stop ends that, and discards the responses.
+func (c *Cache) Use() (stop func()) {
+	c.responses.Store(new(sync.Map))
+	return func() { c.responses.Store(nil) }
+}
+
+// Behind returns the inspector of one link. The cache is between faults and the broker, so the faults
+// count and edit its traffic like the broker's.
+func (c *Cache) Behind(faults link.Inspector) link.Inspector {
+	return func(conn link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
+		open := new(atomic.Int64)
+		rules := New(func() (up, down Reader) {
+			up, down = c.protocol()
+			return counting(up, open, 1), counting(down, open, -1)
+		})
+		for _, lookup := range c.lookups.Types {
+			rules.Add(Match{Type: lookup, Direction: link.Up}, Edit(c.editor(&faults, open)))
+		}
+		var faultsDown link.Filter
+		cacheUp, cacheDown := rules.Inspect(conn, nextUp, func(data []byte) { faultsDown.Pass(data) })
+		faultsUp, faultsDown := faults(conn, cacheUp.Pass, nextDown)
+		return chain{faultsUp, cacheUp}, chain{cacheDown, faultsDown}
+	}
+}
+
+// editor returns the editor of a connection's lookups. open counts its requests without a response.
+func (c *Cache) editor(of *link.Inspector, open *atomic.Int64) Editor {
+	return func(request []byte, _ func() bool) *Outcome {
+		responses := c.responses.Load()
+		if responses == nil {
+			return nil
+		}
+		id, content := c.lookups.Request(request)
+		key := cacheKey{of, content}
+		if c.lookups.Uniform {
+			key.link = nil
+		}
+		if response, cached := responses.Load(key); cached && (!c.lookups.Ordered || open.Load() == 1) {
+			open.Add(-1)
+			return &Outcome{Reply: c.lookups.WithID(response.([]byte), id)}
+		}
+		return &Outcome{Forward: request, Opposite: func(frame []byte) ([]byte, bool) {
+			answers := c.lookups.Answers(frame, id)
+			if answers {
+				responses.Store(key, frame)
+			}
+			return frame, answers || c.responses.Load() != responses
+		}}
+	}
+}
+
+// counting returns a reader that adds delta to a count for each frame.
+func counting(read Reader, count *atomic.Int64, delta int64) Reader {
+	return func(beginning []byte) (Frame, error) {
+		frame, err := read(beginning)
+		if err == nil {
+			count.Add(delta)
+		}
+		return frame, err
+	}
+}
+
+// chain is a filter whose output goes to a second one.
+type chain struct{ first, second link.Filter }
+
+func (c chain) Pass(data []byte) { c.first.Pass(data) }
+
+func (c chain) End() {
+	c.first.End()
+	c.second.End()
+}

@@ -1,0 +1,196 @@
+package framing
+
+import (
+	"bytes"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// connection is what the two directions of a connection share.
+type connection struct {
+	link.Conn
+	rules *Rules
+	// foreign is set once one direction has seen bytes that are not the protocol's.
+	foreign atomic.Bool
+	// mu guards the followers and replies of both directions.
+	mu sync.Mutex
+}
+
+// direction is the filter of one direction of a connection.
+type direction struct {
+	conn *connection
+	is   link.Direction
+	read Reader
+
+	opposite  *direction
+	followers []Follower
+	// replies wait for the end of the current frame.
+	replies []byte
+
+	// mu guards the remaining fields, because replies are sent from another goroutine.
+	mu   sync.Mutex
+	next func([]byte)
+	// queue is nil until the first frame is held back. From then on all bytes go through the
+	// queue, because bytes that bypass it could overtake the frames in it.
+	queue *queue
+	// head is an incomplete beginning of a frame.
+	head []byte
+	// left is how many bytes of the current frame are still to come, and swallow whether they are
+	// dropped.
+	left    int
+	swallow bool
+	// whole collects the current frame, whose type is frameType. It is nil while a frame is streamed.
+	whole     []byte
+	frameType int
+	// ended says that nothing more is passed on.
+	ended bool
+}
+
+// Pass implements link.Filter. Bytes that may pass are passed on in pieces of the size in which
+// they arrived.
+func (d *direction) Pass(data []byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.head) > 0 {
+		data = append(d.head, data...)
+		d.head = nil
+	}
+	from, at := 0, 0 // data[from:at] is still to be passed on
+	flush := func() {
+		if at > from {
+			d.emit(data[from:at])
+		}
+		from = at
+	}
+	skip := func(n int) {
+		if d.swallow {
+			flush()
+			from += n
+		}
+		at += n
+	}
+	for at < len(data) {
+		rest := data[at:]
+		if d.left > 0 {
+			n := min(d.left, len(rest))
+			d.left -= n
+			skip(n)
+			if d.whole != nil {
+				d.whole = append(d.whole, rest[:n]...)
+			}
+			if d.left == 0 {
+				d.endFrame(flush)
+			}
+			continue
+		}
+		d.swallow = false
+		d.sendReplies(flush) // a later response must not overtake them
+		if d.conn.foreign.Load() {
+			skip(len(rest))
+			continue
+		}
+		frame, err := d.read(rest)
+		switch {
+		case errors.Is(err, ErrIncomplete):
+			flush()
+			d.head = bytes.Clone(rest)
+			return
+		case err != nil:
+			d.conn.foreign.Store(true)
+		default:
+			d.left = frame.Bytes
+			if rule := d.conn.rules.decide(frame.Type, d.is); rule != nil {
+				flush()
+				d.act(rule)
+			}
+			if !d.swallow && d.wantsWhole(frame.Type) {
+				d.swallow, d.whole, d.frameType = true, []byte{}, frame.Type
+			}
+		}
+	}
+	flush()
+}
+
+// endFrame edits a collected frame, and sends the replies that have waited for its end.
+func (d *direction) endFrame(flush func()) {
+	if d.whole != nil {
+		d.edit(d.frameType, d.whole)
+		d.whole = nil
+	}
+	d.sendReplies(flush)
+}
+
+func (d *direction) sendReplies(flush func()) {
+	if replies := d.takeReplies(); replies != nil {
+		flush()
+		d.emit(replies)
+	}
+}
+
+// End implements link.Filter.
+func (d *direction) End() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.emit(d.whole)
+	d.emit(d.head)
+	d.ended = true
+	if d.queue != nil {
+		d.queue.end()
+	}
+}
+
+// act applies the rule to the frame that begins.
+func (d *direction) act(rule *Rule) {
+	switch rule.action.kind {
+	case hold:
+		d.put(item{rule: rule})
+		d.done(rule)
+	case delay:
+		d.put(item{rule: rule, due: time.Now().Add(rule.action.delay)})
+		d.done(rule)
+	case drop:
+		d.swallow = true
+		d.done(rule)
+	case lose:
+		d.swallow = true
+		reset := func() {
+			d.conn.Reset()
+			d.done(rule)
+		}
+		if d.queue == nil {
+			reset()
+			return
+		}
+		d.put(item{do: reset})
+	}
+}
+
+func (d *direction) done(rule *Rule) {
+	d.conn.Touched()
+	rule.acted.Add(1)
+	if rule.action.notify != nil {
+		rule.action.notify()
+	}
+}
+
+func (d *direction) emit(data []byte) {
+	if d.ended || len(data) == 0 {
+		return
+	}
+	if d.queue == nil {
+		d.next(data)
+		return
+	}
+	d.put(item{data: bytes.Clone(data)})
+}
+
+func (d *direction) put(i item) {
+	if d.queue == nil {
+		d.queue = newQueue(d.conn.Done(), d.next)
+	}
+	d.queue.items <- i
+}

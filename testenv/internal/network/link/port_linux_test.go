@@ -1,0 +1,26 @@
+package link
+
+import (
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
+)
+
+// Docker publishes ports by their numbers, in the range from which the kernel assigns them too.
+func TestNoOtherProgramCanTakeThePortOfALinkThatIsDown(t *testing.T) {
+	l := open(t, linktest.Serve(t, linktest.Echo))
+	for range 2 {
+		roundTrip(t, dial(t, l.Address()))
+		require.NoError(t, l.SetDown(true))
+		other, err := net.Listen("tcp4", l.Address())
+		if err == nil {
+			other.Close()
+		}
+		require.ErrorIs(t, err, syscall.EADDRINUSE)
+		require.NoError(t, l.SetDown(false))
+	}
+}

@@ -1,0 +1,114 @@
+package rewrite
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// TLS returns an inspector that lets inner see the plaintext of TLS connections. It accepts the client with
+// asBroker and connects to the broker with asClient. The client's handshake proceeds only after the broker's
+// has succeeded, so network faults affect it as they would without the inspector.
+func TLS(inner link.Inspector, asBroker, asClient *tls.Config) link.Inspector {
+	return func(c link.Conn, nextUp, nextDown func([]byte)) (link.Filter, link.Filter) {
+		near, far := newStream(nextDown), newStream(nextUp)
+		near.peer, far.peer = far, near
+		broker := tls.Client(far, asClient)
+		client := tls.Server(near, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			return asBroker, broker.HandshakeContext(hello.Context())
+		}})
+		// A write fails only when the connection is ending, which the link detects by itself.
+		up, down := inner(c, func(data []byte) { _, _ = broker.Write(data) }, func(data []byte) { _, _ = client.Write(data) })
+		go func() {
+			// Both streams end with the connection, which bounds the handshakes.
+			if err := client.HandshakeContext(context.Background()); err != nil {
+				c.Reset()
+				near.finish(up)
+				far.finish(down)
+				return
+			}
+			go far.decrypt(broker, down, client)
+			near.decrypt(client, up, broker)
+		}()
+		return near, far
+	}
+}
+
+// stream is one side of a connection: a link.Filter for the bytes that the side sends, and a net.Conn for crypto/tls.
+type stream struct {
+	*io.PipeReader
+
+	received *io.PipeWriter
+	peer     *stream
+	// drained is closed once all that the side sent has been passed on.
+	drained chan struct{}
+	started bool
+
+	mu   sync.Mutex
+	send func([]byte) // nil once the direction towards this side has ended
+}
+
+func newStream(send func([]byte)) *stream {
+	r, w := io.Pipe()
+	return &stream{PipeReader: r, received: w, drained: make(chan struct{}), send: send}
+}
+
+// decrypt passes the plaintext of the stream to a filter, and then its end to the other side.
+func (s *stream) decrypt(from *tls.Conn, through link.Filter, to *tls.Conn) {
+	buffer := make([]byte, 16<<10)
+	for err := error(nil); err == nil; {
+		var n int
+		if n, err = from.Read(buffer); n > 0 {
+			through.Pass(buffer[:n])
+		}
+	}
+	_ = s.Close()
+	through.End()
+	_ = to.CloseWrite()
+	close(s.drained)
+}
+
+// finish ends a stream whose handshake has failed.
+func (s *stream) finish(through link.Filter) {
+	_ = s.Close()
+	through.End()
+	close(s.drained)
+}
+
+// Pass implements link.Filter.
+func (s *stream) Pass(data []byte) {
+	s.started = true
+	_, _ = s.received.Write(data)
+}
+
+// End implements link.Filter.
+func (s *stream) End() {
+	_ = s.received.Close()
+	if s.started { // otherwise the handshake may still be waiting for the other side
+		<-s.drained
+	}
+	s.peer.mu.Lock()
+	defer s.peer.mu.Unlock()
+	s.peer.send = nil
+}
+
+func (s *stream) Write(data []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.send == nil {
+		return 0, net.ErrClosed
+	}
+	s.send(data)
+	return len(data), nil
+}
+
+func (*stream) LocalAddr() net.Addr              { return &net.TCPAddr{} }
+func (*stream) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
+func (*stream) SetDeadline(time.Time) error      { return nil }
+func (*stream) SetReadDeadline(time.Time) error  { return nil }
+func (*stream) SetWriteDeadline(time.Time) error { return nil }
