@@ -24,6 +24,10 @@ type Case struct {
 	// About is for a claim whose verdict does not depend on both client and broker. faultgate compare does not
 	// run a case for a change that cannot alter its verdict, and says so.
 	About About
+	// NoFault declares that the incident needs no fault, so [Env.Inject] is rejected. Every wait is then judged, within
+	// the budget that it states. Without a witness, a failure is the client's if the broker still passes the harness's
+	// readiness probe. Without NoFault, a test that injects no fault has the verdict environment.
+	NoFault bool
 	// Shares declares that the test uses only uniquely named topics, groups and namespaces
 	// ([Env.UniqueName]). It may then reuse the broker of an earlier test of the package or, under
 	// faultgate, of the run. A broker is reused after a kill and restart, but not if it was left stopped, had its

@@ -46,7 +46,7 @@ type Env struct {
 	runtime       string // where it runs
 	dir           string // the test's package
 	injected      int
-	judged        int           // how many had been injected at the latest wait that came true
+	judged        bool          // a wait has passed since the latest fault
 	spentInThen   time.Duration // by the latest injection, until a Recovers has passed
 	recoveryStart time.Time     // the latest heal, or the injection of a one-shot fault
 	recoveryEvent string        // which of the two: "healing" or "fault"

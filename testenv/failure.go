@@ -99,7 +99,7 @@ func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 		continues = continues && (keepGoing() || f.Listed && !unprepared)
 	}
 	e.result = e.failures.decisive().result
-	if !continues || e.injected == 0 || isIncompatibility(err) {
+	if !continues || !e.judging() || isIncompatibility(err) {
 		e.stop()
 	}
 	if len(e.failures.all) >= maxFailures {

@@ -112,6 +112,9 @@ func (e *Env) Inject(f Fault) *Injected {
 	if f.Apply == nil || f.Bites == nil {
 		e.endUnproven(evidence.BadScenario, "inject %q: a fault needs Apply and a proof, Bites", f.Name)
 	}
+	if e.c.NoFault {
+		e.endUnproven(evidence.BadScenario, "inject %q: the case declares NoFault", f.Name)
+	}
 	if f.ofBroker && e.c.Concurrent {
 		e.endUnproven(evidence.BadScenario, "inject %q: it would hit other tests on the same broker, for the case is Concurrent; take Shares in its place", f.Name)
 	}
@@ -146,7 +149,7 @@ func (e *Env) Inject(f Fault) *Injected {
 	if why := e.standstill(); why != "" {
 		e.Note("%s", why)
 	}
-	e.injected++
+	e.injected, e.judged = e.injected+1, false
 	if i.healed || f.lasting {
 		e.recoveryStart, e.recoveryEvent = time.Now(), "fault"
 	}

@@ -72,6 +72,9 @@ func (e *Env) endEarly(reason string) {
 	e.result, e.failures.stopped = result{}, true
 }
 
+// judging reports whether a failed wait counts: after the first fault, and throughout a case without one.
+func (e *Env) judging() bool { return e.injected > 0 || e.c.NoFault }
+
 // endIfUnproven ends the test if a failed wait says nothing about client or broker.
 func (e *Env) endIfUnproven(claim string, err error) {
 	e.t.Helper()
@@ -85,7 +88,7 @@ func (e *Env) endIfUnproven(claim string, err error) {
 		e.endUnproven(evidence.DiskFull, "%s: %v", claim, err)
 	case e.injected == 0 && evidence.IsOfHarness(err):
 		e.endUnproven(evidence.HarnessFailed, "%s: %v; no fault had been injected yet", claim, err)
-	case e.injected == 0:
+	case !e.judging():
 		e.endUnproven(evidence.BeforeFault, "%s: %v; no fault had been injected yet", claim, err)
 	}
 }
@@ -113,7 +116,7 @@ func (e *Env) blame(claim string, err error) result {
 		at, why = evidence.Broker, "no client under test takes part"
 	case e.underFault() && (e.witness == nil || !e.witness.underFault):
 		why = "the fault is still active, so no witness was asked"
-	case e.witness != nil:
+	case e.witness != nil || e.hasDefaultWitness() && !panicked:
 		at, why = e.ask()
 		if kind := e.interrupted(nil); kind != "" {
 			e.endUnproven(kind, "%s: %v", claim, context.Cause(e.ctx))
@@ -187,7 +190,10 @@ func (e *Env) conclude() {
 	case len(e.failures.all) > 0:
 		e.concludeFailures()
 	case e.result.verdict != "":
-	case e.t.Failed() && e.injected == 0:
+	case e.t.Failed() && e.c.NoFault && !e.judged:
+		e.result.verdict, e.result.kind = evidence.Environment, evidence.Asserted
+		e.result.reason = "an assertion failed before the first wait"
+	case e.t.Failed() && !e.judging():
 		e.result.verdict, e.result.kind = evidence.Environment, evidence.Asserted
 		e.result.reason = "an assertion failed before any fault was injected"
 	case e.t.Failed() && e.fullDisk() != nil:
@@ -198,9 +204,11 @@ func (e *Env) conclude() {
 		e.result.reason = "an assertion of the test failed"
 	case e.t.Skipped():
 		e.result.verdict, e.result.kind, e.result.reason = evidence.NotRun, evidence.Skipped, "the test skipped itself"
-	case e.injected == 0:
-		e.provesNothing("the test injected no fault, so it proves nothing")
-	case e.judged < e.injected:
+	case !e.judging():
+		e.provesNothing("the test injected no fault, so it proves nothing; if it needs none, set Case.NoFault")
+	case !e.judged && e.c.NoFault:
+		e.provesNothing("the test waited for nothing, so it proves nothing")
+	case !e.judged:
 		e.provesNothing("the test waited for nothing after its latest fault, so it proves nothing")
 	default:
 		e.result.verdict = evidence.Recovered

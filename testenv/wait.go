@@ -53,7 +53,7 @@ func InARow(n int, probe Probe) Probe {
 
 // Within waits until the probe succeeds, and fails the test if it has not
 // within the budget (scaled by BROKERFAULT_SCALE). The first probe runs immediately. Before the
-// first fault, where nobody is judged, it has three times the budget.
+// first fault, where nobody is judged, it has three times the budget, except in a case with NoFault.
 func (e *Env) Within(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	NamedCheck{env: e}.Within(claim, budget, probe)
@@ -75,7 +75,7 @@ func (c NamedCheck) Within(claim string, budget time.Duration, probe Probe) bool
 		c.fail(claim, 0, err)
 		return false
 	}
-	e.judged = e.injected
+	e.judged = true
 	log := e.sayWait
 	if c.id != "" && r.Took < noticeable { // a suite has dozens of these
 		log = e.trace
@@ -123,7 +123,7 @@ func (c NamedCheck) Holds(claim string, duration time.Duration, probe Probe) boo
 		c.fail(claim, 0, err)
 		return false
 	}
-	e.judged = e.injected
+	e.judged = true
 	e.sayWait(wait.After(r.Took), "holds", "%s: %d probes in %v", claim, r.Probes, r.Took.Round(time.Millisecond))
 	return true
 }
@@ -195,7 +195,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	if e.spentInThen > budget {
 		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.spentInThen.Round(time.Millisecond), thenAdvice)
 	}
-	e.judged, e.spentInThen = e.injected, 0
+	e.judged, e.spentInThen = true, 0
 	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
 	e.noteRecovery(claim, took, budget)
 	return true
@@ -253,7 +253,7 @@ func (c NamedCheck) budget(claim string, d time.Duration) time.Duration {
 		return d
 	}
 	switch {
-	case e.injected > 0:
+	case e.judging():
 	case e.ofSuite:
 		d = max(d, min(d*beforeFault, hooks.SuiteWaitLimit))
 	default:

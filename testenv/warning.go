@@ -28,7 +28,7 @@ func (c NamedCheck) warn(claim string, err error) bool {
 	if slices.ContainsFunc(found, func(f failure) bool { return f.Symptom == Panic || f.Listed && f.entry.NamesCheck() }) {
 		return false
 	}
-	e.judged = e.injected
+	e.judged = true
 	e.preserveGoroutines()
 	blamed := e.blameWarning(claim, err)
 	for _, f := range found {

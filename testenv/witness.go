@@ -72,8 +72,25 @@ type independentError struct{ error }
 
 func (e independentError) Unwrap() error { return e.error }
 
+// hasDefaultWitness reports whether a working broker shows that the client is at fault. That takes a claim
+// about the client, and a broker that no fault has touched.
+func (e *Env) hasDefaultWitness() bool {
+	return e.c.NoFault && len(e.brokers) > 0 && e.c.About != AboutBroker && e.c.About != AboutRelease
+}
+
+func (e *Env) defaultWitness() *witness {
+	var probes []Probe
+	for _, b := range e.brokers {
+		probes = append(probes, b.ready)
+	}
+	return &witness{claim: "no fault was injected and the readiness probe passes", probe: Independent(inOrder(probes...))}
+}
+
 func (e *Env) ask() (evidence.Blame, string) {
 	e.t.Helper()
+	if e.witness == nil {
+		e.witness = e.defaultWitness()
+	}
 	if e.witness.closing {
 		e.closeClients()
 		e.witness.closed = true
