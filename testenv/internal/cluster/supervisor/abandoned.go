@@ -1,12 +1,10 @@
 package supervisor
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
@@ -18,16 +16,6 @@ const (
 	engineFile = "engine"
 	prefix     = "session-"
 )
-
-// Root returns the directory that holds the session directories of this user. It is absolute where
-// TMPDIR is not, because the supervisor and the brokers have working directories of their own.
-func Root() string {
-	root := filepath.Join(os.TempDir(), "brokerfault-"+strconv.Itoa(os.Getuid()))
-	if abs, err := filepath.Abs(root); err == nil {
-		return abs
-	}
-	return root
-}
 
 // newDir creates a locked session directory and removes abandoned ones. Both happen under one
 // lock: otherwise another process could see the new directory before it is locked, and remove it
@@ -41,8 +29,8 @@ func newDir(root string) (string, *os.File, error) {
 	if err := temp.CheckWrite(); err != nil {
 		return "", nil, err
 	}
-	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", nil, fmt.Errorf("make the directory of sessions: %w", err)
+	if err := makeRoot(root); err != nil {
+		return "", nil, err
 	}
 	gate, err := lockFileAt(filepath.Join(root, gateFile), lockExclusive)
 	if err != nil {

@@ -29,7 +29,7 @@ func TestAbandonedSessionIsRemoved(t *testing.T) {
 }
 
 func TestLockedSessionIsNeverRemoved(t *testing.T) {
-	root := t.TempDir()
+	root := newRoot(t)
 	held, lock, err := newDir(root)
 	require.NoError(t, err)
 	defer lock.Close()
@@ -40,7 +40,7 @@ func TestLockedSessionIsNeverRemoved(t *testing.T) {
 }
 
 func TestSweepLeavesAloneWhatIsNoSession(t *testing.T) {
-	root := t.TempDir()
+	root := newRoot(t)
 	mine := filepath.Join(root, "notes")
 	require.NoError(t, os.Mkdir(mine, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(root, "session-file"), nil, 0o600))
@@ -54,7 +54,7 @@ func TestSweepLeavesAloneWhatIsNoSession(t *testing.T) {
 // Only the engine file of a session leads to its containers: if the engine does not respond, the
 // file stays for a run that can reach the engine.
 func TestAbandonedSessionKeepsItsManifestUntilItsEngineAnswers(t *testing.T) {
-	root := t.TempDir()
+	root := newRoot(t)
 	abandoned, lock, err := newDir(root)
 	require.NoError(t, err)
 	socket := filepath.Join(t.TempDir(), "engine.sock")

@@ -125,7 +125,7 @@ func TestManyProcessesAtATime(t *testing.T) {
 }
 
 func TestNoProcessStartsOnceTheSupervisorIsGone(t *testing.T) {
-	s, err := open(t.TempDir())
+	s, err := open(newRoot(t))
 	require.NoError(t, err)
 	p, err := s.Start(command(t, "sleep", "300"))
 	require.NoError(t, err)

@@ -18,6 +18,9 @@ import (
 func Sessions(ctx context.Context) (inUse, abandoned int, err error) { return sessions(ctx, Root()) }
 
 func sessions(ctx context.Context, root string) (inUse, abandoned int, err error) {
+	if err := checkRoot(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, 0, err
+	}
 	gate := filepath.Join(root, gateFile)
 	if _, err := os.Stat(gate); errors.Is(err, fs.ErrNotExist) {
 		return 0, 0, nil

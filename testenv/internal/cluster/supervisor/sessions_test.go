@@ -36,7 +36,7 @@ func TestSessionsAreCountedAndLeftAsTheyAre(t *testing.T) {
 }
 
 func TestSessionsAreNotWaitedForWithoutEnd(t *testing.T) {
-	root := t.TempDir()
+	root := newRoot(t)
 	gate, err := lockFileAt(filepath.Join(root, gateFile), syscall.LOCK_EX)
 	require.NoError(t, err)
 	defer gate.Close()

@@ -20,4 +20,6 @@ func Supported() error { return nil }
 
 func lockOpenFile(f *os.File, how int) error { return syscall.Flock(int(f.Fd()), how) }
 
+func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
+
 func signalGroup(leader int, s syscall.Signal) error { return syscall.Kill(-leader, s) }

@@ -23,5 +23,6 @@ func lockOpenFile(*os.File, int) error      { return Supported() }
 func signalGroup(int, syscall.Signal) error { return Supported() }
 func processGroup() *syscall.SysProcAttr    { return nil }
 func ownSession() *syscall.SysProcAttr      { return nil }
+func ownerOf(os.FileInfo) int               { return os.Geteuid() }
 func awaitEnd(int)                          {}
 func programName(int) string                { return "" }
