@@ -63,7 +63,7 @@ func TestBuildStageRunsTheSameGoalInAnImage(t *testing.T) {
 WORKDIR /brokerfault
 COPY pom.xml .
 COPY .mvn/jvm.config .mvn/jvm.config
-RUN mvn -B -Dstyle.color=never -f pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=/brokerfault/lib
+RUN mvn -B --strict-checksums -Dstyle.color=never -f pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=/brokerfault/lib
 FROM eclipse-temurin:17-jre
 COPY --from=jars /brokerfault/lib/ /opt/brokerfault/lib/
 `, files["Dockerfile"])

@@ -28,9 +28,8 @@ const (
 	jvmFlags = "-XX:TieredStopAtLevel=1\n"
 )
 
-// goal has Maven's arguments, here and in an image build. What a wrong or missing checksum means is
-// left to the user's settings: some repositories have none. Each jar is read to its end afterwards.
-var goal = []string{"-B", "-Dstyle.color=never", "-f", pomFile, "dependency:copy-dependencies", "-DincludeScope=runtime"}
+// goal has Maven's arguments, here and in an image build.
+var goal = []string{"-B", strictChecksums, "-Dstyle.color=never", "-f", pomFile, "dependency:copy-dependencies", "-DincludeScope=runtime"}
 
 // maven puts the jars of a bill into dir, which must be empty.
 func (c *Cache) maven(ctx context.Context, b Bill, dir string) error {
@@ -60,7 +59,10 @@ func (c *Cache) maven(ctx context.Context, b Bill, dir string) error {
 		// Maven caches for a day that a repository did not have a file. The repository may have
 		// it by now.
 		c.progress("Maven has cached an earlier failure; requesting the jars again")
-		_, err = c.runMaven(ctx, b, append(args, "-U"), dir)
+		said, err = c.runMaven(ctx, b, append(args, "-U"), dir)
+	}
+	if err != nil && ctx.Err() == nil && lacksChecksum(said) {
+		return c.runWithoutSomeChecksums(ctx, b, args, dir)
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func TestMavensOwnWordsAreInTheError(t *testing.T) {
 		"nobody answers": {"[ERROR] Could not transfer artifact g:a:pom:1: Connection refused\n", "Connection refused", "check the network"},
 		"full disk":      {"[ERROR] write: No space left on device\n", "No space left", "BROKERFAULT_CACHE"},
 		"no java":        {"Error: JAVA_HOME is not defined correctly.\n  We cannot execute /x/java\n", "JAVA_HOME is not defined", "check that mvn runs"},
-		"bad checksum":   {"[ERROR] Could not transfer artifact g:a:jar:1: Checksum validation failed\n", "Checksum", "was damaged"},
+		"bad checksum":   {"[ERROR] Could not transfer artifact g:a:jar:1: Checksum validation failed\n", "Checksum", "does not match its checksum"},
 		"no level":       {"something\nelse\n", "something | else", "see the log"},
 		"silence":        {"", "it printed nothing", "see the log"},
 	} {

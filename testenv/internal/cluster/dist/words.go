@@ -98,7 +98,7 @@ func (c *Cache) advice(words string) error {
 	case has("No space left on device", "Disk quota exceeded"):
 		return fmt.Errorf("make room in %q and in Maven's local repository, or name another cache directory with BROKERFAULT_CACHE", c.Dir)
 	case has("Checksum validation failed"):
-		return errors.New("a download was damaged: run again, and check the mirror or proxy in Maven's settings.xml if the error persists")
+		return errWrongChecksum
 	case has("Connection refused", "Connect to ", "Connection reset", "timed out", "Unknown host", "UnknownHost", "Network is unreachable", "No route to host", "name resolution", "offline mode"):
 		return errors.New("check the network, and proxy and mirrors in Maven's settings.xml: Maven needs its repository")
 	case has("Could not find artifact", "was not found in", "Could not find "):
