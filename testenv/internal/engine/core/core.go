@@ -1,0 +1,70 @@
+// Package core chooses the cases that have caught the most real bugs for each CPU second. Plain go test runs
+// them in this repository, and a comparison with a deadline runs them before the other cases.
+package core
+
+import (
+	_ "embed" // for the table
+	"fmt"
+	"strings"
+	"sync"
+)
+
+// table has a row for each case or claim that has caught a bug. Its header says how it is measured.
+//
+//go:embed value.tsv
+var table string
+
+// maxSecondsPerBug is the most CPU time that a case of the core costs for each bug that it has caught.
+const maxSecondsPerBug = 10
+
+// row is a scenario case, or a claim of one broker's suite: "kafkatest/buffers-full".
+type row struct {
+	name       string
+	bugs       int
+	cpuSeconds float64
+}
+
+var rows = sync.OnceValue(func() (all []row) {
+	for line := range strings.Lines(table) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		var r row
+		if _, err := fmt.Sscan(line, &r.name, &r.bugs, &r.cpuSeconds); err != nil {
+			panic(fmt.Sprintf("core: read the row %q: %v", line, err))
+		}
+		all = append(all, r)
+	}
+	return all
+})
+
+// Has reports whether a case is in the core. A claim, whose name is PACKAGE/CLAIM/CLIENT, is in it with every
+// client. If the package is not named after a broker, as a user's may not be, the claim of any broker counts.
+func Has(name string) bool {
+	for _, r := range rows() {
+		if r.covers(name) && r.cpuSeconds <= float64(r.bugs*maxSecondsPerBug) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r row) covers(name string) bool {
+	parts := strings.Split(name, "/")
+	broker, claim, isClaim := strings.Cut(r.name, "test/")
+	if !isClaim || len(parts) != 3 {
+		return r.name == name
+	}
+	named := brokerOf(parts[0])
+	return claim == parts[1] && (named == "" || named == broker)
+}
+
+// brokerOf returns the broker that the name of a package begins with, or nothing.
+func brokerOf(pkg string) string {
+	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
+		if strings.HasPrefix(pkg, broker) {
+			return broker
+		}
+	}
+	return ""
+}
