@@ -179,6 +179,9 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	}
 	t.Attr("claim_id", c.name)
 	t.Attr("subject", s.Name)
+	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
+		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
+	}
 	env := testenv.New(t, testenv.Case{
 		Name: path.Join(in, c.name, s.Name), Claim: "when " + c.when + ", it resumes, and every accepted message reaches the output",
 		Broker: s.Broker, Client: testenv.Program(s.Name), Help: help, Shares: true, Concurrent: concurrent && c.cluster == shared,

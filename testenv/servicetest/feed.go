@@ -17,7 +17,7 @@ import (
 type input func(ctx context.Context, key int, messages [][]byte) error
 
 // postTo returns the input of a service with an HTTP endpoint.
-func postTo(url string, client *http.Client) input {
+func postTo(url string, client *http.Client, hidden *secrets) input {
 	return func(ctx context.Context, _ int, messages [][]byte) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0]))
 		if err != nil {
@@ -33,7 +33,7 @@ func postTo(url string, client *http.Client) input {
 		defer response.Body.Close()
 		body, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10))
 		if response.StatusCode/100 != 2 {
-			return fmt.Errorf("POST %s: %s: %.120q", url, response.Status, bytes.TrimSpace(body))
+			return fmt.Errorf("POST %s: %s: %.120q", url, response.Status, hidden.hide(string(bytes.TrimSpace(body))))
 		}
 		return nil
 	}

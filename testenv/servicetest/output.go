@@ -95,9 +95,9 @@ func scanFile(name string, s *scanner) error {
 const commandLimit = 30 * time.Second
 
 // readCommand runs a shell command that prints the output. pipes is a private directory.
-func readCommand(prefix idPrefix, c supervisor.Command, pipes string) reader {
+func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *secrets) reader {
 	return func(ctx context.Context) (*sightings, error) {
-		s, stderr := &scanner{prefix: prefix, into: &sightings{}}, &tail{}
+		s, stderr := &scanner{prefix: prefix, into: &sightings{}}, &tail{secrets: hidden}
 		p, err := launch(c, pipes, stderr, s)
 		if err != nil {
 			return nil, err

@@ -2,14 +2,12 @@ package servicetest
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/rand"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -118,43 +116,4 @@ func (p *process) busy() bool {
 		}
 	}
 	return len(pids) == 0
-}
-
-// tail keeps the end of a log.
-type tail struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-const tailBytes = 1 << 20
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.text = append(t.text, p...); len(t.text) > 2*tailBytes {
-		t.text = slices.Clone(t.text[len(t.text)-tailBytes:])
-	}
-	return len(p), nil
-}
-
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return string(t.text)
-}
-
-// lastLines returns the end of the log for a message. Of an indented block, such as a stack, it has only the heading.
-func (t *tail) lastLines() string {
-	const maxLines, maxLineBytes = 6, 240
-	var lines []string
-	for _, line := range slices.Backward(strings.Split(t.String(), "\n")) {
-		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
-			lines = nil // Go prints the cause before the stacks.
-		}
-		if len(lines) < maxLines && strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "\t") {
-			lines = append(lines, strings.ToValidUTF8(line[:min(len(line), maxLineBytes)], "?"))
-		}
-	}
-	slices.Reverse(lines)
-	return cmp.Or(strings.Join(lines, "\n"), "(empty)")
 }

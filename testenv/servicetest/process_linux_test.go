@@ -46,9 +46,9 @@ func TestRestartedServiceGetsTheUnreadLinesOfStdin(t *testing.T) {
 }
 
 func TestFailedOutputCommandIsNoEmptyOutput(t *testing.T) {
-	_, err := readCommand(testPrefix, shell("echo no such table >&2; exit 1"), t.TempDir())(t.Context())
+	_, err := readCommand(testPrefix, shell("echo no such table >&2; exit 1"), t.TempDir(), nil)(t.Context())
 	require.ErrorContains(t, err, "exit status 1: no such table")
-	seen, err := readCommand(testPrefix, shell("printf "+testPrefix.id(4)), t.TempDir())(t.Context())
+	seen, err := readCommand(testPrefix, shell("printf "+testPrefix.id(4)), t.TempDir(), nil)(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, []sighting{{n: 4}}, seen.list)
 }

@@ -105,6 +105,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 		}
 		env.RecordCount("restarts", restarts)
 		env.RecordCount("messages", r.history.Len())
+		r.reportLog()
 	})
 	return r
 }
@@ -159,7 +160,7 @@ func (r *run) startBroker(c claim) {
 func (r *run) newInstance() *instance {
 	r.t.Helper()
 	number := len(r.instances) + 1
-	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{}}
+	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{secrets: r.secrets}}
 	r.must(os.Mkdir(i.dir, 0o700))
 	v := values{
 		"in": r.names.in, "out": r.names.out, "group": r.names.group,
@@ -197,11 +198,15 @@ func (r *run) newInstance() *instance {
 	i.values, i.command.Env = v, v.expandAll(r.Env)
 	i.command.Args = append(r.Command[:1:1], v.expandAll(r.Command[1:])...)
 	r.instances = append(r.instances, i)
+	logName := strings.TrimSuffix("service-"+v["instance"], "-1")
+	if dir := artifactDir(r.t); dir != "" {
+		r.env.Go(func(ctx context.Context) { i.log.mirror(ctx, filepath.Join(dir, logName+".log")) })
+	}
 	r.env.CloseAtEnd("the service", func() {
 		if i.kill(); i.stdin != nil {
 			i.stdin.close()
 		}
-		_, _ = io.WriteString(r.env.Log(strings.TrimSuffix("service-"+v["instance"], "-1")), i.log.String())
+		_, _ = io.WriteString(r.env.Log(logName), i.log.String())
 	})
 	return i
 }
@@ -244,7 +249,7 @@ func (r *run) newOutput(first *instance) reader {
 		return readFiles(r.prefix, patterns)
 	}
 	script := expand(r.out.target, func(name string) string { return shellescape.Quote(first.values[name]) })
-	return readCommand(r.prefix, supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: first.command.Env}, r.dir)
+	return readCommand(r.prefix, supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: first.command.Env}, r.dir, r.secrets)
 }
 
 func (r *run) newFeed(first *instance) *feed {
@@ -259,7 +264,7 @@ func (r *run) newFeed(first *instance) *feed {
 	case viaHTTP:
 		client := newHTTPClient()
 		r.env.CloseAtEnd("the HTTP client", client.CloseIdleConnections)
-		f.input = postTo(first.values["in"], client)
+		f.input = postTo(first.values["in"], client, r.secrets)
 	default:
 		f.input = func(_ context.Context, _ int, messages [][]byte) error { return first.stdin.writeLine(messages[0]) }
 	}

@@ -54,7 +54,8 @@ type Service struct {
 	Name string
 	// Command is the program and its arguments. No shell interprets them.
 	Command []string
-	// Env has variables, as NAME=VALUE, on top of those of this process.
+	// Env has variables, as NAME=VALUE, on top of those of this process. Reports and logs have ${NAME} in place
+	// of a value, also where the service prints it.
 	Env []string
 	// Dir is the program's working directory. Empty is the current one.
 	Dir string
@@ -121,7 +122,8 @@ type spec struct {
 	// config is the content of the Config file.
 	config string
 	// uses has the placeholders that reach the service.
-	uses map[string]bool
+	uses    map[string]bool
+	secrets *secrets
 	// runsConcurrently says that the service has worked in one claim, and that further ones now run beside it.
 	runsConcurrently atomic.Bool
 }
@@ -166,7 +168,7 @@ func (s Service) parse() (*spec, error) {
 	s.Name = cmp.Or(s.Name, NameOf(s.Command))
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
 	s.Recovery, s.Grace = cmp.Or(s.Recovery, 90*time.Second), cmp.Or(s.Grace, 30*time.Second)
-	p := &spec{Service: s, uses: map[string]bool{}}
+	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
 	for _, step := range []func() error{p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkTemplates, p.checkClaims} {
 		if err := step(); err != nil {
 			return nil, err
@@ -268,9 +270,14 @@ func (s *spec) parseTopic(role, text, others string) (endpoint, error) {
 
 func (s *spec) checkTemplates() error {
 	known := s.placeholders()
-	for _, variable := range s.Env {
-		if name, _, found := strings.Cut(variable, "="); !found || name == "" {
-			return fmt.Errorf("invalid variable %q: it is NAME=VALUE", variable)
+	for i, variable := range s.Env { // These errors must not quote a value.
+		name, value, found := strings.Cut(variable, "=")
+		if !found || name == "" {
+			return fmt.Errorf("variable %d of the environment is invalid: write NAME=VALUE", i+1)
+		}
+		if slices.ContainsFunc(placeholdersIn(value), func(p string) bool { return !slices.Contains(known, p) }) {
+			return fmt.Errorf(`the variable %s has an unknown placeholder: use {%s}, or write \{word} to keep the text`,
+				name, strings.Join(known, "}, {"))
 		}
 	}
 	for _, t := range []struct {

@@ -38,7 +38,7 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 		"not told the port":                                        func(s *Service) { s.In, s.Command[2] = endpointURL, "-" },
 		"not told the URL":                                         func(s *Service) { s.Out, s.Command[3] = "http", "-" },
 		"one message a line":                                       func(s *Service) { s.In, s.Command[2], s.Message = "stdin", "-", "{id}\n" },
-		`invalid variable "GROUP"`:                                 func(s *Service) { s.Env = []string{"GROUP"} },
+		"variable 1 of the environment is invalid":                 func(s *Service) { s.Env = []string{"GROUP"} },
 		`no claim "topics-unloaded"`:                               func(s *Service) { s.Claims = []string{"topics-unloaded"} },
 		"needs the name of the consumer group":                     func(s *Service) { s.Broker, s.Command[4] = "rocketmq", "-" },
 	} {

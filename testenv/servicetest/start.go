@@ -28,12 +28,12 @@ func (r *run) warmUp() {
 		}
 		feeding.Wait()
 	})
-	r.await(check.ServiceStarts.Within(max(r.Recovery, check.ServiceStarts.Limit)), func(ctx context.Context) error { return withLog(s.probe(ctx), first) })
+	r.await(check.ServiceStarts.Within(max(r.Recovery, check.ServiceStarts.Limit)), s.probe)
 	// A consumer may start at the end of its topic.
 	r.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, Span: history.Span{First: 1, N: r.history.Len()}})
 	r.adoptGroup()
 	r.feed.fitTo(r.measureThroughput())
-	r.conclude(check.ServiceStarts, withLog(s.exited(), first))
+	r.conclude(check.ServiceStarts, s.exited())
 	_, r.connections = r.broker.links().ConnectionCounts()
 }
 
@@ -166,7 +166,8 @@ func (s *startup) diagnose(output sightings, readErr error) error {
 	if output.anonymous > s.staleRecords {
 		return s.suspect("empty", s.Recovery/2, fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
 	}
-	return s.suspect("empty", s.Recovery/2, fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s", s.Out, s.feed.message(1, 0)))
+	return s.suspect("empty", s.Recovery/2, fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
+		s.secrets.hide(s.Out), s.secrets.hide(string(s.feed.message(1, 0)))))
 }
 
 // suspect returns an error, which is permanent once its sign has lasted.
@@ -199,7 +200,8 @@ func (s *startup) wrongTopic() error {
 	})
 	for _, given := range [][2]string{{"in", s.names.in}, {"out", s.names.out}} {
 		if topic := given[1]; topic != "" && len(others) > 0 && !slices.Contains(requested, s.broker.canonical(topic)) {
-			return fmt.Errorf("the service uses the topics %q, but not %q: pass it {%s}, or name its fixed topic as the %[3]sput", others, topic, given[0])
+			return fmt.Errorf("the service uses the topics %s, but not %q: pass it {%s}, or name its fixed topic as the %[3]sput",
+				s.secrets.hide(fmt.Sprintf("%q", others)), s.secrets.hide(topic), given[0])
 		}
 	}
 	return nil
@@ -207,7 +209,8 @@ func (s *startup) wrongTopic() error {
 
 func (s *startup) wrongGroup() error {
 	if _, groups := s.broker.requested(); s.names.group != "" && len(groups) > 0 && !slices.Contains(groups, s.names.group) {
-		return fmt.Errorf("the service uses the group %q, not %q: pass it {group}, or name its fixed group", groups[0], s.names.group)
+		return fmt.Errorf("the service uses the group %q, not %q: pass it {group}, or name its fixed group",
+			s.secrets.hide(groups[0]), s.secrets.hide(s.names.group))
 	}
 	return nil
 }

@@ -192,7 +192,7 @@ func (r *run) exits(i *instance, level check.Level) {
 	r.t.Helper()
 	r.await(check.ServiceExits.Within(r.Grace).At(level), func(context.Context) error {
 		if !i.process().hasEnded() {
-			return withLog(errors.New("it is still running"), i)
+			return errors.New("it is still running")
 		}
 		return nil
 	})
@@ -387,7 +387,7 @@ func addInstance(r *run) {
 		}
 		return joined(ctx)
 	}); err != nil {
-		r.env.Unsupported("a second instance does not join: %v", withLog(err, second))
+		r.env.Unsupported("a second instance does not join: %v; its log ends with:\n%s", err, second.log.lastLines())
 	}
 	// It has joined already, since a service that cannot scale out is not at fault.
 	r.inject(testenv.Fault{Name: "a second instance joins", Apply: func(context.Context) error { r.feed.burst(); return nil }, Bites: joined}).Last(5 * time.Second)

@@ -20,7 +20,7 @@ const maxExits, settledAfter = 5, 15 * time.Second
 func (r *run) crashLoop() error {
 	first := r.instances[0]
 	if exits := first.exitsSince(r.healed); len(exits) >= maxExits {
-		return withLog(fmt.Errorf("it has exited %d times on a healthy broker (%s)", len(exits), exits[len(exits)-1].status), first)
+		return fmt.Errorf("it has exited %d times on a healthy broker (%s)", len(exits), exits[len(exits)-1].status)
 	}
 	return nil
 }
@@ -32,11 +32,11 @@ func (r *run) resumes() {
 	if r.resumed {
 		return
 	}
-	first, backlog, c := r.instances[0], r.newCatchUp(), check.ServiceResumes
+	backlog, c := r.newCatchUp(), check.ServiceResumes
 	r.feed.sendNow(1)
 	r.resumed = r.named(c).Recovers(c.Text, r.limit, paced(c, func(ctx context.Context) error {
 		if err := backlog.done(ctx); r.crashLoop() == nil && !backlog.working() {
-			return withLog(err, first)
+			return err
 		}
 		return nil
 	}))
@@ -45,7 +45,7 @@ func (r *run) resumes() {
 		r.resumed = r.await(c.Saying("the service works off its backlog").Within(10*r.limit), func(ctx context.Context) error {
 			err := backlog.done(ctx)
 			if err != nil && time.Since(backlog.progressed) > r.scaled(r.limit) {
-				return testenv.Permanent(testenv.WithSymptom(testenv.Stall, withLog(fmt.Errorf("no progress for %v: %w", r.scaled(r.limit), err), first)))
+				return testenv.Permanent(testenv.WithSymptom(testenv.Stall, fmt.Errorf("no progress for %v: %w", r.scaled(r.limit), err)))
 			}
 			return err
 		})

@@ -97,7 +97,7 @@ func (r *run) read(ctx context.Context) (streams [][]history.Stored, anonymous s
 			streams[s.stream] = append(streams[s.stream], history.Stored{Offset: int64(len(streams[s.stream])), ID: history.ID(s.n)})
 		}
 	}
-	return streams, sightings{anonymous: seen.anonymous, example: seen.example}, nil
+	return streams, sightings{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}, nil
 }
 
 // hasAll returns the probe that the output has every message that was accepted up to an event.
@@ -173,11 +173,3 @@ func (c *catchUp) done(ctx context.Context) error {
 
 // working reports whether the service has been working off its backlog for a while, which is more than a last flush.
 func (c *catchUp) working() bool { return c.progressed.Sub(c.steady) > 5*time.Second }
-
-// withLog adds the end of the service's log to an error.
-func withLog(err error, i *instance) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("%w; the service's log ends with:\n%s", err, i.log.lastLines())
-}

@@ -12,7 +12,6 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -57,7 +56,7 @@ func newService() *cobra.Command {
 	f.StringVar(&v.In, "in", "", "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders")
 	f.StringVar(&v.Out, "out", "", "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
-	f.StringArrayVar(&v.Env, "env", nil, "a variable of the program: NAME=VALUE")
+	f.StringArrayVar(&v.Env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}")
 	f.BoolVar(&v.ExactlyOnce, "exactly-once", false, "the service promises that no message is in the output twice")
@@ -98,7 +97,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	began := time.Now()
 	report := s.report(c.Context(), head)
 	report.Origins = []gate.Origin{originOf(c, nil, began, version())}
-	report.Origins[0].Command = serviceLine(c, s.broker, s.service.Claims, command)
+	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, command)
 	return s.print(c, ofReport(report), report.ExitCode())
 }
 
@@ -106,7 +105,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, command []string) (run servicerun.Run, err error) {
 	run = servicerun.Run{
 		Service: s.service, Parallel: s.parallel, Artifacts: s.artifacts, Finished: s.display.Report,
-		Command: serviceLine(c, broker, []string{evidence.ClaimInCommand}, command),
+		Command: s.replayLine(c, broker, []string{evidence.ClaimInCommand}, command),
 	}
 	name, release, chosen := strings.Cut(broker, "=")
 	run.Service.Broker, run.Service.Command = name, command
@@ -124,36 +123,6 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, command [
 	}
 	_, err = settings.Parse(append(os.Environ(), run.Env...))
 	return run, err
-}
-
-// serviceLine returns the shell command that runs some claims of one build on one broker.
-func serviceLine(c *cobra.Command, broker string, claims, command []string) string {
-	var words []string
-	for _, name := range decisive {
-		if value := os.Getenv("BROKERFAULT_" + name); value != "" {
-			words = append(words, "BROKERFAULT_"+name+"="+shellescape.Quote(value))
-		}
-	}
-	if words = append(words, "faultgate service"); len(claims) > 0 {
-		words = append(words, "-claim", strings.Join(claims, ","))
-	}
-	args := []string{"-broker", broker}
-	c.Flags().Visit(func(f *pflag.Flag) {
-		values := []string{f.Value.String()}
-		if several, is := f.Value.(pflag.SliceValue); is {
-			values = several.GetSlice()
-		}
-		for _, v := range values {
-			switch {
-			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "claim", "base", "base-broker"}, f.Name):
-			case f.Value.Type() != "bool":
-				args = append(args, "-"+f.Name, v)
-			case v == "true":
-				args = append(args, "-"+f.Name)
-			}
-		}
-	})
-	return strings.Join(append(words, shellescape.QuoteCommand(slices.Concat(args, []string{"--"}, command))), " ")
 }
 
 // report runs the claims once.
@@ -197,7 +166,7 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 		}
 		return run.Service.Command[0] + " on " + broker
 	}
-	baseName, headName := name(base, baseBroker), name(head, s.broker)
+	baseName, headName := s.service.Redact(name(base, baseBroker)), s.service.Redact(name(head, s.broker))
 	// The gate pairs the cases by name.
 	head.Service.Name = servicetest.NameOf(head.Service.Command)
 	base.Service.Name = head.Service.Name

@@ -55,6 +55,40 @@ func TestServiceReportsTheClaimsOfItsOwnProcess(t *testing.T) {
 	assert.NotContains(t, cases, "service/sigkill/sh")
 }
 
+func TestServiceReplayTakesValuesFromTheShell(t *testing.T) {
+	const password = `it's "$ecret"`
+	t.Setenv("BROKERFAULT_LIST", "1")
+	t.Setenv("db_password", password)
+	t.Setenv("PIN", "42")
+	args := []string{"-env", "db.password=" + password, "-env", "PIN=42", "-env", "B={brokers}", "-in", "a", "-out", "b", "--", "/bin/sh", "-p=" + password}
+	stdout, _ := says(t, gate.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
+	var report gate.Report
+	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
+	assert.NotContains(t, stdout, "ecret")
+	_, line, _ := strings.Cut(report.Origins[0].Command, "-broker kafka ")
+	assert.NotContains(t, line, "42")
+	assert.Equal(t, args, inShell(t, line))
+}
+
+func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
+	tier.Harness(t)
+	t.Chdir(t.TempDir())
+	const script = `printf '\033[31mfirst\033[0m %s\nsecond %s\n' "$PASSWORD" "$URL"; exit 1`
+	stdout, stderr := says(t, gate.ExitEnvironment, "service", "-broker", "kafka", "-in", "a", "-out", "b", "-claim", "sigterm",
+		"-env", "PASSWORD=hunter2", "-env", "URL=db://app:hunter3@{brokers}",
+		"-markdown", "r.md", "-html", "r.html", "-junit", "r.xml", "-artifacts", "evidence", "--", "sh", "-c", script)
+	assert.NotContains(t, stdout+stderr, "hunter")
+	assert.Regexp(t, `\n +first \$\{PASSWORD}\n +second \$\{URL}127`, stdout)
+	var names []string
+	require.NoError(t, filepath.WalkDir(".", func(path string, _ os.DirEntry, err error) error {
+		text, _ := os.ReadFile(path) // A directory has none.
+		assert.NotContains(t, string(text), "hunter", path)
+		names = append(names, filepath.Base(path))
+		return err
+	}))
+	assert.Subset(t, names, []string{"r.md", "r.html", "r.xml", "service.log", "timeline.json"})
+}
+
 // manualCommand returns the arguments of the SQLite example in docs/service.md, and changes to a copy of its directory.
 func manualCommand(t *testing.T, flags ...string) []string {
 	t.Helper()

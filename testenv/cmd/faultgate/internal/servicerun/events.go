@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // event is one of go test -json, as go doc test2json describes it.
@@ -19,6 +21,8 @@ type converter struct {
 	out *json.Encoder
 	// test is the one that output belongs to, or empty for the package.
 	test string
+	// logs has the end of the service's log by test.
+	logs map[string]string
 }
 
 // marker begins the lines that package testing prints itself.
@@ -59,6 +63,10 @@ func (c *converter) line(line string) {
 		c.emit(event{Action: "run"})
 	case "ATTR":
 		key, value, _ := strings.Cut(rest, " ")
+		if key == evidence.ServiceLogAttr {
+			c.logs[c.test], _ = strconv.Unquote(value)
+			return
+		}
 		c.emit(event{Action: "attr", Key: key, Value: value})
 	case "ARTIFACTS":
 		c.emit(event{Action: "artifacts", Path: rest})

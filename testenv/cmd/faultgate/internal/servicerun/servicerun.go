@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -59,15 +60,21 @@ type Run struct {
 // Report runs the claims. What keeps them from running is in the report, as environment.
 func (r Run) Report(ctx context.Context) *gate.Report {
 	out := gate.Collector{Finished: r.Finished}
-	err := r.run(ctx, &out)
+	events := &converter{out: json.NewEncoder(&out), logs: map[string]string{}}
+	err := r.run(ctx, events)
 	report := out.Report(ctx.Err() != nil)
+	for i, c := range report.Cells {
+		if c.TestFailed() {
+			report.Cells[i].Output = strings.TrimSpace(c.Output + "\n" + events.logs[c.Test])
+		}
+	}
 	if err != nil && ctx.Err() == nil {
 		report.Environment = append(report.Environment, gate.Failure{Output: "run the claims: " + err.Error()})
 	}
 	return report
 }
 
-func (r Run) run(ctx context.Context, out io.Writer) error {
+func (r Run) run(ctx context.Context, events *converter) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -98,7 +105,6 @@ func (r Run) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	_ = json.NewEncoder(stdin).Encode(r.Service) // If it has exited, its output says why.
-	events := converter{out: json.NewEncoder(out)}
 	for lines := bufio.NewReader(stdout); err == nil; {
 		var line string
 		if line, err = lines.ReadString('\n'); line != "" {

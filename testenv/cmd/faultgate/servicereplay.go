@@ -1,0 +1,91 @@
+package main
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/brokerfault/brokerfault/testenv/servicetest"
+)
+
+// replayLine returns the shell command that runs some claims of one build on one broker. The values of -env are
+// variables of the shell in it.
+func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, command []string) string {
+	var words []string
+	for _, name := range decisive {
+		if value := os.Getenv("BROKERFAULT_" + name); value != "" {
+			words = append(words, "BROKERFAULT_"+name+"="+shellescape.Quote(value))
+		}
+	}
+	if words = append(words, "faultgate service"); len(claims) > 0 {
+		words = append(words, "-claim", strings.Join(claims, ","))
+	}
+	words = append(words, "-broker", shellescape.Quote(broker))
+	c.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if several, is := f.Value.(pflag.SliceValue); is {
+			values = several.GetSlice()
+		}
+		for _, v := range values {
+			switch {
+			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "claim", "base", "base-broker"}, f.Name):
+			case f.Name == "env":
+				words = append(words, "-env", quoteVariable(v))
+			case f.Value.Type() != "bool":
+				words = append(words, "-"+f.Name, quoteWithoutSecrets(v, s.service.Env))
+			case v == "true":
+				words = append(words, "-"+f.Name)
+			}
+		}
+	})
+	words = append(words, "--")
+	for _, word := range command {
+		words = append(words, quoteWithoutSecrets(word, s.service.Env))
+	}
+	return strings.Join(words, " ")
+}
+
+var (
+	onlyPlaceholders = regexp.MustCompile(`^(\{[a-z][a-z0-9_]*\})*$`)
+	notInShellNames  = regexp.MustCompile(`^[0-9]|\W`)
+)
+
+// fromShell returns the shell's variable of that name, which fails the command if it is not set.
+func fromShell(name string) string {
+	return `"${` + notInShellNames.ReplaceAllString(name, "_") + `?}"`
+}
+
+func quoteVariable(variable string) string {
+	name, value, _ := strings.Cut(variable, "=")
+	if onlyPlaceholders.MatchString(value) {
+		return shellescape.Quote(variable)
+	}
+	return shellescape.Quote(name+"=") + fromShell(name)
+}
+
+// quoteWithoutSecrets quotes a word that may repeat the value of a variable.
+func quoteWithoutSecrets(word string, env []string) string {
+	redacted := servicetest.Service{Env: env}.Redact(word)
+	if redacted == word {
+		return shellescape.Quote(word)
+	}
+	for _, variable := range env {
+		name, value, _ := strings.Cut(variable, "=")
+		if !strings.Contains(word, value) || !strings.Contains(redacted, "${"+name+"}") {
+			continue
+		}
+		parts := strings.Split(word, value)
+		for i, part := range parts {
+			if part != "" {
+				parts[i] = quoteWithoutSecrets(part, env)
+			}
+		}
+		return strings.Join(parts, fromShell(name))
+	}
+	return shellescape.Quote(redacted)
+}

@@ -1,0 +1,70 @@
+package servicetest
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestLogHasNoValueOfAVariable(t *testing.T) {
+	hidden := newSecrets([]string{
+		`PASSWORD=a"b c<d`, "URL=postgres://app:p%40ssw0rd@db/{group}", "KEY=line one\nline two", "PIN=42", "IN={in}", "EMPTY=",
+	})
+	for printed, want := range map[string]string{
+		`a"b c<d, a\"b c\u003cd, a%22b+c%3Cd, YSJiIGM8ZA==`: "${PASSWORD}, ${PASSWORD}, ${PASSWORD}, ${PASSWORD}==",
+		"postgres://app:p%40ssw0rd@db/billing p@ssw0rd":     "${URL}billing ${URL}",
+		"INFO line one\nINFO line two\n":                    "INFO ${KEY}\nINFO ${KEY}\n",
+		`PIN=42 {"PIN": "42"} offset 42 of {in}`:            `PIN=*** {"PIN": "***"} offset 42 of {in}`,
+		"\x1b[1;31ma\"b\x1b[0m c<d":                         "${PASSWORD}",
+		"killed at postgres://app:p%40s":                    "killed at ${URL}",
+	} {
+		log := &tail{secrets: hidden}
+		for _, b := range []byte(printed) {
+			_, _ = log.Write([]byte{b})
+		}
+		assert.Equal(t, want, log.String())
+	}
+}
+
+func TestErrorsQuoteNoValueOfAVariable(t *testing.T) {
+	for _, variable := range []string{"hunter", "=hunter", "PASSWORD=x{hunter}"} {
+		s := valid()
+		s.Env = []string{variable}
+		_, _, err := s.Plan()
+		require.Error(t, err)
+		assert.NotContains(t, err.Error(), "hunter")
+	}
+}
+
+func TestArtifactsHaveTheLogBeforeTheTestEndsAndNoValue(t *testing.T) {
+	dir, log := t.TempDir(), &tail{secrets: newSecrets([]string{"USER=hunter"})}
+	read := func(name string) string {
+		text, _ := os.ReadFile(filepath.Join(dir, name))
+		return string(text)
+	}
+	_, _ = log.Write([]byte("as hunter\n"))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go log.mirror(ctx, filepath.Join(dir, "service.log"))
+	require.Eventually(t, func() bool { return read("service.log") == "as ${USER}\n" }, time.Minute, 10*time.Millisecond)
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "broker-kafka-1.log"), []byte("rejected hunter"), 0o600))
+	log.secrets.hideInBrokerLogs(t, dir)
+	assert.Equal(t, "rejected ${USER}", read("broker-kafka-1.log"))
+}
+
+func FuzzValueIsHiddenInAnyText(f *testing.F) {
+	f.Add("before ", "p\xffa(ss", " after")
+	f.Fuzz(func(t *testing.T, before, value, after string) {
+		hidden := newSecrets([]string{"V=" + value})
+		if len(strings.TrimSpace(value)) >= minSecret && !strings.ContainsAny(value, "{}$\x00") {
+			assert.NotContains(t, hidden.hideInExcerpt(before+value+after), value)
+		}
+	})
+}
