@@ -83,6 +83,11 @@ type generator struct {
 	decks *decks
 }
 
+// Draw returns the schedule of a seed for a client without settings that makes every request.
+func Draw(requests []Request, kind schedule.Kind, seed uint64) schedule.Schedule {
+	return generator{requests: append(slices.Clip(requests), connections)}.draw(kind, seed)
+}
+
 // calls returns those that an episode can make.
 func calls(kind schedule.Kind, others ...string) []action {
 	all := slices.Clone(actions[kind])

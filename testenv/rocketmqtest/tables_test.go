@@ -1,0 +1,13 @@
+package rocketmqtest
+
+import (
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/tablestest"
+)
+
+func TestTrialNamesAndSeededSchedulesAreUnchanged(t *testing.T) {
+	for protocol, c := range map[string]Client{"grpc": {}, "remoting": {Remoting: true}} {
+		tablestest.Compare(t, "testdata/tables-"+protocol+".golden", c.sweep(), c.explorer().Requests)
+	}
+}
