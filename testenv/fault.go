@@ -156,6 +156,19 @@ func (e *Env) Inject(f Fault) *Injected {
 	return i
 }
 
+// recordFaults is Inject for faults that are over.
+func (e *Env) recordFaults(name string, unproven error) {
+	e.t.Helper()
+	wait := evidence.Begun(name, 0)
+	e.trace(wait, "fault", "%s: injected by the workload", name)
+	e.markLogs()
+	if unproven != nil {
+		e.notProven(name, unproven)
+	}
+	e.sayWait(wait.After(0), "fault", "%s: took effect", name)
+	e.injected, e.judged = e.injected+1, false
+}
+
 // failedProof is the error of a fault that was applied and then not seen to take effect.
 type failedProof struct{ error }
 

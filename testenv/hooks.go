@@ -14,6 +14,18 @@ func (p privateEnv) History() *history.History         { return p.e.latestHistor
 func (p privateEnv) IsListed(check, claim string) bool { return p.e.isListed(check, claim) }
 func (p privateEnv) RecordRecovery(r hooks.Recovery)   { p.e.recordReading(r) }
 
+func (p privateEnv) Conclude(r hooks.Result) bool {
+	p.e.t.Helper()
+	c := p.e.Named(r.Check, r.Needs...)
+	c.advisory = r.Advisory
+	return c.conclude(r.Claim, r.Err)
+}
+
+func (p privateEnv) RecordFaults(name string, unproven error) {
+	p.e.t.Helper()
+	p.e.recordFaults(name, unproven)
+}
+
 func (p privateEnv) TrimLogs() {
 	for _, b := range p.e.brokers {
 		for _, n := range b.nodes {

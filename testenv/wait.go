@@ -145,6 +145,26 @@ func (c NamedCheck) Check(claim string, probe Probe) bool {
 	return c.Within(claim, checkLimit, NoRetry(probe))
 }
 
+// conclude is Check for a result that is known already.
+func (c NamedCheck) conclude(claim string, err error) bool {
+	e := c.env
+	e.t.Helper()
+	e.healAfterStall()
+	wait := evidence.Begun(claim, 0)
+	e.trace(wait, "within", "%s", claim)
+	if err == nil {
+		err = context.Cause(e.ctx) // a result proves nothing once a broker has exited
+	}
+	if err != nil {
+		c.once = true
+		c.fail(claim, 0, err)
+		return false
+	}
+	e.judged = true
+	e.trace(wait.After(0), "holds", "%s", claim)
+	return true
+}
+
 // Recovers waits until the probe succeeds. Its clock starts at the latest heal, or at the
 // injection of a fault that needs none, and the time it took is reported against the budget. If
 // it fails, the witness decides whether client or broker is to blame. If no fault was healed,

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -83,42 +82,29 @@ func judgeFile(w io.Writer, file string) (evidence.Verdict, error) {
 	if err != nil {
 		return "", err
 	}
-	var end history.Event
-	for e := range h.Events() {
-		if e.Kind == history.Concluded { // a goroutine that did not end may have appended more
-			end = e
-		}
-	}
-	if end.Kind != history.Concluded {
-		return "", errors.New("the history is incomplete: it lacks the test's verdict")
+	verdict, reason, err := check.Verdict(h, judgments)
+	if err != nil {
+		return "", err
 	}
 	var details strings.Builder
-	rules, failed, wasFailed := 0, false, false
+	rules := 0
 	for _, j := range judgments {
-		now := j.Recorded
 		if j.Again != nil {
 			rules++
-			if again := j.Again.Event(h.Promises()); (again.Kind == history.CheckPassed) != (now.Kind == history.CheckPassed) {
-				fmt.Fprintf(&details, "  changed: %s was recorded as %v\n", now.Name, now.Kind)
-				now = again
-			}
 		}
-		failed, wasFailed = failed || now.Kind == history.CheckFailed, wasFailed || j.Recorded.Kind == history.CheckFailed
-		if now.Kind != history.CheckPassed {
-			describeViolation(&details, h, now, j.Again)
+		if j.Changed() {
+			fmt.Fprintf(&details, "  changed: %s was recorded as %v\n", j.Recorded.Name, j.Recorded.Kind)
+		}
+		if result := j.Current(h.Promises()); result.Kind != history.CheckPassed {
+			describeViolation(&details, h, result, j.Again)
 		}
 	}
-	// A test may also end for a reason that is no check's.
-	verdict := evidence.Verdict(end.Name)
-	switch {
-	case verdict == evidence.Recovered && failed:
-		verdict = evidence.NotRecovered
-	case verdict == evidence.NotRecovered && wasFailed && !failed:
-		verdict = evidence.Recovered
-	case verdict != evidence.Recovered && !failed:
-		fmt.Fprintf(&details, "  reason: %s\n", evidence.OneLine(end.Text))
+	if reason != "" {
+		fmt.Fprintf(&details, "  reason: %s\n", evidence.OneLine(reason))
 	}
-	_, err = io.WriteString(w, escape.Terminal(fmt.Sprintf("%s: %s; %d of %d checks judged again from %d events\n%s", file, verdict, rules, len(judgments), h.Now(), &details)))
+	summary := fmt.Sprintf("%s: %s; %d of %d checks judged again from %d events\n",
+		file, verdict, rules, len(judgments), h.Now())
+	_, err = io.WriteString(w, escape.Terminal(summary+details.String()))
 	return verdict, err
 }
 

@@ -32,6 +32,22 @@ type Env interface {
 	RecordRecovery(Recovery)
 	// TrimLogs frees the disk space of all but the ends of the brokers' logs. Once the brokers have started, any goroutine may call it.
 	TrimLogs()
+	// Conclude reports a check that needs no wait, and whether it has passed. A failure has the effects of a failed wait.
+	Conclude(Result) bool
+	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
+	// unproven is not nil, they have not taken effect, and the test ends.
+	RecordFaults(name string, unproven error)
+}
+
+// Result is that of a check. It has passed if Err is nil.
+type Result struct {
+	// Check and Needs are the arguments of Env.Named.
+	Check string
+	Needs []string
+	Claim string
+	// Advisory makes a failure a warning.
+	Advisory bool
+	Err      error
 }
 
 // Recovery is a passed wait that has its own clock.

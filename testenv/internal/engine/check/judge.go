@@ -66,63 +66,23 @@ func (v *View) evaluate(c Check) Result { return Result{c, c.Rule(v), v.Read.Seq
 // Checks returns the safety rules of a stage that apply.
 func (t *Topic) Checks(stage Stage) []Check {
 	return Query(t, func(v *View) []Check {
-		return slices.DeleteFunc(slices.Clone(registry), func(c Check) bool { return c.Stage != stage || c.When != nil && !c.When(v) })
+		return slices.DeleteFunc(slices.Clone(registry), func(c Check) bool {
+			return c.Stage != stage || v.Waived[c.ID] || c.When != nil && !c.When(v)
+		})
 	})
 }
 
-// Judge applies the safety rules of some stages, appends their results to the history, and returns those
-// with violations. The topic must come from [Record].
+// Judge applies the safety rules of some stages, appends those that hold to the history, and returns the other
+// results. Those enter the history when a test reports them. The topic must come from [Record].
 func (t *Topic) Judge(stages ...Stage) (failed []Result) {
 	for _, stage := range stages {
 		for _, c := range t.Checks(stage) {
-			r := t.Evaluate(c)
-			t.history.Append(r.Event(t.history.Promises()))
-			if len(r.Violations) > 0 {
+			if r := t.Evaluate(c); len(r.Violations) > 0 {
 				failed = append(failed, r)
+			} else {
+				t.history.Append(r.Event(t.history.Promises()))
 			}
 		}
 	}
 	return failed
-}
-
-// Judgment is one result in a history, and the same check judged again.
-type Judgment struct {
-	// Recorded is the result in the history.
-	Recorded history.Event
-	// Again is nil for a check without a rule, whose result cannot be derived from the records.
-	Again *Result
-}
-
-// Rejudge applies each rule again at the points of a history at which it was applied.
-func Rejudge(h *history.History) ([]Judgment, error) {
-	var all []Judgment
-	due := map[int][]int{} // indexes of all, by the event after which they are judged
-	for e := range h.Events() {
-		if e.Kind != history.CheckPassed && e.Kind != history.CheckFailed && e.Kind != history.CheckWarned {
-			continue
-		}
-		all = append(all, Judgment{Recorded: e})
-		if e.Ref == 0 {
-			continue
-		}
-		if c, known := Find(e.Name); !known || c.Rule == nil {
-			return nil, fmt.Errorf("event %d: this release has no rule for the check %.60q", e.Seq, e.Name)
-		}
-		if e.AsOf < e.Ref || h.Event(e.Ref).Kind != history.Read {
-			return nil, fmt.Errorf("event %d: the check %s refers to no earlier read of the topic", e.Seq, e.Name)
-		}
-		due[e.AsOf] = append(due[e.AsOf], len(all)-1)
-	}
-	state, topics := &history.State{Promises: h.Promises()}, map[int]*Topic{}
-	for e := range h.Events() {
-		state.Apply(e)
-		if e.Kind == history.Read {
-			topics[e.Seq] = topicOf(h, e)
-		}
-		for _, i := range due[e.Seq] {
-			c, _ := Find(all[i].Recorded.Name)
-			all[i].Again = new((&View{state, topics[all[i].Recorded.Ref]}).evaluate(c))
-		}
-	}
-	return all, nil
 }

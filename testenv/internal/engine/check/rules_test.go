@@ -151,12 +151,16 @@ func TestEachBugBreaksExactlyItsRuleAlsoWhenJudgedAgain(t *testing.T) {
 		"dropped after an expiry":      {func(s *simulation) { s.add(history.Expired, history.Span{}); dropped(s) }, promises{}, "topic/no-loss"},
 		"stored twice":                 {twice, promises{}, "topic/no-duplicates"},
 		"stored twice, not idempotent": {twice, promises{Repeats: true}, ""},
-		"swapped":                      {swapped, promises{}, "topic/order"},
-		"swapped, not idempotent":      {swapped, promises{Repeats: true}, ""},
-		"calls swapped":                {func(s *simulation) { a, b := s.send(1), s.send(1); s.store(0, b[0], a[0]) }, promises{Repeats: true}, "topic/order"},
-		"corrupted":                    {func(s *simulation) { s.log[0] = append(s.log[0], s.Stored(1000, "-1")); s.Deliver(0, "-1") }, promises{}, "topic/no-phantoms"},
-		"skipped":                      {skipped, promises{}, "consumer/no-early-commit"},
-		"skipped before a reset":       {then(skipped, history.OffsetsReset), promises{}, ""},
+		"stored twice, waived": {func(s *simulation) {
+			s.Append(history.Event{Kind: history.Waived, Name: TopicNoDuplicates.ID})
+			twice(s)
+		}, promises{}, ""},
+		"swapped":                 {swapped, promises{}, "topic/order"},
+		"swapped, not idempotent": {swapped, promises{Repeats: true}, ""},
+		"calls swapped":           {func(s *simulation) { a, b := s.send(1), s.send(1); s.store(0, b[0], a[0]) }, promises{Repeats: true}, "topic/order"},
+		"corrupted":               {func(s *simulation) { s.log[0] = append(s.log[0], s.Stored(1000, "-1")); s.Deliver(0, "-1") }, promises{}, "topic/no-phantoms"},
+		"skipped":                 {skipped, promises{}, "consumer/no-early-commit"},
+		"skipped before a reset":  {then(skipped, history.OffsetsReset), promises{}, ""},
 		"committed while handled": {func(s *simulation) {
 			v := s.send(1)[0]
 			s.store(0, v)
@@ -204,6 +208,7 @@ func TestEachBugBreaksExactlyItsRuleAlsoWhenJudgedAgain(t *testing.T) {
 				test.bug(s)
 				for _, r := range s.read().Judge(Stored, Consumed) {
 					broken += r.Check.ID
+					s.Append(r.Event(test.promises))
 				}
 				require.Equal(t, test.want, broken, "seed %d", seed)
 				if seed == 0 {
@@ -270,6 +275,18 @@ func TestTransactionIsVisibleEntirelyOrNotAtAll(t *testing.T) {
 	s.store(1, whole.Last())
 	require.Equal(t, []Violation{{6, "6"}}, s.read().Evaluate(TopicAtomic).Violations)
 	require.Equal(t, []Violation{{7, "7"}}, s.read().Evaluate(TopicNoAborted).Violations)
+}
+
+func TestPartlyVisibleTransactionIsTornUnlessAnotherRuleCoversItsOutcome(t *testing.T) {
+	for outcome, want := range map[history.Kind][]Violation{
+		history.Failed: {{2, "2"}}, history.Revoked: {{2, "2"}}, history.Acknowledged: nil, history.Abandoned: nil,
+	} {
+		s := newSimulation(history.Promises{Transactional: true})
+		partial := s.Send(0, 2)
+		s.add(outcome, partial)
+		s.store(0, partial.First)
+		require.Equal(t, want, s.read().Evaluate(TopicAtomic).Violations, outcome)
+	}
 }
 
 func TestSkippedRecordIsNamedWithItsPlace(t *testing.T) {

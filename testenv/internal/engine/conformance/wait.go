@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -32,7 +33,7 @@ type wait struct {
 	// broken, if it is not nil, returns an error that fails the wait even if the goal was reached.
 	broken func() error
 	// ruling is nil unless the goal applies the check's rule.
-	ruling *ruling
+	ruling *report.Ruling
 
 	limit time.Duration
 	clock *monitor.Stopwatch
@@ -160,25 +161,22 @@ func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
 		}
 		return w.look(ctx)
 	}
-	reached := r.record(w.check, w.ruling, func(named testenv.NamedCheck, text string, observed observer) bool {
-		r.t.Helper()
-		return named.Within(text, hooks.SuiteWaitLimit, observed(func(ctx context.Context) error {
-			if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
-				return nil
-			} else if fatal != nil {
-				return testenv.Permanent(fatal)
+	reached := r.reporter().Within(r.forClient(w.check), hooks.SuiteWaitLimit, w.ruling, func(ctx context.Context) error {
+		if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
+			return nil
+		} else if fatal != nil {
+			return testenv.Permanent(fatal)
+		}
+		if w.broken != nil {
+			if err := w.broken(); err != nil {
+				return testenv.Permanent(err)
 			}
-			if w.broken != nil {
-				if err := w.broken(); err != nil {
-					return testenv.Permanent(err)
-				}
-			}
-			over, err := look(ctx)
-			if !over {
-				workload.Sleep(ctx, workload.PollInterval)
-			}
-			return err
-		}))
+		}
+		over, err := look(ctx)
+		if !over {
+			workload.Sleep(ctx, workload.PollInterval)
+		}
+		return err
 	})
 	if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
 		r.env.Unsupported("%v", fatal)

@@ -16,11 +16,11 @@ func (s Suite) Benchmark(b *testing.B) {
 	b.Helper()
 	e := s.explorer(b)
 	env := e.newEnv(b, "", "episodes run", nil)
-	session := e.newSession(b, env)
+	r, session := newReporter(b, env), e.newSession(b, env)
 	defer session.close()
 	var episodes sync.WaitGroup
 	var seed uint64
-	for _, o := range e.warmUp(env, session, schedule.Kinds) {
+	for _, o := range e.warmUp(r, session, schedule.Kinds) {
 		kind, started := o.plan.Kind, 0
 		for range 2 {
 			started = 0
@@ -35,7 +35,7 @@ func (s Suite) Benchmark(b *testing.B) {
 	}
 	episodes.Wait()
 	b.ReportMetric(0, "ns/op")
-	requireHarness(env, session)
-	prove(env, "random calls and faults", nil)
-	conclude(env, session.driver)
+	r.requireHarness(session)
+	r.Faults("random calls and faults", nil)
+	r.requireBroker(session.driver)
 }

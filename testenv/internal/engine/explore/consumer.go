@@ -70,7 +70,6 @@ type instance struct {
 }
 
 func (r *run) consume() {
-	r.history = history.New(history.Promises{Strict: r.Strict})
 	if !r.must(r.topic.AddGroup(r.ctx, r.setup.Group)) {
 		return
 	}
@@ -493,7 +492,8 @@ func (c *consumerRun) judge() {
 		return
 	}
 	c.observeCommits()
-	c.report(slices.DeleteFunc(c.read().Judge(check.Consumed), func(r check.Result) bool {
-		return r.Check.ID == check.ConsumerOrder.ID && !c.promises.Load().Ordered
-	}))
+	if !c.promises.Load().Ordered {
+		c.waive("the consumer does not promise Ordered", check.ConsumerOrder)
+	}
+	c.applyRules(c.read(), check.Consumed)
 }

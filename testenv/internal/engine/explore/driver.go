@@ -5,7 +5,7 @@
 // by itself or with Close, so a correct client completes every call. Hundreds of episodes share one broker and a few topics.
 //
 // generate.go and aim.go draw schedules, producer.go and consumer.go play them, search.go groups their failures, shrink.go
-// reduces them, and suite.go reports them as cases. A suite supplies a [Driver].
+// reduces them, suite.go replays them as cases, and reporter.go reports those. A suite supplies a [Driver].
 package explore
 
 import (

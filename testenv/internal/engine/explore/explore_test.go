@@ -16,7 +16,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 )
 
@@ -322,7 +321,7 @@ func TestFlushNeedNotWaitForARejectedSend(t *testing.T) {
 		s, _ := newFakeSession(t)
 		p := &producerRun{run: s.newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})}
 		var complete func(error)
-		p.history, p.Producer = history.New(history.Promises{}), episode.Producer{
+		p.Producer = episode.Producer{
 			SendAsync: func(_ context.Context, _ string, done func(error)) { complete = done },
 			Flush:     func(context.Context) error { return nil },
 		}
@@ -337,7 +336,6 @@ func TestHangIsLocatedInTheMemberThatHangs(t *testing.T) {
 	t.Parallel()
 	s, _ := newFakeSession(t, "close-hangs")
 	r, never := s.newRun(parse(t, "consumer"), limits{until: t.Context()}, func() {}), t.Context().Done()
-	r.history = history.New(history.Promises{})
 	var began sync.WaitGroup
 	for who, run := range map[int]func(<-chan struct{}, *sync.WaitGroup){1: polls, 2: hangs, 3: polls} {
 		began.Add(1)
@@ -436,7 +434,6 @@ func TestCallMayOutlastItsContextOnlyWithoutThePromise(t *testing.T) {
 			{false, 0, time.Second, nil},
 		} {
 			r := (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
-			r.history = history.New(history.Promises{})
 			ctx, cancel := context.WithCancel(t.Context())
 			_ = r.callWith(ctx, episode.Promises{Cancels: c.cancels}, "Send", 1, func(ctx context.Context) error {
 				r.healthy.Add(int64(c.before))

@@ -79,8 +79,6 @@ func (c *caller) giveUp() {
 }
 
 func (r *run) produce() {
-	// Whether duplicates are allowed is known only once the producer exists.
-	r.history = history.New(history.Promises{Strict: r.Strict, Transactional: r.plan.Kind == schedule.Transactions})
 	defer r.topic.openInbox(r.id)()
 	r.injectAtStart()
 	p := &producerRun{run: r}
@@ -377,9 +375,10 @@ func (p *producerRun) judge() {
 		return
 	}
 	p.countStored(stored)
-	p.report(slices.DeleteFunc(check.Record(p.history, asOf, stored).Judge(check.Stored), func(r check.Result) bool {
-		return r.Check.ID == check.TopicNoDuplicates.ID && !p.Once
-	}))
+	if !p.Once {
+		p.waive("the producer does not promise Once", check.TopicNoDuplicates)
+	}
+	p.applyRules(check.Record(p.history, asOf, stored), check.Stored)
 }
 
 func (p *producerRun) identify(partitions [][]Record) [][]history.Stored {

@@ -45,8 +45,8 @@ type failure struct {
 	symptom evidence.Symptom
 	// cause is equal for failures that look alike. detail has what differs between them, and may be empty.
 	cause, detail string
-	// trace returns what happened to a record that violates a rule. It is nil for other checks.
-	trace func() *evidence.Trace
+	// result has the records that violate a rule. It is nil for other checks.
+	result *check.Result
 }
 
 // isLeak reports whether the failure was found after Close.
@@ -129,6 +129,7 @@ func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
 		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
+		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions}),
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
 	return r
@@ -143,6 +144,10 @@ func (r *run) play() *outcome {
 		f, _ := generator{requests: r.requests}.find(step.Action)
 		dedicated, r.forgets, r.denies = dedicated || f.Dedicated, r.forgets || f.Forgets, r.denies || f.Denies
 		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
+	}
+	if r.forgets {
+		r.waive("a fault makes the broker forget a sequence or a position",
+			check.TopicNoDuplicates, check.TopicOrder, check.ConsumerNoReplay)
 	}
 	use := Use{r.plan.Kind, r.setup.Failover, dedicated}
 	// The topic outlives this episode, so it is not created with its context.
@@ -246,10 +251,10 @@ func (r *run) allPaths() []*Path {
 	return slices.AppendSeq(slices.Clone(r.retired), maps.Values(r.paths))
 }
 
-// fail records a failure, unless one with the same cause has been recorded, or a fault excuses it.
+// fail records a failure, unless one with the same cause has been recorded, or its check is waived.
 func (r *run) fail(f failure) {
 	f.symptom = cmp.Or(f.symptom, f.check.Symptom, evidence.Violation)
-	if r.forgets && slices.Contains([]string{check.TopicNoDuplicates.ID, check.TopicOrder.ID, check.ConsumerNoReplay.ID}, f.check.ID) {
+	if r.history.IsWaived(f.check.ID) {
 		return
 	}
 	r.mu.Lock()
@@ -377,20 +382,18 @@ func (r *run) create(ctx context.Context, name string, who int, construct func()
 	return err == nil
 }
 
-// report records the violations of safety rules.
-func (r *run) report(results []check.Result) {
-	for _, result := range results {
-		f := failure{check: result.Check, cause: "records violate " + result.Check.ID, detail: result.Err().Error()}
-		if id, h := result.Violations[0].ID, r.history; id != 0 {
-			f.trace = func() *evidence.Trace {
-				trace := &evidence.Trace{Record: id.String()}
-				for _, s := range h.Trace(id, result.Read) {
-					trace.Events = append(trace.Events, evidence.TraceEvent{MS: s.At.Milliseconds(), Kind: s.Kind, Text: s.Text})
-				}
-				return trace
-			}
-		}
-		r.fail(f)
+// applyRules records the violations of the safety rules of a stage.
+func (r *run) applyRules(topic *check.Topic, stage check.Stage) {
+	for _, result := range topic.Judge(stage) {
+		cause := "records violate " + result.Check.ID
+		r.fail(failure{check: result.Check, cause: cause, detail: result.Err().Error(), result: &result})
+	}
+}
+
+// waive records that some checks do not apply to the episode.
+func (r *run) waive(reason string, checks ...check.Check) {
+	for _, c := range checks {
+		r.history.Append(history.Event{Kind: history.Waived, Name: c.ID, Text: reason})
 	}
 }
 

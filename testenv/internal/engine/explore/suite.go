@@ -2,7 +2,6 @@ package explore
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -177,7 +176,7 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 
 // warmUp plays an episode without faults of each kind, and returns the outcomes of the kinds that the client has.
 // If the client does not even start, the test ends with the verdict environment.
-func (e *explorer) warmUp(env *testenv.Env, s *session, kinds []schedule.Kind) []*outcome {
+func (e *explorer) warmUp(r reporter, s *session, kinds []schedule.Kind) []*outcome {
 	var plans []schedule.Schedule
 	for _, kind := range kinds {
 		if slices.Contains(e.Kinds, kind) {
@@ -189,41 +188,28 @@ func (e *explorer) warmUp(env *testenv.Env, s *session, kinds []schedule.Kind) [
 		l.patience = 1
 	}
 	outcomes, reason := s.playAll(plans, l), errors.New("the client has no such constructor")
-	requireHarness(env, s)
-	outcomes = slices.DeleteFunc(outcomes, func(o *outcome) bool { reason = cmp.Or(o.unsupported, reason); return o.unsupported != nil })
+	r.requireHarness(s)
+	for _, o := range outcomes {
+		reason = cmp.Or(o.unsupported, reason)
+	}
+	outcomes = slices.DeleteFunc(outcomes, func(o *outcome) bool { return o.unsupported != nil })
 	if len(outcomes) == 0 {
-		env.Unsupported("no episode of the kinds %v can run: %v", kinds, reason)
+		r.Env.Unsupported("no episode of the kinds %v can run: %v", kinds, reason)
 	}
 	for _, o := range outcomes {
 		for _, f := range o.failures {
 			if f.symptom == evidence.Stall && f.check.ID != check.ProducerCloses.ID && f.check.ID != check.ConsumerCloses.ID {
-				keepEvidence(env, o)
-				env.Named(f.check.ID).Check(fmt.Sprintf("a %s episode without faults passes", o.plan.Kind), failing(f, f.cause))
+				claim := fmt.Sprintf("a %s episode without faults passes", o.plan.Kind)
+				r.fail(o, f, f.check.Saying(claim).At(check.Required), f.cause)
 			}
 		}
 	}
 	return outcomes
 }
 
-// requireHarness ends the test with the verdict environment if the harness has failed. No fault may have been injected.
-func requireHarness(env *testenv.Env, s *session) {
-	if err := s.err(); err != nil {
-		env.Named(check.ReferenceWorks.ID).Check("the reference client serves the episodes", func(context.Context) error { return evidence.OfHarness(err) })
-	}
-}
-
-// prove records the episodes as the fault of a test.
-func prove(env *testenv.Env, name string, proof error) {
-	env.Inject(testenv.Fault{Name: name, Apply: func(context.Context) error { return nil }, Bites: testenv.NoRetry(func(context.Context) error { return proof })})
-}
-
-// conclude is the last check of a test.
-func conclude(env *testenv.Env, d Driver) {
-	env.Named(check.ReferenceWorks.ID).Check("the broker has served all episodes", func(ctx context.Context) error { return evidence.OfHarness(d.Ping(ctx)) })
-}
-
 func (e *explorer) search(t testing.TB, name string) []*finding {
 	env := e.newEnv(t, name, "random episodes of calls, settings and faults run; each failure is a case of its own", nil)
+	r := newReporter(t, env)
 	s := &search{session: e.newSession(t, env), shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{}}
 	defer s.close()
 	s.isKnown = e.isKnown
@@ -242,17 +228,17 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 		}
 	}
 	var kinds []schedule.Kind
-	for _, o := range e.warmUp(env, s.session, schedule.Kinds) {
+	for _, o := range e.warmUp(r, s.session, schedule.Kinds) {
 		kinds = append(kinds, o.plan.Kind)
 	}
 	budget := cmp.Or(e.settings.ExploreBudget, defaultBudget)
 	if dir := os.Getenv(costs.In); dir != "" && s.keep != nil {
-		s.screenFile(env, dir, name, budget)
+		s.screenFile(r, dir, name, budget)
 		return nil
 	}
 	env.Note("episodes for %v with BROKERFAULT_EXPLORE_SEED=%d", budget, e.settings.ExploreSeed)
 	s.explore(kinds, budget, e.settings.ExploreSeed)
-	requireHarness(env, s.session)
+	r.requireHarness(s.session)
 	for _, kind := range kinds {
 		env.RecordCount(string(kind)+" episodes", s.played[kind])
 	}
@@ -264,13 +250,13 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 	if s.hits.Load() == 0 {
 		proof = errors.New("no fault of any episode took effect: raise the budget")
 	}
-	prove(env, "random calls and faults", proof)
-	conclude(env, s.driver)
+	r.Faults("random calls and faults", proof)
+	r.requireBroker(s.driver)
 	return s.findings
 }
 
 // screenFile screens the suspects that an earlier run of the exploration has written.
-func (s *search) screenFile(env *testenv.Env, dir, name string, budget time.Duration) {
+func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) {
 	suspects, err := costs.Read(dir, name)
 	if err != nil {
 		s.abort(err)
@@ -280,11 +266,11 @@ func (s *search) screenFile(env *testenv.Env, dir, name string, budget time.Dura
 		return err == nil && mayCrash(plan, s.crashed)
 	})
 	compared := s.screen(suspects, budget, s.keep)
-	env.RecordCount("compared episodes", compared)
-	env.RecordCount("uncompared episodes", len(suspects)-compared)
-	requireHarness(env, s.session)
-	prove(env, "the calls and faults of earlier episodes", nil)
-	conclude(env, s.driver)
+	r.Env.RecordCount("compared episodes", compared)
+	r.Env.RecordCount("uncompared episodes", len(suspects)-compared)
+	r.requireHarness(s.session)
+	r.Faults("the calls and faults of earlier episodes", nil)
+	r.requireBroker(s.driver)
 }
 
 // entry returns the entry of KnownBad that describes a failure, preferably one for the client's version.
@@ -312,15 +298,6 @@ func listedClaim(bad testenv.Combination) string {
 	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
 }
 
-// observation is a failure with the episodes that had it.
-type observation struct {
-	failure
-	example *outcome
-	count   int
-	// found is nil unless the search has found it.
-	found *finding
-}
-
 // replay plays a schedule as a case. found has what the search has seen of it.
 func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, found []*finding) {
 	t.Helper()
@@ -330,7 +307,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		known = append(known, bad)
 	}
 	env := e.newEnv(t, name, "the client survives the episode "+plan.String(), known)
-	s := e.newSession(t, env)
+	r, s := newReporter(t, env), e.newSession(t, env)
 	defer s.close()
 	var seen []*observation
 	for _, f := range found {
@@ -339,11 +316,11 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	var outcomes []*outcome
 	var undecided int
 	if found == nil {
-		e.warmUp(env, s, []schedule.Kind{plan.Kind})
+		e.warmUp(r, s, []schedule.Kind{plan.Kind})
 	}
 	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
 		outcomes, undecided = s.replay(plan, e.wants(plan, found))
-		requireHarness(env, s)
+		r.requireHarness(s)
 	}
 	if found == nil && len(outcomes) > 0 {
 		e.requireReached(t, env, s, plan, outcomes)
@@ -362,14 +339,13 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		env.Note("%s", line)
 	}
 	env.RecordCount("replays", len(outcomes))
-	prove(env, strings.Join(strings.Fields(strings.Join(plan.Lines(), "; ")), " "), nil)
-	e.judge(env, plan, seen, len(outcomes))
+	r.Faults(strings.Join(strings.Fields(strings.Join(plan.Lines(), "; ")), " "), nil)
+	e.report(r, plan, seen, len(outcomes))
 	if undecided > 0 {
-		env.Named(check.ReferenceWorks.ID).Check("every replay has a verdict", func(context.Context) error {
-			return evidence.OfHarness(fmt.Errorf("%d replays have not ended in time: the machine is overloaded, or the client is in a busy loop", undecided))
-		})
+		r.failHarness("every replay has a verdict", fmt.Errorf(
+			"%d replays have not ended in time: the machine is overloaded, or the client is in a busy loop", undecided))
 	}
-	conclude(env, s.driver)
+	r.requireBroker(s.driver)
 }
 
 // wants returns which failures a replay looks for: those that the search has found, or else any that fails the case.
@@ -403,69 +379,4 @@ func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, pl
 	if !reached && slices.ContainsFunc(plan.Steps, schedule.Step.IsFault) {
 		env.Unsupported("not reached: no fault of the schedule took effect in %d episodes", len(outcomes))
 	}
-}
-
-// judge fails the checks. The first one that is neither a warning nor listed ends the test, so those come last.
-func (e *explorer) judge(env *testenv.Env, plan schedule.Schedule, seen []*observation, replays int) {
-	type verdict struct {
-		*observation
-		claim string
-		warns bool
-		rank  int
-	}
-	var verdicts []verdict
-	for _, o := range seen {
-		v := verdict{observation: o, claim: o.check.Text, rank: 2 + slices.Index(evidence.Symptoms, o.symptom)}
-		// A busy machine can cause one stall, but no loss. Two occurrences are no accident.
-		occurrences := o.count
-		if o.found != nil {
-			occurrences += o.found.count
-		}
-		v.warns = e.warns(o.failure) || occurrences < 2 && (o.symptom == evidence.Stall || o.isLeak())
-		if bad, listed := e.entry(o.failure, o.example.plan); listed {
-			v.claim, v.rank = listedClaim(bad), 1
-		}
-		if v.warns {
-			v.rank = 0
-		}
-		verdicts = append(verdicts, v)
-	}
-	slices.SortStableFunc(verdicts, func(a, b verdict) int { return a.rank - b.rank })
-	for _, v := range verdicts {
-		rate := fmt.Sprintf("in %d of %d replays", v.count, replays)
-		switch {
-		case replays == 0:
-			rate = fmt.Sprintf("in %d random episodes", v.found.count)
-		case v.count == 0 && v.example.plan.String() != plan.String():
-			rate += fmt.Sprintf(", but in %d random episodes, the first of which was %s", v.found.count, v.example.plan)
-		case v.found != nil:
-			rate += fmt.Sprintf(", and in %d random episodes", v.found.count)
-		}
-		keepEvidence(env, v.example)
-		c := env.Named(v.check.ID)
-		if v.warns {
-			c = c.Advisory()
-		}
-		observed := v.cause
-		if v.detail != "" {
-			observed += " (" + v.detail + ")"
-		}
-		c.Check(v.claim, failing(v.failure, observed+"; "+rate))
-	}
-}
-
-func failing(f failure, observed string) testenv.Probe {
-	err := errors.New(observed)
-	if f.trace != nil {
-		err = &evidence.TracedError{Err: err, Trace: f.trace}
-	}
-	return func(context.Context) error { return testenv.WithSymptom(f.symptom, hooks.SeparateError{Err: err}) }
-}
-
-func keepEvidence(env *testenv.Env, o *outcome) {
-	heading := fmt.Sprintf("# %s %s\n", time.Now().Format(time.TimeOnly), o.plan)
-	// Logs return no error.
-	_, _ = fmt.Fprint(env.Log("client"), heading, o.log)
-	_, _ = fmt.Fprint(env.Log("episode-goroutines"), heading, o.goroutines)
-	hooks.Of(env).KeepHistory(o.history)
 }

@@ -133,6 +133,8 @@ const (
 	Excused
 	// OffsetsReset says that the offsets that were observed so far say nothing about later reads.
 	OffsetsReset
+	// Waived says that the check Name does not apply from now on, for the reason Text.
+	Waived
 
 	// Injected and Healed bracket the fault Name.
 	Injected
@@ -158,7 +160,7 @@ var kindNames = [...]string{
 	Delivered: "delivered", Handled: "handled", Rejected: "rejected", Committed: "committed", Resumed: "resumed", Floor: "floor",
 	HandledElsewhere: "handled-elsewhere", CommittedElsewhere: "committed-elsewhere",
 	Read: "read", PartitionsAdded: "partitions-added", TopicDeleted: "topic-deleted", Expired: "expired", Truncated: "truncated",
-	Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset",
+	Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
 	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted",
 	CheckPassed: "check-passed", CheckFailed: "check-failed", CheckWarned: "check-warned", Concluded: "concluded",
 }

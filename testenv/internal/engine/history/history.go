@@ -53,6 +53,16 @@ func (p packed) unpack(seq int) Event {
 // New returns an empty history.
 func New(p Promises) *History { return &History{began: time.Now(), state: State{Promises: p}} }
 
+// Clone returns a history with the events so far, to which others can be appended independently.
+func (h *History) Clone() *History {
+	clone := New(h.Promises())
+	clone.began = h.began
+	for e := range h.Events() {
+		clone.add(e)
+	}
+	return clone
+}
+
 // Promises returns those that were given to [New].
 func (h *History) Promises() Promises { return h.state.Promises }
 
@@ -136,6 +146,11 @@ func (h *History) Backlog() int { return Query(h, func(s *State) int { return s.
 // IsHandled reports whether a record was handled.
 func (h *History) IsHandled(id ID) bool {
 	return Query(h, func(s *State) bool { return s.Record(id).Handled > 0 })
+}
+
+// IsWaived reports whether a check does not apply.
+func (h *History) IsWaived(check string) bool {
+	return Query(h, func(s *State) bool { return s.Waived[check] })
 }
 
 // Event returns the event with a Seq.

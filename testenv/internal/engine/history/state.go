@@ -19,6 +19,8 @@ type State struct {
 	Foreign []string
 	// Grown and Truncated say that there was such an event.
 	Grown, Truncated bool
+	// Waived has the IDs of the checks that do not apply.
+	Waived map[string]bool
 
 	now     int
 	records []*Record
@@ -127,6 +129,11 @@ func (s *State) Apply(e Event) {
 		s.Resumed[e.Actor] = e.Offsets
 	case OffsetsReset:
 		s.Commits = nil
+	case Waived:
+		if s.Waived == nil {
+			s.Waived = map[string]bool{}
+		}
+		s.Waived[e.Name] = true
 	case PartitionsAdded:
 		s.Grown = true
 	case TopicDeleted, Expired, Truncated:

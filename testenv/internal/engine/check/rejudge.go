@@ -1,0 +1,90 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Judgment is one result in a history, and the same check judged again.
+type Judgment struct {
+	// Recorded is the result in the history.
+	Recorded history.Event
+	// Again is nil for a check without a rule, whose result cannot be derived from the records.
+	Again *Result
+}
+
+// Changed reports whether the rule now fails where it has passed, or the reverse.
+func (j Judgment) Changed() bool {
+	return j.Again != nil && (len(j.Again.Violations) == 0) != (j.Recorded.Kind == history.CheckPassed)
+}
+
+// Current returns the result that counts now.
+func (j Judgment) Current(p history.Promises) history.Event {
+	if j.Changed() {
+		return j.Again.Event(p)
+	}
+	return j.Recorded
+}
+
+// Verdict returns the verdict of a saved history with its judgments. That is the test's own, unless a rule's result
+// has changed. reason is empty unless the test has ended for a reason that is no check's.
+func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reason string, err error) {
+	var end history.Event
+	for e := range h.Events() {
+		if e.Kind == history.Concluded { // a goroutine that did not end may have appended more
+			end = e
+		}
+	}
+	if end.Kind != history.Concluded {
+		return "", "", errors.New("the history is incomplete: it lacks the test's verdict")
+	}
+	fails := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current(h.Promises()).Kind == history.CheckFailed })
+	failed := slices.ContainsFunc(all, func(j Judgment) bool { return j.Recorded.Kind == history.CheckFailed })
+	switch verdict = evidence.Verdict(end.Name); {
+	case verdict == evidence.Recovered && fails:
+		return evidence.NotRecovered, "", nil
+	case verdict == evidence.NotRecovered && failed && !fails:
+		return evidence.Recovered, "", nil
+	case verdict != evidence.Recovered && !fails:
+		return verdict, end.Text, nil
+	}
+	return verdict, "", nil
+}
+
+// Rejudge applies each rule again at the points of a history at which it was applied.
+func Rejudge(h *history.History) ([]Judgment, error) {
+	var all []Judgment
+	due := map[int][]int{} // indexes of all, by the event after which they are judged
+	for e := range h.Events() {
+		if e.Kind != history.CheckPassed && e.Kind != history.CheckFailed && e.Kind != history.CheckWarned {
+			continue
+		}
+		all = append(all, Judgment{Recorded: e})
+		if e.Ref == 0 {
+			continue
+		}
+		if c, known := Find(e.Name); !known || c.Rule == nil {
+			return nil, fmt.Errorf("event %d: this release has no rule for the check %.60q", e.Seq, e.Name)
+		}
+		if e.AsOf < e.Ref || h.Event(e.Ref).Kind != history.Read {
+			return nil, fmt.Errorf("event %d: the check %s refers to no earlier read of the topic", e.Seq, e.Name)
+		}
+		due[e.AsOf] = append(due[e.AsOf], len(all)-1)
+	}
+	state, topics := &history.State{Promises: h.Promises()}, map[int]*Topic{}
+	for e := range h.Events() {
+		state.Apply(e)
+		if e.Kind == history.Read {
+			topics[e.Seq] = topicOf(h, e)
+		}
+		for _, i := range due[e.Seq] {
+			c, _ := Find(all[i].Recorded.Name)
+			all[i].Again = new((&View{state, topics[all[i].Recorded.Ref]}).evaluate(c))
+		}
+	}
+	return all, nil
+}

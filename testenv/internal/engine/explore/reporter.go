@@ -1,0 +1,132 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// reporter reports the episodes of one case. They have many histories, of which the case keeps one for each failure.
+type reporter struct {
+	report.Reporter
+	// kept has the case's copy of each history. An episode with two failures may be the evidence of two cases.
+	kept map[*outcome]*history.History
+}
+
+func newReporter(t testing.TB, env *testenv.Env) reporter {
+	return reporter{report.Reporter{T: t, Env: env}, map[*outcome]*history.History{}}
+}
+
+// requireHarness ends the test with the verdict environment if the harness has failed.
+func (r reporter) requireHarness(s *session) {
+	if err := s.err(); err != nil {
+		r.failHarness("the reference client serves the episodes", err)
+	}
+}
+
+func (r reporter) failHarness(claim string, err error) {
+	r.Conclude(check.ReferenceWorks.Saying(claim), evidence.OfHarness(err))
+}
+
+// requireBroker is the last check of a case.
+func (r reporter) requireBroker(d Driver) {
+	r.Verify(check.ReferenceWorks.Saying("the broker has served all episodes"), func(ctx context.Context) error {
+		return evidence.OfHarness(d.Ping(ctx))
+	})
+}
+
+// fail reports a failure of an episode as that of a check, and keeps the episode's evidence.
+func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
+	of := r.Reporter
+	of.History = r.keep(o)
+	// The hints name fields of a suite's Client, which an API does not have. No other check has used this client.
+	as.Symptom, as.Hint, as.Needs = f.symptom, "", nil
+	of.ConcludeAt(as, f.result, hooks.SeparateError{Err: errors.New(observed)})
+}
+
+func (r reporter) keep(o *outcome) *history.History {
+	if r.kept[o] == nil {
+		heading := fmt.Sprintf("# %s %s\n", time.Now().Format(time.TimeOnly), o.plan)
+		// Logs return no error.
+		_, _ = fmt.Fprint(r.Env.Log("client"), heading, o.log)
+		_, _ = fmt.Fprint(r.Env.Log("episode-goroutines"), heading, o.goroutines)
+		r.kept[o] = o.history.Clone()
+		hooks.Of(r.Env).KeepHistory(r.kept[o])
+	}
+	return r.kept[o]
+}
+
+// observation is a failure with the episodes that had it.
+type observation struct {
+	failure
+	example *outcome
+	// count is the number of replays that had it.
+	count int
+	// found is nil unless the search has found it.
+	found *finding
+}
+
+// isAccident reports whether a busy machine explains the failure. It can cause one stall, but no loss.
+func (o *observation) isAccident() bool {
+	occurrences := o.count
+	if o.found != nil {
+		occurrences += o.found.count
+	}
+	return occurrences < 2 && (o.symptom == evidence.Stall || o.isLeak())
+}
+
+// describe returns what was observed, and how often in the replays of a schedule.
+func (o *observation) describe(plan schedule.Schedule, replays int) string {
+	observed := o.cause
+	if o.detail != "" {
+		observed += " (" + o.detail + ")"
+	}
+	rate := fmt.Sprintf("in %d of %d replays", o.count, replays)
+	switch {
+	case replays == 0:
+		rate = fmt.Sprintf("in %d random episodes", o.found.count)
+	case o.count == 0 && o.example.plan.String() != plan.String():
+		rate += fmt.Sprintf(", but in %d random episodes, the first of which was %s", o.found.count, o.example.plan)
+	case o.found != nil:
+		rate += fmt.Sprintf(", and in %d random episodes", o.found.count)
+	}
+	return observed + "; " + rate
+}
+
+// report reports the failures of a schedule. The first one that is neither a warning nor listed ends the test, so
+// those come last, the worst first.
+func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observation, replays int) {
+	const warning, known, unknown = 0, 1, 2
+	type ranked struct {
+		*observation
+		as   check.Check
+		rank int
+	}
+	var all []ranked
+	for _, o := range seen {
+		next := ranked{o, o.check.At(check.Required), unknown + slices.Index(evidence.Symptoms, o.symptom)}
+		if bad, listed := e.entry(o.failure, o.example.plan); listed {
+			next.as.Text, next.rank = listedClaim(bad), known
+		}
+		if e.warns(o.failure) || o.isAccident() {
+			next.as.Level, next.rank = check.Advisory, warning
+		}
+		all = append(all, next)
+	}
+	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
+	for _, o := range all {
+		r.fail(o.example, o.failure, o.as, o.describe(plan, replays))
+	}
+}

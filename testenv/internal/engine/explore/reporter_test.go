@@ -1,0 +1,130 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// recordedTest keeps the attributes of a case, and is skipped where the case fails.
+type recordedTest struct {
+	testing.TB
+	attrs  map[string]string
+	failed bool
+}
+
+func (r *recordedTest) Attr(key, value string) { r.attrs[key] = value }
+func (r *recordedTest) Failed() bool           { return r.failed }
+func (r *recordedTest) Fatal(args ...any) {
+	r.failed = true
+	r.Skip(args...)
+}
+
+// duplicating returns a producer that stores a record twice after a lost response, and always earns a warning.
+func duplicating(b *fakeBroker, once bool) func(*Path, episode.Setup) (episode.Producer, error) {
+	return func(p *Path, s episode.Setup) (episode.Producer, error) {
+		var sends atomic.Int64
+		return episode.Producer{Retries: true, Once: once, Send: func(_ context.Context, value string) error {
+			switch n := sends.Add(1); {
+			case b.loses(p):
+				b.topic(s.Topic).store(value, value)
+			case n == 2:
+				return errors.New("transient")
+			default:
+				b.topic(s.Topic).store(value)
+			}
+			return nil
+		}}, nil
+	}
+}
+
+// judgeSaved returns the verdict of the only history below a directory, and the checks that have not passed.
+func judgeSaved(t *testing.T, dir string) (verdict evidence.Verdict, checks []string) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, "*", "history*.jsonl"))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	file, err := os.Open(files[0])
+	require.NoError(t, err)
+	defer file.Close()
+	h, err := history.Load(file)
+	require.NoError(t, err)
+	judgments, err := check.Rejudge(h)
+	require.NoError(t, err)
+	for _, j := range judgments {
+		require.False(t, j.Changed(), j.Recorded.Name)
+		if j.Recorded.Kind != history.CheckPassed {
+			checks = append(checks, j.Recorded.Kind.String()+" "+j.Recorded.Name)
+		}
+	}
+	verdict, _, err = check.Verdict(h, judgments)
+	require.NoError(t, err)
+	return verdict, checks
+}
+
+func TestSavedHistoryOfAnEpisodeHasTheVerdictOfItsTest(t *testing.T) {
+	const (
+		plan    = "producer_start.send.response-lost.x1_0ms.send-sync.a.x3"
+		warning = "check-warned calls/errors-hidden"
+	)
+	for name, c := range map[string]struct {
+		once, forgets bool
+		// searched makes it the case of the warning, which a search has found in an episode with both failures.
+		searched bool
+		verdict  evidence.Verdict
+		checks   []string
+	}{
+		"the producer does not promise Once":  {verdict: evidence.Recovered, checks: []string{warning}},
+		"a fault allows duplicates":           {once: true, forgets: true, verdict: evidence.Recovered, checks: []string{warning}},
+		"another case reports the duplicates": {once: true, searched: true, verdict: evidence.Recovered, checks: []string{warning}},
+		"duplicates break a promise": {
+			once: true, verdict: evidence.NotRecovered, checks: []string{warning, "check-failed topic/no-duplicates"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			t.Setenv("TMPDIR", dir)
+			t.Setenv("BROKERFAULT_KEEP", "1")
+			b, requests := &fakeBroker{}, slices.Clone(fakeRequests)
+			b.newProducer, requests[0].Faults = duplicating(b, c.once), slices.Clone(requests[0].Faults)
+			requests[0].Faults[0].Forgets = c.forgets
+			e := Suite{
+				Broker: "kafka", Client: claims.Subject{Client: testenv.NoClient, Name: "fake"}, Requests: requests,
+				Subject: Subject{Kinds: []schedule.Kind{schedule.Producer}},
+				Start:   func(testing.TB, *testenv.Env) Driver { return b },
+			}.explorer(t)
+			s := newSession(t.Context(), e.Subject, b, requests, 1)
+			defer s.close()
+			o := s.playAll([]schedule.Schedule{parse(t, plan)}, limits{until: t.Context()})[0]
+			var found []*finding
+			for _, f := range o.failures {
+				if !c.searched || e.warns(f) {
+					found = append(found, &finding{failure: f, first: o, plan: o.plan, count: 1, known: true})
+				}
+			}
+			test := &recordedTest{attrs: map[string]string{}}
+			t.Run("case", func(t *testing.T) {
+				test.TB = t
+				e.replay(test, "", o.plan, found)
+			})
+			require.Equal(t, string(c.verdict), test.attrs["verdict"])
+			verdict, checks := judgeSaved(t, dir)
+			require.Equal(t, c.verdict, verdict)
+			require.Equal(t, c.checks, checks)
+		})
+	}
+}

@@ -1,0 +1,180 @@
+// Package report is the one way from a check of the registry to a verdict. Claims, episodes and the service test
+// each have their own workload and clock, and then give their results to a [Reporter].
+//
+// The reporter appends a result to the history and passes it to the test's Env, so a saved history has a failed
+// check only if its test has reported that failure. An exception is a promise or an event in the history, and
+// never a result that is dropped afterwards.
+package report
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// Reporter reports checks on the test's goroutine. Each method reports whether its check has passed. A failure
+// ends the test, unless it is a warning or the scenario continues, as it does after a known bug.
+//
+// A check's Level, Symptom, Hint and Needs apply to its failure. An error of the harness ([evidence.OfHarness])
+// judges nobody, and so stays out of the history.
+type Reporter struct {
+	T   testing.TB
+	Env *testenv.Env
+	// History is nil for checks that are about no single workload.
+	History *history.History
+	// Claim returns the text by which KnownBad entries know a check. Nil is the check's Text.
+	Claim func(check.Check) string
+	// RecordName returns what messages call a record. Nil is its number.
+	RecordName func(history.ID) string
+}
+
+// Conclude reports a result that is known already. A nil error has passed.
+func (r Reporter) Conclude(c check.Check, err error) bool {
+	r.T.Helper()
+	return r.ConcludeAt(c, nil, err)
+}
+
+// ConcludeAt is [Reporter.Conclude] for an error that follows from the result of a rule, which may be nil. The
+// failure then has the trace of the first violating record.
+func (r Reporter) ConcludeAt(c check.Check, result *check.Result, err error) bool {
+	r.T.Helper()
+	r.record(c, result, err)
+	return hooks.Of(r.Env).Conclude(hooks.Result{
+		Check: c.ID, Needs: c.Needs, Claim: r.claim(c), Advisory: r.warns(c), Err: explain(c, r.traced(result, err)),
+	})
+}
+
+// Judge checks that no record of a read topic violates the check's rule.
+func (r Reporter) Judge(topic *check.Topic, c check.Check) bool {
+	r.T.Helper()
+	result := topic.Evaluate(c)
+	return r.ConcludeAt(c, &result, r.Describe(result))
+}
+
+// Verify checks that a probe succeeds now.
+func (r Reporter) Verify(c check.Check, probe testenv.Probe) bool {
+	r.T.Helper()
+	w := r.watch(c, nil, probe)
+	defer w.record()
+	w.passed = r.named(c).Check(r.claim(c), w.probe)
+	return w.passed
+}
+
+// Holds checks that a probe succeeds for a duration.
+func (r Reporter) Holds(c check.Check, d time.Duration, probe testenv.Probe) bool {
+	r.T.Helper()
+	w := r.watch(c, nil, probe)
+	defer w.record()
+	w.passed = r.named(c).Holds(r.claim(c), d, w.probe)
+	return w.passed
+}
+
+// Within checks that a probe succeeds within a limit. ruling is nil unless the probe calls its Goal.
+func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, probe testenv.Probe) bool {
+	r.T.Helper()
+	w := r.watch(c, ruling, probe)
+	defer w.record()
+	w.passed = r.named(c).Within(r.claim(c), limit, w.probe)
+	return w.passed
+}
+
+// Faults reports the faults that a workload has injected and healed itself, under one name. Later checks count as
+// after a fault. If they have not taken effect, unproven says why, and the test ends with the verdict environment.
+func (r Reporter) Faults(name string, unproven error) {
+	r.T.Helper()
+	hooks.Of(r.Env).RecordFaults(name, unproven)
+}
+
+func (r Reporter) claim(c check.Check) string {
+	if r.Claim == nil {
+		return c.Text
+	}
+	return r.Claim(c)
+}
+
+func (r Reporter) warns(c check.Check) bool {
+	if r.History == nil {
+		return c.Warns(history.Promises{})
+	}
+	return c.Warns(r.History.Promises())
+}
+
+func (r Reporter) named(c check.Check) testenv.NamedCheck {
+	r.T.Helper()
+	named := r.Env.Named(c.ID, c.Needs...)
+	if r.warns(c) {
+		return named.Advisory()
+	}
+	return named
+}
+
+// record appends the result of a check to the history.
+func (r Reporter) record(c check.Check, result *check.Result, err error) {
+	if r.History == nil || evidence.IsOfHarness(err) {
+		return
+	}
+	e := c.Event(r.History.Promises(), err)
+	if err == nil {
+		e.Text = c.String()
+	}
+	// A check can also end for another reason than its rule, such as a panic.
+	if result != nil && result.Check.ID == c.ID && (err == nil) == (len(result.Violations) == 0) {
+		e.Ref, e.AsOf = result.Read, result.AsOf
+	}
+	r.History.Append(e)
+}
+
+// explain gives an error the symptom and the hint of its check.
+func explain(c check.Check, err error) error {
+	if err == nil || evidence.IsOfHarness(err) {
+		return err
+	}
+	if c.Hint != "" {
+		err = &evidence.HintedError{Err: err, Hint: c.Hint}
+	}
+	if c.Symptom != "" {
+		err = testenv.WithSymptom(c.Symptom, err)
+	}
+	return err
+}
+
+// watchedWait follows a wait of the Env, which does not return if it ends the test.
+type watchedWait struct {
+	reporter  Reporter
+	check     check.Check
+	ruling    *Ruling
+	inner     testenv.Probe
+	lastError atomic.Pointer[error]
+	passed    bool
+}
+
+func (r Reporter) watch(c check.Check, ruling *Ruling, probe testenv.Probe) *watchedWait {
+	return &watchedWait{reporter: r, check: c, ruling: ruling, inner: probe}
+}
+
+func (w *watchedWait) probe(ctx context.Context) error {
+	err := w.inner(ctx)
+	if err != nil {
+		w.lastError.Store(&err)
+	}
+	return explain(w.check, err)
+}
+
+var errNoResult = errors.New("the probe did not return in time")
+
+func (w *watchedWait) record() {
+	var err error
+	if !w.passed {
+		err = *cmp.Or(w.lastError.Load(), &errNoResult)
+	}
+	w.reporter.record(w.check, w.ruling.latest(), err)
+}

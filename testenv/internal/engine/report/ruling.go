@@ -1,0 +1,73 @@
+package report
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Ruling applies the rule of a check to one read of a topic while the history grows, and keeps the latest result.
+type Ruling struct {
+	reporter Reporter
+	topic    *check.Topic
+	check    check.Check
+	result   atomic.Pointer[check.Result]
+}
+
+// Ruling returns the argument of [Reporter.Within] for a wait until no record violates a rule.
+func (r Reporter) Ruling(topic *check.Topic, c check.Check) *Ruling {
+	return &Ruling{reporter: r, topic: topic, check: c}
+}
+
+// Goal returns the number of violating records, and an error unless there are none. Any goroutine may call it.
+func (u *Ruling) Goal(context.Context) (int, error) {
+	result := u.topic.Evaluate(u.check)
+	u.result.Store(&result)
+	return len(result.Violations), u.reporter.traced(&result, u.reporter.Describe(result))
+}
+
+func (u *Ruling) latest() *check.Result {
+	if u == nil {
+		return nil
+	}
+	return u.result.Load()
+}
+
+// Describe returns the error of a result, with the names of its records. It is nil if the rule holds.
+func (r Reporter) Describe(result check.Result) error {
+	if r.RecordName != nil {
+		result.Violations = slices.Clone(result.Violations)
+		for i, v := range result.Violations {
+			if v.ID != 0 {
+				result.Violations[i].Text = r.RecordName(v.ID) + strings.TrimPrefix(v.Text, v.ID.String())
+			}
+		}
+	}
+	return result.Err()
+}
+
+// traced adds the events of the first violating record to an error.
+func (r Reporter) traced(result *check.Result, err error) error {
+	if err == nil || result == nil || len(result.Violations) == 0 || result.Violations[0].ID == 0 {
+		return err
+	}
+	return &evidence.TracedError{Err: err, Trace: func() *evidence.Trace {
+		return r.trace(result.Violations[0].ID, result.Read)
+	}}
+}
+
+func (r Reporter) trace(id history.ID, read int) *evidence.Trace {
+	trace := &evidence.Trace{Record: id.String()}
+	if r.RecordName != nil {
+		trace.Record = r.RecordName(id)
+	}
+	for _, s := range r.History.Trace(id, read) {
+		trace.Events = append(trace.Events, evidence.TraceEvent{MS: s.At.Milliseconds(), Kind: s.Kind, Text: s.Text})
+	}
+	return trace
+}
