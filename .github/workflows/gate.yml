@@ -41,6 +41,13 @@ on:
         description: stop at the first confirmed regression
         type: boolean
         default: false
+      within:
+        description: decide within this time after the builds and downloads, as 5m; without it, all tests run
+        type: string
+      strict:
+        description: also block on changes, and on failures that were seen once
+        type: boolean
+        default: false
       quick:
         description: run with the old versions only the cases that fail with the new ones
         type: boolean
@@ -126,8 +133,9 @@ jobs:
           fi
           echo "base=$base" >> "$GITHUB_OUTPUT"
       # Not the caller's Go, which may be too old for the suite. Which versions a service is built with
-      # is up to its go.mod. A cache would have the key of the caller's own jobs.
-      - uses: actions/setup-go@v7
+      # is up to its go.mod. The cache of this action would have the key of the caller's own jobs.
+      - id: go
+        uses: actions/setup-go@v7
         if: steps.base.outputs.base
         with:
           go-version: stable
@@ -137,6 +145,19 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
+      # Builds and brokers. Any earlier entry helps, since the go command and the suite verify what they take.
+      - id: cache
+        uses: actions/cache/restore@v6
+        if: steps.base.outputs.base
+        with:
+          path: |
+            ~/.cache/brokerfault
+            ~/.cache/go-build
+            ~/go/pkg/mod
+          key: >-
+            faultgate-${{ inputs.runtime || 'container' }}-${{ steps.go.outputs.go-version }}-${{ inputs.suite || 'latest' }}-${{
+            inputs.broker }}-${{ inputs.base-broker }}-${{ hashFiles('**/go.sum') }}
+          restore-keys: faultgate-${{ inputs.runtime || 'container' }}-${{ steps.go.outputs.go-version }}-
       # The verdicts go to the job's summary; the exit code blocks.
       - id: compare
         name: compare
@@ -151,6 +172,8 @@ jobs:
           IGNORE: ${{ inputs.ignore }}
           FAIL_FAST: ${{ inputs.fail-fast }}
           QUICK: ${{ inputs.quick }}
+          WITHIN: ${{ inputs.within }}
+          STRICT: ${{ inputs.strict }}
           # setup-go forbids any Go but its own, and a go.mod or a client may want a newer one.
           GOTOOLCHAIN: auto
         run: |
@@ -173,13 +196,15 @@ jobs:
           if [ "$QUICK" = true ]; then flags+=(-quick); fi
           if [ "$FAIL_FAST" = true ]; then flags+=(-fail-fast); fi
           if [ -n "$IGNORE" ]; then flags+=(-ignore "$IGNORE"); fi
+          if [ -n "$WITHIN" ]; then flags+=(-within "$WITHIN"); fi
+          if [ "$STRICT" = true ]; then flags+=(-strict); fi
           code=0
           faultgate compare -base "$BASE" -head go.mod -runtime "$RUNTIME" -artifacts "$RUNNER_TEMP/evidence" "${flags[@]}" || code=$?
           case $code in
             0) echo "Exit code 0, allow: no case got worse." ;;
-            1) echo "::error title=Block::Exit code 1: a case got worse with the new versions. The job's summary names it." ;;
+            1) echo "::error title=Block::Exit code 1: a case got worse, a new version is retracted, or strict objects to a change. The job's summary has the reason." ;;
             2) echo "::error title=Not judged::Exit code 2: an input of this workflow or a go.mod cannot be compared. The log says why." ;;
-            3) echo "::error title=Not judged::Exit code 3: a changed client, a changed broker or a case has no verdict. The job's summary has the reason." ;;
+            3) echo "::error title=Not judged::Exit code 3: a changed client, a changed broker or a case has no verdict, or the time was too short. The job's summary has the reason." ;;
             4)
               echo "::warning title=Nothing to compare::Exit code 4: the module has no broker client to test. This does not block. Is \"$DIRECTORY\" the folder of the right go.mod?"
               code=0
@@ -187,6 +212,15 @@ jobs:
             *) echo "::error title=Not judged::Exit code $code: faultgate ended unexpectedly." ;;
           esac
           exit $code
+      # Also after a block, whose pull request is the one to run again.
+      - uses: actions/cache/save@v6
+        if: ${{ !cancelled() && steps.compare.outputs.evidence && steps.cache.outputs.cache-hit != 'true' }}
+        with:
+          path: |
+            ~/.cache/brokerfault
+            ~/.cache/go-build
+            ~/go/pkg/mod
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - uses: actions/upload-artifact@v7
         if: failure() && steps.compare.outputs.evidence
         with:

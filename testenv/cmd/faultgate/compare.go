@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -33,6 +34,8 @@ type compare struct {
 	reuse       bool
 	quick       bool
 	failFast    bool
+	strict      bool
+	within      time.Duration
 	episodes    suite.Episodes
 }
 
@@ -48,6 +51,7 @@ func newCompare() *cobra.Command {
 			"With --base-broker it compares two versions or images of a broker, and rolls a cluster from one to the other.\n" +
 			"It also runs the sweep and random episodes of each changed client. Cases, trials and schedules whose\n" +
 			"results differ are repeated on both sides, and a regression is printed as soon as it is confirmed.\n" +
+			"Other differences are listed as changes. With --within it runs the most valuable tests that fit that time.\n" +
 			"It exits with 0 to allow, 1 to block, and 3 if a changed client or broker, or a case, has no verdict.",
 		Args: noArguments,
 		RunE: p.run,
@@ -62,6 +66,8 @@ func newCompare() *cobra.Command {
 	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
 	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head, or are listed to; fixes and slowdowns are not reported")
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
+	f.BoolVar(&p.strict, "strict", false, "also block on changes, and on failures that were seen once")
+	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
 	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
 	f.StringSliceVar(&p.ignored, "ignore", nil, "accept changes of these modules without a verdict: path prefixes or patterns, as in GOPRIVATE")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
@@ -84,6 +90,9 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if err := completeEpisodes(c, &p.episodes); err != nil {
 		return err
 	}
+	if err := p.checkWithin(c); err != nil {
+		return err
+	}
 	upgrades, shared, err := upgrade.Parse(p.baseBrokers, p.brokers)
 	if err != nil {
 		return err
@@ -98,10 +107,40 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	s.Env = append(s.Env, suite.Set{Brokers: shared}.Settings()...)
 	s.Env = append(s.Env, evidence.KeepGoing+"=1")
 	s.Episodes = &p.episodes
+	if s.Builds, err = suite.NewBuilds(); err != nil {
+		return exitEnvironment(c, err)
+	}
+	defer s.Builds.Close()
+	if p.within > 0 {
+		s.Builds.Binaries, s.Grace = true, limitGrace
+	}
 	var at about
 	sc := scope{brokers: upgrades}
+	for _, b := range shared {
+		sc.namedBrokers = append(sc.namedBrokers, b.Name)
+	}
+	for _, u := range upgrades {
+		sc.namedBrokers = append(sc.namedBrokers, u.Broker)
+	}
 	err = p.judge(c, s, &sc, &at)
 	return p.refused(c, &sc, at, err)
+}
+
+// limitGrace is how long tests have to end at the time limit. The brokers then have to stop, within 15 s in all.
+const limitGrace = 5 * time.Second
+
+// checkWithin validates --within, and leaves the budget of episodes to it unless one is given.
+func (p *compare) checkWithin(c *cobra.Command) error {
+	switch {
+	case !c.Flags().Changed("within"):
+	case p.within < time.Second || p.within > 24*time.Hour:
+		return fmt.Errorf("--within %v: want a duration from 1s to 24h, such as 5m", p.within)
+	case p.reuse:
+		return errors.New("--reuse does not go with --within, which runs with the base only what is needed: take one of them")
+	case !c.Flags().Changed("budget") && os.Getenv("BROKERFAULT_EXPLORE_BUDGET") == "":
+		p.episodes.Budget = p.within
+	}
+	return nil
 }
 
 // open finds the two sides.
@@ -156,6 +195,11 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	if err := p.findScope(c, s, sc, headFiles, at); err != nil {
 		return err
 	}
+	if p.failFast && len(sc.known.Retracted) > 0 {
+		return p.printComparison(c, sc, *at, &gate.Comparison{
+			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{}, Stopped: true,
+		}, gate.NewReport())
+	}
 	if len(sc.changed)+len(sc.untested)+len(sc.brokers) == 0 && !sc.code {
 		return p.unchanged(c, sc, *at)
 	}
@@ -168,9 +212,14 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	} else if len(plan.Cases.Explorations())+len(plan.Added.Explorations()) > 0 {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}
-	noteUnexecuted, stop := coverChanges(c, s, plan, at)
+	noteUnexecuted, stop := func() {}, func() {}
+	if p.within == 0 { // Coverage takes another build, and a test that is cut off writes none.
+		noteUnexecuted, stop = coverChanges(c, s, plan, at)
+	} else if err := fetchDefaultBrokers(c, s, slices.Concat(plan.Cases, plan.Added)); err != nil {
+		return err
+	}
 	defer stop()
-	plan.Note = func(text string) { at.note(c, text) }
+	plan.Note, plan.NamedBrokers = func(text string) { at.note(c, text) }, sc.namedBrokers
 	result, both, err := p.runPlan(c.Context(), s, plan)
 	if err != nil {
 		return err
@@ -179,8 +228,14 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 		noteUnexecuted()
 	}
 	result.Untested = slices.Concat(sc.untested, withoutVerdict(sc, result), untestedBrokers(sc.brokers, result))
+	return p.printComparison(c, sc, *at, result, both)
+}
+
+// printComparison adds what does not come from the tests to a result, and prints it.
+func (p *compare) printComparison(c *cobra.Command, sc *scope, at about, result *gate.Comparison, both *gate.Report) error {
+	result.Known, result.Strict = sc.known, p.strict
 	return p.print(c, shown{
-		result: compared{result.Decision(), result, *at}, text: render.ComparisonText(result), junit: junitOf(result),
+		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },
 		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Comparison: result, Report: both},
 	}, result.ExitCode())

@@ -20,8 +20,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
-// healsAtTwo is a case that recovers with v1.2.0 and newer, as it lists. Older versions lose data, which a
-// comparison need not repeat, or with STALL they stall.
+// healsAtTwo is a case that recovers with v1.2.0 and newer, as it lists. Older versions lose data, or with
+// STALL they stall.
 const healsAtTwo = `package cases
 
 import (

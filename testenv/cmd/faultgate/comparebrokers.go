@@ -70,6 +70,25 @@ func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error
 	return nil
 }
 
+// fetchDefaultBrokers downloads the brokers that the cases name, in the versions of the settings, so that this takes
+// none of a limited time.
+func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases gate.Catalogue) error {
+	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
+	if err != nil {
+		return err
+	}
+	var brokers []suite.Broker
+	for _, b := range in.Brokers() {
+		if slices.ContainsFunc(cases, func(e gate.Entry) bool { return e.Broker == b.Broker || s.Builtin() && suite.BrokerOf(e) == b.Broker }) {
+			brokers = append(brokers, suite.Broker{Name: b.Broker, Version: b.Version})
+		}
+	}
+	if len(brokers) > 0 {
+		_, err = fetchBrokers(c, s, brokers...)
+	}
+	return err
+}
+
 // upgrades reports whether a client is one of a broker that changes.
 func (sc *scope) upgrades(module string) bool {
 	return slices.ContainsFunc(sc.brokers, func(u upgrade.Upgrade) bool { return evidence.SpeaksTo(module, u.Broker) })

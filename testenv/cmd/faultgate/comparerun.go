@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/core"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -17,6 +18,7 @@ import (
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.Plan) (*gate.Comparison, *gate.Report, error) {
 	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, p.parallel, p.quick, p.failFast
+	plan.Within, plan.InCore = p.within, core.Has
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(s.Stderr, render.ConfirmedText(ch))
@@ -48,7 +50,9 @@ func withoutVerdict(sc *scope, result *gate.Comparison) []gate.Untested {
 		for _, one := range result.Changes {
 			if h := one.Head; h != nil && cases.Named(h.SweepCase()) {
 				judged = judged || one.Kind == gate.Regressed || h.Verdict == evidence.Recovered || h.Verdict == evidence.NotRecovered
-				reason = cmp.Or(reason, ": "+h.Reason)
+				if h.Reason != "" {
+					reason = cmp.Or(reason, ": "+h.Reason)
+				}
 			}
 		}
 		if !judged {

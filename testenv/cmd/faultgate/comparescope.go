@@ -23,6 +23,10 @@ type scope struct {
 	// brokers are those that change, and brokerClients the libraries whose cases run on them. Nil is all libraries.
 	brokers       upgrade.Upgrades
 	brokerClients []string
+	// namedBrokers are those whose version --broker names.
+	namedBrokers []string
+	// known is what no test is needed for.
+	known gate.Known
 	// changed are the clients that need a verdict, and same those under test that did not change.
 	changed, same []clientChange
 	// untested are the changed clients that cannot get one.
@@ -62,6 +66,9 @@ func (p *compare) findScope(c *cobra.Command, s *suite.Suite, sc *scope, headFil
 		err = p.classify(c, sc, changes, at)
 	}
 	if err == nil {
+		err = sc.findKnown(c, at)
+	}
+	if err == nil {
 		err = p.hiddenChanges(c, sc, at)
 	}
 	if err == nil && p.own && p.base != "" {
@@ -71,18 +78,35 @@ func (p *compare) findScope(c *cobra.Command, s *suite.Suite, sc *scope, headFil
 		return unresolved(c, err)
 	}
 	switch {
-	case sc.cases != nil:
+	case sc.cases != nil, p.failFast && len(sc.known.Retracted) > 0:
 	case len(sc.changed)+len(sc.brokers) > 0:
 		if s.Libraries = pathsOf(sc.changed); s.Builtin() {
 			s.Libraries = append(s.Libraries, sc.findBrokerClients(c, at)...)
 			slices.Sort(s.Libraries)
 			s.Libraries = slices.Compact(s.Libraries)
 		}
+		s.ListWith = p.builtAnyway(sc)
 		sc.cases, err = p.catalogue(c, s)
 	case p.pattern != "" && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
 		_, err = p.cataloguePreferring(c, s, pathsOf(sc.same))
 	}
 	return err
+}
+
+// builtAnyway returns the releases with which the comparison builds all tests in the ordinary way, or nil.
+// Without --within, the head is built for coverage, and the base of --quick only as needed.
+func (p *compare) builtAnyway(sc *scope) (clients []suite.Client) {
+	for _, ch := range sc.changed {
+		side := ch.base
+		if p.within > 0 {
+			side = ch.head
+		}
+		if p.quick && p.within == 0 || slices.ContainsFunc(side, func(d dependency) bool { return d.Release == "" }) {
+			return nil
+		}
+		clients = append(clients, side.clients()...)
+	}
+	return clients
 }
 
 // changes returns the broker clients of both sides, in the versions that are deployed.

@@ -87,7 +87,11 @@ func TestClientExplore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			begin(t, "explore/client/"+name)
 			play(t, name)
-			if bad || strings.Contains(os.Getenv("COSTLY"), client.Version) {
+			costly := strings.Contains(os.Getenv("COSTLY"), client.Version)
+			if costly {
+				t.Attr("failed_checks", "[{\"check\":\"costs/bounded\",\"symptom\":\"violation\"}]")
+			}
+			if bad || costly {
 				t.Attr("verdict", "not recovered")
 				t.Fatal("stalled")
 			}
@@ -147,14 +151,15 @@ func TestCompareBlocksOnAScheduleThatFailsOnlyOnTheHead(t *testing.T) {
 	require.Len(t, decision(t, gate.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
 }
 
-func TestCompareBlocksOnACostThatOnlyTheHeadExceeds(t *testing.T) {
+func TestCostThatOnlyTheHeadExceedsIsAChange(t *testing.T) {
 	exploreModule(t)
 	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
 	t.Setenv("SUSPECT", "producer_max.close-ms.500")
 	t.Setenv("COSTLY", "v1.1.0")
-	blocked := decision(t, gate.ExitFailed, upgrade...).Changes[0]
-	require.Equal(t, "cases/explore/client/producer_by=v1-2-0_by=v1-1-0_max.close-ms.500", blocked.Case)
-	require.Equal(t, 9, blocked.BaseRuns.All)
+	strict := decision(t, gate.ExitFailed, append(upgrade, "-strict")...)
+	require.Equal(t, gate.Changed, strict.Changes[0].Kind)
+	require.Len(t, strict.Differences, 1)
+	require.Equal(t, "cases/explore/client/producer_by=v1-2-0_by=v1-1-0_max.close-ms.500", strict.Differences[0].Case)
 	t.Setenv("COSTLY", "v1.1.0 v1.2.0")
 	require.Len(t, decision(t, gate.ExitOK, upgrade...).Changes, 2, "a bound that the base exceeds too is no failure")
 	t.Setenv("BROKEN", "v1.2.0")

@@ -189,9 +189,9 @@ func TestGateBlocksWithTheCodesThatSayNoToTheMerge(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(text), "GOTOOLCHAIN=auto go install github.com/brokerfault/brokerfault/testenv/cmd/faultgate@v0.1.0\n")
 
-	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "base-broker": "kafka=3.9.2", "quick": true, "fail-fast": true, "ignore": "example.com/*", "suite"`
+	more := `"broker": "kafka=4.4.0 pulsar=4.2.4", "base-broker": "kafka=3.9.2", "quick": true, "fail-fast": true, "ignore": "example.com/*", "within": "5m", "strict": true, "suite"`
 	got := step.run(t, strings.Replace(contexts, `"suite"`, more, 1), "RUNNER_TEMP="+temp, "CODE=0")
-	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -base-broker kafka=3.9.2 -quick -fail-fast -ignore example.com/*\n")
+	assert.Contains(t, got.log, "/evidence -broker kafka=4.4.0 -broker pulsar=4.2.4 -base-broker kafka=3.9.2 -quick -fail-fast -ignore example.com/* -within 5m -strict\n")
 	assert.Equal(t, "evidence-process-services-orders-kafka-3-9-2-kafka-4-4-0-pulsar-4-2-4", got.outputs["evidence"], "each job of a matrix needs its own name")
 	got = step.run(t, strings.Replace(contexts, "v0.1.0", "none.example", 1), "RUNNER_TEMP="+temp, "CODE=0")
 	assert.Equal(t, 3, got.code, "a suite that is not there judges nothing: %s", got.log)

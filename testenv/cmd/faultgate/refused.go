@@ -28,6 +28,10 @@ func (p *compare) refused(c *cobra.Command, sc *scope, at about, err error) erro
 	for _, ch := range sc.changed {
 		none.Untested = append(none.Untested, ch.untested("its cases did not run"))
 	}
+	none.Known = sc.known
+	if none.Blocks() { // A retraction needs no test.
+		return p.printComparison(c, sc, at, none, gate.NewReport())
+	}
 	if failure := p.write(c, shown{
 		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),
 		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: gate.NewReport()},

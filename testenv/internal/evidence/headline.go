@@ -12,6 +12,8 @@ type headline struct {
 var headlines = []headline{
 	{Panic, "", "panic", "the code under test panicked"},
 	{Incompatible, "", "incompatible", "this client does not work with this broker"},
+	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
+	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
 	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
 	{Loss, "consumer/*", "lost", "the consumer skipped messages"},
 	{Loss, "", "lost", "acknowledged messages are missing"},

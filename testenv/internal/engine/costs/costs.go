@@ -1,6 +1,6 @@
 // Package costs compares what one episode costs with two versions of a client: failed checks, errors, time, requests and duplicates.
 //
-// No cost is a regression in itself, so only faultgate compare can judge one. It runs the exploration of a client three times,
+// No cost is a regression in itself: faultgate compare reports a higher one as a change. It runs the exploration of a client three times,
 // and each run hands the remaining suspects to the next in a file:
 //
 //  1. The head explores, and writes the costs of its episodes.
@@ -49,8 +49,6 @@ const (
 type margin struct {
 	unit          string
 	factor, slack int
-	// traffic says that only the broker bears the cost.
-	traffic bool
 }
 
 func (m margin) bound(base int) int { return m.factor*base + m.slack }
@@ -58,7 +56,7 @@ func (m margin) bound(base int) int { return m.factor*base + m.slack }
 // margins begins with what matters most to an application.
 var margins = []margin{
 	{unit: Failures}, {unit: Errors}, {unit: Duplicates, factor: 3, slack: 3}, {unit: Time, factor: 2, slack: 500}, {unit: Omissions},
-	{unit: Retries, factor: 2, slack: 4, traffic: true}, {unit: Requests, factor: 3, slack: 20, traffic: true},
+	{unit: Retries, factor: 2, slack: 4}, {unit: Requests, factor: 3, slack: 20},
 }
 
 func rank(name string) int {
@@ -78,11 +76,6 @@ func (c Costs) Max(other Costs) Costs {
 
 // Exceeded returns the bounds that the base keeps with a margin and c does not, the most important first.
 func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
-	var gaveUp, waited bool
-	for name, n := range base {
-		gaveUp = gaveUp || (name == Excused || strings.HasSuffix(name, Errors)) && n > c[name]
-		waited = waited || strings.HasSuffix(name, Time) && n > margins[rank(Time)].bound(c[name])
-	}
 	for name, n := range c {
 		i := rank(name)
 		if i < 0 {
@@ -91,10 +84,7 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 		m := margins[i]
 		switch {
 		case m.factor == 0 && base[name] > 0: // how many calls one fault fails is a matter of timing
-		case m.factor > 0 && gaveUp: // the base has saved the time and the requests of the head's further attempts
-		case m.traffic && base[name] == 0: // the head has a new feature
 		case name == Unreported && base[Quiet] > 0: // the base does not always report it, or does not always meet it
-		case m.unit == Retries && waited: // they are how the head recovers sooner
 		case n > m.bound(base[name]):
 			bounds = append(bounds, schedule.Bound{Cost: name, Max: m.bound(base[name])})
 		}
@@ -116,14 +106,4 @@ func (c Costs) in(unit string) Costs {
 }
 
 // Notable reports whether any base could cost far less.
-func (c Costs) Notable() bool { return len(c.Exceeded(c.cheapestBase())) > 0 }
-
-func (c Costs) cheapestBase() Costs {
-	least := Costs{}
-	for name := range c {
-		if i := rank(name); i >= 0 && margins[i].traffic {
-			least[name] = 1
-		}
-	}
-	return least
-}
+func (c Costs) Notable() bool { return len(c.Exceeded(nil)) > 0 }

@@ -18,15 +18,14 @@ func TestOnlyAFarHigherCostExceedsTheBase(t *testing.T) {
 		"a new error":          {Costs{}, Costs{"send-errors": 1}, "[{send-errors 0}]"},
 		"more errors":          {Costs{"send-errors": 1}, Costs{"send-errors": 50}, "[]"},
 		"within the margin":    {Costs{"close-ms": 100, "fetch-requests": 10}, Costs{"close-ms": 700, "fetch-requests": 50, "delivery-duplicates": 3}, "[]"},
-		"a new request":        {Costs{}, Costs{"fetch-requests": 500}, "[]"},
-		"the base gives up":    {Costs{"send-errors": 1, "produce-requests": 1}, Costs{"send-ms": 5000, "produce-requests": 90}, "[]"},
-		"it gives up more":     {Costs{Excused: 3}, Costs{Excused: 1, "send-ms": 5000}, "[]"},
+		"a new request":        {Costs{}, Costs{"fetch-requests": 500}, "[{fetch-requests 20}]"},
+		"the base gives up":    {Costs{"send-errors": 1, "produce-requests": 1}, Costs{"send-ms": 5000, "produce-requests": 9}, "[{send-ms 500}]"},
 		"an excused error":     {Costs{}, Costs{Excused: 1}, "[]"},
 		"both give up":         {Costs{"send-errors": 1}, Costs{"send-errors": 1, "send-ms": 5000}, "[{send-ms 500}]"},
 		"a cost of other code": {Costs{}, Costs{"cpu-seconds": 9}, "[]"},
 		"the head is cheaper":  {Costs{"close-ms": 5000}, Costs{}, "[]"},
 		"a shorter back-off":   {Costs{"fault-retries": 5}, Costs{"fault-retries": 15}, "[{fault-retries 14}]"},
-		"a faster recovery":    {Costs{"fault-retries": 1, "recovery-ms": 3000}, Costs{"fault-retries": 15, "recovery-ms": 400}, "[]"},
+		"a faster recovery":    {Costs{"fault-retries": 1, "recovery-ms": 3000}, Costs{"fault-retries": 15, "recovery-ms": 400}, "[{fault-retries 6}]"},
 		"no sign-off":          {Costs{}, Costs{"leave-group-omissions": 1}, "[{leave-group-omissions 0}]"},
 		"a hidden denial":      {Costs{Excused: 1}, Costs{Quiet: 1, Unreported: 1}, "[{error-omissions 0}]"},
 		"a denial is not met":  {Costs{Excused: 1, Quiet: 1}, Costs{Quiet: 1, Unreported: 1}, "[]"},
@@ -39,7 +38,7 @@ func TestOnlyAFarHigherCostExceedsTheBase(t *testing.T) {
 		assert.Equal(t, c.want, fmt.Sprint(bounds), name)
 		assert.True(t, len(bounds) == 0 || c.head.Notable(), name)
 	}
-	require.False(t, Costs{"close-ms": 500, "fetch-requests": 23}.Notable())
+	require.False(t, Costs{"close-ms": 500, "fetch-requests": 20}.Notable())
 }
 
 func TestSuspectsOutlastACrashAndARestart(t *testing.T) {

@@ -9,12 +9,7 @@ import (
 )
 
 // excesses returns what makes an episode a suspect.
-func (s Suspect) excesses() []schedule.Bound {
-	if s.Base == nil {
-		return s.Head.Exceeded(s.Head.cheapestBase())
-	}
-	return s.Head.Exceeded(s.Base)
-}
+func (s Suspect) excesses() []schedule.Bound { return s.Head.Exceeded(s.Base) }
 
 // inTurns queues each suspect under its rarest excess, the shortest first, and takes one from each queue in turn. A cost
 // that hundreds of episodes have, such as that of an open bug, then keeps no other from being compared.

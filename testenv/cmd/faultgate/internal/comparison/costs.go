@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -19,6 +20,24 @@ const maxBounded = 6
 // sends other requests.
 func (p *Plan) comparesCosts() bool {
 	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
+}
+
+// runCosts compares the costs of episodes, unless a regression is certain. It starts nothing after until, if that is set.
+func (r *runner) runCosts(ctx context.Context, until time.Time) error {
+	if r.suspectDir == "" || r.isBlocked() || !until.IsZero() && time.Until(until) < minWindow {
+		return nil
+	}
+	screening, cancel := limited(ctx, until)
+	defer cancel()
+	jobs, err := r.compareCosts(screening, r.suspectDir)
+	for i := range jobs {
+		jobs[i].until = until
+	}
+	r.stage(ctx, jobs, r.Parallel)
+	if err == nil && screening.Err() == nil {
+		r.costsCompared = len(r.Cases.Explorations())
+	}
+	return err
 }
 
 // compareCosts takes the suspects that the head's explorations have written to dir through the further runs of package

@@ -4,8 +4,10 @@ package comparison
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -34,6 +36,12 @@ type Plan struct {
 	Quick bool
 	// FailFast stops at the first confirmed regression.
 	FailFast bool
+	// Within limits the time after the tests are built, which is then spent by value. It implies Quick. Zero runs all.
+	Within time.Duration
+	// InCore reports whether a decision within a limit requires a case. Nil requires all but sweeps and episodes.
+	InCore func(name string) bool
+	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
+	NamedBrokers []string
 	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.
 	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
@@ -44,24 +52,58 @@ type Plan struct {
 
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
 func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) {
-	if p.Parallel = min(p.Parallel, 2); p.Parallel < 1 {
-		p.Parallel = p.Suite.MaxSides(ctx)
+	r := p.newRunner(ctx, func(ctx context.Context, s *suite.Suite, j job) *gate.Report {
+		if j.side.Cache != nil && j.round == 0 {
+			return j.side.Cache.Run(ctx, s, j.side.Set)
+		}
+		return s.Run(ctx, j.side.Set)
+	})
+	r.raced = p.raceCases(ctx)
+	if p.Within > 0 && !r.build(ctx) {
+		base, head := r.reports()
+		return r.judge(base, head), head, head.Refused()
 	}
-	r := &runner{Plan: p, onBase: map[string]bool{}, repeats: map[string]int{}, announced: map[string]bool{}, news: make(chan struct{}, 1)}
+	return r.compare(ctx)
+}
+
+func (p *Plan) newRunner(ctx context.Context, execute func(context.Context, *suite.Suite, job) *gate.Report) *runner {
+	r := &runner{
+		Plan: p, execute: execute, news: make(chan struct{}, 1),
+		onBase: map[string]bool{}, repeats: map[string]int{}, announced: map[string]bool{},
+	}
+	p.Parallel, p.Quick = min(p.Parallel, 2), p.Quick || p.Within > 0
+	if r.width = p.Parallel; p.Parallel < 1 {
+		p.Parallel = p.Suite.MaxSides(ctx)
+		r.width = min(p.Parallel, p.Suite.MaxRuns(ctx))
+	}
+	return r
+}
+
+func (r *runner) compare(ctx context.Context) (*gate.Comparison, *gate.Report, error) {
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
 	if err := r.runStages(ctx); err != nil {
-		p.note("the costs of episodes were not compared: %v", err)
+		r.note("the costs of episodes were not compared: %v", err)
 	}
+	both, head := r.reports()
+	both.Add(head)
+	both.Interrupted = both.Interrupted || ctx.Err() != nil && !r.stopped
+	return r.result(ctx), both, both.Refused()
+}
+
+// result judges all runs, once they have ended.
+func (r *runner) result(ctx context.Context) *gate.Comparison {
 	base, head := r.reports()
 	head.Interrupted = head.Interrupted || ctx.Err() != nil && !r.stopped
 	result := r.judge(base, head)
+	r.announce(result)
+	if r.Within > 0 {
+		r.account(result)
+	}
 	if r.stopped {
-		r.announce(result)
 		result.Stop()
 	}
-	base.Add(head)
-	return result, base, base.Refused()
+	return result
 }
 
 func (p *Plan) note(format string, args ...any) {
@@ -78,24 +120,20 @@ func (r *runner) runStages(ctx context.Context) (err error) {
 			defer remove()
 		}
 	}
+	if r.Within > 0 {
+		return errors.Join(err, r.runWithin(ctx))
+	}
 	for _, jobs := range r.stages() {
-		r.stage(ctx, jobs)
+		r.stage(ctx, jobs, r.Parallel)
 	}
-	if r.suspectDir == "" || len(r.judge(r.reports()).Confirmed()) > 0 {
-		return err
-	}
-	jobs, err := r.compareCosts(ctx, r.suspectDir)
-	if len(jobs) > 0 {
-		r.stage(ctx, jobs)
-	}
-	return err
+	return errors.Join(err, r.runCosts(ctx, time.Time{}))
 }
 
 // stages returns the first runs in order. A stage starts when the differences of the previous one are settled.
 // Explorations have a stage of their own, since they run only as many episodes as the machine has time for.
 // Of the rest, the sweeps come first, which get the most verdicts out of one broker.
 func (p *Plan) stages() [][]job {
-	var suspects, explorations, sweeps, others, failing gate.Catalogue
+	var suspects, features, explorations, sweeps, others, failing gate.Catalogue
 	for _, e := range p.Cases {
 		switch {
 		case e.IsExploration():
@@ -104,6 +142,8 @@ func (p *Plan) stages() [][]job {
 			sweeps = append(sweeps, e)
 		case slices.Contains(p.Suspects, e.ClaimID), p.Suspects == nil && p.Base.Cache == nil && p.isSuspect(e):
 			suspects = append(suspects, e)
+		case e.IsFeature():
+			features = append(features, e)
 		default:
 			others = append(others, e)
 			if p.Quick && p.Parallel > 1 && alwaysFails(e, p.Head.Set) {
@@ -126,10 +166,12 @@ func (p *Plan) stages() [][]job {
 		sides(job{cases: sweeps, small: true}, true), sides(job{cases: others}, p.Quick), []job{{side: &p.Base, cases: failing}},
 		sides(job{cases: p.Added, added: true}, true))
 	episodes := sides(job{cases: explorations}, true)
+	// Traits need both sides, and measurements an otherwise quiet machine.
+	traits := sides(job{cases: features}, false)
 	if p.FailFast {
-		return [][]job{first, episodes, rest}
+		return [][]job{first, traits, episodes, rest}
 	}
-	return [][]job{episodes, slices.Concat(first, rest)}
+	return [][]job{traits, episodes, slices.Concat(first, rest)}
 }
 
 // isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which

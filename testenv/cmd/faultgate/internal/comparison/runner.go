@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -36,6 +37,11 @@ type job struct {
 	small bool
 	// paired means that the other side runs the same cases at the same time.
 	paired bool
+	// race builds with the race detector.
+	race bool
+	// until, unless it is zero, is when the job is ended. cut reports whether that or the time limit has ended it.
+	until time.Time
+	cut   bool
 	// report has the results so far.
 	report *gate.Report
 }
@@ -43,16 +49,26 @@ type job struct {
 // runner is the state of a comparison.
 type runner struct {
 	*Plan
-	stop context.CancelFunc
+	// execute runs the tests of a job.
+	execute func(context.Context, *suite.Suite, job) *gate.Report
+	stop    context.CancelFunc
+	// width is how many first runs the CPUs can serve concurrently under a time limit.
+	width int
+	// raced are the cases that run with the race detector.
+	raced gate.Catalogue
 	// news signals results that may need a follow-up.
 	news chan struct{}
 	// suspectDir is where the head's explorations write the costs of their episodes, or empty.
 	suspectDir string
 
-	// These belong to the goroutine of Run. onBase has the cases that a follow-up ran on the base.
+	// These belong to the goroutine of Run. onBase has the cases that need no further first run on the base.
 	onBase, announced map[string]bool
 	repeats           map[string]int
 	rounds            int
+	// planned has the cases by tier, and expired reports whether the time limit has passed.
+	planned          []step
+	hasCore, expired bool
+	costsCompared    int
 
 	mu      sync.Mutex
 	started []*job
@@ -60,8 +76,9 @@ type runner struct {
 	stopped bool
 }
 
-// stage runs the jobs and their follow-ups.
-func (r *runner) stage(ctx context.Context, jobs []job) {
+// stage runs the jobs, width of them concurrently, and their follow-ups.
+func (r *runner) stage(ctx context.Context, jobs []job, width int) {
+	jobs = r.separateRaces(jobs)
 	if r.Parallel == 1 {
 		for _, j := range jobs {
 			r.run(ctx, j)
@@ -72,11 +89,11 @@ func (r *runner) stage(ctx context.Context, jobs []job) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		r.runAll(ctx, jobs, r.Parallel)
+		r.runAll(ctx, jobs, width)
 	}()
-	// Follow-ups add to the load of the jobs, so their sides take turns unless the first regression is all that counts.
+	// Follow-ups add to the load of the jobs, so their sides take turns unless the decision is urgent.
 	beside := 1
-	if r.FailFast {
+	if r.FailFast || r.Within > 0 {
 		beside = r.Parallel
 	}
 	for {
@@ -91,6 +108,19 @@ func (r *runner) stage(ctx context.Context, jobs []job) {
 		}
 	}
 }
+
+// longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.
+const longWait = 20 * time.Second
+
+// mayOverlap reports whether an earlier confirmation is worth further clusters.
+func (r *runner) mayOverlap(result *gate.Comparison) bool {
+	return r.FailFast || r.Within > 0 && slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
+		return ch.Kind == gate.Unconfirmed && ch.Head.ScenarioTime() >= longWait
+	})
+}
+
+// isBlocked reports whether a regression is confirmed. No job may be running.
+func (r *runner) isBlocked() bool { return len(r.judge(r.reports()).Confirmed()) > 0 }
 
 func (r *runner) notify() {
 	select {
@@ -116,7 +146,7 @@ func (r *runner) followUp(ctx context.Context, parallel int) bool {
 	result := r.judge(base, head)
 	stopped := r.FailFast && len(result.Confirmed()) > 0
 	r.stopped = stopped
-	jobs := slices.Concat(r.baseRuns(base, head), r.caseRepeats(result), r.trialRepeats(result))
+	jobs := r.separateRaces(slices.Concat(r.baseRuns(base, head), r.caseRepeats(result), r.trialRepeats(result, head)))
 	r.mu.Unlock()
 	r.announce(result)
 	if stopped {
@@ -125,6 +155,9 @@ func (r *runner) followUp(ctx context.Context, parallel int) bool {
 	}
 	if slices.ContainsFunc(jobs, func(j job) bool { return j.side == &r.Head && len(j.cases) > 0 }) {
 		_, _ = fmt.Fprintln(r.Suite.Stderr, "repeat the cases and trials whose results differ")
+	}
+	if r.Within > 0 && !r.mayOverlap(result) {
+		parallel = min(parallel, r.width)
 	}
 	r.rounds++
 	for i := range jobs {
@@ -149,7 +182,7 @@ func (r *runner) announce(result *gate.Comparison) {
 func (r *runner) baseRuns(base, head *gate.Report) []job {
 	var names []string
 	for _, c := range head.Cells {
-		if !c.NeedsBase() || r.onBase[c.Case] || slices.ContainsFunc(base.Cells, func(b gate.Cell) bool { return b.Case == c.Case }) {
+		if !c.NeedsBase() || r.onBase[c.Case] || r.isSharedBug(c) || slices.ContainsFunc(base.Cells, func(b gate.Cell) bool { return b.Case == c.Case }) {
 			continue
 		}
 		urgent := r.Quick || r.FailFast && !c.Accepted()
@@ -178,7 +211,7 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	}
 	cases, faultFree := r.Cases.Among(names...), suite.Sweep{FaultFree: true}
 	head, runs := job{side: &r.Head, cases: cases, sweep: faultFree, times: times}, 1
-	if r.FailFast && r.Parallel > 1 && len(names) <= maxOverlapped {
+	if r.mayOverlap(result) && r.Parallel > 1 && len(names) <= maxOverlapped {
 		// A stall waits out its budget on an idle machine, so further clusters are worth the earlier decision.
 		head.times, head.small, runs = 1, true, times
 	}
@@ -193,10 +226,13 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	return jobs
 }
 
-func (r *runner) trialRepeats(result *gate.Comparison) []job {
+func (r *runner) trialRepeats(result *gate.Comparison, onHead *gate.Report) []job {
 	var jobs []job
 	for _, e := range r.Cases.Sweeps() {
 		base, head := result.TrialRepeats(e.Case)
+		base = slices.DeleteFunc(base, func(trial string) bool {
+			return slices.ContainsFunc(onHead.Cells, func(c gate.Cell) bool { return c.Case == e.Case+"/"+trial && r.isSharedBug(c) })
+		})
 		add := func(side *Side, trials []string) {
 			if len(trials) > 0 {
 				jobs = append(jobs, job{side: side, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
@@ -227,11 +263,54 @@ func (r *runner) runAll(ctx context.Context, jobs []job, parallel int) bool {
 	return slices.Contains(results, true)
 }
 
+// limited returns a context that runs out of time at until, unless that is zero.
+func limited(ctx context.Context, until time.Time) (context.Context, context.CancelFunc) {
+	if until.IsZero() {
+		return context.WithCancel(ctx)
+	}
+	return context.WithDeadlineCause(ctx, until, errOutOfTime)
+}
+
 // run runs a job, and reports whether it has results.
 func (r *runner) run(ctx context.Context, j job) bool {
+	ctx, cancel := limited(ctx, j.until)
+	defer cancel()
 	if len(j.cases) == 0 || ctx.Err() != nil {
 		return false
 	}
+	s := r.suiteOf(j)
+	j.report = gate.NewReport()
+	asked := j
+	r.update(func() { r.started = append(r.started, &j) })
+	streams := j.finished != nil || j.round == 0 && s.Runs() == 1 // With -count, the first runs of a case must not decide.
+	var ended []gate.Cell
+	s.Finished = func(p gate.Progress) {
+		if outOfTime(ctx) {
+			return // The tests are being interrupted.
+		}
+		if r.Suite.Finished != nil {
+			r.Suite.Finished(p)
+		}
+		if p.Cell == nil || !j.cases.Named(p.Cell.SweepCase()) {
+			return
+		}
+		r.update(func() { ended = append(ended, *p.Cell) })
+		if streams {
+			r.stream(&j, *p.Cell)
+		}
+	}
+	report, cut := r.execute(ctx, s, asked), false
+	if outOfTime(ctx) {
+		report, cut = cutShort(ended), true
+	}
+	r.update(func() { j.report, j.cut = report, cut })
+	if j.round == 0 {
+		r.notify()
+	}
+	return len(report.Cells) > 0
+}
+
+func (r *runner) suiteOf(j job) *suite.Suite {
 	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
 	if j.times > 0 {
 		s = s.Times(j.times)
@@ -239,45 +318,30 @@ func (r *runner) run(ctx context.Context, j job) bool {
 	if r.suspectDir != "" && j.side == &r.Head && len(j.cases.Explorations()) > 0 {
 		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
 	}
-	if j.paired {
+	if j.race {
+		s = s.WithRace()
+	}
+	if j.paired || r.Within > 0 && j.round > 0 {
 		s = s.BesideAnother()
 	}
-	j.report = gate.NewReport()
-	r.update(func() { r.started = append(r.started, &j) })
-	if j.finished != nil || j.round == 0 && s.Runs() == 1 { // With -count, the first runs of a case must not decide.
-		s.Finished = func(p gate.Progress) { r.stream(&j, p) }
+	if r.Within > 0 && len(j.cases.Sweeps()) == len(j.cases) && len(j.cases.Explorations()) == 0 {
+		s = s.WithFewTrials()
 	}
-	var report *gate.Report
-	if j.side.Cache != nil && j.round == 0 {
-		report = j.side.Cache.Run(ctx, s, j.side.Set)
-	} else {
-		report = s.Run(ctx, j.side.Set)
-	}
-	r.update(func() { j.report = report })
-	if j.round == 0 {
-		r.notify()
-	}
-	return len(report.Cells) > 0
+	return s
 }
 
 // stream records a result of a job that is still running. Each follow-up starts brokers, so trials wait for the
 // end of their sweep, unless the first regression is all that counts.
-func (r *runner) stream(j *job, p gate.Progress) {
-	if r.Suite.Finished != nil {
-		r.Suite.Finished(p)
-	}
-	if p.Cell == nil || !j.cases.Named(p.Cell.SweepCase()) {
-		return
-	}
+func (r *runner) stream(j *job, cell gate.Cell) {
 	if j.finished != nil {
-		j.finished(*p.Cell)
+		j.finished(cell)
 		return
 	}
-	if j.cases.Sweeps().Named(p.Cell.SweepCase()) && (!r.FailFast || p.Cell.Accepted() || p.Cell.Trial() == "" && !p.Cell.Crashed()) {
+	if j.cases.Sweeps().Named(cell.SweepCase()) && (!r.FailFast || cell.Accepted() || cell.Trial() == "" && !cell.Crashed()) {
 		return
 	}
-	r.update(func() { j.report.Cells = append(j.report.Cells, *p.Cell) })
-	if p.Cell.Trial() == "" || p.Cell.NeedsBase() {
+	r.update(func() { j.report.Cells = append(j.report.Cells, cell) })
+	if cell.Trial() == "" || cell.NeedsBase() {
 		r.notify()
 	}
 }
@@ -300,7 +364,8 @@ func (r *runner) join(jobs []*job) (base, head *gate.Report) {
 			base.Add(j.report)
 			continue
 		}
-		if head.Add(j.report); j.added {
+		head.Add(j.report)
+		if j.added {
 			base.Add(j.report.Absent())
 		}
 	}
@@ -312,8 +377,11 @@ func (r *runner) join(jobs []*job) (base, head *gate.Report) {
 }
 
 func (r *runner) judge(base, head *gate.Report) *gate.Comparison {
+	compare := gate.Compare
 	if r.Quick {
-		return gate.CompareFailures(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
+		compare = gate.CompareFailures
 	}
-	return gate.Compare(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
+	result := compare(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
+	result.ExcuseOtherReleases(r.NamedBrokers)
+	return result
 }

@@ -31,6 +31,7 @@ type test struct {
 	result      string
 	elapsed     float64
 	attrs       map[string]string
+	traits      []string // the values of the attribute, which is the only one that may repeat
 	artifacts   string
 	output      []string
 	died        string
@@ -73,6 +74,9 @@ func (c *Collector) Silent() bool {
 
 // Begin says that go test starts now; until a first test runs, it compiles.
 func (c *Collector) Begin() { c.began = time.Now() }
+
+// BuildTime returns the time from Begin until the first test ran.
+func (c *Collector) BuildTime() time.Duration { return c.built }
 
 // Progress is news of a test: its end, or one of the events below.
 type Progress struct {
@@ -151,11 +155,7 @@ func (c *Collector) event(t *test, e event) {
 			c.built = time.Since(c.began)
 		}
 	case "attr":
-		if of, part, is := evidence.Continues(e.Key, e.Value); is {
-			t.attrs[of] += part
-			return
-		}
-		t.attrs[e.Key] = e.Value
+		t.setAttr(e.Key, e.Value)
 		if e.Key == "waits_for" && c.Finished != nil {
 			c.Finished(Progress{Package: t.pkg, Test: t.name, Case: t.attrs["case"], WaitsFor: e.Value})
 		}
@@ -186,6 +186,19 @@ func (c *Collector) event(t *test, e event) {
 			p.lastFailed = t
 		}
 		c.finish(t)
+	}
+}
+
+func (t *test) setAttr(key, value string) {
+	switch of, part, continues := evidence.Continues(key, value); {
+	case key == evidence.TraitsAttr:
+		t.traits = append(t.traits, value)
+	case !continues:
+		t.attrs[key] = value
+	case of == evidence.TraitsAttr && len(t.traits) > 0:
+		t.traits[len(t.traits)-1] += part
+	default:
+		t.attrs[of] += part
 	}
 }
 

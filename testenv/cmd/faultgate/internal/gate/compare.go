@@ -21,10 +21,14 @@ const (
 	NotRun Kind = "not run"
 	// Holds is a case that recovers with head and was not run with base, or cannot be.
 	Holds Kind = "holds"
-	// KnownFailure is a case that base cannot run, and that fails on head with a listed open bug.
+	// KnownFailure is a case that base has not run, and that fails on head with a listed open bug.
 	KnownFailure Kind = "known failure"
-	// Unconfirmed is a failure on head whose repeats were not completed, usually because another regression decided.
+	// Unconfirmed is a failure on head whose repeats were not completed.
 	Unconfirmed Kind = "unconfirmed"
+	// SeenOnce is a failure on head, other than a stall, that no repeat on either side has shown again.
+	SeenOnce Kind = "seen once"
+	// Changed is a confirmed difference that does not block, such as a cost. [Comparison.Differences] describes it.
+	Changed Kind = "changed"
 )
 
 // Reports for people show these two in place of Unchanged.
@@ -34,7 +38,10 @@ const (
 )
 
 // labels has those that need a reader first.
-var labels = []Kind{Regressed, Unconfirmed, Environment, flaky, Slower, Fixed, failingOnBoth, KnownFailure, Unchanged, Holds, NotRun}
+var labels = []Kind{
+	Regressed, Unconfirmed, SeenOnce, Environment, Changed, flaky, Slower, Fixed, failingOnBoth, KnownFailure,
+	Unchanged, Holds, NotRun,
+}
 
 // Change is one test of a case under both sets.
 type Change struct {
@@ -68,8 +75,17 @@ type Comparison struct {
 	FailingOnBoth int `json:"failing_on_both,omitempty"`
 	// Stopped reports whether the comparison ended at its first regression.
 	Stopped bool `json:"stopped,omitempty"`
+	// Differences are what changes for the user although no check fails. They block only if Strict is set.
+	Differences []Difference `json:"differences,omitempty"`
+	// Strict also blocks on Differences, and on failures that were seen once.
+	Strict bool `json:"strict,omitempty"`
+	Known
+	// Limit is nil unless the comparison had a time limit.
+	Limit *TimeLimit `json:"time_limit,omitempty"`
 
 	interrupted bool
+	// tentative are the cases with a trait that seems to differ, and needs repeats.
+	tentative []string
 }
 
 // Untested is a changed client or broker for which no case reached a verdict.
@@ -129,6 +145,8 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 	put(b.Cells, func(ch *Change, cell *Cell) { ch.BaseRuns.cells = append(ch.BaseRuns.cells, cell) })
 	put(h.Cells, func(ch *Change, cell *Cell) { ch.HeadRuns.cells = append(ch.HeadRuns.cells, cell) })
 	for _, ch := range order {
+		ch.discardOverloaded()
+		ch.failBlockingTraits()
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.markShared(shared)
@@ -140,29 +158,21 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		default:
 			ch.Kind = judge(ch)
 		}
-		if (b.Interrupted || h.Interrupted) && ch.Kind == Regressed && ch.unsettled() && !ch.heaviest().Symptom.Conclusive() {
-			ch.Kind = Environment // The repeats that would confirm it were cut off.
-		}
-		if ch.Kind == Unchanged && ch.boundedCost() != "" {
+		if ch.Kind == Unchanged && ch.bound().Cost != "" {
 			continue // The comparison has guessed that bound, and nobody has promised it.
 		}
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
-			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), func(c *Cell) bool { return c.holds() || leftOut(c) })
+			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), (*Cell).isUneventful)
 		}
 		if ch.FailsOnBoth {
 			c.FailingOnBoth++
 		}
 		c.Changes = append(c.Changes, *ch)
 	}
-	if len(c.Confirmed()) > 0 { // The others are not repeated any more.
-		for i, ch := range c.Changes {
-			if ch.Kind == Regressed && ch.unsettled() {
-				c.Changes[i].Kind = Unconfirmed
-			}
-		}
-	}
 	c.sort()
+	c.compareTraits()
+	c.listCosts()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
 	for _, ch := range c.Changes {
 		if isSweep(ch.Case) && c.LacksTrials(ch.Case) {
@@ -194,6 +204,8 @@ func (ch *Change) kind() Kind {
 		return ch.kindOfNewFailure()
 	case !reached(base) || !reached(head), ch.failsInOwnCode():
 		return Environment
+	case slices.ContainsFunc(ch.Checks, CheckCount.seenOnce):
+		return SeenOnce
 	case base.Fails() && head.holds() && !all(ch.Checks, ch.expectedToVary):
 		return Fixed
 	case base.holds() && head.holds() && ch.Slowdown() != nil:
@@ -206,15 +218,19 @@ func (ch *Change) kind() Kind {
 func (ch *Change) kindOfNewFailure() Kind {
 	n := ch.heaviest()
 	unknownOnBase := all(ch.BaseRuns.verdicts(), (*Cell).endedEarly) && !n.Symptom.Conclusive()
-	// Runs without a verdict have used up the repeats that would have cleared or confirmed it.
-	unproven := n.weight() == suspected && !n.Symptom.Conclusive() && n.Head < n.HeadRuns && ch.HeadRuns.All >= maxRuns
 	switch {
 	case unknownOnBase && ch.headFailsAsListed():
 		return Unchanged
-	case unknownOnBase, unproven, n.weight() == doubtful:
+	case unknownOnBase:
 		return Environment
+	case n.weight() == confirmed:
+		return Regressed
+	case ch.runsLeft() > 0:
+		return Unconfirmed
+	case n.Head == n.HeadRuns && min(n.HeadRuns, n.BaseRuns) >= confirmations:
+		return Regressed
 	}
-	return Regressed
+	return Environment
 }
 
 // failsInOwnCode reports whether both sides failed outside any wait, which says nothing about the client.
@@ -249,6 +265,9 @@ func (c *Cell) holds() bool {
 	return c != nil && c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
 }
 
+// isUneventful reports whether a run is no sign of a flaky case.
+func (c *Cell) isUneventful() bool { return c.holds() || leftOut(c) || c.distorted() }
+
 // leftOut reports whether the test has said itself that it cannot run here.
 func leftOut(c *Cell) bool { return c != nil && c.Outcome() == LeftOut }
 
@@ -269,7 +288,7 @@ func (c *Comparison) Stop() {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool { return ch.Head == nil })
 	for i := range c.Changes {
 		switch ch := &c.Changes[i]; {
-		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Regressed && ch.unsettled():
+		case ch.Base == nil && ch.Head.NeedsBase():
 			ch.Kind = Unconfirmed
 		case ch.Base == nil:
 			ch.Kind = ch.kindWithoutBase()
@@ -284,9 +303,22 @@ func (c *Comparison) sort() {
 	})
 }
 
-// Blocks reports whether something got worse.
+// Blocks reports whether a regression is confirmed, the head is retracted, or Strict objects to something else.
 func (c *Comparison) Blocks() bool {
-	return slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Regressed })
+	return c.has(Regressed) || len(c.Retracted) > 0 || c.blocksAsStrict()
+}
+
+func (c *Comparison) blocksAsStrict() bool {
+	return c.Strict && (len(c.Differences) > 0 || c.has(SeenOnce))
+}
+
+func (c *Comparison) has(kind Kind) bool {
+	return slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == kind })
+}
+
+// Undecided reports whether the change keeps the comparison from allowing, although it does not block.
+func (ch Change) Undecided() bool {
+	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost()
 }
 
 // ExitCode is 1 to block; 3 if nothing is worse as far as there are verdicts, but one is
@@ -295,7 +327,8 @@ func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return ExitFailed
-	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Environment || ch.Kind == Unconfirmed }):
+	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || c.Limit.Missed(),
+		slices.ContainsFunc(c.Changes, Change.Undecided):
 		return ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return ExitNothingRan

@@ -27,16 +27,16 @@ func TestChangeIsJudgedByMoreThanItsVerdicts(t *testing.T) {
 		base, head []Cell
 		want       Kind
 	}{
-		"the test fails behind its verdict":         {[]Cell{recovered}, []Cell{broke}, Regressed},
+		"the test fails behind its verdict":         {[]Cell{recovered}, []Cell{broke}, Unconfirmed},
 		"it holds though listed":                    {[]Cell{recovered}, []Cell{listed}, Unchanged},
 		"both fail in one wait":                     {[]Cell{sends}, []Cell{sends}, Unchanged},
 		"both fail, in other waits":                 {[]Cell{sends}, []Cell{reads}, Environment},
 		"both fail, the new one as listed":          {[]Cell{sends}, []Cell{asListed}, Unchanged},
 		"the new one also fails otherwise":          {[]Cell{sends}, []Cell{asListed, fails(evidence.WaitFailed, "it commits")}, Environment},
-		"only the new one fails, as listed":         {[]Cell{recovered}, []Cell{asListed}, Regressed},
+		"only the new one fails, as listed":         {[]Cell{recovered}, []Cell{asListed}, Unconfirmed},
 		"the test's own code fails, then the wait":  {[]Cell{asserted}, []Cell{sends}, Environment},
 		"the test's own code fails with both":       {[]Cell{asserted}, []Cell{asserted}, Environment},
-		"it failed at times, and always does now":   {[]Cell{recovered, sends, recovered}, []Cell{sends, sends, sends}, Regressed},
+		"it failed at times, and always does now":   {[]Cell{recovered, sends, recovered}, []Cell{sends, sends, sends}, Unconfirmed},
 		"it held once by chance, and fails always":  {[]Cell{sends, recovered, sends}, []Cell{sends, sends, sends}, Unchanged},
 		"it never held, for want of verdicts":       {[]Cell{sends, untold, untold}, []Cell{sends, sends, sends}, Unchanged},
 		"the new one fails before the fault, once":  {[]Cell{recovered}, []Cell{early}, Environment},
@@ -48,8 +48,8 @@ func TestChangeIsJudgedByMoreThanItsVerdicts(t *testing.T) {
 		"it is listed so, and held with the old":    {[]Cell{holdsNow}, []Cell{reads}, Unchanged},
 		"it is listed so, and held with the new":    {[]Cell{failsNow}, []Cell{recovered}, Unchanged},
 		"it is listed so for the new, which held":   {[]Cell{reads}, []Cell{holdsNow}, Unchanged},
-		"it is listed so for the new, which fails":  {[]Cell{recovered}, []Cell{failsNow}, Regressed},
-		"it is listed so, but fails otherwise now":  {[]Cell{holdsNow}, []Cell{reads, sends}, Regressed},
+		"it is listed so for the new, which fails":  {[]Cell{recovered}, []Cell{failsNow}, Unconfirmed},
+		"it is listed so, but fails otherwise now":  {[]Cell{holdsNow}, []Cell{reads, sends}, Unconfirmed},
 		"it is listed so, and a run has no verdict": {[]Cell{holdsNow}, []Cell{reads, untold}, Unchanged},
 		"neither can run here":                      {[]Cell{leftOut}, []Cell{leftOut}, NotRun},
 		"the new one cannot do it":                  {[]Cell{recovered}, []Cell{leftOut}, Environment},
@@ -73,15 +73,9 @@ func TestCaseThatCannotRunHereDoesNotDecide(t *testing.T) {
 	require.Equal(t, "1 unchanged, 1 not run", c.Closing())
 }
 
-func TestBlockAfterOneRunSaysHowToBeSure(t *testing.T) {
+func TestOneFailureBeforeTheFaultSaysHowToBeSure(t *testing.T) {
 	base, head := NewReport(), NewReport()
 	base.Cells = []Cell{{Case: "p/a", Verdict: evidence.Recovered, Result: passed}}
-	head.Cells = []Cell{{Case: "p/a", Verdict: evidence.NotRecovered, Result: failed}}
-	require.Contains(t, Compare("base", "head", base, head).Closing(), "1 regressed; to see whether it fails each time, ")
-	base.Cells, head.Cells = append(base.Cells, base.Cells[0]), append(head.Cells, head.Cells[0])
-	require.Equal(t, "1 regressed", Compare("base", "head", base, head).Closing())
-
-	base.Cells = base.Cells[:1]
 	head.Cells = []Cell{{Case: "p/a", Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault, Result: failed}}
 	require.Contains(t, Compare("base", "head", base, head).Closing(), "1 environment; one version failed before any fault, where the other recovers: ")
 	head.Cells[0].ReasonKind = evidence.NoVerdict
@@ -117,7 +111,7 @@ func TestBaseIsNeededOnlyForWhatFailsWithHead(t *testing.T) {
 	for _, ch := range CompareFailures("base", "head", base, head).Changes {
 		kinds[ch.Case] = ch.Kind
 	}
-	require.Equal(t, map[string]Kind{"holds": Holds, "fails": Regressed, "listed": Unchanged, "disk": NotRun, "untold": Environment}, kinds)
+	require.Equal(t, map[string]Kind{"holds": Holds, "fails": Unconfirmed, "listed": Unchanged, "disk": NotRun, "untold": Environment}, kinds)
 }
 
 func TestTestThatRanLessOftenThanItShouldHasNoVerdict(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Title is the decision, and on what.
@@ -12,9 +14,12 @@ func (c *Comparison) Title() string {
 	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
 }
 
-// Remarks returns a line for each untested client and for the libraries under each wrapper.
+// Remarks returns a line for what a time limit left out, for each untested client, and for the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
+	if c.Limit != nil {
+		lines = append(lines, c.Limit.String())
+	}
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
 	}
@@ -33,8 +38,11 @@ func (c *Comparison) Remarks() []string {
 
 // Notable reports whether reports explain the change in full.
 func (ch Change) Notable() bool {
-	return ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == Environment || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
+	return ch.Urgent() || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
 }
+
+// Urgent reports whether even the shortest report explains the change.
+func (ch Change) Urgent() bool { return ch.Kind == Regressed || ch.Kind == SeenOnce || ch.Undecided() }
 
 // Label returns the kind for people: it tells unchanged cases that fail from those that pass.
 func (ch Change) Label() Kind {
@@ -50,9 +58,9 @@ func (ch Change) Label() Kind {
 // Reason is that of head, else that of base. Where one side has no verdict, its reason comes first.
 func (ch Change) Reason() string {
 	switch n := ch.heaviest(); {
-	case ch.Kind == Regressed && n.example.Reason != "":
+	case (ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == SeenOnce) && n.example.Reason != "":
 		return n.example.Reason
-	case ch.Kind == Environment && n.weight() == doubtful:
+	case ch.Kind == Environment && n.weight() == suspected && n.Head < n.HeadRuns:
 		return "only head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
 	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():
 		return fmt.Sprintf("it fails with both, but not in the same wait of the client: %s; and with base: %s", ch.Head.Reason, ch.Base.Reason)
@@ -93,14 +101,19 @@ func (c *Comparison) Closing() string {
 	if c.NothingPassed() {
 		parts = append(parts, nothingPassed)
 	}
+	if len(c.Retracted) > 0 {
+		parts = append(parts, "the head is retracted")
+	}
+	if c.blocksAsStrict() {
+		parts = append(parts, "--strict blocks on changes, and on failures that were seen once")
+	}
+	if c.Limit.Missed() && !c.Blocks() {
+		parts = append(parts, c.Limit.Advice())
+	}
 	if c.Stopped {
 		parts = append(parts, "stopped at the first regression (--fail-fast)")
 	}
-	// A single run may fail, or be slower, by chance.
 	once := func(ch Change) bool { return ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 }
-	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Regressed && once(ch) && ch.unsettled() }) {
-		parts = append(parts, "to see whether it fails each time, compare that case again with -- -count=5")
-	}
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Slower && once(ch) }) {
 		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
@@ -108,6 +121,14 @@ func (c *Comparison) Closing() string {
 		parts = append(parts, "one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")
+}
+
+// DecisiveCheck returns the check and symptom that count most against head, or "" if head has none in a check.
+func (ch Change) DecisiveCheck() string {
+	if n := ch.heaviest(); n.Head > 0 && n.Check != evidence.ScenarioCheck && ch.Kind != Environment {
+		return n.example.String()
+	}
+	return ""
 }
 
 // Decisive returns the failure that a regression rests on, with its counts.

@@ -21,3 +21,36 @@ func TestOutputBeginsWithTheAccessesOfTheFirstRace(t *testing.T) {
 	cell, _ := new(Collector).cell(&racy)
 	require.True(t, strings.HasPrefix(cell.Output, accesses+"...\n"), cell.Output)
 }
+
+func TestRaceIsNamedWithItsTwoPlaces(t *testing.T) {
+	cellOf := func(module string) Cell {
+		var c Collector
+		printer, racy := c.test(key{"p", "TestOther"}), c.test(key{"p", "TestRacy"})
+		for line := range strings.Lines(`WARNING: DATA RACE
+Write at 0x00c0 by goroutine 7:
+  runtime.mapassign()
+      /go/src/runtime/map.go:1 +0x0
+  ` + module + `.(*RoundRobin).balance()
+      /mod/client@v1.1.0/balancer.go:56 +0x44
+  example.com/caller.Send()
+      /caller/send.go:3 +0x44
+
+Previous read at 0x00c0 by goroutine 8:
+  ` + module + `.(*RoundRobin).next()
+      /mod/client@v1.1.0/balancer.go:49 +0x44
+
+Goroutine 7 (running) created at:`) {
+			printer.say(strings.TrimSuffix(line, "\n"))
+		}
+		racy.say("    testing.go:1712: race detected during execution of test")
+		racy.result = failed
+		racy.attrs = map[string]string{"case": "p/racy", "verdict": "not recovered", "reason_kind": "assertion", "replay": "faultgate run"}
+		cell, _ := c.cell(racy)
+		return cell
+	}
+	cell := cellOf("example.com/client")
+	require.Equal(t, "data race: write in client.(*RoundRobin).balance (balancer.go:56) and read in client.(*RoundRobin).next (balancer.go:49)", cell.Reason)
+	require.Equal(t, "data race", cell.FailedChecks[0].What())
+	require.Equal(t, "faultgate run -- -race", cell.Replay)
+	require.Equal(t, Untold, cellOf("github.com/brokerfault/brokerfault/testenv/client").Outcome())
+}

@@ -9,7 +9,7 @@ import (
 const (
 	// maxRuns is how often the gate runs a case at most.
 	maxRuns = 5
-	// confirmations is how many failures of head prove a regression if base has none.
+	// confirmations is how many failures of head prove a regression if base has none in as many runs.
 	confirmations = 3
 	// significance admits 4 failures of 5 against none, and 5 against 1.
 	significance = 0.025
@@ -20,11 +20,11 @@ type weight int
 
 const (
 	tolerated weight = iota // allows
-	doubtful                // leaves the comparison undecided
-	suspected               // blocks, unless further runs clear it
+	suspected               // needs further runs
 	confirmed               // blocks
 )
 
+// weight is the same for all symptoms: both versions may have a rare bug that loses data.
 func (n CheckCount) weight() weight {
 	onlyHead := n.baseAsBad == 0
 	switch {
@@ -32,22 +32,27 @@ func (n CheckCount) weight() weight {
 		return tolerated
 	case n.chance() <= significance:
 		return confirmed
-	case n.example.Follows != "":
-		return tolerated // how far a stalled client gets varies from run to run
-	case n.shared:
+	case n.varies():
 		return tolerated
-	case onlyHead && n.Symptom.Conclusive() && n.sometimes:
-		return suspected // only the same failure on base clears it
-	case n.sometimes:
-		return tolerated
-	case onlyHead && (n.Symptom.Conclusive() || n.Head >= confirmations):
+	case onlyHead && min(n.Head, n.BaseRuns) >= confirmations:
 		return confirmed
-	case onlyHead && n.HeadRuns < maxRuns, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
+	case n.Head == 1 && n.HeadRuns > confirmations:
+		return tolerated
+	case onlyHead, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
 		return suspected
-	case onlyHead && (n.Head > 1 || n.Symptom != evidence.Stall):
-		return doubtful // an error without a type may mean loss
 	}
 	return tolerated
+}
+
+// varies reports whether both sides are expected to have the failure in some runs. That includes a consequence,
+// since how far a stalled client gets differs from run to run.
+func (n CheckCount) varies() bool {
+	return n.example.Follows != "" || n.shared || n.sometimes && (n.example.Listed || !n.Symptom.Conclusive())
+}
+
+// seenOnce reports whether a single run of head has a failure that a busy machine does not explain.
+func (n CheckCount) seenOnce() bool {
+	return n.Head == 1 && n.baseAsBad == 0 && n.Symptom != evidence.Stall && !n.example.Warning && !n.varies()
 }
 
 func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
@@ -84,7 +89,7 @@ func (ch Change) heaviest() CheckCount {
 	}
 	var found CheckCount
 	for i, n := range ch.Checks {
-		if i == 0 || n.weight() > found.weight() {
+		if i == 0 || n.weight() > found.weight() || n.weight() == found.weight() && ch.Kind == SeenOnce && n.seenOnce() {
 			found = n
 		}
 	}
@@ -95,7 +100,7 @@ func (ch Change) heaviest() CheckCount {
 func (c *Comparison) Confirmed() []Change {
 	var certain []Change
 	for _, ch := range c.Changes {
-		if ch.Kind == Regressed && !ch.unsettled() {
+		if ch.Kind == Regressed {
 			certain = append(certain, ch)
 		}
 	}
@@ -105,10 +110,10 @@ func (c *Comparison) Confirmed() []Change {
 // Unsettled returns the names of the cases that need one more run on both sides. It is empty after
 // five runs, and as soon as one regression is certain.
 func (c *Comparison) Unsettled() []string {
-	var names []string
+	names := slices.Clone(c.tentative)
 	for _, ch := range c.Changes {
 		switch {
-		case c.interrupted, ch.Kind == Regressed && !ch.unsettled():
+		case c.interrupted, ch.Kind == Regressed:
 			return nil
 		case ch.unsettled():
 			names = append(names, ch.Case)
@@ -118,12 +123,14 @@ func (c *Comparison) Unsettled() []string {
 	return slices.Compact(names)
 }
 
+func (ch Change) runsLeft() int { return maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All) }
+
 func (ch Change) unsettled() bool {
-	left := maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All)
+	left := ch.runsLeft()
 	switch {
 	case left <= 0, ch.Trial() != "", ch.heaviest().weight() == confirmed:
 		return false
-	case ch.mayNotWork():
+	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
 		return true
 	}
 	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool { return n.mayCount(left) })

@@ -21,12 +21,18 @@ func runOfLetter(letter byte) Cell {
 	fails := func(checks ...evidence.FailedCheck) Cell {
 		return Cell{Verdict: evidence.NotRecovered, Result: failed, FailedChecks: checks, Reason: checks[0].Reason}
 	}
+	took := func(ms int64) evidence.Details {
+		return evidence.Details{Faults: []evidence.Span{{Name: "the topic is recreated", FromMS: 500, ToMS: 500 + ms}}}
+	}
 	c := map[byte]Cell{
 		'.': {Verdict: evidence.Recovered},
 		'~': {Verdict: evidence.Recovered, Sometimes: stall.Check},
 		'w': {Verdict: evidence.Recovered, Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}},
 		'b': {Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault},
 		'e': {Verdict: evidence.Environment},
+		'h': {Verdict: evidence.Environment, ReasonKind: evidence.HarnessFailed},
+		'f': {Verdict: evidence.Recovered, Details: took(2_000)},
+		'o': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(37_000)},
 		's': fails(stall),
 		'l': fails(loss),
 		'd': fails(evidence.FailedCheck{Check: stall.Check, Symptom: evidence.Duplicates}),
@@ -62,17 +68,25 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"a frequent stall":               {".....", "s.s.s", "block", "1 regressed"},
 		"an occasional stall":            {".....", "s..s.", "undecided", "1 environment"},
 		"a single stall":                 {".....", "s....", "allow", "1 flaky"},
-		"a single violation":             {".....", "v....", "undecided", "1 environment"},
+		"a single violation":             {".....", "v....", "allow", "1 seen once"},
 		"equally flaky":                  {".s", "s.", "allow", "1 failing on both sides"},
 		"sometimes becomes always":       {"~~~~", "ssss", "block", "1 regressed"},
 		"sometimes stays sometimes":      {"~~~", "s..", "allow", "1 flaky"},
-		"loss":                           {".", "l", "block", "1 regressed"},
-		"loss in a repeat":               {".s", "sl", "block", "1 regressed"},
+		"loss":                           {"...", "lll", "block", "1 regressed"},
+		"a single loss":                  {".....", "l....", "allow", "1 seen once"},
+		"a single panic":                 {".....", "p....", "allow", "1 seen once"},
+		"a rare loss of both":            {"..l", "l..", "allow", "1 failing on both sides"},
+		"a loss that recurs once":        {".....", "l.l..", "undecided", "1 environment"},
+		"the harness fails once":         {"..", "h.", "allow", "1 unchanged"},
+		"the harness keeps failing":      {"...", "hhh", "undecided", "1 environment"},
+		"a loss in an overlong fault":    {"ff", "of", "allow", "1 unchanged"},
+		"the head makes it overlong":     {"fff", "ooo", "block", "1 regressed"},
+		"loss in a repeat":               {".s..", "slll", "block", "1 regressed"},
 		"a panic surfaces elsewhere":     {"p", "P", "undecided", "1 failing on both sides; " + nothingPassed},
 		"a known stall":                  {"k", "k", "allow", "1 failing on both sides"},
-		"loss behind it":                 {"k", "L", "block", "1 regressed"},
-		"another symptom":                {"k", "d", "block", "1 regressed"},
-		"another symptom than sometimes": {"~~~~~", "d....", "block", "1 regressed"},
+		"loss behind it":                 {"kkk", "LLL", "block", "1 regressed"},
+		"another symptom":                {"kkk", "ddd", "block", "1 regressed"},
+		"another symptom than sometimes": {"~~~", "ddd", "block", "1 regressed"},
 		"a milder symptom":               {"d", "k", "allow", "1 failing on both sides"},
 		"a consequence varies":           {"kkk", "ckk", "allow", "1 failing on both sides"},
 		"a new consequence each time":    {"kkkk", "cccc", "block", "1 regressed"},
@@ -80,8 +94,8 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"base never starts":              {"bb", "..", "allow", "1 fixed"},
 		"one false start":                {"...", "b..", "allow", "1 flaky"},
 		"neither starts":                 {"b", "b", "undecided", "1 environment"},
-		"a repeat has no verdict":        {".e.", "sss", "block", "1 regressed"},
-		"a single stall in too few runs": {".....", "s...e", "undecided", "1 environment"},
+		"a repeat has no verdict":        {".e..", "ssss", "block", "1 regressed"},
+		"a single stall in too few runs": {".....", "s..ee", "undecided", "1 environment"},
 		"nothing passes":                 {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -98,30 +112,32 @@ func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.
 		bug            SharedBug
 		head, decision string
 	}{
-		{SharedBug{Check: "topic/no-loss"}, "l....", "allow"},
+		{SharedBug{Check: "topic/no-loss"}, "ll.l.", "allow"},
 		{SharedBug{Check: "topic/no-loss"}, "lllll", "block"},
-		{SharedBug{Check: "consumer/complete"}, "l....", "block"},
-		{SharedBug{Check: "topic/no-loss", Client: "another"}, "l....", "block"},
+		{SharedBug{Check: "consumer/complete"}, "ll.l.", "block"},
+		{SharedBug{Check: "topic/no-loss", Client: "another"}, "ll.l.", "block"},
 	} {
 		c, _ := settle(".....", test.head, test.bug)
 		require.Equal(t, test.decision, c.Decision(), test)
 	}
 }
 
-func TestPassingRunsDoNotEraseLoss(t *testing.T) {
+func TestLossThatDoesNotRecurIsShownAndBlocksOnlyIfStrict(t *testing.T) {
 	b, h := NewReport(), NewReport()
 	for _, letter := range []byte("kLkkk") {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter('k')), append(h.Cells, runOfLetter(letter))
 	}
 	c := Compare("old", "new", b, h)
-	require.True(t, c.Blocks())
+	require.Equal(t, "allow", c.Decision())
+	c.Strict = true
+	require.Equal(t, "block", c.Decision())
 	require.Contains(t, c.Changes[0].Reason(), "5 records are lost")
 	require.Contains(t, fmt.Sprint(c.Changes[0].Checks), "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
 }
 
 // All 1024 sequences of five runs on each side are weighted by their probability.
 func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
-	for _, rate := range []float64{0.05, 0.2, 0.4, 0.5, 0.6, 0.8} {
+	for _, rate := range []float64{0.1, 0.2, 0.4, 0.5, 0.6, 0.8} {
 		blocks := 0.0
 		for sequence := range uint(1 << 10) {
 			letters := make([]byte, 10)
@@ -150,7 +166,8 @@ func TestStallIsUnconfirmedIfAnotherRegressionEndsItsRepeats(t *testing.T) {
 		c.Case, c.Test = "orders/other", "TestOther"
 		return c
 	}
-	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.'), other('.')}}, &Report{Cells: []Cell{runOfLetter('s'), other('l')}})
+	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.'), other('.'), other('.'), other('.')}},
+		&Report{Cells: []Cell{runOfLetter('s'), other('l'), other('l'), other('l')}})
 	require.Equal(t, []Kind{Regressed, Unconfirmed}, []Kind{c.Changes[0].Kind, c.Changes[1].Kind})
 	require.Empty(t, c.Unsettled())
 }
@@ -165,8 +182,8 @@ func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
 }
 
 func TestUntestedClientIsNeverAllowed(t *testing.T) {
-	for head, want := range map[string]int{".": ExitEnvironment, "l": ExitFailed} {
-		c, _ := settle(".", head)
+	for head, want := range map[string]int{".": ExitEnvironment, "lll": ExitFailed} {
+		c, _ := settle("...", head)
 		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
 		require.Equal(t, want, c.ExitCode())
 		for _, text := range []string{strings.Join(c.Remarks(), "\n"), c.Closing()} {
@@ -183,10 +200,10 @@ func TestWarningNeedsABase(t *testing.T) {
 	require.Equal(t, []string{"orders/one"}, needingBase(r))
 }
 
-func TestInterruptedRepeatsBlockOnlyOnWhatIsCertain(t *testing.T) {
-	for letter, decision := range map[byte]string{'s': "undecided", 'l': "block"} {
+func TestInterruptedRepeatsConfirmNothing(t *testing.T) {
+	for _, letter := range []byte("sl") {
 		b := &Report{Cells: []Cell{runOfLetter('.'), runOfLetter('.')}}
 		h := &Report{Cells: []Cell{runOfLetter(letter), runOfLetter('e')}, Interrupted: true}
-		require.Equal(t, decision, Compare("old", "new", b, h).Decision())
+		require.Equal(t, "undecided", Compare("old", "new", b, h).Decision())
 	}
 }

@@ -57,6 +57,8 @@ type Cell struct {
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
 	// Warnings are the advisory checks that failed.
 	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
+	// Traits are what the test observed of the client, for a comparison.
+	Traits []evidence.Trait `json:"traits,omitempty"`
 	// Details explain the verdict.
 	Details evidence.Details `json:"details,omitzero"`
 	// Replay is the command that runs a failed case again.

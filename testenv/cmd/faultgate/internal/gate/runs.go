@@ -39,6 +39,9 @@ func (r Runs) conclusive() bool { return len(r.verdicts()) >= 2 }
 func (r *Runs) summarize() *Cell {
 	r.All = len(r.cells)
 	cells := r.cells
+	if !all(cells, (*Cell).distorted) {
+		cells = slices.DeleteFunc(slices.Clone(cells), (*Cell).distorted)
+	}
 	if r.oneFalseStart() && r.conclusive() {
 		cells = r.verdicts()
 	}

@@ -3,10 +3,6 @@ package gate
 import (
 	"cmp"
 	"slices"
-	"strings"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
 
 // A sweep has hundreds of trials, and a client with a race fails some of them at random. So a trial needs much
@@ -34,6 +30,7 @@ func (ch *Change) judgeTrial() {
 	base, head := ch.BaseRuns.observed(), ch.HeadRuns.observed()
 	ch.Checks = countChecks(base, head)
 	ch.Base, ch.Head = cmp.Or(worstVerdict(base), ch.Base), cmp.Or(worstVerdict(head), ch.Head)
+	failures := slices.DeleteFunc(slices.Clone(ch.Checks), ch.isCost)
 	switch n := ch.strongest(); {
 	case len(head) == 0:
 		ch.Kind = Environment
@@ -49,17 +46,23 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = KnownFailure
 	case all(base, (*Cell).endedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.
-	case n.Check == check.CostsBounded.ID && !strings.HasSuffix(ch.boundedCost(), costs.Failures) && slices.ContainsFunc(ch.Checks, CheckCount.isFixed):
-		ch.Kind = Unchanged // The cost may be the price of that fix, such as an error in place of a stall.
-	case n.Head > 0 && n.chance() <= trialSignificance:
+	case slices.ContainsFunc(failures, CheckCount.confirmsTrial):
 		ch.Kind = Regressed
+	case slices.ContainsFunc(ch.Checks, ch.confirmsCost) && !slices.ContainsFunc(failures, CheckCount.worthRepeating):
+		ch.Kind = Changed
 	case slices.ContainsFunc(ch.Checks, CheckCount.worthRepeating):
 		ch.Kind = Unconfirmed
 	case len(head) >= maxTrialRuns && 2*len(base) < len(head):
 		ch.Kind = Environment // Too few repeats of the base have a verdict.
+	case slices.ContainsFunc(failures, CheckCount.seenOnce):
+		ch.Kind = SeenOnce
 	default:
 		ch.Kind = Unchanged
 	}
+}
+
+func (n CheckCount) confirmsTrial() bool {
+	return n.Head > 0 && n.example.Follows == "" && n.chance() <= trialSignificance
 }
 
 // worstVerdict returns the worst run that reached its fault, else any run, else nil.
@@ -75,15 +78,15 @@ func worstVerdict(cells []*Cell) *Cell {
 func (ch Change) strongest() CheckCount {
 	var found CheckCount
 	for _, n := range ch.Checks {
+		if ch.Kind == Regressed && ch.isCost(n) {
+			continue
+		}
 		if n.Head > 0 && n.example.Follows == "" && (found.Head == 0 || n.chance() < found.chance()) {
 			found = n
 		}
 	}
 	return found
 }
-
-// isFixed reports whether the failure is frequent on the base and absent on the head.
-func (n CheckCount) isFixed() bool { return n.Head == 0 && 3*n.Base >= n.BaseRuns }
 
 // worthRepeating reports whether more runs of a trial are likely to confirm the failure as new.
 func (n CheckCount) worthRepeating() bool {

@@ -2,6 +2,8 @@ package gate
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"path"
 	"strings"
 
@@ -80,10 +82,25 @@ func (ch Change) Trial() string {
 	return trial
 }
 
-// boundedCost returns the cost that the change's schedule limits, or "".
-func (ch Change) boundedCost() string {
-	plan, _ := schedule.Parse(ch.Trial()) // any other trial has no bound
-	return plan.Bound.Cost
+// maxShownSchedule is the length up to which a schedule is its own ID.
+const maxShownSchedule = 48
+
+// ShortID returns the name of a trial for a summary. A long schedule becomes its kind and a hash: "producer-3fa9c1".
+func ShortID(trial string) string {
+	plan, err := schedule.Parse(trial)
+	if err != nil || len(trial) <= maxShownSchedule {
+		return trial
+	}
+	hash := sha256.Sum256([]byte(trial))
+	return fmt.Sprintf("%s-%x", plan.Kind, hash[:3])
+}
+
+// ShortName returns the name of the case, with a [ShortID] if it is a trial.
+func (ch Change) ShortName() string {
+	if listed, trial := splitTrial(ch.Case); trial != "" {
+		return listed + "/" + ShortID(trial)
+	}
+	return ch.Case
 }
 
 // TrialsRan reports whether any trial reached its fault and has a verdict.

@@ -143,6 +143,10 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	decode("warnings", &cell.Warnings)
 	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
+	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
+	}
+	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // No traits are nil, as in a report that was read.
 	if t.result == failed {
 		cell.Replay = t.attrs["replay"]
 		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {
@@ -182,6 +186,9 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	default:
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
+	}
+	if race := c.raceOf(t); race != nil {
+		race.judge(&cell)
 	}
 	if t.crash != nil {
 		cell.Details.FaultsAtCrash = t.attrs["faults"]

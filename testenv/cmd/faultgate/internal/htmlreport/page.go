@@ -67,6 +67,7 @@ type view struct {
 	Style       template.CSS
 	Title, Lead string
 	Notes       []string
+	Sections    []render.Section
 	Times       []part
 	Made        time.Time
 	Mood        mood
@@ -145,6 +146,7 @@ func viewOf(p Page, dir string) view {
 
 func (v *view) addComparison(c *gate.Comparison) {
 	v.Notes, v.Tiles = render.Notes(c), nil // The tiles would mix the runs of both sides.
+	v.Sections = render.Sections(c)
 	for _, ch := range c.Changes {
 		if i, found := slices.BinarySearchFunc(v.Cases, ch.Case, func(s section, name string) int { return cmp.Compare(s.Name, name) }); found {
 			v.Cases[i].Chart = chartOfChange(&ch)

@@ -23,7 +23,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 		total += elapsed(ch)
 	}
 	for _, ch := range c.Changes {
-		t := change(ch)
+		t := change(ch, c.Strict)
 		if tests[ch.Case] > 1 {
 			t.Name += " (" + ch.Test + ")"
 		}
@@ -32,13 +32,33 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	s.Time = seconds(total)
 	s.AddProperty("summary", c.Closing())
 	s.AddProperty("failing_on_both", strconv.Itoa(c.FailingOnBoth))
+	if c.Limit != nil {
+		s.AddProperty("time_limit", c.Limit.String())
+	}
+	for _, section := range render.Sections(c) {
+		s.AddProperty(section.Heading, legal(strings.Join(section.Lines, "; ")))
+	}
 	others := beside(nil, c.Other)
+	for _, r := range c.Retracted {
+		t := other(gate.Failure{Test: r.Module})
+		t.Failure = &junit.Result{Message: legal(r.String()), Type: "retracted"}
+		others.AddTestcase(t)
+	}
+	for _, d := range c.Differences {
+		t := other(gate.Failure{Package: d.Client, Test: d.Name})
+		if result := (&junit.Result{Message: legal(render.ChangesHeading + ": " + d.String()), Type: string(gate.Changed)}); c.Strict {
+			t.Failure = result
+		} else {
+			t.Skipped = result
+		}
+		others.AddTestcase(t)
+	}
 	for _, u := range c.Untested {
 		t := other(gate.Failure{Test: u.Module})
 		t.Error = &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
 		others.AddTestcase(t)
 	}
-	if c.NothingPassed() {
+	if c.NothingPassed() || c.Limit.Missed() {
 		t := other(gate.Failure{})
 		t.Error = &junit.Result{Message: c.Closing()}
 		others.AddTestcase(t)
@@ -46,7 +66,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	return write(w, together(total, s, others))
 }
 
-func change(ch gate.Change) junit.Testcase {
+func change(ch gate.Change, strict bool) junit.Testcase {
 	t := junit.Testcase{Name: ch.Case, Time: seconds(elapsed(ch))}
 	var details strings.Builder
 	fmt.Fprintf(&details, "test: %s\nchange: %s\n", ch.Test, ch.Label())
@@ -70,11 +90,11 @@ func change(ch gate.Change) junit.Testcase {
 	f.Add("output", f.Cell.Excerpt())
 	result := &junit.Result{Message: fmt.Sprintf("%s: %s", ch.Label(), f.Headline), Type: string(ch.Kind), Data: legal(f.String())}
 	switch {
-	case ch.Kind == gate.Regressed:
+	case ch.Kind == gate.Regressed, strict && ch.Kind == gate.SeenOnce:
 		t.Failure = result
-	case ch.Kind == gate.Environment, ch.Kind == gate.Unconfirmed:
+	case ch.Undecided():
 		t.Error = result
-	case ch.Head.Verdict == evidence.NotRecovered, ch.Kind == gate.NotRun: // not passed, but no worse than with base
+	case ch.Head == nil, ch.Head.Verdict == evidence.NotRecovered, ch.Kind == gate.NotRun: // not passed, but no worse than with base
 		t.Skipped = result
 	}
 	return t

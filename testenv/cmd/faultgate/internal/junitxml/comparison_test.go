@@ -24,9 +24,11 @@ func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
 		{"e-dead-before", evidence.NotRecovered, evidence.NotRecovered, false},
 		{"f-held", evidence.Recovered, evidence.Recovered, false},
 	} {
-		base.Cells = append(base.Cells, cell(of.name, of.was, "", "as base was"))
-		if !of.onOneSide {
-			head.Cells = append(head.Cells, cell(of.name, of.is, "", "as head is"))
+		for range 3 {
+			base.Cells = append(base.Cells, cell(of.name, of.was, "", "as base was"))
+			if !of.onOneSide {
+				head.Cells = append(head.Cells, cell(of.name, of.is, "", "as head is"))
+			}
 		}
 	}
 	head.Environment = []gate.Failure{{Package: "q", Output: "undefined: x"}}
@@ -48,6 +50,16 @@ func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
 	require.Equal(t, "environment: it ran on one side only", cases[at["c-one-side"]].Error.Message)
 	require.Equal(t, "failing on both sides: the remaining checks did not run: as head is", cases[at["e-dead-before"]].Skipped.Message)
 	require.Equal(t, "undefined: x", d.Suites[1].Cases[0].Error.Text)
+}
+
+func TestChangeFailsOnlyIfStrictAndARetractionAlways(t *testing.T) {
+	c := &gate.Comparison{Differences: []gate.Difference{{Name: "Produce acks", Base: "-1", Head: "1"}}}
+	c.Retracted = []gate.Retraction{{Module: "sarama", Version: "v1.1.0", Reason: "it loses data"}}
+	d := readBack(t, func(w io.Writer) error { return WriteComparison(w, c) })
+	require.Equal(t, []int{1, 1}, []int{d.Failures, d.Skipped})
+	require.Equal(t, "what changes for you: Produce acks: 1, was -1", d.Suites[0].Cases[1].Skipped.Message)
+	c.Strict = true
+	require.Equal(t, 2, readBack(t, func(w io.Writer) error { return WriteComparison(w, c) }).Failures)
 }
 
 func TestComparisonOfNothingHasNoTestCase(t *testing.T) {

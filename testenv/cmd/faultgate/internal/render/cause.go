@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -51,28 +52,37 @@ func causeOf(c gate.Cell) (found cause) {
 	return found
 }
 
+// causeOfChange takes the failures of one check with one client for one cause: an upgrade rarely has two such bugs.
+func causeOfChange(ch gate.Change) cause {
+	if check := ch.DecisiveCheck(); check != "" && ch.Urgent() {
+		return cause{client: ch.Head.Client, what: check}
+	}
+	return cause{}
+}
+
 // groupByCause keeps the first failure of each cause, and names the other claims in its entry.
 func groupByCause(all []Failure) (kept []Failure) {
-	first, others := map[cause]int{}, map[cause][]string{}
+	entry, others := map[cause]int{}, map[cause][]string{}
 	for _, f := range all {
 		c := causeOf(*f.Cell)
 		if f.Change != nil {
+			c = cmp.Or(c, causeOfChange(*f.Change))
 			c.change = f.Change.Label()
 		}
-		if _, seen := first[c]; seen && c.what != "" {
-			others[c] = append(others[c], f.Cell.ClaimID)
+		if _, seen := entry[c]; seen && c.what != "" {
+			others[c] = append(others[c], cmp.Or(gate.ShortID(f.Cell.Trial()), f.Cell.ClaimID, f.Cell.Case))
 			continue
 		}
-		first[c] = len(kept)
+		entry[c] = len(kept)
 		kept = append(kept, f)
 	}
 	for c, claims := range others {
-		f := &kept[first[c]]
+		f := &kept[entry[c]]
 		at := slices.IndexFunc(f.Lines, evidence.Line.Verbatim)
 		if at < 0 {
 			at = len(f.Lines)
 		}
-		f.Lines = slices.Insert(f.Lines, at, evidence.Line{Label: "also fails", Text: strings.Join(slices.Compact(claims), ", ")})
+		f.Lines = slices.Insert(f.Lines, at, evidence.Line{Label: "also fails", Text: strings.Join(first(slices.Compact(claims), maxRows), ", ")})
 	}
 	return kept
 }

@@ -17,12 +17,15 @@ import (
 // ComparisonText returns a comparison for a terminal, where the end is read first.
 func ComparisonText(c *gate.Comparison) string {
 	var b strings.Builder
+	explained, notes := digest(c)
 	b.WriteString(line("%s", c.Title()) + "\n")
-	if t := comparisonTable(c, escape.Terminal); t.Length() > 0 {
+	b.WriteString(sectionsText(knownSections(c.Known)))
+	if t := comparisonTable(c, escape.Terminal); t.Length() > 0 && !isLarge(c) {
 		b.WriteString(forTerminal(t) + "\n\n")
 	}
-	b.WriteString(failuresText(ChangeFailures(c)))
-	for _, note := range Notes(c) {
+	b.WriteString(failuresText(explained))
+	b.WriteString(sectionsText(changeSections(c)))
+	for _, note := range notes {
 		b.WriteString(line("%s", note))
 	}
 	b.WriteString(list("no verdict", c.Other))
@@ -33,7 +36,7 @@ func ComparisonText(c *gate.Comparison) string {
 // ConfirmedText announces a regression while the comparison is still running.
 func ConfirmedText(ch gate.Change) string {
 	f := ExplainChange(ch)
-	f.Name = "regression confirmed: " + ch.Case
+	f.Name = "regression confirmed: " + ch.ShortName()
 	return failuresText([]Failure{f})
 }
 
@@ -41,11 +44,16 @@ func ConfirmedText(ch gate.Change) string {
 func ComparisonMarkdown(c *gate.Comparison) string {
 	var b strings.Builder
 	b.WriteString("### " + escape.Markdown(c.Title()) + "\n\n")
-	b.WriteString(failuresMarkdown(ChangeFailures(c)))
-	if t := comparisonTable(c, escape.Markdown); t.Length() > 0 {
+	explained, notes := digest(c)
+	b.WriteString(sectionsMarkdown(knownSections(c.Known)))
+	b.WriteString(failuresMarkdown(explained))
+	b.WriteString(sectionsMarkdown(changeSections(c)))
+	if t := comparisonTable(c, escape.Markdown); t.Length() > 0 && !isLarge(c) {
 		b.WriteString(t.RenderMarkdown() + "\n\n")
+	} else if len(notes) > 0 && len(Sections(c))+len(explained) > 0 {
+		b.WriteString("#### notes\n\n")
 	}
-	for _, detail := range Notes(c) {
+	for _, detail := range notes {
 		b.WriteString(item("%s", detail))
 	}
 	for _, f := range c.Other {

@@ -1,6 +1,9 @@
 package render
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,25 +40,42 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 	}
 }
 
-// Of a test that is run several times the worst counts, whichever came last.
-func TestOneFailureOfARepeatedTestIsARegression(t *testing.T) {
-	report := func(verdicts ...evidence.Verdict) *gate.Report {
-		r := gate.NewReport()
-		for _, v := range verdicts {
-			r.Cells = append(r.Cells, gate.Cell{Case: "p/c", Package: "p", Test: "T", Verdict: v})
+// upgrade returns a comparison of 100 cases, in the first of which the head loses data in some of five runs.
+func upgrade(failing, runs int) *gate.Comparison {
+	b, h := gate.NewReport(), gate.NewReport()
+	for i := range 100 {
+		for run := range 5 {
+			name := fmt.Sprintf("p/claim-%02d/bus", i)
+			c := gate.Cell{Case: name, Test: name, Verdict: evidence.Recovered, Traits: []evidence.Trait{{Name: "Produce acks", Value: "-1"}}}
+			b.Cells = append(b.Cells, c)
+			c.Traits = []evidence.Trait{{Name: "Produce acks", Value: "1"}}
+			if i < failing && run < runs {
+				c.Verdict, c.Reason, c.Replay = evidence.NotRecovered, "5 records are lost", "faultgate run -case "+name
+				c.FailedChecks = []evidence.FailedCheck{{Check: "topic/no-loss", Symptom: evidence.Loss, Reason: c.Reason}}
+			}
+			h.Cells = append(h.Cells, c)
 		}
-		return r
 	}
-	good := report(evidence.Recovered, evidence.Recovered)
-	for _, head := range []*gate.Report{
-		report(evidence.NotRecovered, evidence.Recovered), report(evidence.Recovered, evidence.NotRecovered),
-		report(evidence.Environment, evidence.NotRecovered),
-	} {
-		c := gate.Compare("base", "head", good, head)
-		require.Equal(t, gate.ExitFailed, c.ExitCode())
-		require.Contains(t, ComparisonText(c), "recovered, 2 of 2 runs")
-		require.Contains(t, ComparisonText(c), "not recovered, 1 of 2 runs")
+	return gate.Compare("old", "new", b, h)
+}
+
+func TestLargeComparisonFitsAScreenWithEachCauseOnce(t *testing.T) {
+	c := upgrade(30, 5)
+	c.Adds = slices.Repeat([]gate.KnownBug{{Product: "bus", Title: "`Close` hangs", Impact: "stall"}}, 20)
+	c.Limit = &gate.TimeLimit{WithinMS: 300_000, Stages: []gate.Stage{{Name: "core", Cases: 100, Ran: 100}, {Name: "episodes", Cases: 1}}}
+	for _, text := range []string{ComparisonText(c), ComparisonMarkdown(c)} {
+		require.Less(t, strings.Count(text, "\n"), 30, text)
+		require.Equal(t, 1, strings.Count(text, "replay:"), text)
+		require.Equal(t, 1, strings.Count(text, "Produce acks: 1, was -1"), text)
+		require.Regexp(t, `(?s)block: .*known bugs that this adds.*Close hangs.*and 16 more.*regressed.*what changes for you.*left out: episodes.*30 regressed`, text)
 	}
-	require.Equal(t, gate.ExitEnvironment, gate.Compare("base", "head", good, report(evidence.Recovered, evidence.Environment, evidence.Recovered)).ExitCode())
-	require.Equal(t, gate.ExitOK, gate.Compare("base", "head", good, good).ExitCode())
+}
+
+func TestFailureThatWasSeenOnceIsShownWithItsEvidence(t *testing.T) {
+	require.Regexp(t, `(?s)^allow: .*p/claim-00/bus: seen once: lost: .*replay: .*head 1 of 5`, ComparisonText(upgrade(1, 1)))
+}
+
+func TestLongScheduleHasAShortID(t *testing.T) {
+	ch := gate.Change{Kind: gate.Regressed, Case: "p/explore/bus/producer" + strings.Repeat("_2ms.close", 30)}
+	require.Regexp(t, `^p/explore/bus/producer-[0-9a-f]{6}: regressed$`, ExplainChange(ch).Name)
 }

@@ -45,7 +45,7 @@ func NeedsExplanation(c gate.Cell) bool {
 // ExplainChange explains the failure that decides a change, and counts the failed checks of both sides.
 func ExplainChange(ch gate.Change) Failure {
 	reason := ch.Reason()
-	f := Failure{Name: ch.Case + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &gate.Cell{Case: ch.Case})}
+	f := Failure{Name: ch.ShortName() + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &gate.Cell{Case: ch.Case})}
 	if ch.Base != nil && ch.Base.Reason == reason && f.Cell.Reason != reason {
 		f.Cell = ch.Base
 	}

@@ -86,7 +86,7 @@ func trialNames(trials []sweep.Failure) string {
 	const maxNames = 3
 	var names []string
 	for _, f := range trials[:min(len(trials), maxNames)] {
-		names = append(names, f.Trial.String())
+		names = append(names, gate.ShortID(f.Trial.String()))
 	}
 	text := strings.Join(names, ", ")
 	if more := len(trials) - maxNames; more > 0 {

@@ -23,6 +23,9 @@ var ErrNoCase = errors.New("there is no case")
 func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
 	var all gate.Catalogue
 	if err := s.eachModule(ctx, func(one *Suite, embedded string) error {
+		one.ListWith = slices.DeleteFunc(slices.Clone(s.ListWith), func(c Client) bool {
+			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
+		})
 		some, err := one.listModule(ctx, embedded)
 		all = append(all, some...)
 		return err
@@ -115,7 +118,10 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 			_, _ = fmt.Fprintf(s.Stderr, "list %6.1fs %s\n", time.Since(began).Seconds(), p.Package)
 		}
 	}
-	r, err := one.run(ctx, Set{Clients: s.Pinned})
+	r, err := one.run(ctx, Set{Clients: s.withPinned(s.ListWith)})
+	if err != nil && len(s.ListWith) > 0 && ctx.Err() == nil { // Their own runs report what is wrong with those versions.
+		r, err = one.run(ctx, Set{Clients: s.Pinned})
+	}
 	if ctx.Err() != nil {
 		err = errors.New("interrupted, so nothing was run")
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
@@ -80,8 +81,11 @@ var skipFlag = regexp.MustCompile(`^--?(test\.)?skip=`)
 
 // keepCrash does what a crashed case could not: it names the replay command, and keeps the log and the stack.
 func (s *Suite) keepCrash(cell *gate.Cell, set Set) error {
+	given := slices.DeleteFunc(slices.Clone(s.Env), func(variable string) bool {
+		return strings.HasPrefix(variable, costs.In+"=") || strings.HasPrefix(variable, costs.Out+"=")
+	})
 	r := evidence.Replay{
-		Settings: slices.Concat(s.Env, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
+		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
 		Installed: pins.Within(cell.Package, rootModule), Own: true,
 	}
 	for _, c := range set.Clients {

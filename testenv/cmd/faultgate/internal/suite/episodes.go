@@ -15,12 +15,26 @@ type Episodes struct {
 	Seed   uint64
 }
 
-// episodeSettings returns none without an exploration, because versions of testenv that have no episodes reject them.
-func (s *Suite) episodeSettings(crashed []string) []string {
+// WithEpisodesUpTo returns the suite with a budget of episodes that is no longer than limit.
+func (s *Suite) WithEpisodesUpTo(limit time.Duration) *Suite {
+	one := *s
+	if s.Episodes != nil {
+		one.Episodes = &Episodes{Budget: min(s.Episodes.Budget, max(time.Second, limit.Round(time.Second))), Seed: s.Episodes.Seed}
+	}
+	return &one
+}
+
+// minResumedBudget is enough for some fault to take effect, without which an exploration has no verdict.
+const minResumedBudget = 5 * time.Second
+
+// episodeSettings returns the settings for a run that resumes after spent. It returns none without an exploration,
+// because versions of testenv that have no episodes reject them.
+func (s *Suite) episodeSettings(spent time.Duration, crashed []string) []string {
 	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
 		return nil
 	}
-	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", s.Episodes.Budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
+	budget := max(s.Episodes.Budget-spent.Round(time.Second), min(s.Episodes.Budget, minResumedBudget))
+	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
 	if len(crashed) > 0 && len(s.sweep.Trials) == 0 {
 		const avoid = "BROKERFAULT_EXPLORE_AVOID"
 		all = append(all, avoid+"="+strings.TrimPrefix(os.Getenv(avoid)+","+strings.Join(crashed, ","), ","))

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,14 +23,14 @@ const interruptGrace = 20 * time.Second
 // goTest runs the go command in a process group of its own, which an
 // interrupt of ctx reaches as a whole, and returns once the stream has ended.
 // Failed tests are no error: the stream reports them, if there is one.
-func goTest(ctx context.Context, dir string, args, env []string, stdout, stderr io.Writer) (failed bool, err error) {
+func (s *Suite) goTest(ctx context.Context, args, env []string, stdout io.Writer) (failed bool, err error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = dir
+	cmd.Dir = s.Dir
 	cmd.Env = slices.Concat(os.Environ(), env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid()), hostSetting(ctx)})
-	cmd.Stdout, cmd.Stderr = stdout, stderr
+	cmd.Stdout, cmd.Stderr = stdout, s.Stderr
 	cmd.SysProcAttr = ownGroup()
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
-	cmd.WaitDelay = interruptGrace
+	cmd.WaitDelay = cmp.Or(s.Grace, interruptGrace)
 	// The kernel ends the go command with the thread that started it, which is this one: should
 	// somebody kill this process, go test goes too, and its test binaries with it.
 	runtime.LockOSThread()

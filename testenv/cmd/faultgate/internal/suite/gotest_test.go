@@ -38,7 +38,7 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	var out gate.Collector
 	// TestB begins right after; whether it has recorded its case is not known.
 	out.Finished = func(gate.Progress) { cancel() }
-	_, err := goTest(ctx, dir, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out, io.Discard)
+	_, err := (&Suite{Dir: dir, Stderr: io.Discard}).goTest(ctx, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out)
 	require.NoError(t, err)
 	r := out.Report(true)
 	require.NotEmpty(t, r.Cells)

@@ -50,6 +50,18 @@ func (s *Suite) BesideAnother() *Suite {
 	return &one
 }
 
+// trialsPerCPU is how many trials of a sweep one CPU serves without delaying them.
+const trialsPerCPU = 12
+
+// WithFewTrials returns the suite with no more concurrent trials than the CPUs can serve, unless -parallel is set.
+func (s *Suite) WithFewTrials() *Suite {
+	one := *s
+	if len(picked(slices.Concat(s.Flags, strings.Fields(os.Getenv("GOFLAGS"))), "parallel")) == 0 {
+		one.Flags = withFlags(s.Flags, "-parallel="+strconv.Itoa(trialsPerCPU*runtime.GOMAXPROCS(0)))
+	}
+	return &one
+}
+
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.
 // No run starts after an interrupt.
 func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *gate.Report {

@@ -122,27 +122,36 @@ func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) 
 			return fmt.Errorf("build %s: %w", module, errNeedsCgo)
 		}
 	}
-	files, err := adapters.Files(module)
+	dir, done, err := s.Builds.module(module, func() (string, func(), error) { return s.writeEmbedded(module) })
 	if err != nil {
 		return err
 	}
-	if files["go.mod"], err = workspace.Relocate("go.mod", files["go.mod"], func(workspace.Directory) (string, error) { return s.Dir, nil }); err != nil {
-		return fmt.Errorf("edit the embedded go.mod: %w", err)
-	}
-	dir, remove, err := supervisor.TempDir("", "faultgate-")
-	if err != nil {
-		return err
-	}
-	defer remove()
-	for name, text := range files {
-		file := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
-			return fmt.Errorf("write the cases of %s: %w", module, err)
-		}
-	}
+	defer done()
 	one := *s
 	one.Dir, one.Packages, one.builtin, one.Untidy = dir, []string{"./" + lib.Package}, false, true
 	return use(&one)
+}
+
+// writeEmbedded writes the cases of one library to a temporary module.
+func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err error) {
+	files, err := adapters.Files(module)
+	if err != nil {
+		return "", nil, err
+	}
+	if files["go.mod"], err = workspace.Relocate("go.mod", files["go.mod"], func(workspace.Directory) (string, error) { return s.Dir, nil }); err != nil {
+		return "", nil, fmt.Errorf("edit the embedded go.mod: %w", err)
+	}
+	if dir, remove, err = supervisor.TempDir("", "faultgate-"); err != nil {
+		return "", nil, err
+	}
+	for name, text := range files {
+		file := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
+			remove()
+			return "", nil, fmt.Errorf("write the cases of %s: %w", module, err)
+		}
+	}
+	return dir, remove, nil
 }
 
 // runModules runs the suite's cases in each module that has some.

@@ -47,6 +47,12 @@ type Suite struct {
 	Begin func(cases int) (end func())
 	// SuitesOnly lets List skip brokerfault's scenario packages.
 	SuitesOnly bool
+	// ListWith are versions that will be built anyway, so that List takes them in place of those of go.mod.
+	ListWith []Client
+	// Builds, if it is not nil, keeps builds between runs.
+	Builds *Builds
+	// Grace is how long tests have to end after an interrupt. Zero is 20 s.
+	Grace time.Duration
 
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
@@ -63,7 +69,9 @@ type Suite struct {
 	partial bool
 	// lists reports whether the tests only name their cases.
 	lists bool
-	sweep Sweep
+	// builds reports whether the run is that of Build.
+	builds bool
+	sweep  Sweep
 }
 
 // Broker is a version of a broker: "kafka", "3.9.2".
@@ -210,11 +218,18 @@ func (s *Suite) announce(set Set) {
 			what = s.only[0].Case
 		}
 	}
-	_, _ = fmt.Fprintf(s.Stderr, "build and run %s with %s\n", what, set)
+	action := "build and run"
+	if s.builds {
+		action = "build"
+	}
+	if slices.Contains(s.Flags, raceFlag) {
+		what += " and the race detector"
+	}
+	_, _ = fmt.Fprintf(s.Stderr, "%s %s with %s\n", action, what, set)
 }
 
 func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
-	clients, done, err := s.withClients(ctx, set.Clients)
+	clients, done, err := s.withKeptClients(ctx, set.Clients)
 	if err != nil {
 		return nil, err
 	}
@@ -226,6 +241,7 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 	defer removeTemp()
 	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), []string{set.clientsSetting(), labeledTracebacks()})
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(os.Getenv("GOFLAGS"), s.budgets())...)
+	args = append(args, s.binaryFlags(set.Clients)...)
 	if s.Artifacts != "" {
 		dir, err := filepath.Abs(s.Artifacts)
 		if err != nil {
@@ -242,14 +258,15 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 	}
 	cover := s.coverFlags(ctx, env, set.Coverage)
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return goTest(ctx, s.Dir, slices.Concat(args, cover(), packages, s.selects, verbose(flags)), slices.Concat(env, s.sweepSettings(spent), s.episodeSettings(crashed)), &out, s.Stderr)
+		return s.goTest(ctx, slices.Concat(args, cover(), packages, s.selects, verbose(flags)),
+			slices.Concat(env, s.sweepSettings(spent), s.episodeSettings(spent, crashed)), &out)
 	}
 	began := time.Now()
 	out.Begin()
 	failed, err := test(s.Packages, s.Flags, 0)
 	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
 		err = s.rerunCrashed(ctx, &out, func(pkg, skip string) error {
-			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began), out.CrashedSchedules(pkg)...)
+			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began)-out.BuildTime(), out.CrashedSchedules(pkg)...)
 			return err
 		})
 	}

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// retractionLimit bounds the wait for the module proxy.
+const retractionLimit = 30 * time.Second
+
+// findKnown sets and prints what is known about the upgrade, which takes no build.
+func (sc *scope) findKnown(c *cobra.Command, at *about) error {
+	if len(sc.changed)+len(sc.brokers) == 0 {
+		return nil
+	}
+	db, err := findings.Load()
+	if err != nil {
+		return err
+	}
+	for _, ch := range sc.changed {
+		sc.findRetractions(c, ch, at)
+		if len(ch.base) > 0 {
+			sc.addKnownBugs(db.Client(ch.module()), ch.base[0].Release, ch.head[0].Release)
+		}
+	}
+	for _, u := range sc.brokers {
+		if !settings.IsImage(u.From) && !settings.IsImage(u.To) {
+			sc.addKnownBugs(db.Broker(u.Broker), u.From, u.To)
+		}
+	}
+	_, _ = fmt.Fprint(c.ErrOrStderr(), render.KnownText(sc.known))
+	return nil
+}
+
+// findRetractions asks about the modules of a client whose versions are new.
+func (sc *scope) findRetractions(c *cobra.Command, ch clientChange, at *about) {
+	ctx, cancel := context.WithTimeout(c.Context(), retractionLimit)
+	defer cancel()
+	had := map[suite.Client]bool{}
+	for _, client := range ch.base.clients() {
+		had[client] = true
+	}
+	for _, client := range ch.head.clients() {
+		if had[client] {
+			continue
+		}
+		if reason, err := suite.Retraction(ctx, client); err != nil {
+			at.note(c, fmt.Sprintf("it is not known whether %s %s is retracted: %v", client.Module, client.Version, err))
+		} else if reason != "" {
+			sc.known.Retracted = append(sc.known.Retracted, gate.Retraction{Module: client.Module, Version: client.Version, Reason: reason})
+		}
+	}
+}
+
+// addKnownBugs adds the bugs that one version is known to have and the other to lack. A fork has no version.
+func (sc *scope) addKnownBugs(product *findings.Product, base, head string) {
+	if product == nil || base == "" || head == "" {
+		return
+	}
+	for _, f := range product.Findings {
+		bug := gate.KnownBug{ID: f.ID(), Product: product.Name, Impact: f.Impact, Title: f.Title}
+		switch before, after := f.Affects(base), f.Affects(head); {
+		case before == findings.Unaffected && after.Known():
+			sc.known.Adds = append(sc.known.Adds, bug)
+		case before.Known() && after == findings.Unaffected:
+			sc.known.Fixes = append(sc.known.Fixes, bug)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package comparison
+
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// tier is a group of cases in the order of a comparison with a time limit.
+type tier struct {
+	name string
+	// has selects the cases. A case belongs to the first tier that has it.
+	has func(*runner, gate.Entry) bool
+	// share is the part of the remaining time that an optional tier may take. Zero is a tier that a decision requires.
+	share float64
+	// bothSides runs the base regardless of the head's results.
+	bothSides bool
+}
+
+// order has the tiers that are most likely to show a regression for their CPU time first.
+var order = []tier{
+	{name: "cases listed as bad", has: (*runner).isListedForHead, bothSides: true},
+	{name: "features", has: func(r *runner, e gate.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
+	{name: "race detector", has: func(r *runner, e gate.Entry) bool { return r.raced.Named(e.Case) }},
+	{name: "core", has: (*runner).isCore},
+	{name: "other cases", has: func(_ *runner, e gate.Entry) bool { return !e.IsSweep() }, share: 0.4},
+	{name: "sweep trials", has: func(_ *runner, e gate.Entry) bool { return !e.IsExploration() }, share: 0.6},
+	{name: "episodes", has: func(*runner, gate.Entry) bool { return true }, share: 1},
+}
+
+const (
+	// reserveShare is the part of the limit in which no optional tier runs, so that a difference can be confirmed.
+	reserveShare = 0.25
+	// minWindow is the least time for which clusters are worth starting, and fairWindow what a tier gets if it can,
+	// whatever its share.
+	minWindow  = 20 * time.Second
+	fairWindow = 45 * time.Second
+	// episodeShare is the part of their window in which episodes are drawn. Replays and costs take the rest.
+	episodeShare = 0.3
+)
+
+func (r *runner) isListedForHead(e gate.Entry) bool {
+	return !e.IsSweep() && !r.raced.Named(e.Case) && listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
+}
+
+// isCore takes all selected cases if none is in the core, as with a user's own, so that "allow" rests on something.
+func (r *runner) isCore(e gate.Entry) bool {
+	return !e.IsSweep() && (!r.hasCore || r.InCore(e.Case) || e.ClaimID == settings.UpgradeClaim)
+}

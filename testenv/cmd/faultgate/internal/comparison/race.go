@@ -1,0 +1,52 @@
+package comparison
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// raceClaim is the claim that is built with the race detector.
+const raceClaim = "feature-concurrent-callers"
+
+// raceCases returns one case for each client in pure Go, unless the sides differ only in their brokers.
+func (p *Plan) raceCases(ctx context.Context) (raced gate.Catalogue) {
+	if slices.Equal(p.Base.Clients, p.Head.Clients) && p.Base.Code == p.Head.Code {
+		return nil
+	}
+	needsCgo := func(module string) bool {
+		lib, _ := library.Of(module)
+		return lib.Cgo
+	}
+	for _, e := range p.Cases {
+		taken := slices.ContainsFunc(raced, func(other gate.Entry) bool { return other.Client == e.Client })
+		if e.ClaimID == raceClaim && !taken && !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
+			raced = append(raced, e)
+		}
+	}
+	if len(raced) > 0 && !p.Suite.CanRace(ctx) {
+		p.note("the race detector did not run: it needs a C compiler and CGO_ENABLED=1")
+		return nil
+	}
+	return raced
+}
+
+// separateRaces gives each run of a case with the race detector a job. The detector reports a race once in a process,
+// and fails all tests that are running.
+func (r *runner) separateRaces(jobs []job) (separated []job) {
+	for _, j := range jobs {
+		cases := j.cases
+		j.cases = slices.DeleteFunc(slices.Clone(cases), func(e gate.Entry) bool { return r.raced.Named(e.Case) })
+		separated = append(separated, j)
+		for _, e := range cases {
+			if r.raced.Named(e.Case) {
+				one := j
+				one.cases, one.race, one.times = gate.Catalogue{e}, true, min(j.times, 1)
+				separated = append(separated, slices.Repeat([]job{one}, max(j.times, 1))...)
+			}
+		}
+	}
+	return separated
+}

@@ -1,0 +1,105 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+)
+
+// Difference is something that changes for the user, and is no regression: a trait or a cost of the client.
+type Difference struct {
+	Client string `json:"client"`
+	// Name is what differs, such as "Produce acks". Base and Head are its values.
+	Name string `json:"name"`
+	Base string `json:"base"`
+	Head string `json:"head"`
+	// Case is the first case that shows it.
+	Case string `json:"case"`
+}
+
+func (d Difference) String() string {
+	text := fmt.Sprintf("%s: %s, was %s", d.Name, d.Head, d.Base)
+	if _, trial := splitTrial(d.Case); trial != "" {
+		text += ", in the episode " + ShortID(trial)
+	}
+	return text
+}
+
+// addDifference keeps the first difference of each name, however many cases show it.
+func (c *Comparison) addDifference(ch Change, name, base, head string) {
+	if !c.hasDifference(ch, name) {
+		c.Differences = append(c.Differences, Difference{ch.Head.Client, name, base, head, ch.Case})
+	}
+}
+
+func (c *Comparison) hasDifference(ch Change, name string) bool {
+	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Client == ch.Head.Client && d.Name == name })
+}
+
+// bound returns the bound of the change's schedule. Any other trial has none.
+func (ch Change) bound() schedule.Bound {
+	plan, _ := schedule.Parse(ch.Trial())
+	return plan.Bound
+}
+
+// boundsCost reports whether the change's schedule limits something other than the failures of a check.
+func (ch Change) boundsCost() bool {
+	cost := ch.bound().Cost
+	return cost != "" && !strings.HasSuffix(cost, costs.Failures)
+}
+
+// isCost reports whether a failure only says that the episode costs more than the comparison has guessed.
+func (ch Change) isCost(n CheckCount) bool {
+	return n.Check == check.CostsBounded.ID && ch.boundsCost()
+}
+
+// confirmsCost asks for no more runs than a case needs: each has many replays, and the cost has passed two screenings.
+func (ch Change) confirmsCost(n CheckCount) bool { return ch.isCost(n) && n.chance() <= significance }
+
+// isOnlyCost reports whether the change is about a cost, and head fails no check in it.
+func (ch Change) isOnlyCost() bool {
+	return ch.boundsCost() && all(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || ch.isCost(n) })
+}
+
+func (c *Comparison) listCosts() {
+	for _, ch := range c.Changes {
+		if ch.Kind != Changed {
+			continue
+		}
+		if b := ch.bound(); b.Max == 0 {
+			c.addDifference(ch, b.Cost, "none", "some")
+		} else {
+			c.addDifference(ch, b.Cost, "far below that", fmt.Sprint("above ", b.Max))
+		}
+	}
+}
+
+// The prefixes of claims without a fault, and of those among them that imitate another release of the broker.
+const (
+	featurePrefix  = "feature-"
+	protocolPrefix = "feature-protocol-"
+)
+
+// IsFeature reports whether the case is a claim without a fault.
+func (e Entry) IsFeature() bool { return strings.HasPrefix(e.ClaimID, featurePrefix) }
+
+// ExcuseOtherReleases turns the regressions with imitated releases of these brokers into differences.
+// The user has named the release that matters.
+func (c *Comparison) ExcuseOtherReleases(brokers []string) {
+	for i, ch := range c.Changes {
+		if ch.Kind != Regressed || !slices.Contains(brokers, ch.Head.Broker) {
+			continue
+		}
+		if release, is := strings.CutPrefix(ch.Head.ClaimID, protocolPrefix); is {
+			c.Changes[i].Kind = Changed
+			failure := cmp.Or(ch.heaviest().example.String(), "no start")
+			c.addDifference(ch, "with the request versions of "+release, "working", "failing ("+failure+")")
+		}
+	}
+	c.sort()
+}

@@ -1,0 +1,38 @@
+package gate
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Known is what is known about an upgrade without running anything.
+type Known struct {
+	// Retracted are the versions of head that their authors have withdrawn. Any blocks.
+	Retracted []Retraction `json:"retracted,omitempty"`
+	// Adds are the listed bugs that only head has, and Fixes those that only base has. They do not decide.
+	Adds  []KnownBug `json:"adds_known_bugs,omitempty"`
+	Fixes []KnownBug `json:"fixes_known_bugs,omitempty"`
+}
+
+// Retraction is a retract directive that covers a version.
+type Retraction struct {
+	Module  string `json:"module"`
+	Version string `json:"version"`
+	Reason  string `json:"reason"`
+}
+
+func (r Retraction) String() string {
+	return fmt.Sprintf("%s %s is retracted by its author: %s", r.Module, r.Version, r.Reason)
+}
+
+// KnownBug is a finding of faultgate audit.
+type KnownBug struct {
+	ID      string `json:"id"`
+	Product string `json:"product"`
+	Impact  string `json:"impact"`
+	Title   string `json:"title"`
+}
+
+func (b KnownBug) String() string {
+	return fmt.Sprintf("%s: %s (%s)", b.Product, strings.ReplaceAll(b.Title, "`", ""), b.Impact)
+}

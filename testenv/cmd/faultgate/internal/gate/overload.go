@@ -1,0 +1,80 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// overloaded is the kind of reason of a run whose failure a comparison disregards.
+const overloaded evidence.ReasonKind = "overloaded"
+
+// A fault is overlong if it takes this many times as long as in the fastest run of its case, plus the slack.
+const (
+	overlongFactor = 3
+	overlongSlack  = 10 * time.Second
+)
+
+// distorted reports whether a run has no verdict for a reason that a busy machine can cause.
+func (c *Cell) distorted() bool {
+	kinds := []evidence.ReasonKind{overloaded, evidence.HarnessFailed, evidence.FaultFailed, evidence.ProofFailed}
+	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
+}
+
+// needsRetry reports whether a side has only distorted runs, and too few to give up.
+func (r Runs) needsRetry() bool {
+	return r.All > 0 && r.All < confirmations && all(r.cells, (*Cell).distorted)
+}
+
+// discardOverloaded takes the verdict from the failed runs with an overlong fault, which were not the scenario that
+// the checks assume. If a side keeps failing that way, its client is the cause, and the verdicts stand.
+func (ch *Change) discardOverloaded() {
+	fastest := map[string]time.Duration{}
+	for _, c := range slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()) {
+		for name, took := range c.faultTimes() {
+			if least, seen := fastest[name]; !seen || took < least {
+				fastest[name] = took
+			}
+		}
+	}
+	for _, side := range []Runs{ch.BaseRuns, ch.HeadRuns} {
+		reasons := map[*Cell]string{}
+		for _, c := range side.cells {
+			if reason := c.overlongFault(fastest); reason != "" {
+				reasons[c] = reason
+			}
+		}
+		if len(reasons) >= confirmations {
+			continue
+		}
+		for c, reason := range reasons {
+			c.Verdict, c.AtFault, c.ReasonKind, c.Reason = evidence.Environment, "", overloaded, reason
+		}
+	}
+}
+
+// faultTimes returns the longest span of each fault.
+func (c *Cell) faultTimes() map[string]time.Duration {
+	times := map[string]time.Duration{}
+	for _, f := range c.Details.Faults {
+		times[f.Name] = max(times[f.Name], time.Duration(f.ToMS-f.FromMS)*time.Millisecond)
+	}
+	return times
+}
+
+// overlongFault describes the overlong fault of a failed run, or returns "". A stall itself keeps a fault active.
+func (c *Cell) overlongFault(fastest map[string]time.Duration) string {
+	if !c.Fails() || c.has(func(f evidence.FailedCheck) bool { return f.Symptom == evidence.Stall }) {
+		return ""
+	}
+	times := c.faultTimes()
+	for _, f := range c.Details.Faults {
+		if times[f.Name] > overlongFactor*fastest[f.Name]+overlongSlack {
+			return fmt.Sprintf("the machine was overloaded: the fault %q took %v, and %v in another run",
+				f.Name, times[f.Name], fastest[f.Name])
+		}
+	}
+	return ""
+}

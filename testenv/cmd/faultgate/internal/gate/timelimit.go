@@ -1,0 +1,105 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// TimeLimit says what a comparison did with a limited time.
+type TimeLimit struct {
+	WithinMS int64   `json:"within_ms"`
+	Stages   []Stage `json:"stages"`
+	// NeedsMS estimates the limit that a decision takes. It is zero if the time was enough.
+	NeedsMS int64 `json:"needs_ms,omitempty"`
+}
+
+// Stage is a group of cases that are worth the same.
+type Stage struct {
+	Name string `json:"name"`
+	// Required reports whether a decision takes all of its cases.
+	Required bool `json:"required,omitempty"`
+	// Ran counts those of its Cases that have a result, and Trials their trials or episodes.
+	Cases  int `json:"cases"`
+	Ran    int `json:"ran"`
+	Trials int `json:"trials,omitempty"`
+	// Cut reports whether its time ended before its trials did.
+	Cut bool `json:"cut,omitempty"`
+}
+
+// Missed reports whether there was a limit, and it was too short for a decision.
+func (l *TimeLimit) Missed() bool { return l != nil && l.NeedsMS > 0 }
+
+// Advice names the time that a decision needs.
+func (l *TimeLimit) Advice() string {
+	return fmt.Sprintf("%s was too short: a decision needs about --within %s", shortDuration(l.WithinMS), shortDuration(l.NeedsMS))
+}
+
+// String says in one line what ran and what did not.
+func (l *TimeLimit) String() string {
+	var ran, left []string
+	for _, s := range l.Stages {
+		switch {
+		case s.Ran == 0:
+			left = append(left, s.Name)
+		case s.Ran < s.Cases:
+			ran = append(ran, fmt.Sprintf("%s (%d of %d)", s.Name, s.Ran, s.Cases))
+			left = append(left, fmt.Sprintf("%s (%d)", s.Name, s.Cases-s.Ran))
+		case s.Cut && s.Trials > 0:
+			ran, left = append(ran, fmt.Sprintf("%s (%d)", s.Name, s.Trials)), append(left, "further "+s.Name)
+		default:
+			ran = append(ran, fmt.Sprintf("%s (%d)", s.Name, max(s.Ran, s.Trials)))
+		}
+	}
+	list := func(names []string) string {
+		if len(names) == 0 {
+			return "nothing"
+		}
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("tested within %s: %s; left out: %s", shortDuration(l.WithinMS), list(ran), list(left))
+}
+
+// shortDuration returns "5m" in place of "5m0s".
+func shortDuration(ms int64) string {
+	text := (time.Duration(ms) * time.Millisecond).String()
+	if strings.HasSuffix(text, "m0s") {
+		return strings.TrimSuffix(text, "0s")
+	}
+	return text
+}
+
+// EndAtLimit finishes a comparison that had no time for everything, so that missing runs are not blamed on the
+// environment. A case that is optional and was only distorted counts as not run.
+func (c *Comparison) EndAtLimit(optional func(name string) bool) {
+	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool {
+		listed, _ := splitTrial(ch.Case)
+		onlyWarns := ch.Base == nil && ch.Head.holds() && ch.Head.NeedsBase()
+		return ch.Head == nil || optional(listed) && (onlyWarns || all(ch.HeadRuns.cells, (*Cell).distorted))
+	})
+	for i := range c.Changes {
+		switch ch := &c.Changes[i]; {
+		case ch.Base == nil && ch.Head.Accepted():
+			ch.Kind = KnownFailure
+		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
+			ch.Kind = Unconfirmed
+		}
+	}
+	c.sort()
+}
+
+// ScenarioTime returns how long a run took once it had its cluster.
+func (c Cell) ScenarioTime() time.Duration {
+	return time.Duration(c.ElapsedMS-c.SpentMS["prepare"]-c.SpentMS["queue"]-c.SpentMS["start"]) * time.Millisecond
+}
+
+// TimeToConfirm estimates how long the repeats of the unconfirmed failures take. It is zero if there are none.
+func (c *Comparison) TimeToConfirm() (longest time.Duration) {
+	for _, ch := range c.Changes {
+		if ch.Kind == Unconfirmed && ch.Undecided() {
+			longest = max(longest, time.Second, confirmations*time.Duration(ch.Head.ElapsedMS)*time.Millisecond)
+		}
+	}
+	return longest
+}

@@ -1,0 +1,156 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	// minRatio is how far the lower quartile of one side's samples must be above the upper quartile of the other's.
+	minRatio = 1.5
+	// traitRuns is how many runs of each side must agree on a measurement, or on the absence of a trait.
+	traitRuns = 3
+)
+
+// traits returns the trait of this name of each run that has a verdict and reports it.
+func (r Runs) traits(name string) (found []evidence.Trait) {
+	for _, c := range r.verdicts() {
+		if i := slices.IndexFunc(c.Traits, func(t evidence.Trait) bool { return t.Name == name }); i >= 0 {
+			found = append(found, c.Traits[i])
+		}
+	}
+	return found
+}
+
+// steadyValue returns the value that all have, or "".
+func steadyValue(traits []evidence.Trait) string {
+	if len(traits) == 0 || !all(traits, func(t evidence.Trait) bool { return t.Value == traits[0].Value }) {
+		return ""
+	}
+	return traits[0].Value
+}
+
+// failBlockingTraits fails each run of head in which a trait that users rely on lacks the value that it always has
+// on base. That failure is repeated and confirmed like any other.
+func (ch *Change) failBlockingTraits() {
+	for _, c := range ch.HeadRuns.verdicts() {
+		for _, t := range c.Traits {
+			was := steadyValue(ch.BaseRuns.traits(t.Name))
+			if !t.Blocks || was == "" || was == t.Value {
+				continue
+			}
+			f := evidence.FailedCheck{
+				Check: "unchanged/" + evidence.CheckID(t.Name), Symptom: evidence.Violation,
+				Reason:   fmt.Sprintf("%s: %s, was %s", t.Name, t.Value, was),
+				Expected: fmt.Sprintf("%s: %s, as with the base", t.Name, was), Observed: t.Value,
+			}
+			c.FailedChecks = append(slices.Clip(c.FailedChecks), f)
+			c.Verdict, c.AtFault, c.Reason = evidence.NotRecovered, evidence.Client, cmp.Or(c.Reason, f.Reason)
+		}
+	}
+}
+
+// clientTrait identifies a trait across cases.
+type clientTrait struct{ client, name string }
+
+// compareTraits lists the traits that differ, and the cases to repeat for those that may.
+func (c *Comparison) compareTraits() {
+	paired := slices.DeleteFunc(slices.Clone(c.Changes), func(ch Change) bool { return !reached(ch.Base) || !reached(ch.Head) })
+	slices.SortStableFunc(paired, func(a, b Change) int { return cmp.Compare(a.Case, b.Case) })
+	onBase, onHead, judged := map[clientTrait]bool{}, map[clientTrait]bool{}, map[clientTrait]bool{}
+	for _, ch := range paired {
+		for _, name := range ch.BaseRuns.traitNames() {
+			onBase[clientTrait{ch.Head.Client, name}] = true
+		}
+		for _, name := range ch.HeadRuns.traitNames() {
+			onHead[clientTrait{ch.Head.Client, name}] = true
+		}
+	}
+	for _, ch := range paired {
+		for _, name := range sortedSet(ch.BaseRuns.traitNames(), ch.HeadRuns.traitNames()) {
+			id := clientTrait{ch.Head.Client, name}
+			base, head := ch.BaseRuns.traits(name), ch.HeadRuns.traits(name)
+			switch {
+			case c.hasDifference(ch, name):
+			case len(base) > 0 && len(head) > 0:
+				c.compareTrait(ch, base, head)
+			// A request that only one side sends may be a matter of timing, so one case is repeated for it.
+			case onBase[id] != onHead[id] && !judged[id] && ch.Base.holds() && ch.Head.holds():
+				judged[id] = true
+				value := steadyValue(slices.Concat(base, head))
+				if len(base) == len(ch.BaseRuns.verdicts()) && value != "" {
+					c.addOnceRepeated(ch, name, value, "absent")
+				} else if len(head) == len(ch.HeadRuns.verdicts()) && value != "" {
+					c.addOnceRepeated(ch, name, "absent", value)
+				}
+			}
+		}
+	}
+}
+
+func (r Runs) traitNames() (names []string) {
+	for _, c := range r.verdicts() {
+		for _, t := range c.Traits {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+func sortedSet(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+func (c *Comparison) compareTrait(ch Change, base, head []evidence.Trait) {
+	name, was, is := head[0].Name, steadyValue(base), steadyValue(head)
+	switch {
+	case head[0].Blocks:
+	case was != "" && is != "" && was != is:
+		c.addDifference(ch, name, was, is)
+	case farAbove(head, base), farAbove(base, head):
+		c.addOnceRepeated(ch, name, median(base), median(head))
+	}
+}
+
+// addOnceRepeated adds a difference that has lasted through enough runs, and otherwise asks for more.
+func (c *Comparison) addOnceRepeated(ch Change, name, base, head string) {
+	if min(len(ch.BaseRuns.verdicts()), len(ch.HeadRuns.verdicts())) >= traitRuns {
+		c.addDifference(ch, name, base, head)
+	} else if ch.runsLeft() > 0 {
+		c.tentative = append(c.tentative, ch.Case)
+	}
+}
+
+// farAbove reports whether the samples of each high run are far above those of each low one. Comparing run by run
+// accounts for the noise between processes, which is larger than that within one.
+func farAbove(high, low []evidence.Trait) bool {
+	return all(high, func(h evidence.Trait) bool {
+		return all(low, func(l evidence.Trait) bool {
+			return len(h.Samples) > 0 && len(l.Samples) > 0 && quartile(h.Samples, 1) > minRatio*quartile(l.Samples, 3)
+		})
+	})
+}
+
+// quartile rounds away from the median, so that few samples count with their extremes.
+func quartile(samples []float64, n int) float64 {
+	sorted, last := slices.Sorted(slices.Values(samples)), len(samples)-1
+	if n > 2 {
+		return sorted[last-last/4]
+	}
+	return sorted[last*n/4]
+}
+
+// median returns that of all samples, to three digits and with its unit.
+func median(traits []evidence.Trait) string {
+	var samples []float64
+	for _, t := range traits {
+		samples = append(samples, t.Samples...)
+	}
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(quartile(samples, 2), 'g', 3, 64), 64)
+	return strings.TrimSpace(strconv.FormatFloat(rounded, 'f', -1, 64) + " " + traits[0].Unit)
+}

@@ -1,0 +1,122 @@
+package render
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Section is a list in the result of a comparison.
+type Section struct {
+	Heading string
+	Lines   []string
+	// shown is how many of the lines a terminal or a pull request gets.
+	shown int
+}
+
+// ChangesHeading is that of the differences that are no regressions.
+const ChangesHeading = "what changes for you"
+
+// Sections returns the lists that are not empty: what was known beforehand, and then the changes.
+func Sections(c *gate.Comparison) []Section {
+	return append(knownSections(c.Known), changeSections(c)...)
+}
+
+func knownSections(k gate.Known) []Section {
+	return slices.DeleteFunc([]Section{
+		{"retracted", texts(k.Retracted), len(k.Retracted)},
+		{"known bugs that this adds", texts(k.Adds), 4},
+		{"known bugs that this fixes", texts(k.Fixes), 2},
+	}, func(s Section) bool { return len(s.Lines) == 0 })
+}
+
+func changeSections(c *gate.Comparison) []Section {
+	if len(c.Differences) == 0 {
+		return nil
+	}
+	lines := texts(c.Differences)
+	if slices.ContainsFunc(c.Differences, func(d gate.Difference) bool { return d.Client != c.Differences[0].Client }) {
+		for i, d := range c.Differences {
+			lines[i] = evidence.LibraryName(d.Client) + ": " + lines[i]
+		}
+	}
+	return []Section{{ChangesHeading, lines, 12}}
+}
+
+func texts[T fmt.Stringer](items []T) (lines []string) {
+	for _, one := range items {
+		lines = append(lines, one.String())
+	}
+	return lines
+}
+
+// KnownText announces what is known about an upgrade before any test runs.
+func KnownText(k gate.Known) string { return sectionsText(knownSections(k)) }
+
+// first returns the first lines, and one that counts the others unless that would hide only one.
+func first(lines []string, n int) []string {
+	if len(lines) <= n+1 {
+		return lines
+	}
+	return append(lines[:n:n], fmt.Sprintf("and %d more; --html and --json have all", len(lines)-n))
+}
+
+func sectionsText(sections []Section) string {
+	var b strings.Builder
+	for _, s := range sections {
+		b.WriteString(s.Heading + ":\n")
+		for _, text := range first(s.Lines, s.shown) {
+			b.WriteString(line("  - %s", text))
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+func sectionsMarkdown(sections []Section) string {
+	var b strings.Builder
+	for _, s := range sections {
+		b.WriteString("#### " + escape.Markdown(s.Heading) + "\n\n")
+		for _, text := range first(s.Lines, s.shown) {
+			b.WriteString(item("%s", text))
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+const (
+	// maxRows is the most cases that a comparison shows one by one.
+	maxRows = 12
+	// maxExplained is the most causes that a larger comparison explains in full.
+	maxExplained = 2
+	// maxNamed is the most further causes that it names.
+	maxNamed = 4
+)
+
+// isLarge reports whether a row for each case would not fit a screen.
+func isLarge(c *gate.Comparison) bool {
+	return len(slices.DeleteFunc(slices.Clone(c.Changes), func(ch gate.Change) bool { return ch.Trial() != "" })) > maxRows
+}
+
+// digest returns the failures to explain and the notes, for a terminal or a pull request. Those of a large comparison
+// leave out what the upgrade does not affect, which the closing line counts.
+func digest(c *gate.Comparison) (explained []Failure, notes []string) {
+	all := ChangeFailures(c)
+	if !isLarge(c) {
+		return all, Notes(c)
+	}
+	var named []string
+	for _, f := range all {
+		if len(explained) < maxExplained && (f.Change.Urgent() || c.NothingPassed()) {
+			explained = append(explained, f)
+		} else if f.Change.Urgent() || f.Change.FailsOnBoth {
+			named = append(named, f.Name+": "+f.Headline)
+		}
+	}
+	return explained, append(first(named, maxNamed), c.Remarks()...)
+}

@@ -1,0 +1,150 @@
+package suite
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// Builds keeps what each run would otherwise make again: the modules of embedded cases, and for the sets that
+// [Suite.Build] has built, the module files and the test binaries. A nil Builds keeps nothing.
+type Builds struct {
+	// Binaries makes all runs keep their test binaries. Runs of one set may then overlap only after Build.
+	Binaries bool
+
+	dir     string
+	mu      sync.Mutex
+	modules map[string]string
+	envs    map[string][]string
+	removes []func()
+}
+
+// NewBuilds returns builds in a temporary directory, which Close removes.
+func NewBuilds() (*Builds, error) {
+	dir, remove, err := supervisor.TempDir("", "faultgate-")
+	if err != nil {
+		return nil, err
+	}
+	return &Builds{dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){remove}}, nil
+}
+
+// Close removes everything.
+func (b *Builds) Close() {
+	for _, remove := range b.removes {
+		remove()
+	}
+}
+
+// module returns the directory that write makes for a library. The go command compiles anew in each directory.
+func (b *Builds) module(library string, write func() (string, func(), error)) (dir string, done func(), err error) {
+	if b == nil {
+		return write()
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.modules[library] == "" {
+		if dir, done, err = write(); err != nil {
+			return "", nil, err
+		}
+		b.modules[library], b.removes = dir, append(b.removes, done)
+	}
+	return b.modules[library], func() {}, nil
+}
+
+// buildKey identifies what the tests are built from.
+func (s *Suite) buildKey(clients []Client) string {
+	names := []string{s.Dir}
+	for _, c := range clients {
+		names = append(names, c.Module+"="+c.Version)
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
+}
+
+// withKeptClients is withClients, which Build calls for all later runs of its set.
+func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
+	b, key := s.Builds, s.buildKey(clients)
+	if b == nil {
+		return s.withClients(ctx, clients)
+	}
+	b.mu.Lock()
+	env = b.envs[key]
+	b.mu.Unlock()
+	if env != nil {
+		return env, func() {}, nil
+	}
+	if env, done, err = s.withClients(ctx, clients); err != nil || !s.builds {
+		return env, done, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.envs[key], b.removes = env, append(b.removes, done)
+	return env, func() {}, nil
+}
+
+// binaryFlags has go test keep its binaries, which it then links only once. It names them after their packages, so
+// those must differ in the last element of their paths.
+func (s *Suite) binaryFlags(clients []Client) []string {
+	if s.Builds == nil || !s.Builds.Binaries {
+		return nil
+	}
+	packages, named := slices.Clone(s.Packages), map[string]string{}
+	for _, e := range s.listed {
+		packages = append(packages, e.Package)
+	}
+	for _, p := range packages {
+		name := path.Base(p)
+		if strings.HasPrefix(p, "./") && len(s.Packages) == 1 && name != "..." {
+			continue
+		}
+		if other, taken := named[name]; taken && other != p || strings.Trim(name, "v.0123456789") == "" {
+			return nil
+		}
+		named[name] = p
+	}
+	dir := s.buildKey(clients)
+	if slices.Contains(s.Flags, raceFlag) {
+		dir += raceFlag
+	}
+	return []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
+}
+
+// Build builds the tests of some cases with a set, and runs none. The report has what went wrong.
+func (s *Suite) Build(ctx context.Context, cases gate.Catalogue, set Set) *gate.Report {
+	if len(cases) == 0 {
+		return gate.NewReport()
+	}
+	one := s.WithEnv("BROKERFAULT_LIST=1").Among(cases)
+	one.Flags, one.Artifacts, one.Finished, one.Begin = withFlags(s.Flags, "-run=^$"), "", nil, nil
+	one.lists, one.builds = true, true
+	return one.Run(ctx, set)
+}
+
+const raceFlag = "-race"
+
+// WithRace returns the suite built with the race detector.
+func (s *Suite) WithRace() *Suite {
+	one := *s
+	one.Flags = withFlags(s.Flags, raceFlag)
+	return &one
+}
+
+// CanRace reports whether the race detector is available, which takes a C compiler.
+func (s *Suite) CanRace(ctx context.Context) bool {
+	text, err := s.goCommand(ctx, "env", "CGO_ENABLED", "CC")
+	words := strings.Fields(text)
+	if err != nil || len(words) < 2 || words[0] != "1" {
+		return false
+	}
+	_, err = exec.LookPath(words[1])
+	return err == nil
+}
