@@ -24,6 +24,7 @@ func (e *Env) Observed(property string) []string {
 
 // attribute names the observed setting that explains a failure. Its fix replaces the general hints.
 func (e *Env) attribute(f *failure) {
+	f.AdoptCause(f.err)
 	// The remaining faults of a suite move leaders, but those of a program hit the program.
 	failover := slices.ContainsFunc(e.faults, func(i *Injected) bool { return i.fault.ofBroker || !i.fault.ofLinks && !e.c.Client.program })
 	if cause := e.clients.Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover}); cause.Setting != "" && !f.Listed {

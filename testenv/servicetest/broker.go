@@ -11,6 +11,8 @@ type broker interface {
 	links() *testenv.Broker
 	// addresses returns the values of the placeholders that lead to the links.
 	addresses() values
+	// credentials returns the present values of the placeholders for TLS and authentication, with the content of files.
+	credentials() values
 	// prepare creates the topics and the group, as they are for a service that has been deployed for a while.
 	prepare(ctx context.Context, n names) error
 	// store appends messages to the partition of a key.
@@ -24,6 +26,8 @@ type broker interface {
 
 	// members returns the size of the group, or errors.ErrUnsupported.
 	members(ctx context.Context, n names) (int, error)
+	// committed returns the offset of the group's next message in each partition of an input, or errors.ErrUnsupported.
+	committed(ctx context.Context, group, topic string) ([]int64, error)
 	// evict removes the members that were killed, which saves waiting for their session timeout.
 	evict(ctx context.Context, n names) error
 
@@ -31,6 +35,8 @@ type broker interface {
 	frames(frameFault) testenv.Fault
 	// kill returns the fault of a crash of the node that stores the messages.
 	kill() testenv.Fault
+	// changeSecret returns the fault after which only new credentials are accepted.
+	changeSecret() testenv.Fault
 }
 
 // frameFault is a fault that each protocol has.
@@ -43,16 +49,3 @@ const (
 	// catchCommit takes effect when a commit is on its way, and withholds its response if it has one.
 	catchCommit
 )
-
-// names are those of one claim. Each is empty if the service has none.
-type names struct {
-	in, out, group string
-	outPartitions  int
-}
-
-// topics returns the number of partitions by topic.
-func (n names) topics() map[string]int {
-	all := map[string]int{n.in: keys, n.out: n.outPartitions}
-	delete(all, "")
-	return all
-}

@@ -14,11 +14,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
 )
 
 // claim is a fault that a service has to withstand. Its steps run between the warm-up and the checks of the output.
 type claim struct {
+	// when may have {outage}, for the duration of the long outage.
 	name, when string
 	// broker limits the claim to one kind of broker. Empty is all.
 	broker  string
@@ -39,11 +41,15 @@ const (
 	exclusive
 	// replicated is exclusive, and has three brokers.
 	replicated
+	// rotated is exclusive, and its certificates or credentials change.
+	rotated
 )
 
 // claims are in the order in which they start. The first also finds mistakes, and the slow ones follow it.
 var claims = []claim{
-	{name: "outage", when: "all connections are reset and refused for 10 s", steps: outage},
+	{name: "outage", when: "all connections are reset and refused for {outage}", steps: outage},
+	{name: "writes-rejected", when: "the output rejects all writes for {outage}", applies: writesCanFail, steps: rejectOutput},
+	{name: "broker-killed", when: "the only broker is killed, and restarted after {outage}", cluster: exclusive, steps: killBroker},
 	{
 		name: "leader-killed", when: "a partition leader is killed, also while its successor lags",
 		broker: "kafka", cluster: replicated, place: (*kafkaBroker).placeForFailover, applies: hasTopic, steps: killLeader,
@@ -53,9 +59,7 @@ var claims = []claim{
 		applies: func(s *spec) bool { return s.Broker != "rocketmq" }, steps: silenceConnections,
 	},
 	{name: "service-paused", when: "the service is frozen for longer than its session timeout", steps: freeze},
-	{name: "broker-killed", when: "the only broker is killed and restarted", cluster: exclusive, steps: killBroker},
 	{name: "short-outages", when: "its connections are reset ten times", steps: shortOutages},
-	{name: "writes-rejected", when: "the output rejects all writes for 10 s", applies: writesCanFail, steps: rejectOutput},
 	{
 		name: "responses-lost", when: "the responses to its writes are lost with their connections for 2 s",
 		applies: func(s *spec) bool { return s.out.shape == viaTopic }, steps: loseResponses,
@@ -69,6 +73,11 @@ var claims = []claim{
 	{
 		name: "topics-unloaded", when: "the broker unloads its topics, as load balancing does",
 		broker: "pulsar", applies: hasTopic, steps: unloadTopics,
+	},
+	{name: "certificate-renewed", when: "the broker gets a new certificate of the same CA", cluster: rotated, applies: hasTLS, steps: renewCertificate},
+	{
+		name: "credentials-rotated", when: "its credentials are replaced, and it is restarted with the new ones 10 s later",
+		cluster: rotated, applies: hasSecret, steps: rotateSecret,
 	},
 	{name: "rolling-restart", when: "three brokers are restarted in turn", broker: "kafka", cluster: replicated, steps: rollBrokers},
 }
@@ -182,9 +191,16 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
 		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
 	}
-	env := testenv.New(t, testenv.Case{
-		Name: path.Join(in, c.name, s.Name), Claim: "when " + c.when + ", it resumes, and every accepted message reaches the output",
+	when := values{"outage": s.Outage.String()}.expand(c.when)
+	ofEnv := t
+	if (s.TLS || s.Auth != "") && c.cluster == shared {
+		// Only the private links of a suite's concurrent case decrypt TLS, which the faults of requests need.
+		ofEnv, concurrent = hooks.Suite{TB: t}, true
+	}
+	env := testenv.New(ofEnv, testenv.Case{
+		Name: path.Join(in, c.name, s.Name), Claim: "when " + when + ", it resumes, and every accepted message reaches the output",
 		Broker: s.Broker, Client: testenv.Program(s.Name), Help: help, Shares: true, Concurrent: concurrent && c.cluster == shared,
+		KnownBad: s.knownBad(c),
 	})
 	r := newRun(t, env, s, c)
 	r.warmUp()

@@ -38,7 +38,7 @@ func forward(t testing.TB, broker, in, out string, flags ...string) Service {
 	t.Helper()
 	program, err := buildForward()
 	require.NoError(t, err)
-	s := Service{Broker: broker, In: cmp.Or(in, "orders"), Out: cmp.Or(out, "billed")}
+	s := Service{Broker: broker, In: cmp.Or(in, "orders"), Out: cmp.Or(out, "billed"), Outage: 10 * time.Second}
 	s.Command = []string{program, "-kind=" + broker, "-brokers={brokers}", "-group={group}", "-dir={dir}"}
 	if s.In != "stdin" {
 		s.Command = append(s.Command, "-in={in}")
@@ -84,12 +84,29 @@ type expectation struct {
 	adjust           func(*Service)
 	fails, cause     string // fails is the first failed check, as "loss in output/no-loss"
 	mistake, setting string // parts of the reason for no verdict, and of the details
+	says             string // a part of the reason for a failure
+	green            bool   // the test passes although a check fails
 	full             bool
 }
 
 func bug(name string) []string { return []string{"-bug=" + name} }
 
-const endpointURL = "http://127.0.0.1:{port}/orders"
+func filters(s *Service) { s.Filters, s.Recovery = true, 30*time.Second }
+
+func secured(auth string, tls bool, flags ...string) func(*Service) {
+	return func(s *Service) { s.Auth, s.TLS, s.Command = auth, tls, append(s.Command, flags...) }
+}
+
+var scramOverTLS = secured("scram-sha-512", true, "-ca={ca}", "-user={user}", "-secret={password}")
+
+func accept(check string) func(*Service) {
+	return func(s *Service) { s.Accepted = []Accepted{{Check: check, Reason: "it is known"}} }
+}
+
+const (
+	endpointURL = "http://127.0.0.1:{port}/orders"
+	lost        = "loss in output/no-loss"
+)
 
 var expectations = []expectation{
 	{name: "topics", claim: "sigkill", setting: `"acks":"all"`},
@@ -101,13 +118,26 @@ var expectations = []expectation{
 	{name: "callback", claim: "writes-rejected", out: "http"},
 	{name: "command", claim: "service-paused", out: "command:cat {dir}/rows", flags: []string{"-out={dir}/rows"}},
 
-	{name: "commit before write", claim: "sigkill", flags: bug("commits-first"), fails: "loss in output/no-loss"},
-	{name: "commit before write to a file", claim: "sigkill", out: "file:{dir}/out", flags: bug("commits-first"), fails: "loss in output/no-loss"},
-	{name: "commit on a slow timer", claim: "sigkill", flags: bug("timer-commits"), fails: "loss in output/no-loss", full: true},
-	{name: "no flush at SIGTERM", claim: "sigterm", flags: bug("no-flush"), fails: "loss in output/no-loss"},
-	{name: "failed record dropped", claim: "writes-rejected", flags: bug("drops-failed"), fails: "loss in output/no-loss"},
-	{name: "2xx before write", claim: "sigkill", in: endpointURL, flags: bug("accepts-first"), fails: "loss in output/no-loss"},
-	{name: "file truncated at start", claim: "sigkill-during-outage", out: "file:{dir}/out", flags: bug("truncates"), fails: "loss in output/no-loss"},
+	{name: "two inputs and a router", claim: "sigkill-during-outage", flags: []string{"-in={in},{in2}", "-sevens={out2}"}, adjust: func(s *Service) {
+		s.MoreIn, s.MoreOut, s.Ordered = []string{"refunds"}, []string{"review"}, true
+	}},
+	{name: "dead letters", claim: "sigterm", flags: []string{"-sevens={dead_letter}"}, adjust: func(s *Service) { s.DeadLetter = "failed" }},
+	{name: "filter", claim: "sigkill-during-outage", flags: []string{"-sevens=drop"}, adjust: filters},
+	{name: "quiet start", claim: "responses-lost", flags: []string{"-delay=12s"}},
+	{name: "readiness URL", claim: "responses-lost", in: endpointURL, flags: []string{"-delay=2s"}, adjust: func(s *Service) { s.Ready = endpointURL + "/ready" }},
+	{name: "accepted stall", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("service/resumes"), green: true},
+	{name: "other failure accepted", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("output/no-loss")},
+
+	{name: "filter that commits first", claim: "sigkill", flags: append(bug("commits-first"), "-sevens=drop"), adjust: filters, fails: lost, cause: "early commit"},
+	{name: "hang after an outage", claim: "sigterm-during-outage", flags: bug("ignores-sigterm"), fails: "stall in service/exits", adjust: func(s *Service) { s.Grace = 2 * time.Second },
+		says: "after the healing; the reference client writes and reads: the client is at fault"},
+	{name: "commit before write", claim: "sigkill", flags: bug("commits-first"), fails: lost, cause: "early commit", says: "was committed before its output was written"},
+	{name: "commit before write to a file", claim: "sigkill", out: "file:{dir}/out", flags: bug("commits-first"), fails: lost, cause: "early commit"},
+	{name: "commit on a slow timer", claim: "sigkill", flags: bug("timer-commits"), fails: lost, cause: "early commit", full: true},
+	{name: "no flush at SIGTERM", claim: "sigterm", flags: bug("no-flush"), fails: lost, cause: "early commit"},
+	{name: "failed record dropped", claim: "writes-rejected", flags: bug("drops-failed"), fails: lost, cause: "dropped write"},
+	{name: "2xx before write", claim: "sigkill", in: endpointURL, flags: bug("accepts-first"), fails: lost, cause: "early acknowledgement"},
+	{name: "file truncated at start", claim: "sigkill-during-outage", out: "file:{dir}/out", flags: bug("truncates"), fails: lost},
 	{name: "consumer ends silently", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes"},
 	{name: "SIGTERM ignored", claim: "sigterm", flags: bug("ignores-sigterm"), fails: "stall in service/exits", adjust: func(s *Service) { s.Grace = 2 * time.Second }},
 	{name: "stale lock", claim: "sigkill-during-outage", flags: bug("stale-lock"), fails: "violation in service/stays-up", adjust: func(s *Service) { s.Recovery = 0 }},
@@ -115,18 +145,30 @@ var expectations = []expectation{
 	{name: "duplicates", claim: "sigkill", flags: bug("no-commit"), fails: "duplicates in output/no-duplicates", adjust: func(s *Service) { s.ExactlyOnce = true }},
 	{name: "reordering", claim: "responses-lost", flags: bug("reorders"), fails: "order in output/order", adjust: func(s *Service) { s.Ordered = true }},
 	{name: "retry storm", claim: "start-during-outage", flags: bug("storms"), fails: "violation in service/backs-off", full: true},
-	{name: "acks=1", claim: "leader-killed", flags: bug("acks-1"), fails: "loss in output/no-loss", cause: "acks=1", full: true},
+	{name: "acks=1", claim: "leader-killed", flags: bug("acks-1"), fails: lost, cause: "acks=1", full: true},
 
 	{name: "exit", claim: "outage", flags: []string{"-region=eu"}, mistake: `exited on a healthy broker (exit status 2); its log begins with "flag provided but not defined`},
-	{name: "no connection", claim: "outage", flags: bug("waits"), mistake: "the service has not connected to 127.0.0.1:"},
+	{name: "no connection", claim: "outage", flags: bug("waits"), mistake: "the service has not connected to 127.0.0.1:", adjust: func(s *Service) { s.Startup = 3 * time.Second }},
+	{name: "gaps", claim: "outage", flags: []string{"-sevens=drop"}, mistake: "or use -filters", adjust: func(s *Service) { s.Recovery = 5 * time.Second }},
 	{name: "other topic", claim: "outage", flags: []string{"-in=invoices"}, mistake: `the service uses the topics ["invoices"], but not "orders-`},
 	{name: "other group", claim: "outage", flags: []string{"-group=audit"}, mistake: `the service uses the group "audit", not "service-`},
 	{name: "no ID", claim: "outage", flags: bug("drops-id"), mistake: `the latest is "done`},
 
+	{name: "TLS and SCRAM, commit before write", claim: "sigkill", flags: bug("commits-first"), adjust: scramOverTLS, fails: lost, cause: "early commit", full: true},
+	{name: "TLS and SCRAM, new password", claim: "credentials-rotated", adjust: scramOverTLS, full: true},
+	{name: "TLS with a client certificate", claim: "certificate-renewed", full: true,
+		adjust: secured("certificate", true, "-ca={ca}", "-cert={client_cert}", "-key={client_key}")},
+	{name: "SASL that the broker lacks", claim: "outage", flags: []string{"-user=a", "-secret=b"}, mistake: "name its mechanism with -auth"},
+	{name: "Pulsar, TLS and new token", broker: "pulsar", claim: "credentials-rotated", adjust: secured("token", true, "-ca={ca}", "-secret={token}"), full: true},
+	{name: "Pulsar, new certificate", broker: "pulsar", claim: "certificate-renewed", adjust: secured("token", true, "-ca={ca}", "-secret={token}"), full: true},
+	{name: "RocketMQ, new key", broker: "rocketmq", claim: "credentials-rotated", adjust: secured("keys", false, "-user={user}", "-secret={password}"), full: true},
+
 	{name: "Pulsar", broker: "pulsar", claim: "sigkill", setting: `"subscription type":"Shared"`, full: true},
-	{name: "Pulsar, failed record dropped", broker: "pulsar", claim: "outage", flags: bug("drops-failed"), fails: "loss in output/no-loss", full: true},
+	{name: "Pulsar, schema", broker: "pulsar", claim: "sigkill-during-outage", out: "stdout", flags: []string{"-schema", "-delay=4s"}, full: true},
+	{name: "Pulsar, acknowledgement before write", broker: "pulsar", claim: "sigkill", flags: bug("commits-first"), fails: lost, cause: "early acknowledgement", full: true},
+	{name: "Pulsar, failed record dropped", broker: "pulsar", claim: "outage", flags: bug("drops-failed"), fails: lost, full: true},
 	{name: "RocketMQ", broker: "rocketmq", claim: "sigkill", full: true},
-	{name: "RocketMQ, commit before write", broker: "rocketmq", claim: "sigkill", flags: bug("commits-first"), fails: "loss in output/no-loss", full: true},
+	{name: "RocketMQ, commit before write", broker: "rocketmq", claim: "sigkill", flags: bug("commits-first"), fails: lost, full: true},
 }
 
 // TestEachServiceGetsItsVerdict runs all variants concurrently, so that they share a broker.
@@ -152,8 +194,10 @@ func (e expectation) test(t *testing.T) {
 	s, err := service.parse()
 	require.NoError(t, err)
 	attrs := map[string]string{}
+	test := &recorder{attrs: attrs}
 	t.Run("verdict", func(t *testing.T) {
-		s.test(&recorder{TB: t, attrs: attrs}, claims[slices.Index(namesOf(claims), e.claim)], true, func() {})
+		test.TB = t
+		s.test(test, claims[slices.Index(namesOf(claims), e.claim)], true, func() {})
 	})
 	switch {
 	case e.mistake != "":
@@ -165,6 +209,8 @@ func (e expectation) test(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(attrs["failed_checks"]), &failed), attrs["reason"])
 		assert.Equal(t, e.fails, failed[0].String(), attrs["reason"])
 		assert.Equal(t, e.cause, failed[0].Cause)
+		assert.Contains(t, attrs["reason"], e.says)
+		assert.Equal(t, !e.green, test.failed)
 	default:
 		assert.Equal(t, "recovered", attrs["verdict"], attrs["reason"])
 		assert.Contains(t, attrs["details"], e.setting)

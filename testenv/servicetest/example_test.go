@@ -3,6 +3,7 @@ package servicetest_test
 import (
 	"os/exec"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,7 +19,7 @@ func ExampleTest() {
 	servicetest.Test(t, servicetest.Service{
 		Broker: "kafka", In: "orders", Out: "stdout", Group: "billing",
 		Command: []string{"./forward", "-brokers={brokers}", "-in={in}", "-group={group}"},
-		Claims:  []string{"outage"},
+		Claims:  []string{"outage"}, Outage: 10 * time.Second,
 	})
 }
 

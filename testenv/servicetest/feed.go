@@ -4,17 +4,19 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 )
 
-// input hands messages of one key to the service. It returns nil if all are accepted.
-type input func(ctx context.Context, key int, messages [][]byte) error
+// input hands messages of one caller to the service. It returns nil if all are accepted.
+type input func(ctx context.Context, caller int, messages [][]byte) error
 
 // postTo returns the input of a service with an HTTP endpoint.
 func postTo(url string, client *http.Client, hidden *secrets) input {
@@ -47,7 +49,7 @@ func newHTTPClient() *http.Client {
 	}
 }
 
-// Rates are messages a second, and sizes messages, for each key.
+// Rates are messages a second, and sizes messages, for each caller.
 const (
 	fullRate = 10.0
 	// minRate is below what a service handles that takes a second for each message.
@@ -56,68 +58,76 @@ const (
 	feedInterval       = 200 * time.Millisecond
 )
 
-// feed sends numbered messages. Each key has one caller, which waits for each outcome, so its messages have an order.
+// feed sends numbered messages. Each key of each input has one caller, which waits for each outcome, so its messages have an order.
 type feed struct {
-	input input
+	input   input
+	callers int
 	// batch is how many messages the input takes in one call.
 	batch   int
-	message func(id history.ID, key int) []byte
+	message func(id history.ID, caller int) []byte
 	history *history.History
 
 	mu sync.Mutex
 	// due is how many messages each caller is to send now.
-	due       [keys]float64
+	due []float64
+	// repeats has the messages that each caller is to send once more.
+	repeats [][]history.ID
+	// calls is how many are in flight.
+	calls     int
 	rate      float64
 	burstSize int
 	held      bool
 	lastError error
-	wake      [keys]chan struct{}
+	wake      []chan struct{}
 }
 
 // start runs the callers until ctx ends.
 func (f *feed) start(ctx context.Context, running *sync.WaitGroup) {
 	f.rate, f.burstSize = minRate, minBurst
-	for key := range keys {
-		f.due[key], f.wake[key] = 1, make(chan struct{}, 1)
+	f.due, f.repeats, f.wake = make([]float64, f.callers), make([][]history.ID, f.callers), make([]chan struct{}, f.callers)
+	for caller := range f.callers {
+		f.due[caller], f.wake[caller] = 1, make(chan struct{}, 1)
 	}
-	for key := range keys {
+	for caller := range f.callers {
 		running.Go(func() {
 			for ticks := time.Tick(feedInterval); ctx.Err() == nil; {
-				for ctx.Err() == nil && f.send(ctx, key) {
+				for ctx.Err() == nil && (f.sendRepeat(ctx, caller) || f.send(ctx, caller)) {
 				}
 				select {
 				case <-ctx.Done():
-				case <-f.wake[key]:
+				case <-f.wake[caller]:
 				case <-ticks:
-					f.tick(key)
+					f.tick(caller)
 				}
 			}
 		})
 	}
 }
 
-func (f *feed) tick(key int) {
+func (f *feed) tick(caller int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.held {
-		f.due[key] += f.rate * feedInterval.Seconds()
+		f.due[caller] += f.rate * feedInterval.Seconds()
 	}
 }
 
 // send makes one call if messages are due, and reports whether they were accepted.
-func (f *feed) send(ctx context.Context, key int) bool {
+func (f *feed) send(ctx context.Context, caller int) bool {
 	var ids []history.ID
 	var messages [][]byte
 	f.mu.Lock()
-	for ; f.due[key] >= 1 && len(ids) < f.batch; f.due[key]-- {
-		id := f.history.Send(key, 1).First
-		ids, messages = append(ids, id), append(messages, f.message(id, key))
+	for ; f.due[caller] >= 1 && len(ids) < f.batch; f.due[caller]-- {
+		id := f.history.Send(caller, 1).First
+		ids, messages = append(ids, id), append(messages, f.message(id, caller))
 	}
-	f.mu.Unlock()
 	if len(ids) == 0 {
+		f.mu.Unlock()
 		return false
 	}
-	err := f.input(ctx, key, messages)
+	f.calls++
+	f.mu.Unlock()
+	err := f.input(ctx, caller, messages)
 	for _, id := range ids {
 		outcome := history.Event{Kind: history.Acknowledged, Span: history.One(id)}
 		if err != nil {
@@ -127,12 +137,52 @@ func (f *feed) send(ctx context.Context, key int) bool {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if ctx.Err() == nil {
+	if f.calls--; ctx.Err() == nil {
 		if f.lastError = err; err != nil && !f.held {
-			f.due[key] = 1 // The next tick tries a new message, whatever the rate.
+			f.due[caller] = 1 // The next tick tries a new message, whatever the rate.
 		}
 	}
 	return err == nil
+}
+
+// repeat has messages sent once more, before any new one. The history does not record that.
+func (f *feed) repeat(ids []history.ID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, id := range ids {
+		caller := history.Query(f.history, func(s *history.State) int { return s.Record(id).Caller })
+		f.repeats[caller] = append(f.repeats[caller], id)
+	}
+}
+
+// sendRepeat sends the next repeated message if there is one, and reports whether it was accepted.
+func (f *feed) sendRepeat(ctx context.Context, caller int) bool {
+	f.mu.Lock()
+	ids := f.repeats[caller]
+	f.mu.Unlock()
+	if len(ids) == 0 || f.input(ctx, caller, [][]byte{f.message(ids[0], caller)}) != nil {
+		return false
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.repeats[caller] = f.repeats[caller][1:]
+	return true
+}
+
+func (f *feed) isRepeating() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.repeats, func(ids []history.ID) bool { return len(ids) > 0 })
+}
+
+// drained is the probe that no message is due or in flight.
+func (f *feed) drained(context.Context) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.calls > 0 || slices.Max(f.due) >= 1 {
+		return errors.New("messages are being sent")
+	}
+	return nil
 }
 
 // rejection returns the error of the latest call, or nil.
@@ -142,10 +192,11 @@ func (f *feed) rejection() error {
 	return f.lastError
 }
 
-func (f *feed) setRate(rate float64) {
+func (f *feed) setRate(rate float64) (former float64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.rate = rate
+	former, f.rate = f.rate, rate
+	return former
 }
 
 // fitTo adapts rate and bursts to what the service handles, so that it can catch up after an outage.
@@ -159,7 +210,8 @@ func (f *feed) fitTo(throughput float64) {
 func (f *feed) hold() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.held, f.due = true, [keys]float64{}
+	f.held = true
+	clear(f.due)
 }
 
 // burst gives the service a backlog of a few seconds at most.
@@ -172,10 +224,10 @@ func (f *feed) sendNow(n int) {
 	if f.held = false; n == 0 {
 		n = f.burstSize
 	}
-	for key := range keys {
-		f.due[key] = float64(n)
+	for caller := range f.callers {
+		f.due[caller] = float64(n)
 		select {
-		case f.wake[key] <- struct{}{}:
+		case f.wake[caller] <- struct{}{}:
 		default:
 		}
 	}

@@ -34,6 +34,8 @@ type sighting struct {
 	n int
 	// stream is the partition or file. Only the sightings of one stream have an order.
 	stream int
+	// offset is that of the record in a partition of Kafka or RocketMQ.
+	offset int64
 }
 
 // sightings are the IDs in an input or output, in its order.
@@ -45,13 +47,13 @@ type sightings struct {
 	example   string
 }
 
-func (s *sightings) add(n, stream int) {
+func (s *sightings) add(one sighting) {
 	if s.copies == nil {
 		s.copies = map[int]int{}
 	}
-	if s.copies[n] < maxCopies {
-		s.copies[n]++
-		s.list = append(s.list, sighting{n, stream})
+	if s.copies[one.n] < maxCopies {
+		s.copies[one.n]++
+		s.list = append(s.list, one)
 	}
 }
 
@@ -60,6 +62,7 @@ type scanner struct {
 	prefix idPrefix
 	into   *sightings
 	stream int
+	offset int64
 
 	// carry has the last bytes of the record, which may begin an ID, and head the first ones.
 	carry, head []byte
@@ -90,7 +93,7 @@ func (s *scanner) scan(part []byte) {
 				s.found = map[int]bool{}
 			}
 			s.found[int(n)] = true
-			s.into.add(int(n), s.stream)
+			s.into.add(sighting{int(n), s.stream, s.offset})
 		}
 		rest = rest[at+1:]
 	}

@@ -1,6 +1,7 @@
 package servicetest
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -157,6 +158,8 @@ type stdin struct {
 	path string
 	// keeper is never read. It keeps the pipe's content while no process has it open.
 	keeper *os.File
+	// writing keeps a line whole that takes several writes.
+	writing sync.Mutex
 
 	mu     sync.Mutex
 	writer *os.File // nil after the end of the input
@@ -172,7 +175,7 @@ func (s *stdin) open() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.writer == nil {
-		s.writer, err = os.OpenFile(s.path, os.O_WRONLY, 0)
+		s.writer, err = os.OpenFile(s.path, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	}
 	return err
 }
@@ -186,13 +189,21 @@ func (s *stdin) end() {
 }
 
 func (s *stdin) writeLine(line []byte) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	s.mu.Lock()
 	writer := s.writer
 	s.mu.Unlock()
-	if _, err := writer.Write(append(line, '\n')); err != nil {
-		return fmt.Errorf("write to stdin: %w", err)
+	// Go does not poll named pipes on macOS, where end could not interrupt a write that blocks.
+	for rest := append(line, '\n'); ; time.Sleep(10 * time.Millisecond) {
+		n, err := writer.Write(rest)
+		if err == nil {
+			return nil
+		}
+		if rest = rest[n:]; !errors.Is(err, syscall.EAGAIN) {
+			return fmt.Errorf("write to stdin: %w", err)
+		}
 	}
-	return nil
 }
 
 func (s *stdin) close() {

@@ -27,8 +27,8 @@ type kafkaBroker struct {
 	witnessTopic string
 }
 
-func startKafka(env *testenv.Env, brokers int) *kafkaBroker {
-	k := &kafkaBroker{env: env, replicas: map[string][]int{}, Kafka: env.StartKafka(testenv.KafkaSpec{Brokers: brokers, Config: map[string]string{
+func startKafka(env *testenv.Env, s *spec, brokers int) *kafkaBroker {
+	k := &kafkaBroker{env: env, replicas: map[string][]int{}, Kafka: env.StartKafka(testenv.KafkaSpec{Brokers: brokers, Security: s.kafkaSecurity(), Config: map[string]string{
 		// A service may have further topics, such as one for retries.
 		"auto.create.topics.enable": "true",
 		// A broker that hangs until the service's next commit stays in the ISR. Kafka's defaults are 9 s and 18 s.
@@ -45,6 +45,15 @@ func startKafka(env *testenv.Env, brokers int) *kafkaBroker {
 func (k *kafkaBroker) links() *testenv.Broker { return k.Broker }
 
 func (k *kafkaBroker) addresses() values { return values{"brokers": strings.Join(k.Addresses(), ",")} }
+
+func (k *kafkaBroker) credentials() values {
+	v := values{"ca": k.Authority()}
+	v["user"], v["password"] = k.Credentials()
+	v["client_cert"], v["client_key"] = clientFiles(k.TLSConfig())
+	return v
+}
+
+func (k *kafkaBroker) changeSecret() testenv.Fault { return k.ChangePassword() }
 
 func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 	if err := errors.Join(k.placeOffsets(ctx), k.evict(ctx, n)); err != nil {
@@ -71,11 +80,8 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 		}
 	}
 	// Without a committed offset, auto.offset.reset=latest would skip messages after an early crash.
-	for p := range keys {
-		if n.in == "" || n.group == "" {
-			break
-		}
-		if err := reference.Outsider(k.reference, n.group, n.in).Commit(ctx, int32(p), 0); err != nil {
+	for i := 0; i < keys*len(n.inputs) && n.group != ""; i++ {
+		if err := reference.Outsider(k.reference, n.group, n.inputs[i/keys]).Commit(ctx, int32(i%keys), 0); err != nil {
 			return err
 		}
 	}
@@ -100,7 +106,10 @@ func (k *kafkaBroker) follow(topic string, partitions int, prefix idPrefix) read
 	return func(ctx context.Context) (*sightings, error) {
 		for p := range tails {
 			s := &scanner{prefix: prefix, into: seen, stream: p}
-			if err := k.reference.Follow(ctx, topic, p, &tails[p], func(r reference.Record) { s.record(r.Value, r.Key) }); err != nil {
+			if err := k.reference.Follow(ctx, topic, p, &tails[p], func(r reference.Record) {
+				s.offset = r.Offset
+				s.record(r.Value, r.Key)
+			}); err != nil {
 				return nil, err
 			}
 		}
@@ -123,6 +132,10 @@ func (k *kafkaBroker) members(ctx context.Context, n names) (int, error) {
 	}
 	g, err := k.reference.Describe(ctx, n.group)
 	return len(g.Members), err
+}
+
+func (k *kafkaBroker) committed(ctx context.Context, group, topic string) ([]int64, error) {
+	return k.reference.Committed(ctx, group, topic, keys)
 }
 
 func (k *kafkaBroker) evict(ctx context.Context, n names) error {
@@ -169,9 +182,17 @@ const offsetsTopic = "__consumer_offsets"
 
 // placeForFailover lets the service read and commit while the output's next leader hangs.
 func (k *kafkaBroker) placeForFailover(n names) {
-	k.replicas[n.in] = []int{firstLeader, nextLeader, bystander}
-	if others := []int{bystander, firstLeader}; n.out != "" {
-		k.replicas[n.out], k.replicas[n.in], k.replicas[offsetsTopic] = k.replicas[n.in], others, others
+	failover := []int{firstLeader, nextLeader, bystander}
+	ofInputs := failover
+	if len(n.outputs) > 0 {
+		ofInputs = []int{bystander, firstLeader}
+		k.replicas[offsetsTopic] = ofInputs
+	}
+	for _, topic := range n.inputs {
+		k.replicas[topic] = ofInputs
+	}
+	for _, topic := range n.outputs {
+		k.replicas[topic] = failover
 	}
 }
 
@@ -202,14 +223,21 @@ func (k *kafkaBroker) hasWritten(n names, sent int) testenv.Probe {
 		if k.Requests(kmsg.Produce.Int16()) == writes {
 			return errors.New("the service has not written")
 		}
-		if n.in == "" || n.group == "" {
+		if len(n.inputs) == 0 || n.group == "" {
 			return nil
 		}
-		offsets, err := k.reference.Committed(ctx, n.group, n.in, keys)
-		if err == nil && offsets[0]+offsets[1]+offsets[2] <= int64(sent) {
+		committed := 0
+		for _, topic := range n.inputs {
+			offsets, err := k.committed(ctx, n.group, topic)
+			if err != nil {
+				return err
+			}
+			committed += int(offsets[0] + offsets[1] + offsets[2])
+		}
+		if committed <= sent {
 			return errors.New("the service has not committed")
 		}
-		return err
+		return nil
 	}
 }
 
@@ -218,7 +246,7 @@ func (k *kafkaBroker) hasWritten(n names, sent int) testenv.Probe {
 // leader that stays down.
 func killLeader(r *run) {
 	k, victim := r.broker.(*kafkaBroker), firstLeader
-	if r.names.out != "" {
+	if len(r.names.outputs) > 0 {
 		// The successor's pending fetch has to end empty.
 		r.feed.hold()
 		_ = r.allow(3*time.Second, r.hasAll(r.history.Now()))
@@ -231,7 +259,7 @@ func killLeader(r *run) {
 		r.heal(lag)
 		r.inject(testenv.Fault{Name: "the follower that lagged is elected", Apply: nothing, BitesWithin: time.Minute, Bites: func(ctx context.Context) error {
 			for p := range r.names.outPartitions {
-				if leader, err := k.Leader(ctx, r.names.out, p); err != nil || leader != nextLeader {
+				if leader, err := k.Leader(ctx, r.names.outputs[0], p); err != nil || leader != nextLeader {
 					return errors.Join(err, fmt.Errorf("broker %d leads partition %d", leader, p))
 				}
 			}

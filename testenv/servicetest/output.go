@@ -164,7 +164,7 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, one := range s.into.list {
-		c.seen.add(one.n, 0)
+		c.seen.add(one)
 	}
 	if s.into.anonymous > 0 {
 		c.seen.anonymous, c.seen.example = c.seen.anonymous+1, s.into.example

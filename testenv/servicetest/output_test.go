@@ -26,7 +26,7 @@ func FuzzScannerFindsEachIDOfALineOnceInAnyPieces(f *testing.F) {
 				number, isID := strings.CutPrefix(line[at:at+idDigits], string(testPrefix))
 				if n, err := strconv.ParseUint(number, 10, 32); isID && err == nil && !found[n] {
 					found[n] = true
-					want.add(int(n), 0)
+					want.add(sighting{n: int(n)})
 				}
 			}
 		}

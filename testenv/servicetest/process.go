@@ -59,10 +59,15 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 	go func() {
 		defer close(p.ended)
 		<-p.Done()
-		for _, r := range readers { // A descendant that has escaped may keep a pipe open.
-			_ = r.SetReadDeadline(time.Now().Add(10 * time.Second))
+		copied := make(chan struct{})
+		go func() { copying.Wait(); close(copied) }()
+		select {
+		case <-copied:
+		case <-time.After(10 * time.Second): // A descendant that has escaped keeps a pipe open.
+			for _, r := range readers {
+				r.Close() // On macOS, that does not interrupt the read of a named pipe.
+			}
 		}
-		copying.Wait()
 	}()
 	return p, nil
 }
@@ -73,7 +78,7 @@ func openPipe(path string) (reader, writer *os.File, err error) {
 		return nil, nil, fmt.Errorf("make a named pipe: %w", err)
 	}
 	// Opening one end alone would block.
-	if writer, err = os.OpenFile(path, os.O_RDWR, 0); err != nil {
+	if writer, err = os.OpenFile(path, os.O_RDWR|syscall.O_NONBLOCK, 0); err != nil {
 		return nil, nil, err
 	}
 	if reader, err = os.Open(path); err != nil {

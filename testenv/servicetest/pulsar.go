@@ -3,6 +3,7 @@ package servicetest
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -22,10 +23,13 @@ type pulsarBroker struct {
 	reference *reference.Client
 }
 
-func startPulsar(env *testenv.Env) *pulsarBroker {
-	p := &pulsarBroker{Pulsar: env.StartPulsar(testenv.PulsarSpec{}), env: env}
+func startPulsar(env *testenv.Env, s *spec) *pulsarBroker {
+	security := testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}
+	p := &pulsarBroker{Pulsar: env.StartPulsar(testenv.PulsarSpec{Security: security}), env: env}
 	_, hosts, _ := strings.Cut(p.ServiceURL(), "://")
-	p.reference = &reference.Client{Brokers: strings.Split(hosts, ","), Resolve: p.Bypass, Credentials: func() (*tls.Config, string) { return nil, "" }}
+	p.reference = &reference.Client{Brokers: strings.Split(hosts, ","), Resolve: p.Bypass, Credentials: func() (*tls.Config, string) {
+		return p.TLSConfig(), p.Token(tokenLife)
+	}}
 	env.CloseAtEnd("the reference client", p.reference.Disconnect)
 	return p
 }
@@ -33,6 +37,12 @@ func startPulsar(env *testenv.Env) *pulsarBroker {
 func (p *pulsarBroker) links() *testenv.Broker { return p.Broker }
 
 func (p *pulsarBroker) addresses() values { return values{"brokers": p.ServiceURL()} }
+
+func (p *pulsarBroker) credentials() values {
+	return values{"ca": p.Authority(), "token": p.Token(tokenLife)}
+}
+
+func (p *pulsarBroker) changeSecret() testenv.Fault { return p.ChangeTokenKey() }
 
 // prepare keeps what an earlier claim has left under a fixed name. The service has consumed most of it, and its IDs differ.
 func (p *pulsarBroker) prepare(ctx context.Context, n names) error {
@@ -70,6 +80,10 @@ func (p *pulsarBroker) createTopic(ctx context.Context, topic string, partitions
 		if err != nil {
 			return err
 		}
+	}
+	// The reference client has no schema, and its messages must not lock out a consumer that has one.
+	if err := p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace+"/schemaCompatibilityStrategy", "ALWAYS_COMPATIBLE", nil); err != nil {
+		return err
 	}
 	keep := map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
 	return p.Admin(ctx, http.MethodPost, "/admin/v2/namespaces/"+namespace+"/retention", keep, nil)
@@ -132,8 +146,23 @@ func (p *pulsarBroker) requested() (topics, groups []string) {
 func (*pulsarBroker) canonical(topic string) string { return wire.FullName(topic) }
 
 func (p *pulsarBroker) members(ctx context.Context, n names) (int, error) {
-	stats, err := p.TopicStats(ctx, partitionOf(n.in, 0))
+	if len(n.inputs) == 0 {
+		return 0, errors.ErrUnsupported
+	}
+	stats, err := p.TopicStats(ctx, partitionOf(n.inputs[0], 0))
 	return len(stats.Subscriptions[n.group].Consumers), err
+}
+
+// committed is not supported, since Pulsar acknowledges single messages.
+func (*pulsarBroker) committed(context.Context, string, string) ([]int64, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// redelivers reports whether the subscription has outlasted the service, and so keeps what it has not acknowledged.
+func (p *pulsarBroker) redelivers(ctx context.Context, n names) bool {
+	stats, err := p.TopicStats(ctx, partitionOf(n.inputs[0], 0))
+	_, exists := stats.Subscriptions[n.group]
+	return err == nil && exists && p.Count(testenv.PulsarFromClients("ACK")) > 0
 }
 
 // evict has nothing to do: a consumer has no session beyond its connection.

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,13 +20,17 @@ type rocketMQBroker struct {
 	remoting bool
 	// fifo says that the input is a FIFO topic with an orderly group.
 	fifo bool
+	// backoff is the pause before a redelivery.
+	backoff time.Duration
 }
 
 func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	config, proxyConfig := rocketmq.SuiteSettings()
-	// A remoting consumer gives a message up after 16 redeliveries, which must outlast any fault.
-	config["messageDelayLevel"] = "5s 5s 5s"
-	r := &rocketMQBroker{RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig}), env: env, remoting: s.uses["nameserver"]}
+	// A consumer gives a message up after 16 redeliveries, which must outlast any fault.
+	backoff := max(5*time.Second, (s.Outage / 12).Round(time.Second))
+	config["messageDelayLevel"] = fmt.Sprintf("%ds %[1]ds %[1]ds", backoff/time.Second)
+	r := &rocketMQBroker{RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig, ACL: s.Auth != ""}), env: env}
+	r.remoting, r.backoff = s.uses["nameserver"], backoff
 	env.CloseAtEnd("the reference client", r.pool.Close)
 	if r.fifo = s.Ordered && !r.remoting; !r.remoting {
 		// The proxy would keep a message invisible for hours if its response never reached a push consumer.
@@ -37,7 +42,7 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 }
 
 func (r *rocketMQBroker) server() rocketmq.Server {
-	s := rocketmq.Server{Limit: 20 * time.Second, Pool: &r.pool}
+	s := rocketmq.Server{Limit: 20 * time.Second, Pool: &r.pool, Login: r.login()}
 	s.Address, _ = r.Bypass(r.NodeAddress(1)) // a node that is down has none, and the request fails
 	return s
 }
@@ -48,10 +53,21 @@ func (r *rocketMQBroker) addresses() values {
 	return values{"brokers": r.Endpoint(), "nameserver": r.NameServerAddress()}
 }
 
+func (r *rocketMQBroker) login() (l rocketmq.Login) {
+	l.AccessKey, l.SecretKey = r.Credentials()
+	return l
+}
+
+func (r *rocketMQBroker) credentials() values {
+	return values{"user": r.login().AccessKey, "password": r.login().SecretKey}
+}
+
+func (r *rocketMQBroker) changeSecret() testenv.Fault { return r.ChangeSecret().Lasting() }
+
 func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 	topics := n.topics()
 	if n.group != "" {
-		if err := r.CreateGroup(ctx, testenv.RocketMQGroup{Name: n.group, Orderly: r.fifo, Backoff: 5 * time.Second}); err != nil {
+		if err := r.CreateGroup(ctx, testenv.RocketMQGroup{Name: n.group, Orderly: r.fifo, Backoff: r.backoff}); err != nil {
 			return err
 		}
 		if r.remoting { // The first heartbeat would create it, and the consumer would find it up to 50 s later.
@@ -60,7 +76,7 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 	}
 	for name, queues := range topics {
 		topic := testenv.RocketMQTopic{Name: name, Queues: queues}
-		if r.fifo && name == n.in {
+		if r.fifo && slices.Contains(n.inputs, name) {
 			topic.Type = "FIFO"
 		}
 		if err := r.CreateTopic(ctx, topic); err != nil {
@@ -86,7 +102,8 @@ func (r *rocketMQBroker) follow(topic string, queues int, prefix idPrefix) reade
 				return nil, err
 			}
 			s := &scanner{prefix: prefix, into: seen, stream: queue}
-			for _, m := range messages {
+			for i, m := range messages {
+				s.offset = next[queue] + int64(i)
 				s.record([]byte(m.Body))
 			}
 			next[queue] += int64(len(messages))
@@ -96,7 +113,7 @@ func (r *rocketMQBroker) follow(topic string, queues int, prefix idPrefix) reade
 }
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
-	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness")}
+	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.login()}
 	if err := errors.Join(r.CreateTopic(ctx, testenv.RocketMQTopic{Name: to.Topic}), r.CreateGroup(ctx, testenv.RocketMQGroup{Name: to.Group})); err != nil {
 		return err
 	}
@@ -128,6 +145,23 @@ func (r *rocketMQBroker) members(ctx context.Context, n names) (int, error) {
 	return len(ids), err
 }
 
+// committed is not supported for the proxy, whose offsets advance when a message is delivered.
+func (r *rocketMQBroker) committed(ctx context.Context, group, topic string) (offsets []int64, err error) {
+	if !r.remoting {
+		return nil, errors.ErrUnsupported
+	}
+	offsets = make([]int64, keys)
+	for queue := 0; queue < keys && err == nil; queue++ {
+		offsets[queue], err = r.ConsumerOffset(ctx, group, topic, queue)
+	}
+	return offsets, err
+}
+
+// sendsOneWay reports whether the service has sent messages, and none has got a response.
+func (r *rocketMQBroker) sendsOneWay() bool {
+	return r.remoting && r.Seen(testenv.RocketMQRequests("SEND_MESSAGE")) > 0 && r.Seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
+}
+
 // evict has nothing to do: a member leaves with its connection.
 func (*rocketMQBroker) evict(context.Context, names) error { return nil }
 
@@ -142,6 +176,9 @@ func (r *rocketMQBroker) frames(f frameFault) testenv.Fault {
 	case f == dropWrites:
 		return r.Drop(testenv.RocketMQRequests(send))
 	case f == loseWriteResponses:
+		if r.sendsOneWay() {
+			r.env.Unsupported("the service's sends are one-way, so it gets no responses")
+		}
 		return r.Lose(testenv.RocketMQResponses(send))
 	case r.remoting:
 		return r.Delay(testenv.RocketMQRequests("UPDATE_CONSUMER_OFFSET"), time.Millisecond)

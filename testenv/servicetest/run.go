@@ -25,6 +25,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -40,13 +41,15 @@ type run struct {
 	names   names
 	prefix  idPrefix
 	history *history.History
+	report  report.Reporter
 	// dir has the service's directory, and what belongs to the test.
 	dir string
 
 	// instances has the first instance, and the second one once it has started.
 	instances []*instance
 	feed      *feed
-	output    reader
+	// output and deadLetters read the messages that the service has written, and stored the topics of the input.
+	output, deadLetters, stored reader
 	// reading admits one reader of the output, since a probe may outlast its wait.
 	reading  sync.Mutex
 	stdout   *collector
@@ -59,6 +62,9 @@ type run struct {
 	resumed bool
 	// connections is how many were open after the warm-up.
 	connections int
+	clues       clues
+	// listed has the accepted failures of the claim.
+	listed []testenv.Combination
 }
 
 // newRun starts the broker, creates the topics and sets up input and output.
@@ -67,13 +73,17 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	set, _ := settings.FromEnvironment() // New has checked them
 	r := &run{
 		spec: s, t: t, env: env, scale: set.Scale, prefix: newIDPrefix(), limit: s.Recovery,
+		listed: s.knownBad(c), clues: clues{written: map[history.ID]bool{}},
 		history: history.New(history.Promises{Repeats: !s.ExactlyOnce, AnyOrder: !s.Ordered}),
 	}
+	// Whole IDs can be searched for in logs and in the output.
+	r.report = report.Reporter{T: t, Env: env, History: r.history, RecordName: func(id history.ID) string { return r.prefix.id(int(id)) }}
 	hooks.Of(env).KeepHistory(r.history)
 	r.chooseNames()
 	r.startBroker(c)
 	r.require("the topics are created", func(ctx context.Context) error { return r.broker.prepare(ctx, r.names) })
-	env.Witness("the reference client writes and reads", testenv.Independent(r.broker.witness))
+	// Only faults of the links can be active when a check fails, and the reference client bypasses the links.
+	env.WitnessUnderFault("the reference client writes and reads", testenv.Independent(r.broker.witness))
 	env.Note("message 1 has the ID %s", r.prefix.id(1))
 
 	dir, remove, err := supervisor.TempDir("", "faultgate-service-")
@@ -96,6 +106,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	r.stdout = &collector{prefix: r.prefix}
 	first := r.newInstance()
 	r.output = r.newOutput(first)
+	r.stored, r.deadLetters = r.follow(r.names.inputs, keys), r.follow(r.names.deadLetters, r.names.outPartitions)
 	r.feed = r.newFeed(first)
 	// Cleanups run in reverse, so the Env has not reported yet.
 	t.Cleanup(func() {
@@ -114,45 +125,24 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 func (r *run) must(err error) {
 	r.t.Helper()
 	if err != nil {
-		r.conclude(check.ReferenceWorks.Saying("the test does its part"), evidence.OfHarness(err))
+		r.report.Conclude(check.ReferenceWorks.Saying("the test does its part"), evidence.OfHarness(err))
 		r.t.FailNow()
-	}
-}
-
-func (r *run) chooseNames() {
-	name := func(given, placeholder string) string {
-		if r.uses[placeholder] {
-			return r.env.UniqueName(given)
-		}
-		return given
-	}
-	if r.in.shape == viaTopic {
-		r.names.in = name(r.in.target, "in")
-	}
-	if r.out.shape == viaTopic {
-		r.names.out, r.names.outPartitions = name(r.out.target, "out"), keys
-	}
-	if r.Ordered { // Partitions have no common order.
-		r.names.outPartitions = 1
-	}
-	if r.Group != "" || r.uses["group"] {
-		r.names.group = name(cmp.Or(r.Group, "service"), "group")
 	}
 }
 
 func (r *run) startBroker(c claim) {
 	switch {
 	case r.Broker == "pulsar":
-		r.broker = startPulsar(r.env)
+		r.broker = startPulsar(r.env, r.spec)
 	case r.Broker == "rocketmq":
 		r.broker = startRocketMQ(r.env, r.spec)
 	case c.cluster == replicated:
-		k := startKafka(r.env, 3)
+		k := startKafka(r.env, r.spec, 3)
 		if r.broker = k; c.place != nil {
 			c.place(k, r.names)
 		}
 	default:
-		r.broker = startKafka(r.env, 1)
+		r.broker = startKafka(r.env, r.spec, 1)
 	}
 }
 
@@ -163,8 +153,11 @@ func (r *run) newInstance() *instance {
 	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{secrets: r.secrets}}
 	r.must(os.Mkdir(i.dir, 0o700))
 	v := values{
-		"in": r.names.in, "out": r.names.out, "group": r.names.group,
-		"dir": filepath.Join(r.dir, "data"), "instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config)),
+		"group": r.names.group,
+		"dir":   filepath.Join(r.dir, "data"), "instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config)),
+	}
+	for at, t := range r.topics() {
+		v[t.placeholder] = r.names.all()[at]
 	}
 	maps.Copy(v, r.broker.addresses())
 	for _, name := range ports {
@@ -192,11 +185,8 @@ func (r *run) newInstance() *instance {
 	case viaStdio:
 		i.stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.log) }
 	}
-	if r.Config != "" {
-		r.must(errors.Join(os.Mkdir(filepath.Dir(v["config"]), 0o700), os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)))
-	}
-	i.values, i.command.Env = v, v.expandAll(r.Env)
-	i.command.Args = append(r.Command[:1:1], v.expandAll(r.Command[1:])...)
+	i.values = v
+	r.render(i)
 	r.instances = append(r.instances, i)
 	logName := strings.TrimSuffix("service-"+v["instance"], "-1")
 	if dir := artifactDir(r.t); dir != "" {
@@ -209,6 +199,22 @@ func (r *run) newInstance() *instance {
 		_, _ = io.WriteString(r.env.Log(logName), i.log.String())
 	})
 	return i
+}
+
+// render gives an instance that is not running its command and its files, with the present credentials.
+func (r *run) render(i *instance) {
+	r.t.Helper()
+	v, credentials := i.values, r.broker.credentials()
+	for _, name := range r.securityPlaceholders() {
+		if v[name] = credentials[name]; slices.Contains(inFiles, name) {
+			v[name] = filepath.Join(i.dir, name+".pem")
+			r.must(os.WriteFile(v[name], []byte(credentials[name]), 0o600))
+		}
+	}
+	if r.Config != "" {
+		r.must(errors.Join(os.MkdirAll(filepath.Dir(v["config"]), 0o700), os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)))
+	}
+	i.command.Env, i.command.Args = v.expandAll(r.Env), append(r.Command[:1:1], v.expandAll(r.Command[1:])...)
 }
 
 // Ports are below the range of outgoing connections, one of which could take a port while its service restarts.
@@ -234,7 +240,7 @@ func freePort(ctx context.Context) (port string, err error) {
 func (r *run) newOutput(first *instance) reader {
 	switch r.out.shape {
 	case viaTopic:
-		return r.broker.follow(r.names.out, r.names.outPartitions, r.prefix)
+		return r.follow(r.names.outputs, r.names.outPartitions)
 	case viaHTTP:
 		return r.callback.read
 	case viaStdio:
@@ -253,13 +259,13 @@ func (r *run) newOutput(first *instance) reader {
 }
 
 func (r *run) newFeed(first *instance) *feed {
-	f := &feed{batch: 1, history: r.history, message: func(id history.ID, key int) []byte {
-		return []byte(values{"id": r.prefix.id(int(id)), "key": keyName(key)}.expand(r.Message))
+	f := &feed{callers: r.callers(), batch: 1, history: r.history, message: func(id history.ID, caller int) []byte {
+		return []byte(values{"id": r.prefix.id(int(id)), "key": keyName(caller % keys)}.expand(r.Message))
 	}}
 	switch r.in.shape {
 	case viaTopic:
-		f.batch, f.input = maxBurst, func(ctx context.Context, key int, messages [][]byte) error {
-			return r.broker.store(ctx, r.names.in, key, messages)
+		f.batch, f.input = maxBurst, func(ctx context.Context, caller int, messages [][]byte) error {
+			return r.broker.store(ctx, r.names.inputs[caller/keys], caller%keys, messages)
 		}
 	case viaHTTP:
 		client := newHTTPClient()

@@ -12,15 +12,22 @@
 //
 // # Placeholders
 //
-// These are replaced in Command, Env, the Config file, an input URL, and an output file or command:
+// These are replaced in Command, Env, the Config file, an input URL, Ready, and an output file or command:
 //
 //	{brokers}            Kafka's addresses with commas between, Pulsar's service URL, or RocketMQ's gRPC endpoint
 //	{nameserver}         RocketMQ's name server, for a remoting client
 //	{in}, {out}          the topic, URL or file
+//	{in2}, {out2}, ...   the topics of MoreIn and MoreOut
+//	{dead_letter}        the dead-letter topic
 //	{group}              the consumer group or subscription
 //	{port}, {port2}, ... a free port of each instance, up to {port9}
 //	{dir}                an empty directory that restarts keep, and that instances share
 //	{instance}           1, or 2 for the second instance
+//	{ca}                 with TLS, a PEM file with the CA of the brokers
+//	{user}, {password}   with Auth, those of SASL, or RocketMQ's access key and secret key
+//	{token}              with Auth, Pulsar's token
+//	{client_cert}        with Auth, a PEM file with the client's certificate
+//	{client_key}         the same with its key before it
 //	{config}             the rendered Config file
 //
 // Any other {word} is an error; write \{word} to keep it. ${word} and {{word}} stay as they are.
@@ -74,11 +81,27 @@ type Service struct {
 	//   - "http", for requests to the URL {out};
 	//   - "command:SCRIPT", a shell command that prints all that is stored.
 	Out string
+	// MoreIn and MoreOut are up to eight further topics each, if In or Out is one. Every input gets messages, and
+	// each of these has to reach one of the outputs.
+	MoreIn, MoreOut []string
+	// DeadLetter is a topic in which a message is not lost either, or empty. New messages have to reach an output.
+	DeadLetter string
+	// Filters says that the service drops some messages on purpose. A missing message is then sent once more without
+	// a fault, and was lost only if it arrives then.
+	Filters bool
 	// Group is the consumer group or subscription. If it is empty, {group} begins with "service".
 	Group string
 	// Message is the template of a message, of at most 64 KiB. {id} is a number of 15 digits, which has to be
 	// in the output as text. {key} is one of three keys. Empty is {"id":"{id}"}.
 	Message string
+
+	// TLS makes Kafka or Pulsar require TLS.
+	TLS bool
+	// Auth is how the service has to authenticate. Empty is not at all.
+	//   - Kafka: "plain", "scram-sha-256", "scram-sha-512", or "certificate", which implies TLS;
+	//   - Pulsar: "token";
+	//   - RocketMQ: "keys".
+	Auth string
 
 	// ExactlyOnce promises that no message is in the output twice.
 	ExactlyOnce bool
@@ -88,10 +111,21 @@ type Service struct {
 	Recovery time.Duration
 	// Grace is how long it may take to exit after SIGTERM. Zero is 30 s.
 	Grace time.Duration
+	// Startup is how long it may take to connect to the broker, or to be ready. Zero is 2 minutes.
+	Startup time.Duration
+	// Ready is a loopback URL that responds to GET with 2xx once the service has started, or empty.
+	Ready string
+	// Outage is how long the faults of the claims outage, writes-rejected and broker-killed last. Zero is [DefaultOutage].
+	Outage time.Duration
 
 	// Claims are the names of those to test. Empty is all that apply to the service.
 	Claims []string
+	// Accepted are the failures that are known.
+	Accepted []Accepted
 }
+
+// DefaultOutage outlasts the usual retries of producers, and Kafka's delivery.timeout.ms of two minutes.
+const DefaultOutage = 130 * time.Second
 
 const (
 	maxConfigBytes  = 1 << 20
@@ -119,6 +153,8 @@ type endpoint struct {
 type spec struct {
 	Service
 	in, out endpoint
+	// deadTopics has at most one topic.
+	inTopics, outTopics, deadTopics []topic
 	// config is the content of the Config file.
 	config string
 	// uses has the placeholders that reach the service.
@@ -143,6 +179,15 @@ var (
 	script      = regexp.MustCompile(`^[^-{][^ ]*\.(py|jar|m?js|rb|php|pl|dll|sh)$`)
 )
 
+// containerClient matches a command whose process is only the client of a container engine.
+var containerClient = regexp.MustCompile(
+	`(^|^\S*/|\s)(docker|podman|nerdctl|docker-compose)( (container|compose|-\S+( \S+)?))* (run|up|start|exec)( |$)`)
+
+func isLoopback(template string) bool {
+	u, err := url.Parse(placeholder.ReplaceAllString(template, "1"))
+	return err == nil && u.Scheme == "http" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+}
+
 // NameOf returns the default of [Service.Name]: the file name of the program, or of the script that it interprets.
 func NameOf(command []string) string {
 	name := filepath.Base(command[0])
@@ -158,8 +203,13 @@ func (s Service) parse() (*spec, error) {
 		return nil, fmt.Errorf("unknown broker %q: it is kafka, pulsar or rocketmq", s.Broker)
 	case len(s.Command) == 0 || s.Command[0] == "":
 		return nil, errors.New("the service has no command")
-	case s.Recovery < 0 || s.Grace < 0:
-		return nil, errors.New("the recovery limit and the grace period cannot be negative")
+	case s.Recovery < 0 || s.Grace < 0 || s.Startup < 0 || s.Outage < 0:
+		return nil, errors.New("a duration cannot be negative")
+	case containerClient.MatchString(strings.Join(s.Command, " ")):
+		return nil, errors.New("the command starts a container, which signals and clean-up would not reach, so copies " +
+			"would keep running: give the program that the image runs, such as java -jar app.jar")
+	case s.Ready != "" && !isLoopback(s.Ready):
+		return nil, fmt.Errorf("the readiness URL %q is not a loopback URL, such as http://127.0.0.1:{port}/ready", s.Ready)
 	case notInNames.MatchString(s.Name):
 		return nil, fmt.Errorf("invalid name %q: use letters, digits, dots and dashes", s.Name)
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
@@ -168,8 +218,12 @@ func (s Service) parse() (*spec, error) {
 	s.Name = cmp.Or(s.Name, NameOf(s.Command))
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
 	s.Recovery, s.Grace = cmp.Or(s.Recovery, 90*time.Second), cmp.Or(s.Grace, 30*time.Second)
+	s.Startup, s.Outage = cmp.Or(s.Startup, 2*time.Minute), cmp.Or(s.Outage, DefaultOutage)
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
-	for _, step := range []func() error{p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkTemplates, p.checkClaims} {
+	for _, step := range []func() error{
+		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.parseTopics, p.parseSecurity,
+		p.checkTemplates, p.checkCredentials, p.checkClaims, p.checkAccepted,
+	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -228,8 +282,7 @@ func (s *spec) parseInput() (err error) {
 		s.in = endpoint{shape: viaStdio}
 	case strings.HasPrefix(s.In, "http://"):
 		s.in = endpoint{viaHTTP, s.In}
-		u, err := url.Parse(placeholder.ReplaceAllString(s.In, "1"))
-		if err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
+		if !isLoopback(s.In) {
 			return fmt.Errorf("the input %q is not a loopback URL, such as http://127.0.0.1:{port}/orders", s.In)
 		}
 	default:
@@ -253,9 +306,6 @@ func (s *spec) parseOutput() (err error) {
 		s.out = endpoint{viaCommand, target}
 	default:
 		s.out, err = s.parseTopic("output", s.Out, "stdout, file:PATH, http or command:SCRIPT")
-	}
-	if err == nil && s.in.shape == viaTopic && s.in == s.out {
-		return fmt.Errorf("the topic %q is both input and output", s.in.target)
 	}
 	return err
 }
@@ -290,6 +340,7 @@ func (s *spec) checkTemplates() error {
 		{"the environment", s.Env, known, s.uses},
 		{"the config template", []string{s.config}, without(known, "config"), s.uses},
 		{"the input", []string{s.in.target}, ports, map[string]bool{}},
+		{"the readiness URL", []string{s.Ready}, ports, map[string]bool{}},
 		{"the output", []string{s.out.target}, without(known, "out"), map[string]bool{}},
 		{"the message", []string{s.Message}, []string{"id", "key"}, map[string]bool{}},
 	} {
@@ -308,6 +359,8 @@ func (s *spec) checkTemplates() error {
 		return errors.New("the message template has several lines, but stdin takes one message a line")
 	case !s.uses["brokers"] && !s.uses["nameserver"]:
 		return errors.New("the service is not told where the broker is: put {brokers} into an argument, a variable or the config template")
+	case s.Config != "" && !s.uses["config"]:
+		return errors.New("the service is not told where its configuration is: put {config} into an argument or a variable")
 	case s.out.shape == viaHTTP && !s.uses["out"]:
 		return errors.New("the service is not told the URL of the output: put {out} into an argument, a variable or the config template")
 	case s.Broker == "rocketmq" && s.in.shape == viaTopic && s.Group == "" && !s.uses["group"]:
@@ -316,6 +369,11 @@ func (s *spec) checkTemplates() error {
 	for _, port := range placeholdersIn(s.in.target) {
 		if !s.uses[port] && !s.uses["in"] {
 			return fmt.Errorf("the service is not told the port of the input: put {%s} into an argument, a variable or the config template", port)
+		}
+	}
+	for _, port := range placeholdersIn(s.Ready) {
+		if !s.uses[port] && !slices.Contains(placeholdersIn(s.in.target), port) {
+			return fmt.Errorf("the service is not told the port of the readiness URL: put {%s} into an argument, a variable or the config template", port)
 		}
 	}
 	return nil
@@ -328,14 +386,17 @@ func (s *spec) placeholders() []string {
 		name     string
 		hasValue bool
 	}{
-		{"nameserver", s.Broker == "rocketmq"}, {"in", s.in.shape != viaStdio},
-		{"out", s.out.shape != viaStdio && s.out.shape != viaCommand}, {"config", s.Config != ""},
+		{"nameserver", s.Broker == "rocketmq"}, {"in", s.in.shape == viaHTTP},
+		{"out", s.out.shape == viaHTTP || s.out.shape == viaFile}, {"config", s.Config != ""},
 	} {
 		if p.hasValue {
 			names = append(names, p.name)
 		}
 	}
-	return slices.Concat(names, []string{"group", "dir", "instance"}, ports)
+	for _, t := range s.topics() {
+		names = append(names, t.placeholder)
+	}
+	return slices.Concat(names, s.securityPlaceholders(), []string{"group", "dir", "instance"}, ports)
 }
 
 func without(names []string, name string) []string {
@@ -345,16 +406,20 @@ func without(names []string, name string) []string {
 // fixed returns what two claims would share if they ran concurrently, or "".
 func (s *spec) fixed() string {
 	switch {
-	case s.in.shape == viaTopic && !s.uses["in"]:
+	case s.isFixed(s.inTopics):
 		return "the input topic"
-	case s.out.shape == viaTopic && !s.uses["out"]:
+	case s.isFixed(s.outTopics):
 		return "the output topic"
+	case s.isFixed(s.deadTopics):
+		return "the dead-letter topic"
 	case s.in.shape == viaTopic && !s.uses["group"]:
 		return "the group"
 	case s.in.shape != viaTopic && s.out.shape != viaTopic:
 		return "the service's own topic"
 	case s.in.shape == viaHTTP && len(placeholdersIn(s.in.target)) == 0:
 		return "the port"
+	case s.Ready != "" && len(placeholdersIn(s.Ready)) == 0:
+		return "the port of the readiness URL"
 	case s.out.shape == viaFile && !slices.Contains(placeholdersIn(s.out.target), "dir"):
 		return "the output file"
 	}

@@ -27,6 +27,18 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 		`invalid output "file:"`:                                   func(s *Service) { s.Out = "file:" },
 		"is not a loopback URL":                                    func(s *Service) { s.In = "http://orders.invalid/" },
 		"both input and output":                                    func(s *Service) { s.Out = "topic:orders" },
+		`the topic "billed" is named twice`:                        func(s *Service) { s.DeadLetter = "billed" },
+		"several outputs have to be topics":                        func(s *Service) { s.MoreOut = []string{"stdout"} },
+		"the command has the unknown placeholder {in2}":            func(s *Service) { s.Command[2] = "{in2}" },
+		"put {config} into":                                        func(s *Service) { s.Config = os.DevNull },
+		"the port of the readiness URL":                            func(s *Service) { s.Ready = "http://localhost:{port}/" },
+		"starts a container":                                       func(s *Service) { s.Command = []string{"/usr/bin/docker", "run", "{brokers}"} },
+		"the program that the image runs":                          func(s *Service) { s.Command = []string{"sh", "-c", "podman compose -f a.yml up"} },
+		`unknown check "loss"`:                                     func(s *Service) { s.Accepted = []Accepted{{Check: "loss", Reason: "x"}} },
+		`unknown authentication "token": kafka has`:                func(s *Service) { s.Auth = "token" },
+		"put {user} and {password} into":                           func(s *Service) { s.Auth = "PLAIN" },
+		"the command has the unknown placeholder {ca}":             func(s *Service) { s.Command[2] = "{ca}" },
+		"has no reason":                                            func(s *Service) { s.Accepted = []Accepted{{Check: "output/order"}} },
 		"lacks {id}":                                               func(s *Service) { s.Message = "order {key}" },
 		"the message has the unknown placeholder {uuid}":           func(s *Service) { s.Message = "{id} {uuid}" },
 		"the command has the unknown placeholder {nameserver}":     func(s *Service) { s.Command[1] = "{nameserver}" },
@@ -51,12 +63,13 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 
 func TestClaimsThatWouldShareSomethingRunOneAtATime(t *testing.T) {
 	for want, change := range map[string]func(*Service){
-		"":                 func(*Service) {},
-		"the input topic":  func(s *Service) { s.Command[2] = "orders" },
-		"the output topic": func(s *Service) { s.Command[3] = "billed" },
-		"the group":        func(s *Service) { s.Command[4] = "billing" },
-		"the port":         func(s *Service) { s.In = "http://localhost:8080/" },
-		"the output file":  func(s *Service) { s.Out = "file:out.txt" },
+		"":                      func(*Service) {},
+		"the input topic":       func(s *Service) { s.Command[2] = "orders" },
+		"the output topic":      func(s *Service) { s.Command[3] = "billed" },
+		"the dead-letter topic": func(s *Service) { s.DeadLetter = "failed" },
+		"the group":             func(s *Service) { s.Command[4] = "billing" },
+		"the port":              func(s *Service) { s.In = "http://localhost:8080/" },
+		"the output file":       func(s *Service) { s.Out = "file:out.txt" },
 	} {
 		s := valid()
 		change(&s)

@@ -1,9 +1,11 @@
 package servicetest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -19,7 +21,8 @@ func (r *run) warmUp() {
 	r.t.Helper()
 	first := r.instances[0]
 	s := &startup{run: r, bytes: r.broker.links().BytesFromClients(), suspicions: map[string]*suspicion{}, staleRecords: -1}
-	r.must(first.start())
+	r.launch(first)
+	s.began = time.Now()
 	var feeding sync.WaitGroup
 	r.feed.start(r.env.Context(), &feeding)
 	r.env.CloseAtEnd("the feed", func() {
@@ -28,26 +31,51 @@ func (r *run) warmUp() {
 		}
 		feeding.Wait()
 	})
-	r.await(check.ServiceStarts.Within(max(r.Recovery, check.ServiceStarts.Limit)), s.probe)
+	r.await(check.ServiceStarts.Within(r.Startup+max(r.Recovery, check.ServiceStarts.Limit)), s.probe)
 	// A consumer may start at the end of its topic.
 	r.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, Span: history.Span{First: 1, N: r.history.Len()}})
 	r.adoptGroup()
 	r.feed.fitTo(r.measureThroughput())
-	r.conclude(check.ServiceStarts, s.exited())
+	r.report.Conclude(check.ServiceStarts, s.exited())
+	r.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), cmp.Or(s.passesAll(), s.exited()))
+	if rocket, isRocketMQ := r.broker.(*rocketMQBroker); isRocketMQ {
+		r.clues.oneWay = rocket.sendsOneWay()
+	}
 	_, r.connections = r.broker.links().ConnectionCounts()
+}
+
+// passesAll returns an error unless a burst reaches the output whole. A later gap would otherwise be blamed on a fault.
+func (s *startup) passesAll() error {
+	s.t.Helper()
+	s.feed.burst()
+	_ = s.allow(s.scaled(10*time.Second), s.feed.drained)
+	if s.Filters {
+		return s.fansOut(s.mustRead())
+	}
+	asOf := s.history.Now()
+	output := s.awaitOutput(asOf)
+	gaps := s.report.Describe(s.gaps(output, asOf))
+	if gaps == nil {
+		return s.fansOut(output)
+	}
+	advice := "name each topic that the service writes to with -out or -dead-letter"
+	if others := s.otherTopics(); len(others) > 0 {
+		advice += fmt.Sprintf(" (it also uses %s)", s.secrets.hide(fmt.Sprintf("%q", others)))
+	}
+	return fmt.Errorf("%w; %s, or use -filters if it drops messages on purpose", gaps, advice)
 }
 
 // adoptGroup takes the group from the service's requests if none was named. Like a group that is prepared, it has
 // committed offsets before the first fault.
 func (r *run) adoptGroup() {
 	_, groups := r.broker.requested()
-	if r.names.group != "" || r.names.in == "" || len(groups) != 1 {
+	if r.names.group != "" || r.in.shape != viaTopic || len(groups) != 1 {
 		return
 	}
 	r.names.group = groups[0]
 	if k, isKafka := r.broker.(*kafkaBroker); isKafka {
 		_ = r.allow(commitInterval, func(ctx context.Context) error {
-			offsets, err := k.reference.Committed(ctx, r.names.group, r.names.in, keys)
+			offsets, err := k.committed(ctx, r.names.group, r.names.inputs[0])
 			if err == nil && slices.Contains(offsets, -1) {
 				return errors.New("a partition has no committed offset")
 			}
@@ -63,19 +91,19 @@ func (r *run) measureThroughput() float64 {
 	mark, began := r.history.Len(), time.Now()
 	r.feed.sendNow(sample)
 	seen, total, progressed := 0, 0, began
-	for seen < sample*keys && time.Since(progressed) < patience && r.env.Context().Err() == nil {
+	for seen < sample*r.callers() && time.Since(progressed) < patience && r.env.Context().Err() == nil {
 		r.pause(pollInterval)
-		streams, _, _ := r.read(r.env.Context())
-		all := slices.Concat(streams...)
+		output, _ := r.read(r.env.Context())
+		all := slices.Concat(output.all()...)
 		if len(all) > total && time.Since(began) < r.Recovery {
 			total, progressed = len(all), time.Now()
 			seen = len(slices.DeleteFunc(all, func(s history.Stored) bool { return int(s.ID) <= mark }))
 		}
 	}
-	if seen < sample*keys { // It writes in batches, which a low rate would never fill.
+	if seen < sample*r.callers() && !r.Filters { // It writes in batches, which a low rate would never fill.
 		return maxBurst
 	}
-	return sample / progressed.Sub(began).Seconds()
+	return sample / max(progressed.Sub(began), pollInterval).Seconds()
 }
 
 // A mistake is reported when its sign has lasted for idleFor while the service did nothing, or for signFor in
@@ -92,8 +120,10 @@ type suspicion struct {
 type startup struct {
 	*run
 	// bytes is what the links had got before the service started, and connected is when they got more.
-	bytes      int64
-	connected  time.Time
+	bytes            int64
+	began, connected time.Time
+	// isReady says that the readiness URL has responded with 2xx.
+	isReady    bool
 	suspicions map[string]*suspicion
 	// staleRecords is how many records without an ID the output had at first, or -1.
 	staleRecords int
@@ -113,14 +143,17 @@ func (s *startup) exited() error {
 }
 
 func (s *startup) probe(ctx context.Context) error {
-	if err := s.exited(); err != nil {
+	if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
 		return testenv.Permanent(err)
 	}
 	if s.connected.IsZero() && s.broker.links().BytesFromClients() > s.bytes {
 		s.connected = time.Now()
 	}
-	streams, anonymous, err := s.read(ctx)
-	working := s.keysAfter(0, streams)
+	if err := s.ready(ctx); err != nil {
+		return s.starting(err)
+	}
+	output, err := s.read(ctx)
+	working := s.keysAfter(0, output.streams)
 	if wrong := s.wrongGroup(); wrong != nil {
 		if working > 0 {
 			return testenv.Permanent(wrong)
@@ -128,33 +161,75 @@ func (s *startup) probe(ctx context.Context) error {
 		return s.suspect("group", idleFor, wrong)
 	}
 	switch {
-	case working == keys && s.connected.IsZero():
+	case working == s.callers() && s.connected.IsZero():
 		return testenv.Permanent(errors.New("messages reach the output, but not through the broker of the test"))
-	case working == keys:
+	case working == s.callers():
 		return nil
 	case working > 0:
-		return s.suspect("keys", s.Recovery/2, fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions", working, keys))
+		return s.suspect("keys", s.Recovery/2, fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input",
+			working, s.callers()))
 	}
 	// A low rate spares a slow service a backlog. One that stays silent may be waiting for a full batch.
 	if !s.connected.IsZero() && time.Since(s.connected) > 4*time.Second || s.in.shape != viaTopic && s.feed.rejection() == nil {
 		s.feed.setRate(fullRate)
 	}
-	return s.diagnose(anonymous, err)
+	return s.diagnose(output, err)
+}
+
+// ready returns an error until the readiness URL, if there is one, has responded with 2xx.
+func (s *startup) ready(ctx context.Context) error {
+	if s.Ready == "" || s.isReady {
+		return nil
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.instances[0].values.expand(s.Ready), nil)
+	if err != nil {
+		return err
+	}
+	request.Close = true
+	response, err := newHTTPClient().Do(request)
+	if err != nil {
+		return fmt.Errorf("the service is not ready: %w", err)
+	}
+	defer response.Body.Close()
+	if s.isReady = response.StatusCode/100 == 2; !s.isReady {
+		return fmt.Errorf("the service is not ready: GET %s: status %d", request.URL, response.StatusCode)
+	}
+	return nil
+}
+
+// starting returns an error that is permanent once the time for the start is over.
+func (s *startup) starting(err error) error {
+	if limit := s.scaled(s.Startup); time.Since(s.began) > limit {
+		return testenv.Permanent(fmt.Errorf("%w, after %v: if it needs longer to start, raise -startup", err, limit))
+	}
+	return err
+}
+
+// unstarted returns the error of a service that may still be starting, unless it has said that it is ready.
+func (s *startup) unstarted(sign string, err error) error {
+	if s.isReady {
+		return s.suspect(sign, idleFor, err)
+	}
+	return s.starting(err)
 }
 
 // diagnose returns the likeliest reason for an empty output. readErr is that of the output's reader.
-func (s *startup) diagnose(output sightings, readErr error) error {
+func (s *startup) diagnose(output snapshot, readErr error) error {
 	if rejection := s.feed.rejection(); rejection != nil && s.in.shape == viaHTTP {
-		return s.suspect("input", idleFor, fmt.Errorf("the input is not accepted: %w", rejection))
+		return s.unstarted("input", fmt.Errorf("the input is not accepted: %w", rejection))
 	}
 	if s.connected.IsZero() {
-		return s.suspect("connection", idleFor, fmt.Errorf("the service has not connected to %s", s.address()))
+		return s.unstarted("connection", fmt.Errorf("the service has not connected to %s", s.address()))
 	}
 	if err := s.wrongTopic(); err != nil {
 		return s.suspect("topic", idleFor, err)
 	}
 	if readErr != nil {
 		return s.suspect("reader", idleFor, errors.New(readErr.Error())) // The command may be wrong, so it is not the harness's error.
+	}
+	if len(output.deadLetters) > 0 {
+		return s.suspect("dead letters", idleFor, fmt.Errorf("all messages go to the dead-letter topic: check whether the service accepts the message %s",
+			s.secrets.hide(string(s.feed.message(1, 0)))))
 	}
 	if s.staleRecords < 0 {
 		s.staleRecords = output.anonymous
@@ -193,15 +268,25 @@ func (s *startup) address() string {
 	return s.broker.addresses()["nameserver"]
 }
 
+// otherTopics returns the topics that the service has asked for, and that the test does not know.
+func (s *startup) otherTopics() []string {
+	requested, _ := s.broker.requested()
+	return slices.DeleteFunc(requested, func(t string) bool {
+		return slices.ContainsFunc(s.names.all(), func(known string) bool { return t == s.broker.canonical(known) })
+	})
+}
+
 func (s *startup) wrongTopic() error {
 	requested, _ := s.broker.requested()
-	others := slices.DeleteFunc(slices.Clone(requested), func(t string) bool {
-		return t == s.broker.canonical(s.names.in) || t == s.broker.canonical(s.names.out)
-	})
-	for _, given := range [][2]string{{"in", s.names.in}, {"out", s.names.out}} {
-		if topic := given[1]; topic != "" && len(others) > 0 && !slices.Contains(requested, s.broker.canonical(topic)) {
+	others := s.otherTopics()
+	for _, given := range []struct {
+		role   string
+		topics []string
+	}{{"in", s.names.inputs}, {"out", s.names.outputs}} {
+		isUsed := slices.ContainsFunc(given.topics, func(t string) bool { return slices.Contains(requested, s.broker.canonical(t)) })
+		if len(given.topics) > 0 && len(others) > 0 && !isUsed {
 			return fmt.Errorf("the service uses the topics %s, but not %q: pass it {%s}, or name its fixed topic as the %[3]sput",
-				s.secrets.hide(fmt.Sprintf("%q", others)), s.secrets.hide(topic), given[0])
+				s.secrets.hide(fmt.Sprintf("%q", others)), s.secrets.hide(given.topics[0]), given.role)
 		}
 	}
 	return nil

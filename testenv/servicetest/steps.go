@@ -12,12 +12,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 const (
-	// outageFor outlasts the default retries of most producers that give up.
-	outageFor = 10 * time.Second
+	// fullLoadFor is how long a fault gets the whole rate of messages. More would only prolong the recovery.
+	fullLoadFor = 10 * time.Second
 	// commitInterval is longer than the 5 s after which clients commit by default.
 	commitInterval = 7 * time.Second
 	// longestCommitWatch shows two commits of a service that commits every 30 s, and one of one that does so every minute.
@@ -58,19 +59,29 @@ func (r *run) loadAndWait() {
 	r.pause(3*latency + rand.N(10*latency))
 }
 
+// last lets a fault last.
+func (r *run) last(f fault, d time.Duration) {
+	r.t.Helper()
+	if f.Last(min(d, fullLoadFor)); d > fullLoadFor {
+		rate := r.feed.setRate(minRate)
+		f.Last(d - fullLoadFor)
+		r.feed.setRate(rate)
+	}
+}
+
 // backsOff lets a fault last, and checks the rate of attempts. A busy machine only lowers it.
 func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() int) {
 	r.t.Helper()
 	const perSecond, perMessage = 200, 10
 	before, messages, began := attempts(), r.history.Len(), time.Now()
-	f.Last(d)
+	r.last(f, d)
 	n, took := attempts()-before, time.Since(began)
 	var storm error
-	if limit := int((took.Seconds()+1)*perSecond) + (r.history.Len()-messages+keys*maxBurst)*perMessage; n > limit {
+	if limit := int((took.Seconds()+1)*perSecond) + (r.history.Len()-messages+r.callers()*maxBurst)*perMessage; n > limit {
 		storm = fmt.Errorf("%d %s in %v; the limit is %d", n, what, took.Round(time.Second), limit)
 	}
 	r.heal(f)
-	r.conclude(check.ServiceBacksOff, storm)
+	r.report.Conclude(check.ServiceBacksOff, storm)
 }
 
 func (r *run) dials() int {
@@ -83,12 +94,18 @@ func (r *run) openConnections() int {
 	return open
 }
 
+// forOutage puts the duration of the long outage into a fault's name, which reports show.
+func (r *run) forOutage(f testenv.Fault) testenv.Fault {
+	f.Name += " for " + r.Outage.String()
+	return f
+}
+
 func outage(r *run) {
 	slow := r.inject(r.broker.links().Latency(latency))
 	r.loadAndWait()
-	cut := r.inject(r.broker.links().Cut())
+	cut := r.inject(r.forOutage(r.broker.links().Cut()))
 	r.heal(slow)
-	r.backsOff(cut, outageFor, "connections", r.dials)
+	r.backsOff(cut, r.Outage, "connections", r.dials)
 }
 
 // shortOutages finds a connection that leaks with each. The first rounds show how many a client needs.
@@ -120,25 +137,30 @@ func silenceConnections(r *run) {
 	r.inject(r.broker.links().SilenceConnections())
 }
 
+// killBroker differs from an outage of the network in that no session expires, so a consumer can still commit the
+// messages that it has given up.
 func killBroker(r *run) {
+	slow := r.inject(r.broker.links().Latency(latency))
 	r.loadAndWait()
-	killed := r.inject(r.broker.kill())
-	killed.Last(2 * time.Second)
+	killed := r.inject(r.forOutage(r.broker.kill()))
+	r.heal(slow)
+	r.last(killed, r.Outage)
 	r.heal(killed)
 }
 
 func rejectOutput(r *run) {
+	defer func() { r.clues.rejected = history.ID(r.history.Len()) }()
 	if r.callback != nil {
-		rejected := r.inject(r.underLoad(r.callback.reject("the output responds with 503", true)))
-		r.backsOff(rejected, outageFor, "requests", func() int { return int(r.callback.requests.Load()) })
+		rejected := r.inject(r.underLoad(r.forOutage(r.callback.reject("the output responds with 503", true))))
+		r.backsOff(rejected, r.Outage, "requests", func() int { return int(r.callback.requests.Load()) })
 		return
 	}
-	rejected := r.inject(r.underLoad(r.broker.frames(rejectWrites)))
+	rejected := r.inject(r.underLoad(r.forOutage(r.broker.frames(rejectWrites))))
 	if k, isKafka := r.broker.(*kafkaBroker); isKafka {
-		r.backsOff(rejected, outageFor, "produce requests", func() int { return k.Requests(kmsg.Produce.Int16()) })
+		r.backsOff(rejected, r.Outage, "produce requests", func() int { return k.Requests(kmsg.Produce.Int16()) })
 		return
 	}
-	r.backsOff(rejected, outageFor, "connections", r.dials)
+	r.backsOff(rejected, r.Outage, "connections", r.dials)
 }
 
 func loseResponses(r *run) {
@@ -147,20 +169,7 @@ func loseResponses(r *run) {
 	r.heal(lost)
 }
 
-// restart is the healing of a fault that has ended the first instance.
-func (r *run) restart(ctx context.Context) error {
-	first := r.instances[0]
-	first.kill()
-	if err := r.broker.evict(ctx, r.names); err != nil {
-		return err
-	}
-	if err := first.start(); err != nil {
-		return testenv.Permanent(err)
-	}
-	return nil
-}
-
-// endService returns the fault that ends the first instance, and restarts it when healed.
+// endService returns the fault that ends the first instance. [run.revive] undoes it.
 func (r *run) endService(name string, end func() error) testenv.Fault {
 	first := r.instances[0]
 	return testenv.Fault{
@@ -172,7 +181,6 @@ func (r *run) endService(name string, end func() error) testenv.Fault {
 			}
 			return nil
 		},
-		Heal: r.restart,
 	}
 }
 
@@ -187,12 +195,12 @@ func (r *run) sigterm() testenv.Fault {
 	return r.endService("the service gets SIGTERM", r.instances[0].terminate)
 }
 
-// exits checks that an instance exits within the grace period.
-func (r *run) exits(i *instance, level check.Level) {
+// exits checks that an instance exits within the grace period, which begins after an event.
+func (r *run) exits(i *instance, level check.Level, after string) {
 	r.t.Helper()
 	r.await(check.ServiceExits.Within(r.Grace).At(level), func(context.Context) error {
 		if !i.process().hasEnded() {
-			return errors.New("it is still running")
+			return fmt.Errorf("the service hung for %v after %s", r.scaled(r.Grace), after)
 		}
 		return nil
 	})
@@ -210,17 +218,19 @@ func killService(r *run) {
 		}
 		hanging := r.inject(r.underLoad(hang))
 		hanging.Last(interval)
-		killed := r.inject(r.sigkill())
+		r.inject(r.sigkill())
 		r.heal(hanging)
-		r.heal(killed)
+		r.revive()
 		r.resumes()
 	}
 	if r.in.shape == viaTopic {
-		r.heal(r.inject(r.killAtCommit(interval)))
+		r.inject(r.killAtCommit(interval))
+		r.revive()
 		r.resumes()
 	}
 	r.loadAndWait()
-	r.heal(r.inject(r.sigkill()))
+	r.inject(r.sigkill())
+	r.revive()
 }
 
 // watchCommits returns a time within which the service commits at least once. Only Kafka's clients let the user
@@ -274,9 +284,9 @@ func terminateService(r *run) {
 	slow := r.inject(r.broker.links().Latency(latency).Lasting())
 	for range 3 {
 		r.loadAndWait()
-		stopped := r.inject(r.sigterm())
-		r.exits(r.instances[0], check.Required)
-		r.heal(stopped)
+		r.inject(r.sigterm())
+		r.exits(r.instances[0], check.Required, "it was asked to exit")
+		r.revive()
 		r.resumes()
 	}
 	slow.Heal()
@@ -292,35 +302,27 @@ func (r *run) cutUnderLoad() fault {
 
 func killDuringOutage(r *run) {
 	cut := r.cutUnderLoad()
-	killed := r.inject(r.sigkill())
+	r.inject(r.sigkill())
 	r.heal(cut)
-	r.heal(killed)
+	r.revive()
 }
 
 // terminateDuringOutage only warns of a service that waits for the broker, since it may be saving its messages.
 func terminateDuringOutage(r *run) {
 	cut := r.cutUnderLoad()
-	stopped := r.inject(r.sigterm())
-	r.exits(r.instances[0], check.Advisory)
+	r.inject(r.sigterm())
+	r.exits(r.instances[0], check.Advisory, "it was asked to exit")
 	r.heal(cut)
-	r.exits(r.instances[0], check.Required)
-	r.heal(stopped)
+	r.exits(r.instances[0], check.Required, "the healing")
+	r.revive()
 }
 
 func startDuringOutage(r *run) {
-	stopped := r.inject(r.sigterm())
-	r.exits(r.instances[0], check.Required)
+	r.inject(r.sigterm())
+	r.exits(r.instances[0], check.Required, "it was asked to exit")
 	cut := r.inject(r.broker.links().Cut())
-	before := r.dials()
-	r.heal(stopped)
-	// A slow start must not outlast the outage. A service that connects only on demand is asked to.
-	_ = r.allow(r.Recovery, func(context.Context) error {
-		if r.dials() == before {
-			return errors.New("the service has not connected")
-		}
-		return nil
-	})
-	r.backsOff(cut, outageFor/2, "connections", r.dials)
+	r.revive() // That waits for a first attempt to connect, so a slow start does not outlast the outage.
+	r.backsOff(cut, fullLoadFor/2, "connections", r.dials)
 }
 
 // freeze stops the service until its group has expelled it.
@@ -380,8 +382,8 @@ func addInstance(r *run) {
 		r.env.Unsupported("the service has no known group, so two instances would not share its input")
 	}
 	second := r.newInstance()
-	r.must(second.start())
-	if err := r.allow(r.scaled(r.Recovery), func(ctx context.Context) error {
+	r.launch(second)
+	if err := r.allow(r.scaled(max(r.Startup, r.Recovery)), func(ctx context.Context) error {
 		if exits := second.exitsSince(time.Time{}); len(exits) > 0 {
 			return testenv.Permanent(errors.New(exits[0].status))
 		}
@@ -399,6 +401,6 @@ func addInstance(r *run) {
 		}
 		return nil
 	}})
-	r.exits(second, check.Required)
+	r.exits(second, check.Required, "it was asked to exit")
 	second.kill()
 }

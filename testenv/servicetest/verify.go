@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"maps"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // A service is in a crash loop after maxExits, and has settled once a process has run for settledAfter.
@@ -34,12 +33,15 @@ func (r *run) resumes() {
 	}
 	backlog, c := r.newCatchUp(), check.ServiceResumes
 	r.feed.sendNow(1)
-	r.resumed = r.named(c).Recovers(c.Text, r.limit, paced(c, func(ctx context.Context) error {
+	r.resumed = r.await(c.Within(r.limit), func(ctx context.Context) error {
 		if err := backlog.done(ctx); r.crashLoop() == nil && !backlog.working() {
 			return err
 		}
 		return nil
-	}))
+	})
+	if r.resumed {
+		r.env.RecordRecovery(c.Text, r.limit)
+	}
 	// How long a backlog takes depends on the machine, so only a pause fails.
 	if r.resumed && backlog.err != nil && r.crashLoop() == nil {
 		r.resumed = r.await(c.Saying("the service works off its backlog").Within(10*r.limit), func(ctx context.Context) error {
@@ -50,8 +52,11 @@ func (r *run) resumes() {
 			return err
 		})
 	}
-	if !r.resumed || !r.conclude(check.ServiceStaysUp, r.crashLoop()) {
-		r.t.FailNow()
+	if !r.resumed {
+		r.giveUp(c)
+	}
+	if !r.report.Conclude(check.ServiceStaysUp, r.crashLoop()) {
+		r.giveUp(check.ServiceStaysUp)
 	}
 }
 
@@ -62,31 +67,40 @@ func (r *run) verify() {
 	r.staysUp()
 	asOf := r.history.Now()
 	r.excuseInput(asOf)
-	late, hasAll := errors.New("the output was not read"), r.hasAll(asOf)
-	for limit := time.Now().Add(r.scaled(r.limit)); late != nil && time.Now().Before(limit) && r.env.Context().Err() == nil; {
-		if late = hasAll(r.env.Context()); late != nil {
-			r.pause(pollInterval)
-		}
-	}
+	unaided := r.awaitOutput(asOf)
 	r.connectionsBelow(2*r.connections+30, r.connections)
-	if late != nil {
+	r.clues.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
+	final := unaided
+	if len(r.missing(unaided, asOf)) > 0 {
 		r.redeliver(asOf)
+		final = r.mustRead()
 	}
-	var streams [][]history.Stored
-	r.require("the output is read", func(ctx context.Context) (err error) {
-		streams, _, err = r.read(ctx)
-		return err
-	})
-	r.excuseInput(asOf) // Later messages may be duplicates too.
-	output := check.Record(r.history, asOf, streams)
+	input := r.excuseInput(asOf) // Later messages may be duplicates too.
+	r.reading.Lock()
+	clues := r.clues
+	clues.written = maps.Clone(clues.written)
+	r.reading.Unlock()
+	if r.Filters {
+		r.excuseFiltered(final, asOf)
+	}
+	if r.DeadLetter != "" {
+		r.env.RecordCount("dead letters", len(final.deadLetters))
+	}
+	output := check.Record(r.history, asOf, final.all())
 	for _, c := range []check.Check{check.OutputNoLoss, check.OutputNoDuplicates, check.OutputOrder} {
 		if c.When != nil && !check.Query(output, c.When) {
 			continue
 		}
 		result := output.Evaluate(c)
-		r.history.Append(result.Event(r.history.Promises()))
-		if r.conclude(c, r.traced(result)) && c.ID == check.OutputNoLoss.ID && late != nil && !evidence.IsOfHarness(late) {
-			r.conclude(check.OutputTimely, fmt.Errorf("they arrived only after a restart: %w", late))
+		err := r.report.Describe(result)
+		if err != nil && c.ID == check.OutputNoLoss.ID {
+			err = clues.explain(err, result.Violations[0].ID, input)
+		}
+		if !r.report.ConcludeAt(c, &result, err) || c.ID != check.OutputNoLoss.ID {
+			continue
+		}
+		if late := r.report.Describe(r.gaps(unaided, asOf)); late != nil {
+			r.report.Conclude(check.OutputTimely, fmt.Errorf("they arrived only after a restart: %w", late))
 		}
 	}
 }
@@ -102,8 +116,8 @@ func (r *run) staysUp() {
 		}
 		return nil
 	})
-	if !r.conclude(check.ServiceStaysUp, r.crashLoop()) {
-		r.t.FailNow()
+	if !r.report.Conclude(check.ServiceStaysUp, r.crashLoop()) {
+		r.giveUp(check.ServiceStaysUp)
 	}
 }
 
@@ -117,16 +131,15 @@ func (r *run) connectionsBelow(limit, usual int) {
 	})
 }
 
-// excuseInput spares the service the messages that the input topic has lost or has twice.
-func (r *run) excuseInput(asOf int) {
+// excuseInput spares the service the messages that the input topics have lost or have twice. It returns their content.
+func (r *run) excuseInput(asOf int) []sighting {
 	r.t.Helper()
 	if r.in.shape != viaTopic {
-		return
+		return nil
 	}
 	var stored *sightings
-	read := r.broker.follow(r.names.in, keys, r.prefix)
 	r.require("the input is read", func(ctx context.Context) (err error) {
-		stored, err = read(ctx)
+		stored, err = r.stored(ctx)
 		return err
 	})
 	for id := range history.Query(r.history, (*history.State).All).IDs() {
@@ -138,44 +151,21 @@ func (r *run) excuseInput(asOf int) {
 			r.history.Append(history.Event{Kind: history.Excused, Name: check.ReferenceWorks.ID, Span: history.One(id)})
 		}
 	}
+	return stored.list
 }
+
+// redeliveryTime is how long a message may lag behind later ones on a healthy broker.
+const redeliveryTime = 5 * time.Second
 
 // redeliver restarts the service, which flushes its buffers and makes the broker deliver again. Messages that are
 // still missing then are lost.
 func (r *run) redeliver(asOf int) {
 	r.t.Helper()
-	const redeliveryTime = 5 * time.Second
 	r.env.Note("messages are missing, so the service is restarted")
 	first := r.instances[0]
 	r.must(first.terminate())
-	select {
-	case <-first.process().ended:
-	case <-time.After(r.scaled(r.Grace)):
-	}
-	r.require("the service is restarted", r.restart)
+	r.awaitExit(first)
+	r.restart()
 	_ = r.allow(r.scaled(r.limit), r.newCatchUp().done)
 	_ = r.allow(redeliveryTime, r.hasAll(asOf))
-}
-
-// describe returns the error of a result with whole IDs, which can be searched for in logs and in the output.
-func (r *run) describe(result check.Result) error {
-	for i, v := range result.Violations {
-		result.Violations[i].Text = r.prefix.id(int(v.ID)) + strings.TrimPrefix(v.Text, v.ID.String())
-	}
-	return result.Err()
-}
-
-// traced is describe with the events of the first violating message, for the HTML report.
-func (r *run) traced(result check.Result) error {
-	if len(result.Violations) == 0 {
-		return nil
-	}
-	id := result.Violations[0].ID
-	return &evidence.TracedError{Err: r.describe(result), Trace: func() *evidence.Trace {
-		trace := &evidence.Trace{Record: r.prefix.id(int(id))}
-		for _, s := range r.history.Trace(id, result.Read) {
-			trace.Events = append(trace.Events, evidence.TraceEvent{MS: s.At.Milliseconds(), Kind: s.Kind, Text: s.Text})
-		}
-		return trace
-	}}
 }

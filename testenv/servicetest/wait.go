@@ -3,6 +3,8 @@ package servicetest
 import (
 	"context"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -43,75 +45,113 @@ func (r *run) require(claim string, step testenv.Probe) {
 	}
 }
 
-// paced slows down a probe of the Env's waits, and gives its error the symptom of the check.
-func paced(c check.Check, probe testenv.Probe) testenv.Probe {
-	return func(ctx context.Context) error {
+// await waits for a check within its limit. The Env's waits probe more often than the output should be read.
+func (r *run) await(c check.Check, probe testenv.Probe) bool {
+	r.t.Helper()
+	return r.report.Within(c, c.Limit, nil, func(ctx context.Context) error {
 		err := probe(ctx)
 		if err != nil {
 			sleep(ctx, pollInterval)
 		}
-		return withSymptom(c, err)
-	}
-}
-
-func withSymptom(c check.Check, err error) error {
-	if c.Symptom == "" {
 		return err
-	}
-	return testenv.WithSymptom(c.Symptom, err)
+	})
 }
 
-func (r *run) named(c check.Check) testenv.NamedCheck {
-	if c.Level == check.Advisory {
-		return r.env.Named(c.ID).Advisory()
-	}
-	return r.env.Named(c.ID)
+// snapshot is one read of the output.
+type snapshot struct {
+	streams [][]history.Stored
+	// deadLetters has the messages that are only in the dead-letter topic, each once and in order.
+	deadLetters []history.Stored
+	// anonymous counts the records without an ID, and example is the beginning of the latest.
+	anonymous int
+	example   string
 }
 
-// await waits for a check within its limit.
-func (r *run) await(c check.Check, probe testenv.Probe) bool {
-	r.t.Helper()
-	return r.named(c).Within(c.Text, c.Limit, paced(c, probe))
-}
+// all returns the streams in which a message is not lost.
+func (s snapshot) all() [][]history.Stored { return append(slices.Clip(s.streams), s.deadLetters) }
 
-// conclude reports the result of a check that does not wait.
-func (r *run) conclude(c check.Check, err error) bool {
-	r.t.Helper()
-	return r.named(c).Check(c.Text, func(context.Context) error { return withSymptom(c, err) })
-}
-
-// read returns the output by stream. IDs that were never sent are left out: they are digits of something else.
-func (r *run) read(ctx context.Context) (streams [][]history.Stored, anonymous sightings, err error) {
+// read returns the output. IDs that were never sent are left out: they are digits of something else.
+func (r *run) read(ctx context.Context) (snapshot, error) {
 	r.reading.Lock()
 	defer r.reading.Unlock()
+	dead, err := r.deadLetters(ctx)
+	if err != nil {
+		return snapshot{}, evidence.OfHarness(fmt.Errorf("read the dead-letter topic: %w", err))
+	}
 	seen, err := r.output(ctx)
 	if err != nil {
-		return nil, sightings{}, evidence.OfHarness(fmt.Errorf("read the output: %w", err))
+		return snapshot{}, evidence.OfHarness(fmt.Errorf("read the output: %w", err))
 	}
-	sent := r.history.Len()
+	out, sent := snapshot{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}, r.history.Len()
+	add := func(stream *[]history.Stored, n int) {
+		if n >= 1 && n <= sent {
+			*stream = append(*stream, history.Stored{Offset: int64(len(*stream)), ID: history.ID(n)})
+			r.clues.written[history.ID(n)] = true
+		}
+	}
 	for _, s := range seen.list {
-		for len(streams) <= s.stream {
-			streams = append(streams, nil)
+		for len(out.streams) <= s.stream {
+			out.streams = append(out.streams, nil)
 		}
-		if s.n >= 1 && s.n <= sent {
-			streams[s.stream] = append(streams[s.stream], history.Stored{Offset: int64(len(streams[s.stream])), ID: history.ID(s.n)})
+		add(&out.streams[s.stream], s.n)
+	}
+	for _, n := range slices.Sorted(maps.Keys(dead.copies)) {
+		if seen.copies[n] == 0 {
+			add(&out.deadLetters, n)
 		}
 	}
-	return streams, sightings{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}, nil
+	return out, nil
+}
+
+func (r *run) mustRead() (output snapshot) {
+	r.t.Helper()
+	r.require("the output is read", func(ctx context.Context) (err error) {
+		output, err = r.read(ctx)
+		return err
+	})
+	return output
+}
+
+// gaps returns the result of the check for lost messages, for those that were accepted up to an event.
+func (r *run) gaps(output snapshot, asOf int) check.Result {
+	return check.Peek(r.history, asOf, output.all()).Evaluate(check.OutputNoLoss)
+}
+
+func (r *run) missing(output snapshot, asOf int) (ids []history.ID) {
+	for _, v := range r.gaps(output, asOf).Violations {
+		ids = append(ids, v.ID)
+	}
+	return ids
 }
 
 // hasAll returns the probe that the output has every message that was accepted up to an event.
 func (r *run) hasAll(asOf int) testenv.Probe {
 	return func(ctx context.Context) error {
-		streams, _, err := r.read(ctx)
+		output, err := r.read(ctx)
 		if err != nil {
 			return err
 		}
-		return r.describe(check.Peek(r.history, asOf, streams).Evaluate(check.OutputNoLoss))
+		return r.report.Describe(r.gaps(output, asOf))
 	}
 }
 
-// keysAfter returns how many keys have a message in the output that is newer than a mark.
+// awaitOutput returns the output once it has every message that was accepted up to an event, or when none of the
+// missing ones has arrived for the claim's limit.
+func (r *run) awaitOutput(asOf int) snapshot {
+	r.t.Helper()
+	for fewest, progressed := math.MaxInt, time.Now(); ; r.pause(pollInterval) {
+		output := r.mustRead()
+		n := len(r.missing(output, asOf))
+		if n < fewest {
+			fewest, progressed = n, time.Now()
+		}
+		if n == 0 || r.env.Context().Err() != nil || time.Since(progressed) > r.scaled(r.limit) {
+			return output
+		}
+	}
+}
+
+// keysAfter returns how many callers have a message in the output that is newer than a mark.
 func (r *run) keysAfter(mark int, streams [][]history.Stored) int {
 	return history.Query(r.history, func(s *history.State) int {
 		found := map[int]bool{}
@@ -127,20 +167,21 @@ func (r *run) keysAfter(mark int, streams [][]history.Stored) int {
 // catchUp follows a service from a point at which it may have a backlog.
 type catchUp struct {
 	*run
-	// mark is the latest message of the backlog, and handled how many up to it are in the output.
+	// mark is the latest message of the backlog, and handled how many copies of those up to it are in the output.
 	mark, handled int
-	// progressed is when handled last grew. Since steady it has not paused.
-	progressed, steady time.Time
+	// progressed is when handled last grew.
+	began, progressed time.Time
 	// err is the latest result.
 	err error
 }
 
-func (r *run) newCatchUp() *catchUp { return &catchUp{run: r, mark: r.history.Len()} }
+func (r *run) newCatchUp() *catchUp {
+	return &catchUp{run: r, mark: r.history.Len(), handled: -1, began: time.Now(), progressed: time.Now()}
+}
 
 // done succeeds when the output has a message of each key that is newer than the backlog.
 func (c *catchUp) done(ctx context.Context) error {
-	const maxPause = 3 * time.Second
-	streams, _, err := c.read(ctx)
+	output, err := c.read(ctx)
 	if err != nil {
 		// A read that the end of the wait interrupts must not hide what the one before has found.
 		if ctx.Err() == nil || c.err == nil {
@@ -148,28 +189,26 @@ func (c *catchUp) done(ctx context.Context) error {
 		}
 		return c.err
 	}
-	handled := map[history.ID]bool{}
-	for _, s := range slices.Concat(streams...) {
+	handled := 0
+	for _, s := range slices.Concat(output.all()...) {
 		if int(s.ID) <= c.mark {
-			handled[s.ID] = true
+			handled++
 		}
 	}
-	if now := time.Now(); len(handled) > c.handled {
-		if now.Sub(c.progressed) > maxPause {
-			c.steady = now
-		}
-		c.handled, c.progressed = len(handled), now
+	if handled > c.handled && c.handled >= 0 {
+		c.progressed = time.Now()
 	}
-	switch n, rejection := c.keysAfter(c.mark, streams), c.feed.rejection(); {
-	case n == keys:
+	c.handled = max(c.handled, handled)
+	switch n, rejection := c.keysAfter(c.mark, output.streams), c.feed.rejection(); {
+	case n == c.callers():
 		c.err = nil
 	case rejection != nil:
 		c.err = fmt.Errorf("the input is not accepted: %w", rejection)
 	default:
-		c.err = fmt.Errorf("%d of %d keys have no new message in the output", keys-n, keys)
+		c.err = fmt.Errorf("%d of %d keys have no new message in the output", c.callers()-n, c.callers())
 	}
 	return c.err
 }
 
-// working reports whether the service has been working off its backlog for a while, which is more than a last flush.
-func (c *catchUp) working() bool { return c.progressed.Sub(c.steady) > 5*time.Second }
+// working reports whether the service is working off its backlog, however slowly. Earlier output may be a last flush.
+func (c *catchUp) working() bool { return c.progressed.Sub(c.began) > 5*time.Second }

@@ -37,11 +37,17 @@ func emptyValue(f *pflag.Flag) error {
 	return fmt.Errorf("--%s has an empty value; was a variable without a value meant to set it? Give it one, or leave the flag out", f.Name)
 }
 
-// wrongFlag says of an empty number the same as of an empty text.
-func wrongFlag(_ *cobra.Command, err error) error {
+// wrongFlag says of an empty number the same as of an empty text, and names the nearest flag to an unknown one.
+func wrongFlag(c *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) && invalid.GetValue() == "" {
 		return emptyValue(invalid.GetFlag())
+	}
+	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
+		if name := nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {
+			return fmt.Errorf("%w; did you mean --%s?", err, name)
+		}
+		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())
 	}
 	return err
 }

@@ -54,7 +54,12 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	root := newRoot()
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	root.SetArgs(doubleDashed(root, args))
+	args = doubleDashed(root, args)
+	if err := rejectRepeated(args); err != nil {
+		complain(stderr, err)
+		return exitUsage
+	}
+	root.SetArgs(args)
 	ctx, endClusters := suite.ShareClusters(ctx)
 	err := root.ExecuteContext(ctx)
 	if err := endClusters(); err != nil {

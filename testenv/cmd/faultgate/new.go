@@ -13,7 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
-const newHelp = `With --client, new writes tests that run all claims and the sweep, into any package of any module.
+const newHelp = `Without flags, new writes faultgate.yaml, a commented start for faultgate service (docs/service.md).
+
+With --client, it writes tests that run all claims and the sweep, into any package of any module.
 They run as they are; then call your wrapper in them (docs/conformance.md). The clients are
   %s
 
@@ -32,12 +34,14 @@ func newNew() *cobra.Command {
 	var client, trial string
 	c := &cobra.Command{
 		Use:     "new [flags]",
-		Short:   "write a test of your client, a case for one trial of a sweep, or the skeleton of a case",
+		Short:   "write the file of a service, a test of your client, a case for one trial of a sweep, or the skeleton of a case",
 		Long:    fmt.Sprintf(newHelp, strings.Join(scaffold.Clients(), "\n  ")),
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch test := (scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial}); {
+			case c.Flags().NFlag() == 0:
+				return newServiceFile(c)
 			case client+trial != "" && k.Issue+k.Claim != "":
 				return errors.New("--issue and --claim do not go with --client or --trial, whose claims are predefined")
 			case trial != "":

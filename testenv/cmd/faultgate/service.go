@@ -30,18 +30,26 @@ type serviceCommand struct {
 	service                  servicetest.Service
 	broker, base, baseBroker string
 	parallel                 int
-	display                  *progress.Display
+	in, out, env             []string
+	// file is the path of faultgate.yaml or empty, and fileCommand the command in it.
+	file        string
+	fileCommand []string
+	// notes are lines for the reader of the report.
+	notes   []string
+	display *progress.Display
 }
 
 func newService() *cobra.Command {
 	var s serviceCommand
 	c := &cobra.Command{
-		Use:   "service --broker NAME[=VERSION] --in INPUT --out OUTPUT [flags] -- PROGRAM [ARGUMENT...]",
+		Use:   "service [-f FILE] [flags] [-- PROGRAM [ARGUMENT...]]",
 		Short: "test a program as it is deployed, in any language",
 		Long: "service starts a broker and the program, feeds it numbered messages during faults of both, and checks\n" +
-			"that every accepted message reaches the output. It needs neither a go.mod nor Go.\n\n" +
+			"that every accepted message reaches the output. It needs neither a go.mod nor Go.\n" +
+			"It needs --broker, --in, --out and the program, or a file with them, which faultgate new writes.\n\n" +
 			"Arguments, --env, --config, --in and --out may have placeholders: {brokers}, {in}, {out}, {group},\n" +
-			"{port} to {port9}, {dir}, {instance}, {config}, and RocketMQ's {nameserver}.\n" +
+			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, and RocketMQ's {nameserver}.\n" +
+			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
 			"If the program gets no {in}, {out} or {group}, that name is fixed and the claims run one at a time.\n\n" +
 			"It exits with 0 if all claims hold, 1 if one fails, and 3 if the service does not work before any fault.\n" +
 			"With --base or --base-broker, 0 allows the change and 1 blocks it.",
@@ -49,46 +57,72 @@ func newService() *cobra.Command {
 			"    -env 'KAFKA_BROKERS={brokers}' -env 'IN_TOPIC={in}' -env 'OUT_TOPIC={out}' -env 'GROUP={group}' -- ./forward",
 		RunE: s.run,
 	}
+	s.addFlags(c)
+	return c
+}
+
+func (s *serviceCommand) addFlags(c *cobra.Command) {
 	s.addJSON(c)
 	s.addFiles(c)
 	f, v := c.Flags(), &s.service
+	f.StringVarP(&s.file, "file", "f", "", "a YAML file with these flags as keys, the command, and accepted failures; flags override it")
 	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
-	f.StringVar(&v.In, "in", "", "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders")
-	f.StringVar(&v.Out, "out", "", "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored")
+	f.StringArrayVar(&s.in, "in", nil, "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
+	f.StringArrayVar(&s.out, "out", nil, "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; repeat it for more topics")
+	f.StringVar(&v.DeadLetter, "dead-letter", "", "a topic in which a message is not lost either")
+	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
-	f.StringArrayVar(&v.Env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
+	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}")
+	f.BoolVar(&v.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
+	f.StringVar(&v.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&v.ExactlyOnce, "exactly-once", false, "the service promises that no message is in the output twice")
 	f.BoolVar(&v.Ordered, "ordered", false, "the service promises to keep the order of each key")
 	f.DurationVar(&v.Recovery, "recovery", 90*time.Second, "how long the service may take to resume, and a message to reach the output")
 	f.DurationVar(&v.Grace, "grace", 30*time.Second, "how long the service may take to exit after SIGTERM")
+	f.DurationVar(&v.Startup, "startup", 2*time.Minute, "how long the service may take to connect to the broker, or to be ready")
+	f.StringVar(&v.Ready, "ready", "", "a URL that responds with 2xx once the service has started, such as http://127.0.0.1:{port}/ready")
+	f.DurationVar(&v.Outage, "outage", servicetest.DefaultOutage, "how long the faults of the claims outage, writes-rejected and broker-killed last")
 	f.StringSliceVar(&v.Claims, "claim", nil, "only these claims, such as sigkill,leader-killed")
 	f.StringVar(&s.base, "base", "", "compare with the build before a change: a program that gets the same arguments, or a command split at spaces")
 	f.StringVar(&s.baseBroker, "base-broker", "", "compare with the broker before an upgrade: NAME=VERSION")
 	f.IntVar(&s.parallel, "parallel", 0, "how many claims run concurrently; the default is four for each CPU")
 	f.StringVar(&s.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
 	f.StringVar(&s.artifacts, "artifacts", "", "keep the service's log and other evidence in this directory")
-	return c
 }
 
 func (s *serviceCommand) run(c *cobra.Command, command []string) error {
-	switch {
-	case c.ArgsLenAtDash() != 0 || len(command) == 0:
-		return errors.New("service takes flags, then --, then the program with its arguments")
-	case s.broker == "" || s.service.In == "" || s.service.Out == "":
-		return errors.New("--broker, --in and --out are needed; faultgate service --help has an example")
-	case c.Flags().Changed("parallel") && s.parallel < 1:
-		return fmt.Errorf("--parallel %d: it takes a number from 1 on", s.parallel)
-	case s.service.Recovery <= 0 || s.service.Grace <= 0:
-		return errors.New("--recovery and --grace take a positive duration, such as 45s")
+	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" {
+		return errors.New("service takes flags, then --, then the program with its arguments; or -f and a file")
 	}
+	if s.file != "" {
+		if err := s.readFile(c); err != nil {
+			return err
+		}
+	}
+	if len(command) == 0 {
+		command = s.fileCommand
+	}
+	v := &s.service
+	switch {
+	case len(command) == 0:
+		return fmt.Errorf("%s has no command, and none follows --", s.file)
+	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0:
+		return errors.New("--broker, --in and --out are needed; faultgate service --help has an example")
+	case s.parallel < 0 || s.parallel == 0 && c.Flags().Changed("parallel"):
+		return fmt.Errorf("--parallel %d: it takes a number from 1 on", s.parallel)
+	case min(v.Recovery, v.Grace, v.Startup, v.Outage) <= 0:
+		return errors.New("--recovery, --grace, --startup and --outage take a positive duration, such as 45s")
+	}
+	v.In, v.MoreIn, v.Out, v.MoreOut = s.in[0], s.in[1:], s.out[0], s.out[1:]
+	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
 	s.display = progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
 	head, err := s.newRun(c, "--broker", s.broker, command)
 	if err != nil {
 		return err
 	}
-	if err := s.check(); err != nil {
+	if err := errors.Join(s.check(), s.spareFile()); err != nil {
 		return err
 	}
 	if s.base != "" || s.baseBroker != "" {
@@ -98,7 +132,33 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	report := s.report(c.Context(), head)
 	report.Origins = []gate.Origin{originOf(c, nil, began, version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, command)
-	return s.print(c, ofReport(report), report.ExitCode())
+	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
+}
+
+// spareFile rejects a report that would overwrite the service's file.
+func (s *serviceCommand) spareFile() error {
+	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit}, func(report string) bool { return same(report, s.file) }) {
+		return fmt.Errorf("a report would overwrite %s; name another file", s.file)
+	}
+	return nil
+}
+
+func (s *serviceCommand) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(s.notes, text) {
+		s.notes = append(s.notes, text)
+	}
+}
+
+// withNotes puts the notes before the forms of a result that people read.
+func (s *serviceCommand) withNotes(result shown) shown {
+	if len(s.notes) == 0 {
+		return result
+	}
+	notes, markdown := strings.Join(s.notes, "; "), result.markdown
+	result.text = notes + "\n\n" + result.text
+	result.markdown = func() string { return notes + "\n\n" + markdown() }
+	result.page.Lead = strings.TrimPrefix(result.page.Lead+". "+notes, ". ")
+	return result
 }
 
 // newRun returns the run of a command on a broker, or what is wrong with them.
@@ -137,6 +197,16 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *gate.R
 	report := run.Report(ctx)
 	if end(); len(report.Cells) < len(claims) && !report.Interrupted {
 		_, _ = fmt.Fprintf(s.display, "%d claims were not started\n", len(claims)-len(report.Cells))
+	}
+	if slices.Contains(claims, "outage") || slices.Contains(claims, "writes-rejected") || slices.Contains(claims, "broker-killed") {
+		s.note("the long outages last %v (-outage)", run.Service.Outage)
+	}
+	if doubtful := servicerun.Doubtful(report); len(doubtful) > 0 && fixed == "" && run.Parallel != 1 {
+		_, _ = fmt.Fprintln(s.display, "repeat alone, since the other claims may have slowed them:", strings.Join(doubtful, ", "))
+		defer s.display.Begin(len(doubtful))()
+		if held := run.RepeatAlone(ctx, doubtful, report); len(held) > 0 {
+			s.note("%s held only when repeated alone, so the machine may be overloaded (-parallel)", strings.Join(held, ", "))
+		}
 	}
 	return report
 }
@@ -199,11 +269,11 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 		base.Service.Claims, head.Service.Claims = claims, claims
 	}
 	before.Add(after)
-	return s.print(c, shown{
+	return s.print(c, s.withNotes(shown{
 		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) },
 		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: before},
-	}, result.ExitCode())
+	}), result.ExitCode())
 }
 
 // differsUpTo returns how many words tell two commands apart, and at most limit.

@@ -20,7 +20,10 @@ import (
 func TestServiceRejectsAWrongCommandLine(t *testing.T) {
 	program := []string{"--", os.Args[0], "{brokers}"}
 	with := func(flags ...string) []string {
-		return slices.Concat([]string{"-broker", "kafka", "-in", "a", "-out", "b"}, flags, program)
+		if flags[0] != "-broker" {
+			flags = append(flags, "-broker", "kafka")
+		}
+		return slices.Concat([]string{"-in", "a", "-out", "b"}, flags, program)
 	}
 	for want, args := range map[string][]string{
 		"then --, then the program":               {"-broker", "kafka", "./forward"},

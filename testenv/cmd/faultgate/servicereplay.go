@@ -25,7 +25,9 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, com
 	if words = append(words, "faultgate service"); len(claims) > 0 {
 		words = append(words, "-claim", strings.Join(claims, ","))
 	}
-	words = append(words, "-broker", shellescape.Quote(broker))
+	if c.Flags().Changed("broker") || broker != s.broker {
+		words = append(words, "-broker", shellescape.Quote(broker))
+	}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if several, is := f.Value.(pflag.SliceValue); is {
@@ -40,9 +42,14 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, com
 				words = append(words, "-"+f.Name, quoteWithoutSecrets(v, s.service.Env))
 			case v == "true":
 				words = append(words, "-"+f.Name)
+			case s.file != "":
+				words = append(words, "-"+f.Name+"=false")
 			}
 		}
 	})
+	if slices.Equal(command, s.fileCommand) {
+		return strings.Join(words, " ")
+	}
 	words = append(words, "--")
 	for _, word := range command {
 		words = append(words, quoteWithoutSecrets(word, s.service.Env))

@@ -2,21 +2,44 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 func newKafka(options ...kgo.Opt) *kgo.Client {
+	if *user != "" {
+		options = append(options, kgo.SASL(scram.Auth{User: *user, Pass: *secret}.AsSha512Mechanism()))
+	}
+	if *ca != "" {
+		options = append(options, kgo.DialTLSConfig(tlsConfig()))
+	}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(*brokers, ",")...), kgo.MetadataMinAge(250*time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 250 * time.Millisecond }))...)
 	check(err)
 	return client
+}
+
+func tlsConfig() *tls.Config {
+	trusted, err := os.ReadFile(*ca)
+	check(err)
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(trusted)
+	if *cert != "" {
+		own, err := tls.LoadX509KeyPair(*cert, *key)
+		check(err)
+		config.Certificates = []tls.Certificate{own}
+	}
+	return config
 }
 
 // watch keeps a connection to the broker, and calls broken each time that it ends.
@@ -31,7 +54,7 @@ func watch(pause time.Duration, broken func()) {
 }
 
 func kafkaSource() source {
-	client := newKafka(kgo.ConsumerGroup(*group), kgo.ConsumeTopics(*in), kgo.DisableAutoCommit(), kgo.FetchMaxWait(time.Second),
+	client := newKafka(kgo.ConsumerGroup(*group), kgo.ConsumeTopics(strings.Split(*in, ",")...), kgo.DisableAutoCommit(), kgo.FetchMaxWait(time.Second),
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(time.Second))
 	var ended atomic.Bool
 	switch *bug {
@@ -70,7 +93,13 @@ func kafkaSink() sink {
 	return func(messages []string) error {
 		var records []*kgo.Record
 		for _, m := range messages {
-			records = append(records, kgo.StringRecord(m))
+			record := kgo.StringRecord(m)
+			if strings.HasSuffix(m, `7"}`) {
+				record.Topic = *sevens
+			}
+			if record.Topic != "drop" {
+				records = append(records, record)
+			}
 		}
 		done := make(chan error, 1)
 		go func() { done <- client.ProduceSync(context.Background(), records...).FirstErr() }()

@@ -25,6 +25,15 @@ var (
 	group   = flag.String("group", "", "the consumer group")
 	dir     = flag.String("dir", "", "where the lock file is")
 	bug     = flag.String("bug", "", "the mistake")
+	sevens  = flag.String("sevens", "", "the Kafka topic for the messages whose ID ends with 7, or drop")
+	delay   = flag.Duration("delay", 0, "how long the start takes")
+	schema  = flag.Bool("schema", false, "give Pulsar's consumer a schema")
+
+	ca     = flag.String("ca", "", "the file with the CA")
+	cert   = flag.String("cert", "", "the file with the client's certificate")
+	key    = flag.String("key", "", "the file with its key")
+	user   = flag.String("user", "", "the user of SCRAM-SHA-512, or the access key")
+	secret = flag.String("secret", "", "the password, token or secret key")
 )
 
 type (
@@ -41,6 +50,7 @@ func check(err error) {
 
 func main() {
 	flag.Parse()
+	time.Sleep(*delay)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	switch *bug {
@@ -116,6 +126,9 @@ func deliver(ctx context.Context, write sink, messages []string) bool {
 
 func serve(ctx context.Context, write sink) {
 	server := &http.Server{Addr: strings.Split(*in, "/")[2], Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			return
+		}
 		body, err := io.ReadAll(r.Body)
 		if *bug == "accepts-first" {
 			go deliver(ctx, write, []string{string(body)})

@@ -9,13 +9,21 @@ import (
 )
 
 var pulsarClient = sync.OnceValue(func() pulsar.Client {
-	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: *brokers, KeepAliveInterval: 5 * time.Second})
+	options := pulsar.ClientOptions{URL: *brokers, KeepAliveInterval: 5 * time.Second, TLSTrustCertsFilePath: *ca}
+	if *secret != "" {
+		options.Authentication = pulsar.NewAuthenticationToken(*secret)
+	}
+	client, err := pulsar.NewClient(options)
 	check(err)
 	return client
 })
 
 func pulsarSource() source {
-	consumer, err := pulsarClient().Subscribe(pulsar.ConsumerOptions{Topic: *in, SubscriptionName: *group, Type: pulsar.Shared})
+	options := pulsar.ConsumerOptions{Topic: *in, SubscriptionName: *group, Type: pulsar.Shared}
+	if *schema {
+		options.Schema = pulsar.NewStringSchema(nil)
+	}
+	consumer, err := pulsarClient().Subscribe(options)
 	check(err)
 	return func(ctx context.Context) (messages []string, commit func()) {
 		m, err := consumer.Receive(ctx)

@@ -18,7 +18,7 @@ var redirectLog = sync.OnceFunc(func() {
 
 func rocketMQConfig() *rmq.Config {
 	redirectLog()
-	return &rmq.Config{Endpoint: *brokers, ConsumerGroup: *group, Credentials: &credentials.SessionCredentials{}}
+	return &rmq.Config{Endpoint: *brokers, ConsumerGroup: *group, Credentials: &credentials.SessionCredentials{AccessKey: *user, AccessSecret: *secret}}
 }
 
 func rocketMQSource() source {

@@ -1,0 +1,38 @@
+# Run with: faultgate service -f faultgate.yaml
+# The keys are the flags of faultgate service -help, and a flag overrides its key.
+# The service runs in the directory of this file.
+
+# kafka, pulsar or rocketmq, optionally with the version that you run: kafka=3.9.2
+broker: kafka
+
+# The program and its arguments. No shell interprets them.
+command: [./service]
+
+# Each claim gives the placeholders its own values. Reports never show the value of a variable.
+env:
+  BROKERS: '{brokers}'
+  IN_TOPIC: '{in}'
+  OUT_TOPIC: '{out}'
+  GROUP: '{group}'
+
+# A topic or a list of topics. The input can also be stdin or a URL, and the output stdout, http, file:PATH or command:SCRIPT.
+in: orders
+out: billed
+group: billing
+
+# A message that the service accepts. {id} has to reach the output.
+message: '{"id":"{id}"}'
+
+# What the broker requires. Pass the service {ca}, {user} and {password}.
+# tls: true
+# auth: scram-sha-512
+
+# What the service promises beyond losing nothing.
+# exactly-once: true
+# ordered: true
+
+# Failures that you know of. They are reported, and only others fail the run.
+# accept:
+#   - claim: sigkill
+#     check: output/no-loss
+#     reason: offsets are committed automatically until the next release

@@ -1,0 +1,73 @@
+package servicetest
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// starting has a slot for each copy of a service that is starting. A start takes far more CPU time than the work
+// that follows, so many concurrent ones would starve each other and the running copies.
+var starting = make(chan struct{}, runtime.GOMAXPROCS(0))
+
+// launch starts an instance when a slot is free. hasStarted succeeds once the process has connected to the broker
+// or exited, and at the end of the time for a start.
+func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
+	r.t.Helper()
+	ctx := r.env.Context()
+	select {
+	case starting <- struct{}{}:
+	case <-ctx.Done():
+		r.must(context.Cause(ctx))
+	}
+	dials := r.dials()
+	if err := i.start(); err != nil {
+		<-starting
+		r.must(err)
+	}
+	p := i.process()
+	hasStarted = func(context.Context) error {
+		if r.dials() == dials && !p.hasEnded() && time.Since(p.began) < r.scaled(r.Startup) {
+			return errors.New("the service has not connected")
+		}
+		return nil
+	}
+	r.env.Go(func(ctx context.Context) {
+		defer func() { <-starting }()
+		// A service that waits for something else needs no slot.
+		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; sleep(ctx, pollInterval) {
+			if idle++; p.busy() {
+				idle = 0
+			}
+		}
+	})
+	return hasStarted
+}
+
+// awaitExit gives an instance its grace period, without holding it to that.
+func (r *run) awaitExit(i *instance) {
+	select {
+	case <-i.process().ended:
+	case <-time.After(r.scaled(r.Grace)):
+	}
+}
+
+// restart replaces the process of the first instance. The time to recover begins when the new one has started.
+func (r *run) restart() {
+	r.t.Helper()
+	first := r.instances[0]
+	first.kill()
+	r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
+	hasStarted := r.launch(first)
+	r.inject(testenv.Fault{Name: "the service is restarted", Apply: nothing, Bites: hasStarted, BitesWithin: 2 * r.Startup})
+}
+
+// revive restarts the service after a fault has ended it.
+func (r *run) revive() {
+	r.t.Helper()
+	r.noteEnd()
+	r.restart()
+}

@@ -1,0 +1,156 @@
+package servicetest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// maxTopics is how many inputs, and how many outputs, have a placeholder.
+const maxTopics = 9
+
+// topic is the name that the user has given, with its placeholder.
+type topic struct{ name, placeholder string }
+
+// parseTopics lists the topics of the input and of the output.
+func (s *spec) parseTopics() (err error) {
+	if s.inTopics, err = s.topicsOf("in", s.in, s.MoreIn); err != nil {
+		return err
+	}
+	if s.outTopics, err = s.topicsOf("out", s.out, s.MoreOut); err != nil {
+		return err
+	}
+	if s.DeadLetter != "" {
+		e, err := s.parseTopic("dead-letter topic", s.DeadLetter, "with letters, digits and dashes")
+		if err != nil {
+			return err
+		}
+		s.deadTopics = []topic{{e.target, "dead_letter"}}
+	}
+	all := s.topics()
+	for i, t := range all {
+		first := slices.IndexFunc(all, func(other topic) bool { return other.name == t.name })
+		switch {
+		case first == i:
+		case first < len(s.inTopics) && i >= len(s.inTopics):
+			return fmt.Errorf("the topic %q is both input and output", t.name)
+		default:
+			return fmt.Errorf("the topic %q is named twice", t.name)
+		}
+	}
+	return nil
+}
+
+func (s *spec) topicsOf(role string, first endpoint, more []string) ([]topic, error) {
+	isOther := func(text string) bool { return slices.Contains([]string{"stdin", "stdout", "http"}, text) }
+	switch {
+	case len(more) > 0 && (first.shape != viaTopic || slices.ContainsFunc(more, isOther)):
+		return nil, fmt.Errorf("several %sputs have to be topics: test any other kind in a separate run", role)
+	case len(more) >= maxTopics:
+		return nil, fmt.Errorf("there are more than %d %sputs", maxTopics, role)
+	case first.shape != viaTopic:
+		return nil, nil
+	}
+	topics := []topic{{first.target, role}}
+	for i, text := range more {
+		e, err := s.parseTopic(role+"put", text, "since there are several")
+		if err != nil {
+			return nil, err
+		}
+		topics = append(topics, topic{e.target, role + strconv.Itoa(i+2)})
+	}
+	return topics, nil
+}
+
+func (s *spec) topics() []topic { return slices.Concat(s.inTopics, s.outTopics, s.deadTopics) }
+
+// isFixed reports whether the service is not told one of the names. They all stay as given then.
+func (s *spec) isFixed(topics []topic) bool {
+	return slices.ContainsFunc(topics, func(t topic) bool { return !s.uses[t.placeholder] })
+}
+
+// callers is the number of senders. Each has one key of one input.
+func (s *spec) callers() int { return keys * max(1, len(s.inTopics)) }
+
+// names are those of one claim. Each is empty if the service has none.
+type names struct {
+	inputs, outputs, deadLetters []string
+	group                        string
+	outPartitions                int
+}
+
+// all is in the order of [spec.topics].
+func (n names) all() []string { return slices.Concat(n.inputs, n.outputs, n.deadLetters) }
+
+// topics returns the number of partitions by topic.
+func (n names) topics() map[string]int {
+	all := map[string]int{}
+	for _, name := range n.all() {
+		if all[name] = n.outPartitions; slices.Contains(n.inputs, name) {
+			all[name] = keys
+		}
+	}
+	return all
+}
+
+func (r *run) chooseNames() {
+	choose := func(topics []topic) (chosen []string) {
+		for _, t := range topics {
+			if !r.isFixed(topics) {
+				t.name = r.env.UniqueName(t.name)
+			}
+			chosen = append(chosen, t.name)
+		}
+		return chosen
+	}
+	r.names = names{
+		inputs: choose(r.inTopics), outputs: choose(r.outTopics), deadLetters: choose(r.deadTopics),
+		group: r.Group, outPartitions: keys,
+	}
+	if r.Ordered { // Partitions have no common order.
+		r.names.outPartitions = 1
+	}
+	if r.uses["group"] {
+		r.names.group = r.env.UniqueName(cmp.Or(r.Group, "service"))
+	}
+}
+
+// follow reads several topics as one. Partition p of topic i is the stream i*keys+p.
+func (r *run) follow(topics []string, partitions int) reader {
+	var readers []reader
+	for _, topic := range topics {
+		readers = append(readers, r.broker.follow(topic, partitions, r.prefix))
+	}
+	return func(ctx context.Context) (*sightings, error) {
+		all := &sightings{}
+		for i, read := range readers {
+			seen, err := read(ctx)
+			if err != nil {
+				return nil, err
+			}
+			for _, s := range seen.list {
+				s.stream += i * keys
+				all.add(s)
+			}
+			all.anonymous, all.example = all.anonymous+seen.anonymous, cmp.Or(seen.example, all.example)
+		}
+		return all, nil
+	}
+}
+
+// fansOut returns an error if a message is in two outputs, where one copy would hide the loss of the other.
+func (r *run) fansOut(output snapshot) error {
+	topicOf := map[int]int{}
+	for stream, stored := range output.streams {
+		for _, s := range stored {
+			if other, seen := topicOf[int(s.ID)]; seen && other != stream/keys && len(r.outTopics) > 1 {
+				return fmt.Errorf("the service copies a message to %s and %s, but several outputs are alternatives: "+
+					"test each of these in a separate run", r.outTopics[other].name, r.outTopics[stream/keys].name)
+			}
+			topicOf[int(s.ID)] = stream / keys
+		}
+	}
+	return nil
+}
