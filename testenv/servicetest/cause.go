@@ -14,7 +14,7 @@ import (
 type clues struct {
 	// oneWay says that the service's writes get no responses.
 	oneWay bool
-	// rejected is the latest message before the output stopped rejecting writes, or zero.
+	// rejected is the latest message before the end of a fault in which every write failed, or zero.
 	rejected history.ID
 	// exited says that a process has exited by itself, and may have taken messages with it.
 	exited bool
@@ -29,6 +29,8 @@ type clues struct {
 	// written has the messages that were ever seen in the output.
 	written map[history.ID]bool
 }
+
+func (r *run) noteFailedWrites() { r.clues.rejected = history.ID(r.history.Len()) }
 
 // noteEnd records what the service had confirmed when a fault ended it.
 func (r *run) noteEnd() {
@@ -71,7 +73,7 @@ func (c clues) explain(err error, id history.ID, input []sighting) error {
 			"the service's sends are one-way")
 	case id <= c.rejected && !c.exited:
 		return because("dropped write", "retry a failed write until it succeeds, or exit without confirming the message",
-			"the write of the first failed, and was never retried after the fault")
+			"writes failed during the fault, and that of the first was never retried after it")
 	case id > c.ended:
 	case at >= 0 && c.committed != nil && input[at].offset < c.committed[input[at].stream]:
 		return because("early commit", confirmLater+", and turn automatic commits off",

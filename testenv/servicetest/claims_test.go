@@ -166,9 +166,10 @@ var expectations = []expectation{
 	{name: "Pulsar", broker: "pulsar", claim: "sigkill", setting: `"subscription type":"Shared"`, full: true},
 	{name: "Pulsar, schema", broker: "pulsar", claim: "sigkill-during-outage", out: "stdout", flags: []string{"-schema", "-delay=4s"}, full: true},
 	{name: "Pulsar, acknowledgement before write", broker: "pulsar", claim: "sigkill", flags: bug("commits-first"), fails: lost, cause: "early acknowledgement", full: true},
-	{name: "Pulsar, failed record dropped", broker: "pulsar", claim: "outage", flags: bug("drops-failed"), fails: lost, full: true},
+	{name: "Pulsar, failed record dropped", broker: "pulsar", claim: "outage", flags: bug("drops-failed"), fails: lost, cause: "dropped write", full: true},
 	{name: "RocketMQ", broker: "rocketmq", claim: "sigkill", full: true},
 	{name: "RocketMQ, commit before write", broker: "rocketmq", claim: "sigkill", flags: bug("commits-first"), fails: lost, full: true},
+	{name: "RocketMQ, in order", broker: "rocketmq", claim: "outage", adjust: func(s *Service) { s.Ordered = true }, full: true},
 }
 
 // TestEachServiceGetsItsVerdict runs all variants concurrently, so that they share a broker.

@@ -137,7 +137,8 @@ func (f *feed) send(ctx context.Context, caller int) bool {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.calls--; ctx.Err() == nil {
+	f.calls--
+	if ctx.Err() == nil {
 		if f.lastError = err; err != nil && !f.held {
 			f.due[caller] = 1 // The next tick tries a new message, whatever the rate.
 		}

@@ -200,7 +200,8 @@ func (s *stdin) writeLine(line []byte) error {
 		if err == nil {
 			return nil
 		}
-		if rest = rest[n:]; !errors.Is(err, syscall.EAGAIN) {
+		rest = rest[n:]
+		if !errors.Is(err, syscall.EAGAIN) {
 			return fmt.Errorf("write to stdin: %w", err)
 		}
 	}

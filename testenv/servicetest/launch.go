@@ -39,7 +39,8 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 		defer func() { <-starting }()
 		// A service that waits for something else needs no slot.
 		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; sleep(ctx, pollInterval) {
-			if idle++; p.busy() {
+			idle++
+			if p.busy() {
 				idle = 0
 			}
 		}

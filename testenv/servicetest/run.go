@@ -54,6 +54,9 @@ type run struct {
 	reading  sync.Mutex
 	stdout   *collector
 	callback *callback
+	// registryURL is empty unless the service gets it. wirePrefix then begins each message that has a schema.
+	registryURL string
+	wirePrefix  []byte
 
 	// limit is how long the service may take to resume in this claim.
 	limit time.Duration
@@ -102,6 +105,9 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 			defer cancel()
 			_ = r.broker.evict(ctx, r.names)
 		})
+	}
+	if s.uses["registry"] {
+		r.startRegistry()
 	}
 	r.stdout = &collector{prefix: r.prefix}
 	first := r.newInstance()
@@ -153,8 +159,8 @@ func (r *run) newInstance() *instance {
 	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{secrets: r.secrets}}
 	r.must(os.Mkdir(i.dir, 0o700))
 	v := values{
-		"group": r.names.group,
-		"dir":   filepath.Join(r.dir, "data"), "instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config)),
+		"group": r.names.group, "registry": r.registryURL,
+		"dir": filepath.Join(r.dir, "data"), "instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config)),
 	}
 	for at, t := range r.topics() {
 		v[t.placeholder] = r.names.all()[at]
@@ -206,7 +212,8 @@ func (r *run) render(i *instance) {
 	r.t.Helper()
 	v, credentials := i.values, r.broker.credentials()
 	for _, name := range r.securityPlaceholders() {
-		if v[name] = credentials[name]; slices.Contains(inFiles, name) {
+		v[name] = credentials[name]
+		if slices.Contains(inFiles, name) {
 			v[name] = filepath.Join(i.dir, name+".pem")
 			r.must(os.WriteFile(v[name], []byte(credentials[name]), 0o600))
 		}
@@ -260,7 +267,7 @@ func (r *run) newOutput(first *instance) reader {
 
 func (r *run) newFeed(first *instance) *feed {
 	f := &feed{callers: r.callers(), batch: 1, history: r.history, message: func(id history.ID, caller int) []byte {
-		return []byte(values{"id": r.prefix.id(int(id)), "key": keyName(caller % keys)}.expand(r.Message))
+		return r.encode(values{"id": r.prefix.id(int(id)), "key": keyName(caller % keys)}.expand(r.Message))
 	}}
 	switch r.in.shape {
 	case viaTopic:

@@ -28,6 +28,7 @@
 //	{token}              with Auth, Pulsar's token
 //	{client_cert}        with Auth, a PEM file with the client's certificate
 //	{client_key}         the same with its key before it
+//	{registry}           the URL of a schema registry with Confluent's API
 //	{config}             the rendered Config file
 //
 // Any other {word} is an error; write \{word} to keep it. ${word} and {{word}} stay as they are.
@@ -51,6 +52,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/hamba/avro/v2"
 )
 
 // Service is a program, with its input and output and its promises.
@@ -94,6 +97,9 @@ type Service struct {
 	// Message is the template of a message, of at most 64 KiB. {id} is a number of 15 digits, which has to be
 	// in the output as text. {key} is one of three keys. Empty is {"id":"{id}"}.
 	Message string
+	// Schema is the file of an Avro schema, of at most 1 MiB, or empty. Message is then JSON that is sent as Avro,
+	// in Confluent's wire format if the service gets {registry}. {id} has to be in a string.
+	Schema string
 
 	// TLS makes Kafka or Pulsar require TLS.
 	TLS bool
@@ -128,7 +134,7 @@ type Service struct {
 const DefaultOutage = 130 * time.Second
 
 const (
-	maxConfigBytes  = 1 << 20
+	maxFileBytes    = 1 << 20
 	maxMessageBytes = 64 << 10
 )
 
@@ -157,6 +163,9 @@ type spec struct {
 	inTopics, outTopics, deadTopics []topic
 	// config is the content of the Config file.
 	config string
+	// schema is nil unless messages are Avro.
+	schema     avro.Schema
+	schemaText string
 	// uses has the placeholders that reach the service.
 	uses    map[string]bool
 	secrets *secrets
@@ -222,7 +231,7 @@ func (s Service) parse() (*spec, error) {
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
 	for _, step := range []func() error{
 		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.parseTopics, p.parseSecurity,
-		p.checkTemplates, p.checkCredentials, p.checkClaims, p.checkAccepted,
+		p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -257,23 +266,27 @@ func (s *spec) inDir(path string) string {
 	return filepath.Join(s.Dir, path)
 }
 
-func (s *spec) readConfig() error {
-	if s.Config == "" {
-		return nil
+func (s *spec) readConfig() (err error) {
+	if s.Config != "" {
+		s.config, err = s.readFile("config template", s.Config)
 	}
-	f, err := os.Open(s.inDir(s.Config))
+	return err
+}
+
+func (s *spec) readFile(what, path string) (string, error) {
+	f, err := os.Open(s.inDir(path))
 	if err != nil {
-		return fmt.Errorf("read the config template: %w", err)
+		return "", fmt.Errorf("read the %s: %w", what, err)
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxConfigBytes+1))
+	text, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err != nil {
-		return fmt.Errorf("read the config template: %w", err)
+		return "", fmt.Errorf("read the %s: %w", what, err)
 	}
-	if s.config = string(text); len(text) > maxConfigBytes {
-		return fmt.Errorf("the config template %q is larger than 1 MiB", s.Config)
+	if len(text) > maxFileBytes {
+		return "", fmt.Errorf("the %s %q is larger than 1 MiB", what, path)
 	}
-	return nil
+	return string(text), nil
 }
 
 func (s *spec) parseInput() (err error) {
@@ -396,7 +409,7 @@ func (s *spec) placeholders() []string {
 	for _, t := range s.topics() {
 		names = append(names, t.placeholder)
 	}
-	return slices.Concat(names, s.securityPlaceholders(), []string{"group", "dir", "instance"}, ports)
+	return slices.Concat(names, s.securityPlaceholders(), []string{"group", "dir", "instance", "registry"}, ports)
 }
 
 func without(names []string, name string) []string {

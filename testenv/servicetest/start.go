@@ -191,7 +191,8 @@ func (s *startup) ready(ctx context.Context) error {
 		return fmt.Errorf("the service is not ready: %w", err)
 	}
 	defer response.Body.Close()
-	if s.isReady = response.StatusCode/100 == 2; !s.isReady {
+	s.isReady = response.StatusCode/100 == 2
+	if !s.isReady {
 		return fmt.Errorf("the service is not ready: GET %s: status %d", request.URL, response.StatusCode)
 	}
 	return nil
@@ -229,7 +230,7 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 	}
 	if len(output.deadLetters) > 0 {
 		return s.suspect("dead letters", idleFor, fmt.Errorf("all messages go to the dead-letter topic: check whether the service accepts the message %s",
-			s.secrets.hide(string(s.feed.message(1, 0)))))
+			s.firstMessage()))
 	}
 	if s.staleRecords < 0 {
 		s.staleRecords = output.anonymous
@@ -242,7 +243,7 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 		return s.suspect("empty", s.Recovery/2, fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
 	}
 	return s.suspect("empty", s.Recovery/2, fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
-		s.secrets.hide(s.Out), s.secrets.hide(string(s.feed.message(1, 0)))))
+		s.secrets.hide(s.Out), s.firstMessage()))
 }
 
 // suspect returns an error, which is permanent once its sign has lasted.
@@ -259,6 +260,10 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 		return testenv.Permanent(err)
 	}
 	return err
+}
+
+func (s *startup) firstMessage() string {
+	return s.secrets.hide(values{"id": s.prefix.id(1), "key": keyName(0)}.expand(s.Message))
 }
 
 func (s *startup) address() string {

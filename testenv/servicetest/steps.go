@@ -12,7 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
@@ -62,7 +61,8 @@ func (r *run) loadAndWait() {
 // last lets a fault last.
 func (r *run) last(f fault, d time.Duration) {
 	r.t.Helper()
-	if f.Last(min(d, fullLoadFor)); d > fullLoadFor {
+	f.Last(min(d, fullLoadFor))
+	if d > fullLoadFor {
 		rate := r.feed.setRate(minRate)
 		f.Last(d - fullLoadFor)
 		r.feed.setRate(rate)
@@ -106,6 +106,9 @@ func outage(r *run) {
 	cut := r.inject(r.forOutage(r.broker.links().Cut()))
 	r.heal(slow)
 	r.backsOff(cut, r.Outage, "connections", r.dials)
+	if r.out.shape == viaTopic {
+		r.noteFailedWrites()
+	}
 }
 
 // shortOutages finds a connection that leaks with each. The first rounds show how many a client needs.
@@ -146,10 +149,13 @@ func killBroker(r *run) {
 	r.heal(slow)
 	r.last(killed, r.Outage)
 	r.heal(killed)
+	if r.out.shape == viaTopic && r.Broker == "kafka" { // What Kafka has acknowledged is in the page cache.
+		r.noteFailedWrites()
+	}
 }
 
 func rejectOutput(r *run) {
-	defer func() { r.clues.rejected = history.ID(r.history.Len()) }()
+	defer r.noteFailedWrites()
 	if r.callback != nil {
 		rejected := r.inject(r.underLoad(r.forOutage(r.callback.reject("the output responds with 503", true))))
 		r.backsOff(rejected, r.Outage, "requests", func() int { return int(r.callback.requests.Load()) })

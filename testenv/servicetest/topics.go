@@ -88,7 +88,8 @@ func (n names) all() []string { return slices.Concat(n.inputs, n.outputs, n.dead
 func (n names) topics() map[string]int {
 	all := map[string]int{}
 	for _, name := range n.all() {
-		if all[name] = n.outPartitions; slices.Contains(n.inputs, name) {
+		all[name] = n.outPartitions
+		if slices.Contains(n.inputs, name) {
 			all[name] = keys
 		}
 	}

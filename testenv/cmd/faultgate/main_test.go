@@ -24,7 +24,7 @@ func TestSingleDashIsTakenAsTheGoCommandDoes(t *testing.T) {
 		{[]string{"run", "-json", "--", "-run", "X", "-json"}, []string{"run", "--json", "--", "-run", "X", "-json"}},
 		{[]string{"-h"}, []string{"-h"}},
 		{[]string{"-help"}, []string{"--help"}},
-		{[]string{"run", "-nonsense"}, []string{"run", "-nonsense"}},
+		{[]string{"run", "-nonsense"}, []string{"run", "--nonsense"}},
 	} {
 		assert.Equal(t, tt.want, doubleDashed(newRoot(), tt.in))
 	}

@@ -48,7 +48,7 @@ func newService() *cobra.Command {
 			"that every accepted message reaches the output. It needs neither a go.mod nor Go.\n" +
 			"It needs --broker, --in, --out and the program, or a file with them, which faultgate new writes.\n\n" +
 			"Arguments, --env, --config, --in and --out may have placeholders: {brokers}, {in}, {out}, {group},\n" +
-			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, and RocketMQ's {nameserver}.\n" +
+			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, {registry}, and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
 			"If the program gets no {in}, {out} or {group}, that name is fixed and the claims run one at a time.\n\n" +
 			"It exits with 0 if all claims hold, 1 if one fails, and 3 if the service does not work before any fault.\n" +
@@ -75,6 +75,7 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}")
+	f.StringVar(&v.Schema, "schema", "", "an Avro schema by which --message is encoded; with {registry}, in Confluent's wire format")
 	f.BoolVar(&v.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
 	f.StringVar(&v.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&v.ExactlyOnce, "exactly-once", false, "the service promises that no message is in the output twice")

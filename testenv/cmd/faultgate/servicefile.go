@@ -137,7 +137,8 @@ func eachKey(n *yaml.Node, keys []string, visit func(key string, value *yaml.Nod
 		if seen[key] {
 			return atLine(pair[0], "the key %.40q is repeated; write several values as a list", key)
 		}
-		if seen[key] = true; keys != nil && !slices.Contains(keys, key) {
+		seen[key] = true
+		if keys != nil && !slices.Contains(keys, key) {
 			if near := nearest(key, keys); near != "" {
 				return atLine(pair[0], "unknown key %q; did you mean %q?", key, near)
 			}

@@ -22,6 +22,8 @@ group: billing
 
 # A message that the service accepts. {id} has to reach the output.
 message: '{"id":"{id}"}'
+# To send it as Avro. For Confluent's wire format, also pass the service {registry}.
+# schema: order.avsc
 
 # What the broker requires. Pass the service {ca}, {user} and {password}.
 # tls: true

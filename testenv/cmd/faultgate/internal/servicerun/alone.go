@@ -40,7 +40,8 @@ func replace(report, repeated *gate.Report) (held []string) {
 		if i < 0 || c.Verdict != evidence.Recovered && c.Verdict != evidence.NotRecovered {
 			continue
 		}
-		if report.Cells[i] = c; c.Outcome() == gate.Held {
+		report.Cells[i] = c
+		if c.Outcome() == gate.Held {
 			held = append(held, c.ClaimID)
 		}
 	}
