@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
@@ -50,11 +51,20 @@ func splitCaseName(name string) (claim, subject string) {
 	return path.Base(path.Dir(name)), path.Base(name)
 }
 
-// library returns the client, or the library under it if the client is a wrapper.
-func (e *Env) library() (module, version string) {
-	client := e.c.Client.built()
-	module, version = client.Path, e.c.Client.Version()
-	if under := withoutHelpers(client.Under(e.clientBroker())); len(under) == 1 {
+func init() {
+	hooks.LibraryRelease = func(client any, broker string) (module, release string) {
+		module, version := client.(Client).library(broker)
+		return module, cmp.Or(baseRelease(module, version), version)
+	}
+}
+
+func (e *Env) library() (module, version string) { return e.c.Client.library(e.clientBroker()) }
+
+// library returns the client, or the broker's library under it if the client is a wrapper.
+func (c Client) library(broker string) (module, version string) {
+	client := c.built()
+	module, version = client.Path, c.Version()
+	if under := withoutHelpers(client.Under(broker)); len(under) == 1 {
 		module, version = under[0].Module, versionOf(under[0].Source)
 	}
 	return module, version
@@ -73,10 +83,11 @@ func withoutHelpers(modules []pins.Dependency) []pins.Dependency {
 	return libraries
 }
 
-// baseRelease returns the release that the client's library is based on if that is built from a directory or a
-// fork, and otherwise "".
-func (e *Env) baseRelease() string {
-	module, version := e.library()
+func (e *Env) baseRelease() string { return baseRelease(e.library()) }
+
+// baseRelease returns the release that a library is based on if it is built from a directory or a fork, and
+// otherwise "".
+func baseRelease(module, version string) string {
 	if module == "" || version != unversioned && !strings.Contains(version, "@") {
 		return ""
 	}

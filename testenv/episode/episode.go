@@ -28,6 +28,7 @@ type API[Cluster any] struct {
 	Consumer func(at Cluster, s Setup, app Application) (Consumer, error)
 	// KnownBad lists failures that episodes find. Check is the ID of the check. Fails is a regular expression
 	// for "CAUSE: SCHEDULE", both as a failure prints them. All entries count as Sometimes.
+	// Explore adds the unfixed bugs of a supported library by itself; Replay does not.
 	KnownBad []testenv.Combination
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,39 +23,9 @@ func TestFranzGoExplore(t *testing.T) {
 }
 
 func franzWithAPI() kafkatest.Client {
-	const (
-		unsure   = `(produce\.(response-|closed-inside|request-delayed)|connections\.)`
-		rejected = `produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|corrupt|unknown-server|topic-authorization)`
-	)
 	return kafkatest.Client{Client: franzGo, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: franzProducer, Transactor: franzTransactor, Consumer: franzConsumer,
-		KnownBad: []testenv.Combination{{
-			Client: "v1.22.4", Check: "topic/no-loss", Open: "no public report is known",
-			Fails:    `: transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves|` + unsure + ".*" + rejected + "|" + rejected + ".*" + unsure + ")",
-			Evidence: "a batch that is given up after a rejection such as NOT_LEADER_OR_FOLLOWER may be stored, and the next transaction reuses its sequence numbers",
-			Helps:    "replace the client after a transaction in which a record has failed",
-		}, {
-			Client: "v1.22.4", Check: "consumer/complete", Fails: `_block-rebalance=true_commits=transactions`, Open: "no public report is known",
-			Evidence: "End waits for a heartbeat of a member that has lost its session, or for OnPartitionsLost, which BlockRebalanceOnPoll holds back",
-			Helps:    "do not use BlockRebalanceOnPoll with a GroupTransactSession",
-		}, {
-			Client: "v1.22.4", Check: "calls/errors-hidden", Fails: `unable to commit transaction offsets.*(REQUEST_TIMED_OUT|UNKNOWN_TOPIC_OR_PARTITION)`, Open: "no public report is known",
-			Evidence: "End does not retry these errors of TxnOffsetCommit, although they are retriable",
-		}, {
-			Client: "v1.22.4", Check: "calls/complete", Fails: `^Transact does not return.*\.metadata\.former-address`, Open: "no public report is known",
-			Evidence: "the client ignores the address in the response to FindCoordinator, and refreshes no metadata while it cannot dial its coordinator",
-		},
-			franzDropsPartitions("consumer/resumes"), franzDropsPartitions("consumer/complete"), franzDropsPartitions("calls/errors-hidden"),
-		},
 	}}
-}
-
-func franzDropsPartitions(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v1.22.4", Check: check, Fails: `UNKNOWN_TOPIC_ID.*\.offset-fetch\.unknown-topic-id`, Open: "no public report is known",
-		Evidence: "after four such responses to OffsetFetch, a member keeps its partitions but never fetches them",
-		Helps:    "replace the client if a poll returns UNKNOWN_TOPIC_ID",
-	}
 }
 
 // franzOptions adds those that all kinds of clients have.

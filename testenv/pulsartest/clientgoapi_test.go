@@ -21,109 +21,10 @@ func TestPulsarClientGoExplore(t *testing.T) {
 	pulsartest.Explore(t, clientGoWithAPI(), "producer_start.warm-up_0ms.send.response-lost.x1_1ms.send.a.x3")
 }
 
-// closesItself matches the rejections of a reconnect after which a producer closes itself.
-const closesItself = `\.(topic-not-found|topic-terminated-error|producer-fenced)`
-
-// whileClosing matches the rest of a schedule with a step that closes the producer, or makes it close itself.
-const whileClosing = `.*(ms\.close(-in-outage|\.|_|$)|` + closesItself + ")"
-
 func clientGoWithAPI() pulsartest.Client {
 	return pulsartest.Client{Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}, Strict: true, API: episode.API[pulsartest.Cluster]{
 		Producer: clientGoProducer, Consumer: clientGoConsumer,
-		KnownBad: []testenv.Combination{{
-			Client: "v0.21.0", Check: "topic/no-loss", Fails: `unbatched=true`, Open: "no public report is known",
-			Evidence: "without batching, a message gets its sequence ID before it is queued; if a concurrent send overtakes it, a broker that deduplicates drops and acknowledges it",
-			Helps:    "keep batching enabled, or send from one goroutine",
-		}, {
-			Client: "v0.21.0", Check: "calls/no-panic", Fails: `^Send(Async)? panics at producer_partition\.go` + whileClosing, Open: "no public report is known",
-			Evidence: "a send that races with Close panics: Close closes the channel on which the send hands over its message",
-			Helps:    "call Close only after all calls of Send and SendAsync have returned",
-		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^(the callback of SendAsync|(Send|SendAsync|Flush) does).*(` + closesItself + `|: producer_[^a]` + whileClosing + ")", Open: "no public report is known",
-			Evidence: "a send or Flush that comes just before or during Close is never completed",
-			Helps:    "call Close only after all sends and flushes have completed",
-		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `topic\.partition-added`, Open: "no public report is known",
-			Evidence: "if the subscription to a new partition fails, the consumer closes those to its old partitions, and never reopens them",
-			Helps:    "recreate consumers after partitions were added",
-		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `_buffer=\d_chunks=true.*send-large`, Open: "no public report is known",
-			Evidence: "a send takes one place in the queue for each of its chunks before it sends any, so it waits forever if MaxPendingMessages is too low",
-			Helps:    "keep MaxPendingMessages above the number of chunks of all concurrent sends",
-		}, {
-			Client: "v0.21.0", Check: "consumer/closes", Fails: `ckID(Common|List|Cumulative).*ack-response=true`, Open: "no public report is known",
-			Evidence: "with AckWithResponse, an Ack that races with Close waits forever for the event loop that Close has ended",
-			Helps:    "call Close only after all calls of Ack have returned",
-		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^the constructor does not return from pulsar\.(\(\*partitionConsumer\)\.Close|new(Regex|MultiTopic)Consumer)`, Open: "no public report is known",
-			Evidence: "a Subscribe that fails closes its other partitions, and one that is reconnecting waits for a dispatcher that has not started",
-		}, {
-			Client: "v0.21.0", Check: "goroutines/released", Fails: `dlqRouter.*\.(connect|connections|metadata|lookup|subscribe|topic)\.`, Open: "no public report is known",
-			Evidence: "a Subscribe that fails leaves the goroutine of its dead-letter policy running",
-		}, {
-			Client: "v0.21.0", Check: "goroutines/released", Fails: `^a goroutine of internal\.\(\*connection`, Open: "no public report is known",
-			Evidence: "a connection that is opened while the client closes stays open",
-		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `_(ack-response=true|dead-letters=return|topics=(list|pattern)).*\.(consumer-busy|topic-not-found|authorization-error)`, Open: "no public report is known",
-			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy or for good, and an Ack that races with that waits forever, as does Receive with several topics",
-		}, {
-			Client: "v0.21.0", Check: "consumer/complete", Fails: `_keep-alive=500ms.*_topics=list.*\.request-delayed\.[a-c]\.x1\.1500ms`, Open: "no public report is known",
-			Evidence: "a consumer drops a stale connection that the broker still serves, and silently gives up a topic whose reconnect then gets ConsumerBusy",
-		}, {
-			Client: "v0.21.0", Check: "goroutines/released", Fails: `partitionProducer\)\.runEventsLoop.*` + closesItself, Open: "no public report is known",
-			Evidence: "a producer that has closed itself leaves the goroutine that reconnects it running",
-		}, {
-			Client: "v0.21.0", Check: "calls/errors-hidden", Fails: `(ConsumerClosed|consumer state is closed).*subscribe\.consumer-busy`, Open: "no public report is known",
-			Evidence: "a consumer closes itself if its reconnect is rejected with ConsumerBusy",
-		}, {
-			Client: "v0.21.0", Check: "calls/complete", Fails: `^call-last-ids does not return from pulsar\.\(\*partitionConsumer\)\.getLastMessageID`, Open: "no public report is known",
-			Evidence: "a GetLastMessageIDs that races with Close waits forever for the event loop that Close has ended",
-			Helps:    "call Close only after all calls of GetLastMessageIDs have returned",
-		}, {
-			Client: "v0.21.0", Check: "consumer/closes", Fails: `^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater.*(ms\.close|\.consumer-busy)`, Open: "no public report is known",
-			Evidence: "a ReconsumeLater during or after Close waits forever for the router that Close has ended",
-			Helps:    "call Close only after all calls of ReconsumeLater have returned",
-		},
-			clientGoFullQueue("producer/closes"), clientGoFullQueue("calls/complete"),
-			clientGoBlockedReader("consumer/resumes"), clientGoBlockedReader("consumer/complete"),
-			clientGoHasNext("calls/complete"), clientGoHasNext("consumer/closes"), clientGoHasNext("goroutines/released"),
-			clientGoReconnects("consumer/no-replay"), clientGoReconnects("consumer/complete"), clientGoReconnects("consumer/order"),
-		},
 	}}
-}
-
-func clientGoFullQueue(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `: producer.*_buffer=\d.*\.cancel\.`, Open: "no public report is known",
-		Evidence: "a place in a full queue is handed to a send whose context has just ended, and the goroutine that frees it waits for the next blocked send",
-		Helps:    "set DisableBlockIfQueueFull",
-	}
-}
-
-func clientGoBlockedReader(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `_ack-response=true.*_dead-letters=return|_batch-index-acks=true.*_dead-letters=return.*_queue=\d`, Open: "no public report is known",
-		Evidence: "ReconsumeLater needs the goroutine that reads the connection, which waits for the response to its own acknowledgement, or for room in the consumer's queue",
-		Helps:    "combine RetryEnable with neither AckWithResponse nor EnableBatchIndexAcknowledgment",
-	}
-}
-
-func clientGoHasNext(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `pulsar\.\(\*consumer\)\.hasNext`, Open: "no public report is known",
-		Evidence: "a HasNext that races with Close waits forever for the event loop that Close has ended",
-		Helps:    "call Close only after all calls of HasNext have returned",
-	}
-}
-
-func clientGoReconnects(check string) testenv.Combination {
-	// After a seek, or beside other users of its client, a running reader also meets the faults of a start.
-	const ofStart = `(_client=kept|_seek=true).*\.(metadata|lookup|subscribe)\.`
-	return testenv.Combination{
-		Client: "v0.21.0", Check: check, Fails: `_api=reader.*((ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.|` + ofStart + ")", Open: "no public report is known",
-		Evidence: "a reader that reconnects ignores the messages that it is dispatching, so it skips or repeats some",
-		Helps:    "use Subscribe, and acknowledge each message",
-	}
 }
 
 // clientGoSet sets an option that old releases lack, so that the test compiles with them. A map has the fields of a nested struct.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/confluentinc/confluent-kafka-go/v2/kafka"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,26 +23,7 @@ func TestConfluentKafkaGoExplore(t *testing.T) {
 func confluentWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: confluentClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: confluentProducer, Transactor: confluentTransactor, Consumer: confluentConsumer,
-		KnownBad: []testenv.Combination{{
-			Client: "v2.15.1", Check: "topic/no-loss", Fails: `(_acks=idempotent|: transactions).*\.produce\.`, Open: "https://github.com/confluentinc/confluent-kafka-go/issues/921",
-			Evidence: "a partition's first batch is rejected, the broker accepts the next one, and the client reports both as delivered",
-			Helps:    `"max.in.flight": 1`,
-		}, {
-			Client: "v2.15.1", Check: "topic/order", Fails: `: producer(_acks=1)?(_[b-h][^_]*)*_in-flight=1.*\.produce\.`, Open: unreported,
-			Evidence: "without idempotence, a later batch overtakes a rejected one although max.in.flight is 1",
-			Helps:    `"enable.idempotence": true`,
-		}, {
-			Client: "v2.15.1", Check: "topic/no-duplicates", Fails: `_acks=idempotent.*\.produce\.(message-too-large|topic-authorization-failed)`, Open: unreported,
-			Evidence: "after one batch is rejected for good, another one whose response is lost is stored twice",
-		}, confluentUnfetched("consumer/resumes"), confluentUnfetched("consumer/complete")},
 	}}
-}
-
-func confluentUnfetched(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v2.15.1", Check: check, Fails: `\.offset-fetch\.(not-coordinator|coordinator-not-available)`,
-		Open: confluentNeverFetches[0].Open, Evidence: "the failed OffsetFetch is not retried, so the assigned partitions are never fetched",
-	}
 }
 
 func confluentTimers(s episode.Setup, more confluentSettings) confluentSettings {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/segmentio/kafka-go"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,23 +23,7 @@ func TestKafkaGoExplore(t *testing.T) {
 func kafkaGoWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: kafkaGoClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: kafkaGoProducer, Consumer: kafkaGoConsumer,
-		KnownBad: []testenv.Combination{{
-			Client: "v0.4.51", Check: "producer/closes", Fails: `^Close does not return from kafka-go\.\(\*Writer\)\.Close.*_close=anytime.*\.close`, Open: unreported,
-			Evidence: "a WriteMessages that is under way starts a partition's writer after Close has stopped all of them, and Close waits for it",
-			Helps:    "call Close only after all calls of WriteMessages have returned",
-		}, {
-			Client: "v0.4.51", Check: "calls/complete", Fails: `^Commit does not return from kafka-go\.\(\*Reader\)\.CommitMessages.*ms\.(close|leave)`, Open: unreported,
-			Evidence: "a CommitMessages during or after Close may queue its request, and then waits for a loop that has ended",
-			Helps:    "pass CommitMessages a context that ends when the reader is closed",
-		}, kafkaGoUnassigned("consumer/resumes"), kafkaGoUnassigned("consumer/complete")},
 	}}
-}
-
-func kafkaGoUnassigned(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v0.4.51", Check: check, Fails: `\.metadata\.(unknown-topic-or-partition|empty)`, Open: "https://github.com/segmentio/kafka-go/issues/800",
-		Evidence: "a group's leader that is told that the topic is unknown assigns no partitions, and nothing starts another rebalance",
-	}
 }
 
 func kafkaGoTimeout(s episode.Setup) time.Duration {

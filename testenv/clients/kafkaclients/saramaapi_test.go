@@ -12,7 +12,6 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
@@ -24,18 +23,6 @@ func TestSaramaExplore(t *testing.T) {
 func saramaWithAPI() kafkatest.Client {
 	return kafkatest.Client{Client: saramaClient, Strict: true, API: episode.API[kafkatest.Cluster]{
 		Producer: saramaProducer, Transactor: saramaTransactor, Consumer: saramaConsumer,
-		KnownBad: []testenv.Combination{{
-			Client: "v1.62.0", Check: "goroutines/released", Fails: `sarama\.\(\*(Broker|client)\).*(\.init-producer-id\.|(transactions|_acks=idempotent).*_start\.(find-coordinator|api-versions)\.)`, Open: unreported,
-			Evidence: "a constructor that gets no producer ID returns an error, and leaves the client that it has created open",
-			Helps:    "create the client yourself, and pass it to NewAsyncProducerFromClient or NewSyncProducerFromClient",
-		}, {
-			Client: "v1.62.0", Check: "calls/complete", Fails: `^Transact does not return from sarama\.waitResult.*\.(init-producer-id\.|stale-metadata\.partition-missing|(produce\.request-delayed\.x1|connections\.unread)\.1500ms)`, Open: unreported,
-			Evidence: "a producer whose transaction is in an error state takes that error for a broken connection, and uses up all its retries",
-			Helps:    "keep Producer.Retry.Max low for a transactional producer",
-		}, {
-			Client: "v1.62.0", Check: "calls/errors-hidden", Fails: `not the leader.*_acks=idempotent.*\.stale-metadata\.partition-missing`, Open: unreported,
-			Evidence: "a batch that is retried fails if its leader cannot be looked up, although retries are left",
-		}},
 	}}
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
@@ -25,10 +24,8 @@ func TestRocketMQClientGoExplore(t *testing.T) {
 
 // clientGoWithAPI has no transactions: the client commits them with a one-way request, so a call proves nothing.
 func clientGoWithAPI() rocketmqtest.Client {
-	lost := ignoresRejection[0]
-	lost.Check, lost.Fails = "consumer/complete", `\.send-back\.(system-|no-permission)`
 	return rocketmqtest.Client{Client: underTest, Remoting: true, Instances: true, Strict: true, API: episode.API[rocketmqtest.Cluster]{
-		Producer: clientGoProducer, Consumer: clientGoConsumer, KnownBad: []testenv.Combination{lost},
+		Producer: clientGoProducer, Consumer: clientGoConsumer,
 	}}
 }
 

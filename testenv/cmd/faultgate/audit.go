@@ -59,8 +59,10 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	for _, name := range a.policy.Ignore {
-		if !db.Has(name) && db.Broker(name) == nil && gomodule.CheckPath(name) != nil {
+	for i, name := range a.policy.Ignore {
+		if f := db.Finding(name); f != nil {
+			a.policy.Ignore[i] = f.ID()
+		} else if db.Broker(name) == nil && gomodule.CheckPath(name) != nil {
 			return fmt.Errorf("--ignore %q is not a bug ID, a module path or a broker", name)
 		}
 	}

@@ -66,7 +66,7 @@ func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(out, "go get"))
 	one, _ := says(t, gate.ExitFailed, "audit", "-show", worst.ID)
 	for _, want := range []string{worst.Workaround, worst.Reproduce, worst.Affected, "tested;"} {
-		assert.Contains(t, one, want)
+		assert.Contains(t, strings.Join(strings.Fields(one), " "), want)
 	}
 	assert.Equal(t, 1, strings.Count(one, "  ID:"))
 	all, _ := says(t, gate.ExitFailed, "audit", "-all")
@@ -77,18 +77,20 @@ func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 	auditClients(t, gate.ExitFailed, "-strict")
 }
 
-func TestAuditOfThreeClientsFitsOnAScreenAndOmitsNoConfirmedBug(t *testing.T) {
+func TestAuditOfThreeClientsIsShortAndOmitsNoConfirmedBug(t *testing.T) {
 	auditedModule(t, "require (\ngithub.com/twmb/franz-go v1.20.6\ngithub.com/IBM/sarama v1.46.3\ngithub.com/apache/pulsar-client-go v0.18.0\n)")
 	out, _ := says(t, gate.ExitFailed, "audit")
-	assert.LessOrEqual(t, strings.Count(out, "\n"), 70)
 	assert.Contains(t, out, "The list is partial")
+	otherLines := strings.Count(out, "\n")
 	for _, c := range auditClients(t, gate.ExitFailed) {
 		for _, f := range c.Findings {
 			if f.Reproduced && f.Confidence.Known() {
 				assert.Contains(t, out, f.ID)
+				otherLines--
 			}
 		}
 	}
+	assert.LessOrEqual(t, otherLines, 40, "the summaries and the reported bugs fit on a screen")
 }
 
 func TestAuditChapterShowsRealOutput(t *testing.T) {
@@ -109,7 +111,7 @@ func TestReportedBugsAreListedAndFailOnlyAStrictAudit(t *testing.T) {
 	for i, f := range auditClients(t, gate.ExitOK)[0].Findings {
 		if f.Confidence == findings.Reported {
 			reported++
-			assert.True(t, strict[i].Blocking && !f.Reproduced && f.FixedIn != "" && len(f.Reports) > 0, f.ID)
+			assert.True(t, strict[i].Blocking && !f.Reproduced && (f.FixedIn != "" || f.Status == "by-design") && len(f.Reports) > 0, f.ID)
 		}
 	}
 	assert.Positive(t, reported)
@@ -189,6 +191,46 @@ func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
 			assert.Contains(t, out, c.text)
 			auditClients(t, gate.ExitOK, "-strict", "-ignore", clients[0].Module)
 		})
+	}
+}
+
+func TestForkPossiblyHasTheBugsOfItsBase(t *testing.T) {
+	const replace = "\nreplace github.com/IBM/sarama => example.com/fork v0.1.0"
+	auditedModule(t, "require github.com/IBM/sarama v1.60.0"+replace)
+	fork := auditClients(t, gate.ExitNothingRan)[0]
+	require.Contains(t, findingIDs(fork), "kafkaclients/stalled-idempotent-batch")
+	assert.NotContains(t, findingIDs(fork), "kafkaclients/leaderless-refresh")
+	for _, f := range fork.Findings {
+		assert.Equal(t, findings.Possible, f.Confidence, f.ID)
+		assert.Equal(t, f.Reproduced, strings.Contains(f.Reproduce, "sarama=example.com/fork@v0.1.0"), f.ID)
+	}
+	out, _ := says(t, gate.ExitNothingRan, "audit")
+	assert.Regexp(t, `stall +possible fix v1.60.1 .*stalled-idempotent-batch`, out)
+
+	auditedModule(t, "require github.com/IBM/sarama v0.0.0-00010101000000-000000000000"+replace)
+	assert.Empty(t, auditClients(t, gate.ExitNothingRan)[0].Findings)
+}
+
+func TestAuditPrintsNoCommandThatCannotCompile(t *testing.T) {
+	const old = "require github.com/apache/rocketmq-clients/golang/v5 v5.1.0-rc.1"
+	for _, gomod := range []string{old, old + "\nreplace github.com/apache/rocketmq-clients/golang/v5 => ./fork"} {
+		auditedModule(t, gomod)
+		out, _ := says(t, gate.ExitNothingRan, "audit", "-all")
+		assert.Contains(t, out, "  ID:")
+		assert.NotContains(t, out, "faultgate run")
+	}
+}
+
+func TestAuditShowsTransactionalLossToUsersOfKafka4(t *testing.T) {
+	auditedModule(t, "require github.com/twmb/franz-go v1.22.4")
+	client := auditClients(t, gate.ExitOK, "-broker", "kafka=4.4.0")[0]
+	assert.Contains(t, findingIDs(client), "franz-go/sequence-reused-after-abort")
+}
+
+func TestFormerIDStillIgnoresItsBug(t *testing.T) {
+	auditedModule(t, "require github.com/apache/pulsar-client-go v0.21.0")
+	for _, f := range auditClients(t, gate.ExitOK, "-ignore", "pulsar-client-go/cancel-in-full-queue")[0].Findings {
+		assert.Equal(t, f.ID == "pulsar-client-go/canceled-while-full", f.Ignored, f.ID)
 	}
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"runtime"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
@@ -23,7 +25,7 @@ func newControls() *cobra.Command {
 	var record string
 	c := &cobra.Command{
 		Use:   "controls [flags] [-- go test flags]",
-		Short: "verify that each case fails with its known-bad versions and passes with its known-good ones",
+		Short: "verify that each case and each finding's schedule fails with its known-bad versions and passes with its known-good ones",
 		Args:  noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			// Check now whether the record can be read and written, not after an hour of runs.
@@ -49,10 +51,15 @@ func newControls() *cobra.Command {
 			if err := suite.CheckListed(cases); err != nil {
 				return err
 			}
-			if len(grouped(cases)) == 0 {
+			db, err := findings.Load()
+			if err != nil {
+				return exitEnvironment(c, err)
+			}
+			replays := replayGroups(db, cases)
+			if len(grouped(cases))+len(replays) == 0 {
 				return exitNothing(c, errors.New("no case that was picked lists a known-bad or known-good combination"))
 			}
-			controls, report, err := runControls(c, s, cases)
+			controls, report, err := runControls(c, s, cases, replays...)
 			if err != nil {
 				return err
 			}
@@ -82,22 +89,35 @@ type group struct {
 	set      suite.Set
 	cases    gate.Catalogue
 	controls gate.Controls
+	// episodes has the episode of each control if the group replays findings.
+	episodes []*findings.Episode
 	report   *gate.Report
+}
+
+func (g *group) run(ctx context.Context, s *suite.Suite) *gate.Report {
+	if len(g.episodes) > 0 {
+		var replay suite.Sweep
+		for _, e := range g.episodes {
+			replay.Trials = append(replay.Trials, e.Schedule)
+		}
+		s = s.Sweeping(replay)
+	}
+	return s.Only(g.cases).Run(ctx, g.set)
 }
 
 // concurrentGroups is how many groups run at a time. A known-bad case mostly waits for its time limit.
 func concurrentGroups() int { return min(runtime.GOMAXPROCS(0)+1, 4) }
 
-// runControls runs and judges the controls, and returns the combined report of their runs.
-func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue) (gate.Controls, *gate.Report, error) {
-	groups := grouped(cases)
+// runControls runs and judges the controls of cases and of replays, and returns the combined report of their runs.
+func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue, replays ...*group) (gate.Controls, *gate.Report, error) {
+	groups := append(grouped(cases), replays...)
 	running, ctx := errgroup.WithContext(c.Context())
 	running.SetLimit(concurrentGroups())
 	for _, g := range groups {
 		running.Go(func() error {
 			g.report = gate.NewReport()
 			if g.report.Interrupted = ctx.Err() != nil; !g.report.Interrupted {
-				g.report = s.Only(g.cases).Run(ctx, g.set)
+				g.report = g.run(ctx, s)
 			}
 			return g.report.Refused()
 		})
@@ -108,8 +128,12 @@ func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue) (gate.C
 	all, reports := gate.Controls{}, gate.NewReport()
 	for _, g := range groups {
 		reports.Add(g.report)
-		for _, control := range g.controls {
-			control.Judge(g.report)
+		for i, control := range g.controls {
+			if len(g.episodes) > 0 {
+				judgeReplay(&control, g.episodes[i], g.report)
+			} else {
+				control.Judge(g.report)
+			}
 			all = append(all, control)
 		}
 	}

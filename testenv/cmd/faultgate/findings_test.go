@@ -13,6 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
@@ -40,7 +41,25 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &fixes))
 	assert.Equal(t, docgen.FixedBugs(db), fixes, regenerate)
+	var bugs []episodebugs.Bug
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs/episodebugs.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &bugs))
+	assert.Equal(t, docgen.EpisodeBugs(db), bugs, regenerate)
 	pages, err := filepath.Glob(root + "docs/reference/findings/*")
 	require.NoError(t, err)
 	assert.Len(t, pages, len(db), "docs/reference/findings has a page that is not generated")
+}
+
+func TestFindingsAndTheManualAgreeOnTheOldestVersionThatCompiles(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	page, err := os.ReadFile(root + "docs/running.md")
+	require.NoError(t, err)
+	for _, p := range db {
+		if p.Module != "" {
+			oldest, _, _ := strings.Cut(strings.TrimPrefix(p.Compiles, ">="), " ")
+			assert.Regexp(t, `(?m)^\| `+p.Name+`[ ,].*\| `+oldest+` \|$`, string(page))
+		}
+	}
 }

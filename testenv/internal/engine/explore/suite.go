@@ -106,7 +106,7 @@ func (s Suite) explorer(t testing.TB) *explorer {
 // schedules are named, it replays those instead. The settings override the argument.
 func (s Suite) Explore(t *testing.T, named []string) {
 	t.Helper()
-	e := s.explorer(t)
+	e := s.withLibraryBugs().explorer(t)
 	name := path.Join(packagename.OfTest(), sweep.Explore, e.client)
 	var findings []*finding
 	if e.settings.Trials != "" || e.settings.ExploreBudget > 0 {

@@ -15,3 +15,13 @@ func TestStandaloneReplayHasTheAPIOfEachLibrary(t *testing.T) {
 		require.Regexp(t, `(?s)test\.Replay\(t, busUnderTest2?\(\), "producer_1ms\.close"\).*episode\.API\[.*episode\.Pick\(`, string(text), lib.Module)
 	}
 }
+
+func TestTestOfAFailureListsNoKnownBug(t *testing.T) {
+	for _, lib := range library.All {
+		for _, trial := range []string{"producer_1ms.close", "run.send.request-lost.once"} {
+			text, err := Standalone{Module: lib.Module, Package: "orders", Test: "TestBus", Prefix: "bus", Trial: trial}.Source()
+			require.NoError(t, err, lib.Module)
+			require.NotContains(t, string(text), "KnownBad", lib.Module)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package adapters
 
 import (
 	"fmt"
+	"go/ast"
 	"go/format"
 	"reflect"
 	"strings"
@@ -85,9 +86,8 @@ func %[3]s(t *testing.T) {
 }
 `
 	adapterCode = `
-// %[8]s adapts %[5]s to %[4]s. To test your own wrapper, call it in
-// Produce and Consume, with the settings of your service. If the wrapper avoids a bug that
-// KnownBad lists for the library, delete that entry.
+// %[8]s adapts %[5]s to %[4]s. To test your own wrapper, call it here,
+// with the settings of your service.
 func %[8]s() %[4]s.Client {
 	return %[6]s
 }
@@ -122,7 +122,12 @@ func (s Standalone) Source() ([]byte, error) {
 	if literal == nil {
 		return nil, fmt.Errorf("%s in testenv/%s has no literal of %s.Client", at.declaration, at.dir, suite)
 	}
-	adapter := e.extract(literal)
+	var adapter string
+	if tests == trialTest {
+		adapter = withoutKnownBugs(e, literal.(*ast.CompositeLit), s.Trial)
+	} else {
+		adapter = e.extract(literal)
+	}
 	if s.Name != "" {
 		adapter = strings.Replace(adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
 	}
@@ -133,6 +138,21 @@ func (s Standalone) Source() ([]byte, error) {
 		return nil, fmt.Errorf("format the test of %s: %w", name, err)
 	}
 	return text, nil
+}
+
+// withoutKnownBugs returns an adapter that excuses no failure of a trial, so that the test fails for as long as the
+// bug exists.
+func withoutKnownBugs(e *extractor, adapter *ast.CompositeLit, trial string) string {
+	var b strings.Builder
+	b.WriteString(e.extract(adapter.Type) + "{\n")
+	for _, field := range adapter.Elts {
+		if name := references(field)[0].Name; name != "KnownBad" && name != "KnownGood" {
+			b.WriteString(e.extract(field) + ",\n")
+		}
+	}
+	b.WriteString("// The trial must pass. Without this entry, an open bug of the library would skip the test.\n")
+	fmt.Fprintf(&b, "KnownGood: map[string][]%s.Combination{%q: {{}}},\n}", e.use("testenv"), trial)
+	return b.String()
 }
 
 // testenvPath returns the import path of testenv, which differs in a fork.

@@ -20,6 +20,9 @@ type Dependency struct {
 	Pinned bool `json:"pinned,omitempty"`
 	// Replacement is the fork or directory that is built instead.
 	Replacement string `json:"replacement,omitempty"`
+	// Base is the version that go.mod requires of a replaced module, which the replacement is taken to be based on.
+	// It is empty if that version is only a placeholder.
+	Base string `json:"base,omitempty"`
 	// Error is why the version could not be determined.
 	Error string `json:"error,omitempty"`
 }
@@ -143,11 +146,15 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 	}
 	tested := p.Tested()
 	c.OldestTested, c.NewestTested, c.Reviewed = tested[0], tested[len(tested)-1], p.Reviewed()
-	if c.Coverage = c.coverage(); c.Coverage == Replaced || c.Coverage == NoData {
+	c.Coverage = c.coverage()
+	broker := brokers[p.BrokerName()]
+	if c.Coverage == Replaced && d.Base != "" {
+		c.Findings = inherited(p, d, broker)
+	}
+	if c.Coverage == Replaced || c.Coverage == NoData {
 		return c
 	}
 	upgrade := &Upgrade{Module: cmp.Or(p.Module, d.Module), Version: p.Recommended}
-	broker := brokers[p.BrokerName()]
 	for _, f := range p.Findings {
 		if broker != "" {
 			f = f.On(broker)
@@ -166,6 +173,25 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 		c.Upgrade = upgrade
 	}
 	return c
+}
+
+// inherited returns the known bugs of a fork's base. All are only possible, because the fork may have fixed them.
+func inherited(p *findings.Product, fork Dependency, broker string) []Finding {
+	all := []Finding{}
+	for _, f := range p.Findings {
+		if broker != "" {
+			f = f.On(broker)
+		}
+		if f == nil || !f.Affects(fork.Base).Known() {
+			continue
+		}
+		described := describe(p, f, Dependency{Module: fork.Module, Version: fork.Base}, broker)
+		described.Confidence = findings.Possible
+		described.Reproduce = f.CommandForFork(fork.Module, fork.Base, fork.Replacement, broker)
+		all = append(all, described)
+	}
+	slices.SortStableFunc(all, worstFirst)
+	return all
 }
 
 func (c *Client) isBroker() bool { return c.product != nil && c.product.Module == "" }

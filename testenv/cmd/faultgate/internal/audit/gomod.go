@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -94,11 +96,11 @@ func (m *Module) Dependencies(ctx context.Context) []Dependency {
 		case v.Release != "":
 			all = append(all, m.release(path, v.Release))
 		case source.Dir != "", source.Fork != "" && library.Current(source.Fork) != library.Current(path):
-			all = append(all, Dependency{Module: path, Replacement: source.String()})
+			all = append(all, Dependency{Module: path, Replacement: source.String(), Base: m.base(path)})
 		case source.Fork != "": // the library's other module path
 			all = append(all, m.release(source.Fork, source.Version))
 		case inBuild:
-			all = append(all, Dependency{Module: path, Replacement: v.Source})
+			all = append(all, Dependency{Module: path, Replacement: v.Source, Base: m.base(path)})
 		case source.Version != "":
 			all = append(all, m.release(path, source.Version))
 		}
@@ -109,6 +111,18 @@ func (m *Module) Dependencies(ctx context.Context) []Dependency {
 func (m *Module) release(path, version string) Dependency {
 	pinned := slices.ContainsFunc(m.gomod.Replace, func(r *modfile.Replace) bool { return r.New.Path == path && r.New.Version == version })
 	return Dependency{Module: path, Version: version, Pinned: pinned}
+}
+
+// base returns the version that go.mod requires of a replaced module, unless it is a placeholder such as v0.0.0.
+func (m *Module) base(path string) string {
+	for _, r := range m.gomod.Require {
+		v := r.Mod.Version
+		untagged := v == semver.Major(v)+".0.0" || strings.HasPrefix(v, semver.Major(v)+".0.0-")
+		if r.Mod.Path == path && !untagged {
+			return v
+		}
+	}
+	return ""
 }
 
 // candidates returns all paths of the supported libraries, and other requirements that look like clients.

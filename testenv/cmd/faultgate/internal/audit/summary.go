@@ -26,7 +26,11 @@ func (p *printer) summary(r *Report, c Client) {
 	if reason := c.whyNotAudited(); reason != "" {
 		p.line("%s", heading)
 		p.paragraph("Not audited:", reason)
-		if c.Coverage == Replaced {
+		if c.Coverage == Replaced && c.Base != "" {
+			p.paragraph("Base:", fmt.Sprintf("go.mod requires %s, which has %s; the replacement may have them too",
+				c.Base, counted(len(c.Findings), "known bug")))
+		}
+		if c.Coverage == Replaced && (c.Base == "" || c.product.CompilesWith(c.Base)) {
 			p.field("Test it:", "faultgate run -client "+shellescape.Quote(c.Module+"="+c.Replacement))
 		}
 		return
@@ -99,6 +103,9 @@ func (c *Client) notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
 	case c.isBroker() && !slices.Contains(c.product.Tested(), c.Version):
 		notes = append(notes, "not tested, and not checked to be a release; tested are "+strings.Join(c.product.Tested(), ", "))
+	}
+	if !c.product.CompilesWith(c.Version) {
+		notes = append(notes, "not all cases compile with this version, so some bugs have no command that reproduces them")
 	}
 	if module.IsPseudoVersion(c.Version) {
 		notes = append(notes, "a commit is ordered by the tag before it, so it may already have fixes and bugs of later releases")

@@ -114,6 +114,8 @@ func (p *printer) list(r *Report) {
 			switch {
 			case always(f):
 				p.row(f)
+			case c.Coverage == Replaced && f.Reproduced:
+				p.row(f)
 			case !f.known():
 				possible++
 			case share > 0:
@@ -186,7 +188,7 @@ func (p *printer) finding(f Finding) {
 		p.paragraph("Confidence:", fmt.Sprintf("%s; reproduced with %s", f.Confidence, f.FailsWith))
 		p.paragraph("Details:", f.Description)
 	case f.Confidence == findings.Possible:
-		p.field("Confidence:", "possible; reported for later versions, not reproduced")
+		p.field("Confidence:", "possible; reported for other versions, not reproduced")
 	default:
 		p.field("Confidence:", "reported, not reproduced")
 	}

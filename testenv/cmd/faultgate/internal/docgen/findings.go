@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
@@ -77,7 +78,7 @@ func writeFinding(b *strings.Builder, p *findings.Product, f *findings.Finding) 
 		{"Passes with", f.Passes()},
 		{"Fix", fix(p, f)},
 		{"Workaround", f.Workaround},
-		{"Reports", cmp.Or(reportLinks(f.Reports...), "none found")},
+		{"Reports", cmp.Or(reportLinks(f.Reports...), "none linked")},
 		{"Other cases", cases},
 	} {
 		if item[1] != "" {
@@ -112,6 +113,32 @@ func fix(p *findings.Product, f *findings.Finding) string {
 		return "None; the behavior is intended."
 	}
 	return "None known. Last reproduced with " + f.LastTested() + "."
+}
+
+// EpisodeBugs returns the unfixed bugs that explorations excuse.
+func EpisodeBugs(db findings.Database) (bugs []episodebugs.Bug) {
+	for _, p := range db {
+		for _, f := range p.Findings {
+			if f.Episode == nil || f.Fixed != "" {
+				continue
+			}
+			bug := episodebugs.Bug{
+				Module: p.Module, Finding: f.ID(), Title: f.Title, Versions: f.KnownVersions(), Report: cmp.Or(f.Reports...),
+			}
+			if f.HasWorkaround() {
+				bug.Workaround = strings.TrimSuffix(f.Workaround, ".")
+			}
+			for _, failure := range f.Episode.Failures {
+				if !failure.Crash {
+					bug.Failures = append(bug.Failures, episodebugs.Failure{Checks: failure.Checks, Pattern: failure.Pattern()})
+				}
+			}
+			if len(bug.Failures) > 0 {
+				bugs = append(bugs, bug)
+			}
+		}
+	}
+	return bugs
 }
 
 // FixedBugs returns the fixed bugs that a check of a conformance claim shows, for the tests of wrappers.

@@ -89,6 +89,13 @@ func TestRangeNamesTheEdgesThatNoRunConfirms(t *testing.T) {
 	}
 }
 
+func TestRangeNamesThePartThatWasOnlyRead(t *testing.T) {
+	f := finding("v1.2.0", "")
+	f.product.releases, f.Since = []string{"v1.0.0", "v1.1.0", "v1.2.0"}, "v1.1.0"
+	assert.Equal(t, "v1.1.0 and later (before v1.2.0 from reading the source; older versions possible)", f.Range())
+	assert.Equal(t, ">=v1.1.0", f.KnownVersions())
+}
+
 func TestPassingANarrowerCaseDoesNotClearAVersion(t *testing.T) {
 	f := finding("v1.0.0 v1.2.0", "v1.3.0")
 	f.cases = append(f.cases, finding("v1.2.0", "v1.1.0").cases...)

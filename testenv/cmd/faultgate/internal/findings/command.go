@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
 // Command returns the shell command that reproduces the bug with the newest failing version. It is empty
@@ -25,8 +26,13 @@ func (f *Finding) Command() string {
 
 // CommandFor returns the shell command that tests a version of the finding's product for the bug, with the case
 // that is most likely to show it. For a client, an empty broker selects a version on which the bug was seen. The
-// command is empty for a reported bug.
+// command is empty for a reported bug, and if the case may not compile with the version.
 func (f *Finding) CommandFor(module, version, broker string) string {
+	return f.CommandForFork(module, version, version, broker)
+}
+
+// CommandForFork is [Finding.CommandFor] for a fork or a directory that is based on a version.
+func (f *Finding) CommandForFork(module, version, fork, broker string) string {
 	switch {
 	case !f.Reproduced():
 		return ""
@@ -36,8 +42,18 @@ func (f *Finding) CommandFor(module, version, broker string) string {
 		return f.command(f.cases[0], f.cases[0].Client, at)
 	}
 	c, at := f.closest(version)
-	at.Client, at.Broker = version, cmp.Or(broker, at.Broker)
+	ran := func(listed gate.Combination) bool { return listed.Client == version }
+	if !f.product.CompilesWith(version) && !slices.ContainsFunc(slices.Concat(c.KnownBad, c.KnownGood), ran) {
+		return ""
+	}
+	at.Client, at.Broker = fork, cmp.Or(broker, at.Broker)
 	return f.command(c, module, at)
+}
+
+// CompilesWith reports whether all cases of a client compile with a version.
+func (p *Product) CompilesWith(version string) bool {
+	versions, _ := versionrange.Parse(p.Compiles) // loading has checked it
+	return p.Compiles == "" || versions.Contains(version)
 }
 
 func (f *Finding) closest(version string) (Case, gate.Combination) {

@@ -28,6 +28,8 @@ type Product struct {
 	Broker string
 	// Recommended is the version to upgrade to: it has all known fixes.
 	Recommended string
+	// Compiles is the range of a client's versions with which all its cases compile. Empty is all.
+	Compiles string
 	// Findings are sorted by impact.
 	Findings []*Finding
 
@@ -40,16 +42,23 @@ type Finding struct {
 	// Name is the ID of a finding without Cases.
 	Name  string `yaml:"id"`
 	Title string
+	// Formerly has the IDs of findings that were merged into this one. They still work with -ignore.
+	Formerly []string
 	// Cases list the bug as known-bad. The first is the finding's ID, and decides which versions pass.
 	Cases []string
 	// Seen is a run in which a conformance claim showed the bug, whether or not the claim lists it.
 	Seen *Sighting
+	// Episode is how the bug shows in episodes, or nil.
+	Episode *Episode
 	// Impact is one of Impacts.
 	Impact string
 	// Description gives the trigger and what a service observes. A reported bug has only its title.
 	Description string
 	// Workaround works without an upgrade.
 	Workaround string
+	// WorkaroundRun says in a sentence how the workaround was tested. Loading appends it to Workaround, or for a
+	// loss without it, that the workaround is untested.
+	WorkaroundRun string `yaml:"workaround_run"`
 	// AfterFix describes the behavior of fixed versions, if a service must allow for it.
 	AfterFix string `yaml:"after_fix"`
 	// Design marks intended behavior, such as an unsafe default.
@@ -112,11 +121,19 @@ func (db Database) Broker(name string) *Product {
 	return db.find(func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
 }
 
-// Has reports whether a finding has this ID.
-func (db Database) Has(id string) bool {
-	return db.find(func(p *Product) bool {
-		return slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.ID() == id })
-	}) != nil
+// Has reports whether a finding has or had this ID.
+func (db Database) Has(id string) bool { return db.Finding(id) != nil }
+
+// Finding returns the finding that has or had an ID, or nil.
+func (db Database) Finding(id string) *Finding {
+	for _, p := range db {
+		for _, f := range p.Findings {
+			if f.ID() == id || slices.Contains(f.Formerly, id) {
+				return f
+			}
+		}
+	}
+	return nil
 }
 
 func (db Database) find(matches func(*Product) bool) *Product {
@@ -154,8 +171,16 @@ func (f *Finding) ID() string {
 	return f.Cases[0]
 }
 
+// Product returns the client or broker that has the bug.
+func (f *Finding) Product() *Product { return f.product }
+
 // Reproduced reports whether the bug was seen on a real broker here, and not only reported upstream.
 func (f *Finding) Reproduced() bool { return len(f.cases) > 0 }
+
+// HasWorkaround reports whether Workaround gives advice, and does not only say that there is none.
+func (f *Finding) HasWorkaround() bool {
+	return f.Workaround != "" && !strings.HasPrefix(f.Workaround, "None ")
+}
 
 // Status returns "fixed", "open" or "by-design".
 func (f *Finding) Status() string {

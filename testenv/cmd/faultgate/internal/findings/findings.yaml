@@ -1,11 +1,12 @@
 # The bugs that were reproduced on a real broker; reported.yaml has the others. findings.go documents the fields.
-# Tested versions come from KnownBad and KnownGood of the cases. The versions under introduced, since and feature are
-# model-labelled, from the source of the releases. After changing the cases or this file, run:
+# Tested versions come from KnownBad and KnownGood of the cases, and from episode. The versions under introduced, since
+# and feature are model-labelled, from the source of the releases. After changing the cases or this file, run:
 #
 #   go generate ./testenv/cmd/faultgate
 
 - name: pulsar-client-go
   module: github.com/apache/pulsar-client-go
+  compiles: ">=v0.11.0"
   broker: Pulsar
   recommended: v0.21.0
   findings:
@@ -53,6 +54,7 @@
       cases: [pulsarconsumer/partition-not-ready]
       impact: stall
       feature: v0.1.1
+      formerly: [pulsar-client-go/new-partition-rejected]
       description: >-
         Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
         with `Subscription is fenced`, if the client comes while the partitions are being created. The client closes the
@@ -60,6 +62,12 @@
         closing that consumer panics.
       workaround: >-
         Restart the consuming services after adding partitions.
+      episode:
+        schedule: consumer_start.warm-up_0ms.subscribe.metadata-error.a.x1_5ms.topic.partition-added.a
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/complete]
+            schedule: '\.topic\.partition-added'
 
     - title: A consumer skips its queued messages when a reconnect is interrupted
       cases: [pulsarconsumer/resubscribe-lost]
@@ -86,12 +94,18 @@
       impact: stall
       introduced: v0.6.0
       seen: {case: pulsartest/buffers-full/pulsar-client-go, with: v0.21.0, sometimes: true}
+      formerly: [pulsar-client-go/cancel-in-full-queue]
       description: >-
         A send waits for room below `MaxPendingMessages`, and its context ends at the moment that a receipt frees that
-        room. The goroutine that handles receipts then blocks forever in `(*semaphore).Release`. The race is rare. The
-        claim does not list it, because the entry would also excuse a wrapper that loses room in its queue.
+        room. The goroutine that handles receipts then blocks in `(*semaphore).Release` until another send waits, so
+        callbacks or `Close` never complete. The race is rare. The claim does not list it, because the entry would also
+        excuse a wrapper that loses room in its queue.
       workaround: >-
         Set `DisableBlockIfQueueFull`, which avoids that wait.
+      episode:
+        failures:
+          - checks: [producer/closes, calls/complete]
+            schedule: '^producer.*_buffer=\d.*\.cancel\.'
 
     - title: A send that waits for memory keeps a CPU busy
       cases: [pulsartest/large-records/pulsar-client-go-unbatched]
@@ -122,8 +136,12 @@
         messages, and one message without batching. It can also deliver messages again that it had dispatched but not yet
         returned from `Next`.
       workaround: >-
-        Use `Subscribe` instead of `CreateReader`, and acknowledge each message. A consumer missed no messages in the same
-        test.
+        Use `Subscribe` instead of `CreateReader`, and acknowledge each message.
+      workaround_run: A consumer missed no messages in the same test.
+      episode:
+        failures:
+          - checks: [consumer/no-replay, consumer/complete, consumer/order]
+            schedule: '_api=reader.*((ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.|(_client=kept|_seek=true).*\.(metadata|lookup|subscribe)\.)'
 
     - title: A zero-queue consumer stalls after a broker restart
       cases: [pulsarconsumer/zero-queue-killed]
@@ -171,6 +189,11 @@
       workaround: >-
         Subscribe again when `Receive` returns `ConsumerClosed`. Or run Pulsar 3.0.2, which probes the old connection; there
         the consumer resumes after 21 s.
+      episode:
+        failures:
+          - checks: [calls/errors-hidden]
+            cause: 'ConsumerClosed|consumer state is closed'
+            schedule: '\.subscribe\.consumer-busy'
 
     - title: No transaction can begin after a broker restart
       cases: [pulsartxn/killed]
@@ -237,168 +260,260 @@
       workaround: >-
         Look for `Failed to authenticate` in the client's log.
 
-    - title: Without batching, concurrent sends are acknowledged but lost
+    - title: With deduplication, a message that another one overtakes is acknowledged but lost
       id: pulsar-client-go/overtaken-sequence
       impact: loss
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_buffer=3_unbatched=true_start.metadata.service-not-ready.x1_start.warm-up_0ms.send.a.x1_42ms.producer.response-lost.x1_hit3ms.send.b.x7_hit38ms.send-sync.c.x2_hit38ms.send.b.x1, with: v0.21.0, sometimes: true}
+      since: v0.12.0
       description: >-
-        With `DisableBatching`, a message gets its sequence ID before it is queued. If a concurrent send overtakes it, a
-        broker that deduplicates drops the message and acknowledges it. No fault is needed.
+        A broker that deduplicates drops and acknowledges a message whose sequence ID is below one that it has stored.
+        The client sends IDs out of order in two ways, and no fault is needed. A message with `DeliverAfter`,
+        `DeliverAt`, `DisableReplication` or `ReplicationClusters` bypasses the open batch and overtakes it, even if one
+        goroutine sends both. And a message that is not batched gets its ID before it is queued, so a concurrent send
+        can overtake it.
       workaround: >-
-        Keep batching enabled, or send from one goroutine.
+        Keep batching enabled, and give delayed messages and those with replication settings a producer of their own.
+        Call that producer, and any with `DisableBatching`, from one goroutine at a time.
+      reports:
+        - https://github.com/apache/pulsar-client-go/issues/1407
+        - https://github.com/apache/pulsar-client-go/pull/1411
+      episode:
+        schedule: producer_buffer=3_unbatched=true_start.metadata.service-not-ready.x1_start.warm-up_0ms.send.a.x1_42ms.producer.response-lost.x1_hit3ms.send.b.x7_hit38ms.send-sync.c.x2_hit38ms.send.b.x1
+        fails: [v0.21.0]
+        failures:
+          - checks: [topic/no-loss]
+            schedule: '_unbatched=true.*(\.(send[a-z-]*|stream)\.a\..*\.(send[a-z-]*|stream)\.[bc]\.|\.(send[a-z-]*|stream)\.b\..*\.(send[a-z-]*|stream)\.[ac]\.|\.(send[a-z-]*|stream)\.c\..*\.(send[a-z-]*|stream)\.[ab]\.)'
 
     - title: A send that races with Close panics
       id: pulsar-client-go/send-during-close-panics
       impact: panic
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_buffer=1_10ms.send.b.x3_10ms.close, with: v0.21.0, sometimes: true}
+      introduced: v0.11.1
       description: >-
         `Close` closes the channel on which a concurrent send hands over its message.
       workaround: >-
         Call `Close` only after all calls of `Send` and `SendAsync` have returned.
+      episode:
+        schedule: producer_buffer=1_10ms.send.b.x3_10ms.close
+        fails: [v0.21.0]
+        failures:
+          - checks: [calls/no-panic]
+            cause: '^Send(Async)? panics at producer_partition\.go'
+            schedule: 'ms\.close(-in-outage|\.|_|$)|\.(topic-not-found|topic-terminated-error|producer-fenced)'
 
     - title: A send or Flush just before or during Close never completes
       id: pulsar-client-go/send-during-close-hangs
       impact: stall
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_1ms.send.c.x1_1ms.close, with: v0.21.0, sometimes: true}
+      since: v0.11.1
       description: >-
         `Close` ends the event loop while requests are still queued for it. `Send` or `Flush` never returns, or the callback of `SendAsync` is never called.
       workaround: >-
         Call `Close` only after all sends and flushes have completed.
-
-    - title: A consumer stops reading its old partitions if it cannot subscribe to a new one
-      id: pulsar-client-go/new-partition-rejected
-      impact: stall
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_start.warm-up_0ms.subscribe.metadata-error.a.x1_5ms.topic.partition-added.a, with: v0.21.0, sometimes: true}
-      description: >-
-        Partitions are added, and the first subscription to a new one fails, which Pulsar 3.0.2 causes by itself with
-        `Subscription is fenced`. The client closes the consumers of all partitions, and later reopens only the new ones.
-        `Receive` reports no error.
-      workaround: >-
-        Recreate consumers after partitions were added.
+      episode:
+        schedule: producer_1ms.send.c.x1_1ms.close
+        fails: [v0.21.0]
+        failures:
+          - checks: [calls/complete]
+            cause: '^(the callback of SendAsync|(Send|SendAsync|Flush) does)'
+            schedule: '^producer_[^a].*ms\.close(-in-outage|\.|_|$)'
+          - checks: [calls/complete]
+            cause: '^(the callback of SendAsync|(Send|SendAsync|Flush) does)'
+            schedule: '\.(topic-not-found|topic-terminated-error|producer-fenced)'
 
     - title: A send with more chunks than MaxPendingMessages never completes
       id: pulsar-client-go/chunks-exceed-queue
       impact: stall
       feature: v0.10.0
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_buffer=1_chunks=true_unbatched=true_0ms.send-large.a.x1, with: v0.21.0, sometimes: true}
+      since: v0.12.0
       description: >-
         A send takes one place in the queue for each of its chunks before it sends any.
       workaround: >-
         Keep `MaxPendingMessages` above the number of chunks of all concurrent sends.
-
-    - title: A producer hangs if a send is cancelled while it waits for a full queue
-      id: pulsar-client-go/cancel-in-full-queue
-      impact: stall
-      seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
-      description: >-
-        The semaphore of `MaxPendingMessages` hands a free place to a waiting send over a channel without a buffer. If that
-        send's context has just ended, nothing receives it. The goroutine that frees the place blocks, so callbacks or `Close` never complete.
-      workaround: >-
-        None has been tested. With `DisableBlockIfQueueFull`, no send waits for that semaphore.
+      reports:
+        - https://github.com/apache/pulsar-client-go/issues/1448
+      episode:
+        schedule: producer_buffer=1_chunks=true_unbatched=true_0ms.send-large.a.x1
+        fails: [v0.21.0]
+        failures:
+          - checks: [calls/complete]
+            cause: '^(the callback of SendAsync|(Send|SendAsync|Flush) does)'
+            schedule: '_buffer=\d_chunks=true.*send-large'
 
     - title: An Ack or HasNext that races with Close never returns
       id: pulsar-client-go/ack-during-close
       impact: stall
       feature: v0.9.0
-      seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
+      since: v0.10.0
       description: >-
         `HasNext`, and `Ack` with `AckWithResponse`, wait for the event loop that `Close` has ended.
       workaround: >-
         Call `Close` only after all calls of `Ack` and `HasNext` have returned.
+      episode:
+        schedule: consumer_api=reader_6ms.close-in-outage.b.30ms_24ms.call-has-next.b
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/closes]
+            cause: 'ckID(Common|List|Cumulative)'
+            schedule: '_ack-response=true'
+          - checks: [consumer/complete]
+            schedule: '_ack-response=true.*\.(consumer-busy|topic-not-found|authorization-error)'
+          - checks: [calls/complete, consumer/closes, goroutines/released]
+            cause: 'pulsar\.\(\*consumer\)\.hasNext'
 
     - title: GetLastMessageIDs never returns if the consumer is closed during an outage
       id: pulsar-client-go/last-ids-during-close
       impact: stall
       feature: v0.13.0
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_6ms.close-in-outage.b.30ms_24ms.call-last-ids.b, with: v0.21.0}
+      since: v0.13.0
       description: >-
         `GetLastMessageIDs` retries its failed request without checking whether the consumer has been closed meanwhile.
         It then waits for the event loop that `Close` has ended, whatever `OperationTimeout` is.
       workaround: >-
         Call `Close` only after all calls of `GetLastMessageIDs` have returned.
+      episode:
+        schedule: consumer_6ms.close-in-outage.b.30ms_24ms.call-last-ids.b
+        fails: [v0.21.0]
+        failures:
+          - checks: [calls/complete]
+            cause: '^call-last-ids does not return from pulsar\.\(\*partitionConsumer\)\.getLastMessageID'
 
     - title: A ReconsumeLater that races with Close never returns
       id: pulsar-client-go/reconsume-during-close
       impact: stall
       feature: v0.3.0
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_dead-letters=return_start.producer.request-delayed.a.x1.100ms_hit10ms.close.a, with: v0.21.0}
+      since: v0.9.0
       description: >-
         `ReconsumeLater` hands its message to a goroutine over a channel without a buffer. `Close` ends that goroutine.
         So does a consumer that closes itself because its reconnect is rejected with `ConsumerBusy`.
       workaround: >-
         Call `Close` only after all calls of `ReconsumeLater` have returned.
+      episode:
+        schedule: consumer_dead-letters=return_start.producer.request-delayed.a.x1.100ms_hit10ms.close.a
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/closes]
+            cause: '^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater'
+            schedule: 'ms\.close|\.consumer-busy'
+          - checks: [consumer/complete]
+            schedule: '_dead-letters=return.*\.(consumer-busy|topic-not-found|authorization-error)'
 
     - title: With AckWithResponse, each ReconsumeLater blocks the connection until OperationTimeout
       id: pulsar-client-go/reconsume-with-ack-response
       impact: stall
       feature: v0.9.0
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_ack-response=true_dead-letters=return_start.warm-up_max.recovery-ms.2000, with: v0.21.0}
+      since: v0.10.0
       description: >-
         Once the retry topic has stored a message, the client acknowledges the original on the goroutine that reads the
         connection. That goroutine then waits for a response which it would have to read itself. No fault is needed.
       workaround: >-
         Do not combine `RetryEnable` with `AckWithResponse`.
+      episode:
+        schedule: consumer_ack-response=true_dead-letters=return_start.warm-up_max.recovery-ms.2000
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/resumes, consumer/complete]
+            schedule: '_ack-response=true.*_dead-letters=return'
+          - checks: [costs/bounded]
+            schedule: '_ack-response=true.*_dead-letters=return.*_max\.recovery-ms\.'
 
     - title: With batch index acknowledgements, ReconsumeLater can deadlock a consumer whose queue is small
       id: pulsar-client-go/reconsume-with-full-queue
       impact: stall
       feature: v0.10.0
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_ack=id_batch-index-acks=true_dead-letters=return_queue=4_timeouts=1m0s_start.warm-up_6ms.leave.a_22ms.close.b_33ms.call-other-consumer.b_33ms.block-handler.a.10ms_33ms.append.x1_93ms.join.c, with: v0.21.0}
+      since: v0.20.0
       description: >-
         A new consumer gets batches that are partly acknowledged, and more of them than its queue holds. The goroutine that
         reads the connection waits for room, while `ReconsumeLater` waits for a producer that needs the same connection.
       workaround: >-
         Do not combine `RetryEnable` with `EnableBatchIndexAcknowledgment`.
+      episode:
+        schedule: consumer_ack=id_batch-index-acks=true_dead-letters=return_queue=4_timeouts=1m0s_start.warm-up_6ms.leave.a_22ms.close.b_33ms.call-other-consumer.b_33ms.block-handler.a.10ms_33ms.append.x1_93ms.join.c
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/resumes, consumer/complete]
+            schedule: '_batch-index-acks=true.*_dead-letters=return.*_queue=\d'
 
     - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
       id: pulsar-client-go/dead-letter-router-leak
       impact: leak
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_dead-letters=true_start.subscribe.service-not-ready.a.x1, with: v0.21.0}
+      since: v0.9.0
       description: >-
         `Subscribe` starts the router of `DLQ` before it contacts the broker, and only the consumer's `Close` ends it.
         A service that repeats `Subscribe` during an outage gains a goroutine with each attempt.
       workaround: >-
         None has been tested.
+      episode:
+        schedule: consumer_dead-letters=true_start.subscribe.service-not-ready.a.x1
+        fails: [v0.21.0]
+        failures:
+          - checks: [goroutines/released]
+            cause: 'dlqRouter'
+            schedule: '\.(connect|connections|metadata|lookup|subscribe|topic)\.'
 
     - title: A consumer of several topics silently stops reading one whose reconnect is rejected
       id: pulsar-client-go/one-topic-given-up
       impact: stall
-      seen: {case: pulsartest/explore/pulsar-client-go/consumer_topics=list_start.warm-up_0ms.subscribe.topic-not-found.a.x1_1ms.connections.reset.a, with: v0.21.0}
+      since: v0.9.0
       description: >-
         After an error such as `TopicNotFound`, the client closes its consumer of that topic. `Receive` returns no error,
         and the topic is never read again.
       workaround: >-
         Use one consumer for each topic, and subscribe again when `Receive` fails.
+      episode:
+        schedule: consumer_topics=list_start.warm-up_0ms.subscribe.topic-not-found.a.x1_1ms.connections.reset.a
+        fails: [v0.21.0]
+        failures:
+          - checks: [consumer/complete]
+            schedule: '_topics=(list|pattern).*\.(consumer-busy|topic-not-found|authorization-error)'
+          - checks: [consumer/complete]
+            schedule: '_keep-alive=500ms.*_topics=list.*\.request-delayed\.[a-c]\.x1\.1500ms'
 
     - title: A producer that closes itself leaks a goroutine
       id: pulsar-client-go/self-close-leak
       impact: leak
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_start.warm-up_0ms.producer.topic-not-found.x2_1ms.connections.reset, with: v0.21.0}
+      introduced: v0.17.0
       description: >-
         A reconnect is rejected with `TopicNotFound`, and the partition's producer closes itself. Its reconnecting goroutine
         outlives `Close`. A send at that moment can panic or never complete, as one does that races with `Close`.
       workaround: >-
         None has been tested.
+      episode:
+        schedule: producer_start.warm-up_0ms.producer.topic-not-found.x2_1ms.connections.reset
+        fails: [v0.21.0]
+        failures:
+          - checks: [goroutines/released]
+            cause: 'partitionProducer\)\.runEventsLoop'
+            schedule: '\.(topic-not-found|topic-terminated-error|producer-fenced)'
 
     - title: Subscribe never returns if one partition fails while another one reconnects
       id: pulsar-client-go/subscribe-hangs
       impact: stall
       feature: v0.20.0
-      seen: {case: pulsartest/explore/pulsar-client-go, with: v0.21.0, sometimes: true}
+      since: v0.20.0
       description: >-
         `Subscribe` closes the other partitions after one has failed. A partition that is reconnecting then waits for its
         dispatcher, which starts only once all partitions have subscribed.
       workaround: >-
         None has been tested.
+      episode:
+        fails: [v0.21.0]
+        failures:
+          - checks: [calls/complete]
+            cause: '^the constructor does not return from pulsar\.(\(\*partitionConsumer\)\.Close|new(Regex|MultiTopic)Consumer)'
 
     - title: A connection that is opened while the client closes stays open
       id: pulsar-client-go/connection-outlives-close
       impact: leak
-      seen: {case: pulsartest/explore/pulsar-client-go/producer_start.close-producer.request-lost.x1, with: v0.21.0, sometimes: true}
+      since: v0.9.0
       description: >-
         A connection breaks during `Close`, and the reconnect finishes afterwards. The new connection and its goroutines remain.
       workaround: >-
         None has been tested.
+      episode:
+        schedule: producer_start.close-producer.request-lost.x1
+        fails: [v0.21.0]
+        failures:
+          - checks: [goroutines/released]
+            cause: '^a goroutine of internal\.\(\*connection'
+            schedule: '(start|ms)\.([a-z-]+\.[a-z][a-z]|close-in-outage)'
 
 - name: Pulsar
   broker: Pulsar
@@ -431,6 +546,7 @@
 
 - name: franz-go
   module: github.com/twmb/franz-go
+  compiles: ">=v1.16.1"
   broker: Kafka
   recommended: v1.22.4
   findings:
@@ -587,7 +703,8 @@
         follower recovers, the producer reuses their sequence numbers. The broker treats the next records as duplicates and
         acknowledges them without storing them. No error is reported.
       workaround: >-
-        Do not let a record's context end before the record is acknowledged.
+        Do not let a record's context end before the record is acknowledged, and set neither `RecordRetries` nor
+        `RecordDeliveryTimeout`.
       reports: [https://github.com/twmb/franz-go/issues/1217]
 
     - title: An acknowledged record is lost after a send is canceled during a leader change
@@ -600,64 +717,122 @@
         are in sync, and meanwhile the record's context ends. The producer reuses the sequence number, so the broker treats
         the next record as a duplicate and acknowledges it without storing it. No error is reported.
       workaround: >-
-        Do not let a record's context end before the record is acknowledged.
+        Do not let a record's context end before the record is acknowledged, and set neither `RecordRetries` nor
+        `RecordDeliveryTimeout`.
 
     - title: A committed transaction loses records after an earlier one gave up during a leader change
       id: franz-go/sequence-reused-after-abort
       impact: loss
-      brokers: {before: 4.0.0}
-      seen: {case: kafkatest/explore/franz-go/transactions_partitioner=first_start.warm-up_0ms.produce.applied-not-leader-or-follower.x6_1ms.commit.x1_hit5ms.cancel, with: v1.22.4}
+      since: v1.16.1
       description: >-
-        A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`; or its response is lost,
-        and the retry gets that error. The records' context
-        ends, or `RecordRetries` is used up, and the transaction is aborted. The next one reuses the sequence numbers, so
-        the broker acknowledges its batch as a duplicate without storing it. The commit succeeds. A retry that gets
-        `MESSAGE_TOO_LARGE` has the same effect.
+        A leader stores a batch, loses its leadership, and responds with `NOT_LEADER_OR_FOLLOWER`; or its response is
+        lost, and the retry gets that error or `MESSAGE_TOO_LARGE`. The records' context ends, or `RecordRetries` is
+        used up, and the transaction is aborted. The next one reuses the sequence numbers, so the broker acknowledges
+        its batch as a duplicate without storing it. The commit succeeds. Kafka 4 prevents this only with the feature
+        `transaction.version=2`, which an upgraded cluster lacks until an operator enables it, and which a client with a
+        low `MaxVersions` does not use.
       workaround: >-
         Replace the client after a transaction in which a record has failed.
+      episode:
+        schedule: transactions_partitioner=first_start.warm-up_0ms.produce.applied-not-leader-or-follower.x6_1ms.commit.x1_hit5ms.cancel
+        fails: [v1.22.4]
+        failures:
+          - checks: [topic/no-loss]
+            schedule: '^transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves)'
+          - checks: [topic/no-loss]
+            schedule: '^transactions.*\.(produce\.(response-|closed-inside|request-delayed)|connections\.).*produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|corrupt|unknown-server|topic-authorization)'
+          - checks: [topic/no-loss]
+            schedule: '^transactions.*\.produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|corrupt|unknown-server|topic-authorization).*(produce\.(response-|closed-inside|request-delayed)|connections\.)'
 
     - title: GroupTransactSession.End never returns with BlockRebalanceOnPoll once the member is evicted
       id: franz-go/end-blocks-rebalance
       impact: stall
-      seen: {case: kafkatest/explore/franz-go/consumer_block-rebalance=true_commits=transactions_start.txn-offset-commit.response-delayed.a.x1.400ms_hit0ms.heartbeat.member-evicted.a.3ms, with: v1.22.4}
+      since: v1.16.1
       description: >-
         The member loses its session while `End` commits its offsets. `End` then waits for a heartbeat or for
         `OnPartitionsLost`. The heartbeats have stopped, and the callback waits for `AllowRebalance`, which follows `End`.
         Only the end of its context frees `End`.
       workaround: >-
         Do not use `BlockRebalanceOnPoll` with a `GroupTransactSession`.
+      episode:
+        schedule: consumer_block-rebalance=true_commits=transactions_start.txn-offset-commit.response-delayed.a.x1.400ms_hit0ms.heartbeat.member-evicted.a.3ms
+        fails: [v1.22.4]
+        failures:
+          - checks: [consumer/complete]
+            schedule: '_block-rebalance=true_commits=transactions.*\.(member-evicted|block-handler|heartbeat|join-group|sync-group|offset-fetch|find-coordinator|api-versions|connections|[a-z-]*group-heartbeat)\.'
 
     - title: A transaction waits for the next metadata refresh if its coordinator has a new address
       id: franz-go/coordinator-address
       impact: stall
-      seen: {case: kafkatest/explore/franz-go/transactions_start.metadata.former-address.x3_0ms.abort.x1, with: v1.22.4}
+      since: v1.16.1
       description: >-
         The client's metadata has a former address of the transaction coordinator. It takes only the broker's ID from the
         response to FindCoordinator, and keeps dialing that address without refreshing its metadata. Records wait meanwhile.
       workaround: >-
         None has been tested. `MetadataMaxAge` limits the time until the next refresh.
+      episode:
+        schedule: transactions_start.metadata.former-address.x3_0ms.abort.x1
+        fails: [v1.22.4]
+        failures:
+          - checks: [calls/complete]
+            cause: '^Transact does not return'
+            schedule: '\.metadata\.former-address'
 
     - title: A member never fetches its partitions after four `UNKNOWN_TOPIC_ID` responses to OffsetFetch
       id: franz-go/offset-fetch-unknown-topic-id
       impact: stall
       feature: v1.21.0
       brokers: {from: 4.2.0}
-      seen: {case: kafkatest/explore/franz-go/consumer_start.offset-fetch.unknown-topic-id.a.x4, with: v1.22.4, broker: 4.4.0}
+      since: v1.21.0
+      design: true
       description: >-
-        The coordinator's metadata lacks a topic for over 3 s. The client gives up after three retries, and one poll returns
-        the error. The member keeps its partitions, so no other member reads them either.
+        The coordinator's metadata lacks a topic for over 3 s. The client gives up after three retries on purpose,
+        because the topic may have been deleted, and one poll returns the error. The member keeps its partitions, so no
+        other member reads them either.
       workaround: >-
-        None has been tested. A new client fetches the offsets again.
+        Replace the client if a poll returns `UNKNOWN_TOPIC_ID`. A new client fetches the offsets again.
+      episode:
+        schedule: consumer_start.offset-fetch.unknown-topic-id.a.x4
+        broker: 4.4.0
+        fails: [v1.22.4]
+        failures:
+          - checks: [consumer/resumes, consumer/complete, calls/errors-hidden]
+            cause: 'UNKNOWN_TOPIC_ID'
+            schedule: '\.offset-fetch\.unknown-topic-id'
 
     - title: GroupTransactSession.End does not retry a timeout of its offset commit
       id: franz-go/txn-offset-commit-not-retried
       impact: errors
-      seen: {case: kafkatest/explore/franz-go/consumer_commits=transactions_start.txn-offset-commit.applied-request-timed-out.a.x1, with: v1.22.4}
+      since: v1.16.1
       description: >-
         One `REQUEST_TIMED_OUT` or `UNKNOWN_TOPIC_OR_PARTITION` in the response to TxnOffsetCommit makes `End` return an
         error, although both are retriable.
       workaround: >-
         Replace the client after an error of `End`.
+      episode:
+        schedule: consumer_commits=transactions_start.txn-offset-commit.applied-request-timed-out.a.x1
+        fails: [v1.22.4]
+        failures:
+          - checks: [calls/errors-hidden]
+            cause: 'unable to commit transaction offsets.*(REQUEST_TIMED_OUT|UNKNOWN_TOPIC_OR_PARTITION)'
+
+    - title: A record's callback is never called after a batch is rejected with `UNKNOWN_PRODUCER_ID`
+      id: franz-go/callback-never-called
+      impact: stall
+      description: >-
+        While a producer streams records, one partition's batch is rejected with `UNKNOWN_PRODUCER_ID`, and another
+        with `NOT_ENOUGH_REPLICAS`. A record then gets no outcome. The cause was not traced; the first and the fixed
+        release both changed when a partition that lingers is drained.
+      workaround: >-
+        None has been tested.
+      episode:
+        schedule: producer_backoff=50ms_batch-bytes=80000_seeds=1_start.warm-up_1ms.stream.b.x6_1ms.produce.unknown-producer-id-for-one-partition.x2_hit-topic-0ms.produce.not-enough-replicas.x1
+        fails: [v1.20.0, v1.20.1]
+        passes: [v1.19.5, v1.20.2, v1.22.4]
+        failures:
+          - checks: [calls/complete]
+            cause: '^the callback of SendAsync is never called'
+            schedule: '\.produce\.unknown-producer-id'
 
     - title: A consumer skips retained records after its offset falls out of range
       cases: [kafkaconsumer/retention]
@@ -769,6 +944,7 @@
 
 - name: sarama
   module: github.com/IBM/sarama
+  compiles: ">=v1.26.1"
   broker: Kafka
   recommended: v1.62.0
   findings:
@@ -781,6 +957,7 @@
         When a leader was killed or restarted, two of four runs lost records (5 and 9).
       workaround: >-
         Set `Producer.RequiredAcks = sarama.WaitForAll`.
+      workaround_run: The case `kafkaclients/followers-hang/sarama` runs it.
 
     - title: An idempotent producer can lose acknowledged records after a connection error
       cases: [kafkaclients/repeated-outages/sarama, kafkaclients/calls-cancelled/sarama]
@@ -804,13 +981,19 @@
       feature: v1.20.0
       since: v1.60.2
       fixed: v1.61.1
-      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_batch=1_3ms.produce.unknown-producer-id.x1_4ms.stream.b.x9, with: v1.61.0, sometimes: true}
       description: >-
         A failed record starts a new epoch, whose sequence numbers begin at zero. Queued records keep their old numbers, but
         are sent in the new epoch. The broker takes a later record with the same number for a duplicate, and acknowledges it
         without storing it.
       workaround: >-
         Set `Producer.Idempotent = false`, which uses no sequence numbers, and tolerate duplicates.
+      episode:
+        schedule: producer_acks=idempotent_batch=1_3ms.produce.unknown-producer-id.x1_4ms.stream.b.x9
+        fails: [v1.61.0]
+        passes: [v1.62.0]
+        failures:
+          - checks: [topic/no-loss]
+            schedule: '_acks=idempotent.*\.produce\.unknown-producer-id'
 
     - title: A producer stalls in the middle of a batch after its idle connection is closed
       cases: [kafkaclients/stalled-idempotent-batch, kafkaclients/stalled-batch]
@@ -885,36 +1068,58 @@
       id: sarama/constructor-leaks-client
       impact: leak
       feature: v1.20.0
-      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_start.init-producer-id.response-delayed.x1.1500ms, with: v1.62.0}
+      since: v1.26.1
       description: >-
         If `InitProducerID` fails, the constructor of an idempotent producer returns an error and does not close the client
         that it has created. Each attempt leaves connections and goroutines behind.
       workaround: >-
         Create the client yourself, pass it to `NewAsyncProducerFromClient` or `NewSyncProducerFromClient`, and close it
         after an error.
+      episode:
+        schedule: producer_acks=idempotent_start.init-producer-id.response-delayed.x1.1500ms
+        fails: [v1.62.0]
+        failures:
+          - checks: [goroutines/released]
+            cause: 'sarama\.\(\*(Broker|client)\)'
+            schedule: '\.init-producer-id\.|(transactions|_acks=idempotent).*_start\.(find-coordinator|api-versions)\.'
 
     - title: A fenced producer uses up all its retries before a send fails
       id: sarama/fenced-producer-retries
-      impact: stall
+      impact: delay
       feature: v1.37.0
-      seen: {case: kafkaclients/explore/sarama/transactions_backoff=40ms_start.init-producer-id.request-delayed.x1.1500ms_start.warm-up_700ms.commit.x1, with: v1.62.0}
+      since: v1.37.0
       description: >-
-        Once a transaction is in an error state, the producer takes that error for a broken connection. It reconnects and
-        retries `Producer.Retry.Max` times, although none of those attempts can succeed. The same happens after
-        `OUT_OF_ORDER_SEQUENCE_NUMBER`, which can follow a produce request that has timed out.
+        Once a transaction is in an error state, the producer takes that error for a broken connection. It reconnects
+        and retries `Producer.Retry.Max` times, although none of those attempts can succeed: by default three times, 100
+        ms apart, and 300 times in the test. The same happens after `OUT_OF_ORDER_SEQUENCE_NUMBER`, which can follow a
+        produce request that has timed out.
       workaround: >-
         Keep `Producer.Retry.Max` low for a transactional producer, and replace the producer after an error.
+      episode:
+        schedule: transactions_backoff=40ms_start.init-producer-id.request-delayed.x1.1500ms_start.warm-up_700ms.commit.x1
+        fails: [v1.62.0]
+        failures:
+          - checks: [calls/complete]
+            cause: '^Transact does not return from sarama\.waitResult'
+            schedule: '\.(init-producer-id\.|stale-metadata\.partition-missing|(produce\.request-delayed\.x1|connections\.unread)\.1500ms)'
 
     - title: An idempotent producer stops retrying a batch if the metadata lacks its partition
       id: sarama/retry-without-leader
       impact: errors
       feature: v1.20.0
-      seen: {case: kafkaclients/explore/sarama/producer_acks=idempotent_client=shared_31ms.stale-metadata.partition-missing.30ms_32ms.produce.not-leader-or-follower.x1, with: v1.62.0, sometimes: true}
+      since: v1.20.0
       description: >-
         A batch is rejected with `NOT_LEADER_OR_FOLLOWER`, and stale metadata briefly lacks its partition. The lookup of the
         leader fails, and the batch then fails with the first error, however many of `Producer.Retry.Max` are left.
       workaround: >-
         Send the records again after this error.
+      episode:
+        schedule: producer_acks=idempotent_client=shared_31ms.stale-metadata.partition-missing.30ms_32ms.produce.not-leader-or-follower.x1
+        fails: [v1.62.0]
+        failures:
+          - checks: [calls/errors-hidden]
+            cause: 'not the leader'
+            schedule: '_acks=idempotent.*\.stale-metadata\.partition-missing'
 
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
@@ -927,6 +1132,7 @@
 
 - name: kafka-go
   module: github.com/segmentio/kafka-go
+  compiles: ">=v0.4.8 <v0.4.36 || >=v0.4.38"
   broker: Kafka
   recommended: v0.4.51
   findings:
@@ -939,6 +1145,7 @@
         lost.
       workaround: >-
         Set `RequiredAcks: kafka.RequireAll`.
+      workaround_run: The case `kafkaclients/followers-hang/kafka-go` runs it.
 
     - title: A read-committed Reader delivers aborted records
       cases: [kafkaclients/transactions-aborted/kafka-go]
@@ -988,6 +1195,10 @@
         Watch the group's lag, and replace a `Reader` that makes no progress.
       reports:
         - https://github.com/segmentio/kafka-go/issues/800
+      episode:
+        failures:
+          - checks: [consumer/resumes, consumer/complete]
+            schedule: '\.metadata\.(unknown-topic-or-partition|empty)'
 
     - title: A consumer skips records after an unclean election
       cases: [kafkaclients/unclean-election/kafka-go]
@@ -1011,32 +1222,56 @@
     - title: A reader with WatchPartitionChanges spins forever after a response is cut short
       id: kafka-go/wait-response-loop
       impact: stall
-      seen: {case: kafkaclients/explore/kafka-go/consumer_watch=true_start.warm-up_500ms.metadata.request-delayed.a.x1.600ms_500ms.metadata.response-truncated.a.x1_hit0ms.append.x3, with: v0.4.51, sometimes: true}
+      since: v0.4.8
       description: >-
         Heartbeats, commits and the watcher share one connection. If one of them fails while the other two wait, each of those
         takes the bytes that are left in the buffer for the other's response. Both loop in `waitResponse` and use a CPU.
       workaround: >-
         Leave `WatchPartitionChanges` off.
+      episode:
+        schedule: consumer_watch=true_start.warm-up_500ms.metadata.request-delayed.a.x1.600ms_500ms.metadata.response-truncated.a.x1_hit0ms.append.x3
+        fails: [v0.4.51]
+        failures:
+          - crash: true
+            cause: 'busy loop in kafka-go\.'
+            schedule: '_watch=true'
 
     - title: Writer.Close never returns if it races with WriteMessages
       id: kafka-go/write-during-close
       impact: stall
-      seen: {case: kafkaclients/explore/kafka-go/producer_close=anytime_0ms.send.b.x1_1ms.close, with: v0.4.51, sometimes: true}
+      since: v0.4.26
       description: >-
         A call of `WriteMessages` is looking up the topic's partitions when `Close` begins. It then starts a partition's
         writer, which nothing stops, and `Close` waits for that writer forever.
       workaround: >-
         Call `Close` only after all calls of `WriteMessages` have returned.
+      reports:
+        - https://github.com/segmentio/kafka-go/issues/1307
+        - https://github.com/segmentio/kafka-go/pull/1312
+      episode:
+        schedule: producer_close=anytime_0ms.send.b.x1_1ms.close
+        fails: [v0.4.51]
+        failures:
+          - checks: [producer/closes]
+            cause: '^Close does not return from kafka-go\.\(\*Writer\)\.Close'
+            schedule: '_close=anytime.*\.close'
 
     - title: CommitMessages may never return after the reader is closed
       id: kafka-go/commit-after-close
       impact: stall
-      seen: {case: kafkaclients/explore/kafka-go/consumer_start.warm-up_0ms.close.a_900ms.commit.a, with: v0.4.51, sometimes: true}
+      since: v0.4.8
       description: >-
         Without a `CommitInterval`, a call during or after `Close` either returns `io.ErrClosedPipe` or queues its request,
         at random. Nothing reads that queue any more, so the call waits until its context ends.
       workaround: >-
         Pass `CommitMessages` a context that ends when the reader is closed.
+      episode:
+        schedule: consumer_start.warm-up_0ms.close.a_900ms.commit.a
+        fails: [v0.4.51]
+        failures:
+          - checks: [calls/complete]
+            cause: '^Commit does not return from kafka-go\.\(\*Reader\)\.CommitMessages'
+            schedule: 'ms\.(close|leave)'
 
     - title: Writer.Close blocks during an outage
       cases: [kafkaclients/close-during-outage/kafka-go, kafkaclients/close-unreachable/kafka-go]
@@ -1057,6 +1292,7 @@
         the record, the record is not redelivered.
       workaround: >-
         Use `FetchMessage`, and call `CommitMessages` after processing the record.
+      workaround_run: The case `kafkaclients/handler-hangs/kafka-go` runs it.
 
     - title: A ReadMessage loop exits when a connection is reset
       cases: [kafkaclients/connections-reset/kafka-go-readme]
@@ -1090,6 +1326,7 @@
 
 - name: confluent-kafka-go
   module: github.com/confluentinc/confluent-kafka-go/v2
+  compiles: ">=v1.8.2"
   broker: Kafka
   recommended: v2.15.1
   findings:
@@ -1103,6 +1340,10 @@
         Watch the group's lag, and replace a consumer that makes no progress.
       reports:
         - https://github.com/confluentinc/librdkafka/issues/5586
+      episode:
+        failures:
+          - checks: [consumer/resumes, consumer/complete]
+            schedule: '\.offset-fetch\.(not-coordinator|coordinator-not-available)'
 
     - title: A new idempotent producer loses its first batch
       cases: [kafkaclients/start.produce.not-leader-or-follower.once/confluent-kafka-go]
@@ -1114,25 +1355,47 @@
         Set `max.in.flight` to 1.
       reports:
         - https://github.com/confluentinc/confluent-kafka-go/issues/921
+      episode:
+        schedule: producer_acks=idempotent_batch=1_linger=0_start.produce.not-leader-or-follower.x1_0ms.send.a.x8
+        fails: [v2.15.1]
+        failures:
+          - checks: [topic/no-loss]
+            schedule: '^(producer_acks=idempotent|transactions)(_defaults|_[^i_][^_]*=[^_]*)*(_[^=]*)?_[^=_]*\.produce\.(not-|unknown-|kafka-|stale-leader|leader-|request-timed-out|message-too-large|corrupt|topic-authorization|out-of-order|invalid-|concurrent-|coordinator-|network-)'
 
     - title: Without idempotence, records are reordered although max.in.flight is 1
       id: confluent-kafka-go/reordered-with-one-in-flight
       impact: order
-      seen: {case: kafkaclients/explore/confluent-kafka-go/producer_in-flight=1_start.warm-up_25ms.produce.not-enough-replicas.x1_25ms.send.a.x1_31ms.send.a.x1, with: v2.15.1, sometimes: true}
+      design: true
       description: >-
-        The broker rejects a batch with a transient error. A later batch of the same partition is stored before the retry.
+        The broker rejects a batch with a transient error. A later batch of the same partition is stored before the
+        retry. librdkafka's `CONFIGURATION.md` warns that retries can reorder records unless idempotence is enabled,
+        although its `INTRODUCTION.md` suggests that one request in flight suffices.
       workaround: >-
         Set `enable.idempotence`.
+      reports:
+        - https://github.com/confluentinc/librdkafka/issues/1092
+        - https://github.com/confluentinc/librdkafka/issues/2004
+      episode:
+        schedule: producer_in-flight=1_start.warm-up_25ms.produce.not-enough-replicas.x1_25ms.send.a.x1_31ms.send.a.x1
+        fails: [v2.15.1]
+        failures:
+          - checks: [topic/order]
+            schedule: '^producer(_acks=1)?(_[b-h][^_]*)*_in-flight=1.*\.produce\.'
 
     - title: An idempotent producer stores a record twice after another one was rejected
       id: confluent-kafka-go/duplicate-after-rejection
       impact: duplicates
-      seen: {case: kafkaclients/explore/confluent-kafka-go/producer_acks=idempotent_batch=1_in-flight=1_linger=0_start.warm-up_0ms.produce.message-too-large.x1_0ms.produce.request-delayed.x1.30ms_1ms.send.a.x8_hit11ms.produce.response-truncated.x1, with: v2.15.1, sometimes: true}
       description: >-
         The broker rejects a batch with `MESSAGE_TOO_LARGE`, and the response to the next one is lost. That batch is
         acknowledged and stored twice. Without the rejection it is stored once.
       workaround: >-
         None has been tested.
+      episode:
+        schedule: producer_acks=idempotent_batch=1_in-flight=1_linger=0_start.warm-up_0ms.produce.message-too-large.x1_0ms.produce.request-delayed.x1.30ms_1ms.send.a.x8_hit11ms.produce.response-truncated.x1
+        fails: [v2.15.1]
+        failures:
+          - checks: [topic/no-duplicates]
+            schedule: '_acks=idempotent.*\.produce\.(message-too-large|topic-authorization-failed)'
 
     - title: An unclean election is fatal for an idempotent producer
       cases: [kafkaclients/unclean-election/confluent-kafka-go]
@@ -1264,6 +1527,7 @@
 
 - name: rocketmq-clients
   module: github.com/apache/rocketmq-clients/golang/v5
+  compiles: ">=v5.1.3"
   broker: RocketMQ
   recommended: v5.1.4
   findings:
@@ -1364,6 +1628,7 @@
 
 - name: rocketmq-client-go
   module: github.com/apache/rocketmq-client-go/v2
+  compiles: ">=v2.1.0"
   broker: RocketMQ
   recommended: v2.1.2
   findings:
@@ -1377,6 +1642,10 @@
         Retry inside the handler instead of returning `ConsumeRetryLater`.
       reports:
         - https://github.com/apache/rocketmq-client-go/issues/1106
+      episode:
+        failures:
+          - checks: [consumer/complete]
+            schedule: '\.send-back\.(system-|no-permission)'
 
     - title: SendAsync panics when a send times out
       cases: [rocketmqclients/async-outage]

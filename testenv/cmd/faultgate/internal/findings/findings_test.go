@@ -85,6 +85,8 @@ func TestIncompleteOrContradictoryFindingsAreRejected(t *testing.T) {
 		{"impact: loss, workaround: w, fixed: v1.1.1", "", "not among the releases"},
 		{"impact: loss, workaround: w", "{id: x, impact: loss, reports: [u]}", "introduced or since"},
 		{"impact: loss, workaround: w", "{id: x, impact: loss, since: v1.2.0, fixed: v1.1.0, reports: [u]}", "outside its range"},
+		{"impact: loss, workaround: w, episode: {failures: [{checks: [topic/no-loss]}]}", "", "a cause or a schedule"},
+		{"impact: loss, workaround: w, episode: {failures: [{checks: [typo], cause: c}]}", "", "no check"},
 		{"impact: loss, workaround: w", "{id: p/a}", "listed twice"},
 	} {
 		_, err := Parse("[{name: c, module: m, recommended: v1.2.0, findings: [{cases: [p/a], "+c.reproduced+"}]}]",
@@ -144,6 +146,16 @@ func TestReleasesWithoutABugAreNotAccusedOfIt(t *testing.T) {
 	} {
 		for version := range strings.FieldsSeq(versions) {
 			assert.Equal(t, Unaffected, affects[id](version), "%s %s", id, version)
+		}
+	}
+}
+
+func TestWorkaroundForLossSaysWhetherItWasTested(t *testing.T) {
+	for _, p := range load(t) {
+		for _, f := range p.Findings {
+			if f.Impact == "loss" && f.HasWorkaround() {
+				assert.Equal(t, f.WorkaroundRun == "", strings.HasSuffix(f.Workaround, "untested."), f.ID())
+			}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
 var (
@@ -54,6 +55,9 @@ func Parse(reproduced, reported string, cases []Case) (Database, error) {
 	}
 	var errs []error
 	for _, p := range db {
+		if _, err := versionrange.Parse(p.Compiles); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", p.Name, err))
+		}
 		p.tested = p.testedVersions(cases)
 		slices.SortStableFunc(p.Findings, func(a, b *Finding) int { return ByImpact(a.Impact, b.Impact) })
 		for _, f := range p.Findings {
@@ -63,6 +67,7 @@ func Parse(reproduced, reported string, cases []Case) (Database, error) {
 			if len(f.Reports) == 0 {
 				f.Reports = issues(f.cases)
 			}
+			f.Workaround = f.qualifiedWorkaround()
 			if err := f.validate(); err != nil {
 				errs = append(errs, fmt.Errorf("finding %q: %w", cmp.Or(f.ID(), f.Title), err))
 			}
@@ -72,6 +77,17 @@ func Parse(reproduced, reported string, cases []Case) (Database, error) {
 		return nil, errors.Join(errs...)
 	}
 	return db, nil
+}
+
+// qualifiedWorkaround adds whether the workaround was tested. Users rely on one for loss without seeing it fail.
+func (f *Finding) qualifiedWorkaround() string {
+	switch {
+	case f.WorkaroundRun != "":
+		return f.Workaround + " " + f.WorkaroundRun
+	case f.Impact == "loss" && f.HasWorkaround():
+		return f.Workaround + " This workaround is untested."
+	}
+	return f.Workaround
 }
 
 func decode[T any](file, text string, into *T) error {
@@ -117,6 +133,9 @@ func (db Database) link(cases []Case) error {
 			if f.Name != "" {
 				claim(f.Name)
 			}
+			for _, name := range f.Formerly {
+				claim(name)
+			}
 			for _, name := range f.Cases {
 				claim(name)
 				if i := slices.IndexFunc(cases, func(c Case) bool { return c.Name == name && len(c.KnownBad) > 0 }); i >= 0 {
@@ -127,6 +146,9 @@ func (db Database) link(cases []Case) error {
 			}
 			if s := f.Seen; s != nil {
 				f.cases = append(f.cases, Case{Name: s.Case, Client: p.Module, KnownBad: []gate.Combination{{Client: s.With, Broker: s.Broker, Sometimes: s.Sometimes}}})
+			}
+			if e := f.Episode; e != nil && len(e.Fails) > 0 {
+				f.cases = append(f.cases, e.asCase(p))
 			}
 		}
 	}
@@ -156,6 +178,8 @@ func (f *Finding) validate() error {
 		return errors.New("an affected version is outside its range")
 	case f.Fixed != "" && !f.FixedBy(p.Recommended):
 		return fmt.Errorf("the recommended version %q of %s lacks the fix in %s", p.Recommended, p.Name, f.Fixed)
+	case f.Episode != nil:
+		return f.Episode.validate()
 	}
 	return nil
 }

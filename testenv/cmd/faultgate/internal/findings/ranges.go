@@ -60,7 +60,12 @@ func (f *Finding) Range() string {
 
 	var notes []string
 	if f.Reproduced() {
-		notes = append(notes, inferredEdges(!f.isEdge(first, first-1), f.Fixed != "" && !f.isEdge(last, last+1))...)
+		oldestRun := slices.MinFunc(append(f.failing(), releases[last]), gate.ByVersion)
+		read := releases[first] == f.oldestKnown() && before(f.oldestKnown(), oldestRun)
+		if read {
+			notes = append(notes, "before "+oldestRun+" from reading the source")
+		}
+		notes = append(notes, inferredEdges(!read && !f.isEdge(first, first-1), f.Fixed != "" && !f.isEdge(last, last+1))...)
 	}
 	switch oldest := slices.Index(releases, f.OldestSuspect()); {
 	case oldest == 0 && first > 0:
@@ -79,6 +84,22 @@ func (f *Finding) OldestSuspect() string {
 		}
 	}
 	return ""
+}
+
+// KnownVersions returns the range of a client's releases that have the bug, such as ">=v1.2.0 <v1.4.1". It is open at
+// the top if the newest release has the bug.
+func (f *Finding) KnownVersions() string {
+	var bounds []string
+	affected := false
+	for _, v := range f.product.releases {
+		switch known := f.Affects(v).Known(); {
+		case known && !affected:
+			bounds, affected = append(bounds, "|| >="+v), true
+		case !known && affected:
+			bounds, affected = append(bounds, "<"+v), false
+		}
+	}
+	return strings.TrimPrefix(strings.Join(bounds, " "), "|| ")
 }
 
 // isEdge reports whether runs confirm that the release at inside fails and the one at outside passes.

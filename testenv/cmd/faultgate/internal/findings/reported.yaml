@@ -68,6 +68,18 @@ franz-go:
       fixed: v1.19.3
       brokers: {from: 4.0.0}
       reports: [https://github.com/twmb/franz-go/commit/a13f633b63]
+    - id: franz-go/api-versions-reset
+      title: Event Hubs resets every connection at the first ApiVersions request
+      impact: stall
+      introduced: v1.19.0
+      fixed: v1.19.4
+      reports: [https://github.com/twmb/franz-go/commit/7910f6b6]
+    - id: franz-go/batch-tries-race
+      title: A producer has a data race on the number of attempts of a batch
+      impact: errors
+      introduced: v1.19.0
+      fixed: v1.19.4
+      reports: [https://github.com/twmb/franz-go/commit/7a5ddcec]
     - id: franz-go/topic-id-disappears
       title: A metadata update panics after a broker omits a topic ID that it had sent
       impact: panic
@@ -82,7 +94,7 @@ franz-go:
       reports: [https://github.com/twmb/franz-go/commit/70c8177937]
     - id: franz-go/marks-without-epoch
       title: Marked records are never committed if the broker sends no leader epochs (Event Hubs)
-      impact: stall
+      impact: duplicates
       since: v1.7.0
       fixed: v1.20.6
       reports: [https://github.com/twmb/franz-go/commit/7cd5ea6508]
@@ -105,6 +117,12 @@ franz-go:
       fixed: v1.20.7
       brokers: {from: 4.0.0}
       reports: [https://github.com/twmb/franz-go/commit/e430ea9385]
+    - id: franz-go/produce-sync-lingers
+      title: Each `ProduceSync` waits for the new default linger of 10 ms
+      impact: delay
+      introduced: v1.20.0
+      fixed: v1.20.7
+      reports: [https://github.com/twmb/franz-go/commit/764eb29d]
     - id: franz-go/negative-partition
       title: "`ProduceSync` panics on a record with a negative partition"
       impact: panic
@@ -477,6 +495,12 @@ sarama:
       fixed: v1.33.0
       benchmark: {id: sarama-restart-hang, module: github.com/Shopify/sarama, bad: v1.32.0, fixed: v1.33.0}
       reports: [https://github.com/IBM/sarama/commit/d5f076b9e2]
+    - id: sarama/default-version
+      title: The default `Version` of 2.1 does not work with Event Hubs
+      impact: errors
+      introduced: v1.41.0
+      fixed: v1.41.1
+      reports: [https://github.com/IBM/sarama/pull/2633]
     - id: sarama/seed-reused
       title: The client takes metadata from another cluster at a seed address
       impact: errors
@@ -496,6 +520,12 @@ sarama:
       introduced: v1.41.0
       fixed: v1.42.0
       reports: [https://github.com/IBM/sarama/commit/2e077cf8d8]
+    - id: sarama/commit-epoch-zero
+      title: Offsets are committed with leader epoch 0, so a member with another client can see a truncation and rewind
+      impact: duplicates
+      introduced: v1.41.0
+      fixed: v1.42.1
+      reports: [https://github.com/IBM/sarama/pull/2705]
     - id: sarama/group-close
       title: "`ConsumerGroup.Close` can block forever while `Consume` is running"
       impact: stall
@@ -503,6 +533,12 @@ sarama:
       since: v1.41.0
       fixed: v1.42.2
       reports: [https://github.com/IBM/sarama/commit/5c3ffeacb3]
+    - id: sarama/throttle-timer-race
+      title: A race on the throttle timer can block or crash a client whose broker enforces a quota
+      impact: panic
+      introduced: v1.41.0
+      fixed: v1.43.1
+      reports: [https://github.com/IBM/sarama/pull/2826]
     - id: sarama/commits-reordered
       title: Concurrent commits can overtake each other and rewind the group's offset
       impact: duplicates
@@ -536,7 +572,7 @@ sarama:
     - id: sarama/sequence-errors
       title: Sends that arrive during an idempotent retry cause sequence errors
       impact: errors
-      introduced: v1.20.0
+      introduced: v1.26.2
       fixed: v1.46.3
       benchmark: {id: sarama-sequence-errors, bad: v1.46.2, fixed: v1.46.3}
       reports: [https://github.com/IBM/sarama/commit/35ecd4887f]
@@ -595,6 +631,13 @@ sarama:
       since: v1.42.1
       fixed: v1.50.0
       reports: [https://github.com/IBM/sarama/commit/822e6d40c7]
+    - id: sarama/join-group-v8
+      title: With `Version` 3.1 and no version negotiation, a group sends JoinGroup v8, which the broker lacks
+      impact: stall
+      introduced: v1.50.0
+      fixed: v1.50.1
+      brokers: {from: 3.1.0, before: 3.2.0}
+      reports: [https://github.com/IBM/sarama/pull/3585]
     - id: sarama/slow-consumer-requeue
       title: A consumer that exceeds `MaxProcessingTime` can panic when it resumes
       impact: panic
@@ -604,7 +647,7 @@ sarama:
     - id: sarama/close-during-retry
       title: The producer's `Close` can hang while a batch waits for its retry
       impact: stall
-      since: v1.48.0
+      introduced: v1.48.0
       fixed: v1.60.0
       reports: [https://github.com/IBM/sarama/commit/6aaff07e5f]
     - id: sarama/retry-overtaken
@@ -707,6 +750,12 @@ sarama:
       since: v1.41.0
       fixed: v1.62.0
       reports: [https://github.com/IBM/sarama/pull/3817]
+    - id: sarama/sasl-handshake-v1
+      title: With `Version` below 1.0, SASL fails unless `Net.SASL.Version` is set to `SASLHandshakeV0`
+      impact: errors
+      introduced: v1.41.0
+      design: true
+      reports: [https://github.com/IBM/sarama/commit/765bfa3a]
     - id: sarama/dense-batch
       title: A consumer cannot read a compressed batch that has more records than bytes
       impact: stall
@@ -731,6 +780,18 @@ kafka-go:
       fixed: v0.3.7
       benchmark: {id: kafkago-writer-stuck, bad: v0.3.6, fixed: v0.3.8}
       reports: [https://github.com/segmentio/kafka-go/commit/20f17fc758]
+    - id: kafka-go/idle-reader-eof
+      title: An idle reader reports an unexpected EOF and reconnects
+      impact: errors
+      introduced: v0.4.24
+      fixed: v0.4.26
+      reports: [https://github.com/segmentio/kafka-go/pull/824]
+    - id: kafka-go/no-topic-creation
+      title: The writer no longer creates a missing topic unless `AllowAutoTopicCreation` is set
+      impact: errors
+      introduced: v0.4.31
+      design: true
+      reports: [https://github.com/segmentio/kafka-go/pull/873]
     - id: kafka-go/group-rewrite
       title: Consumer groups stop consuming or mishandle their offsets
       impact: stall
@@ -743,6 +804,12 @@ kafka-go:
       since: v0.4.1
       fixed: v0.4.41
       reports: [https://github.com/segmentio/kafka-go/commit/16e5c35c1b]
+    - id: kafka-go/round-robin-race
+      title: The default balancer has a data race between concurrent calls of `WriteMessages`
+      impact: errors
+      introduced: v0.4.46
+      fixed: v0.4.47
+      reports: [https://github.com/segmentio/kafka-go/pull/1251]
 
 confluent-kafka-go:
   # Each release bundles the librdkafka of its number. The notes of librdkafka v2.15.1 have not been read.
@@ -764,6 +831,24 @@ confluent-kafka-go:
       since: v2.1.0
       fixed: v2.1.1
       reports: [https://github.com/confluentinc/librdkafka/pull/4254]
+    - id: confluent-kafka-go/no-rejoin-after-poll-interval
+      title: A consumer that has exceeded `max.poll.interval.ms` does not rejoin its group
+      impact: stall
+      introduced: v2.1.0
+      fixed: v2.1.1
+      reports: [https://github.com/confluentinc/librdkafka/pull/4256]
+    - id: confluent-kafka-go/fetch-during-validation
+      title: Records that arrive during an offset validation are delivered twice
+      impact: duplicates
+      introduced: v2.1.0
+      fixed: v2.1.1
+      reports: [https://github.com/confluentinc/librdkafka/pull/4261]
+    - id: confluent-kafka-go/metadata-tags
+      title: A metadata response with tagged fields cannot be parsed (Confluent Platform)
+      impact: errors
+      introduced: v2.1.0
+      fixed: v2.2.0
+      reports: [https://github.com/confluentinc/librdkafka/blob/v2.2.0/CHANGELOG.md]
     - id: confluent-kafka-go/validation-resets-offset
       title: A DNS error during offset validation resets the consumer's position
       impact: loss
@@ -788,6 +873,12 @@ confluent-kafka-go:
       since: v2.2.0
       fixed: v2.3.0
       reports: [https://github.com/confluentinc/librdkafka/pull/4460]
+    - id: confluent-kafka-go/commit-while-closing
+      title: A commit in the last rebalance callback is rejected during `Close`
+      impact: duplicates
+      introduced: v2.1.0
+      fixed: v2.3.0
+      reports: [https://github.com/confluentinc/confluent-kafka-go/issues/1062]
     - id: confluent-kafka-go/cooperative-rewind
       title: A cooperative consumer can return to an earlier position when its subscription changes
       impact: duplicates
@@ -800,6 +891,18 @@ confluent-kafka-go:
       introduced: v1.6.1
       fixed: v2.4.0
       reports: [https://github.com/confluentinc/librdkafka/pull/4528]
+    - id: confluent-kafka-go/full-refresh-clears-cache
+      title: A full metadata refresh clears the cache, which causes false errors about unknown topics
+      impact: errors
+      introduced: v2.1.0
+      fixed: v2.4.0
+      reports: [https://github.com/confluentinc/librdkafka/pull/4677]
+    - id: confluent-kafka-go/stale-migration
+      title: A partition moves to a former leader on stale metadata during an offset validation
+      impact: errors
+      introduced: v2.1.0
+      fixed: v2.4.0
+      reports: [https://github.com/confluentinc/librdkafka/pull/4680]
     - id: confluent-kafka-go/buffer-crash
       title: Writing a request can crash for certain string lengths, such as a long client ID
       impact: panic
@@ -885,6 +988,12 @@ confluent-kafka-go:
       introduced: v1.6.1
       fixed: v2.10.0
       reports: [https://github.com/confluentinc/librdkafka/pull/4908]
+    - id: confluent-kafka-go/late-fetch
+      title: Fetching resumes a second late after a leader change
+      impact: delay
+      introduced: v2.1.0
+      fixed: v2.10.0
+      reports: [https://github.com/confluentinc/librdkafka/pull/4970]
     - id: confluent-kafka-go/rebootstrap-loop
       title: After all brokers were down, the client can bootstrap in an endless loop
       impact: stall
@@ -897,6 +1006,12 @@ confluent-kafka-go:
       introduced: v2.10.0
       fixed: v2.10.1
       reports: [https://github.com/confluentinc/librdkafka/pull/5066]
+    - id: confluent-kafka-go/telemetry-disconnects
+      title: The broker disconnects at each telemetry push that has no metrics
+      impact: errors
+      introduced: v2.5.0
+      fixed: v2.10.1
+      reports: [https://github.com/confluentinc/librdkafka/issues/5106]
     - id: confluent-kafka-go/kerberos-unsupported
       title: Kerberos authentication is rejected as unsupported
       impact: errors
@@ -910,6 +1025,18 @@ confluent-kafka-go:
       introduced: v2.3.0
       fixed: v2.12.0
       reports: [https://github.com/confluentinc/librdkafka/pull/5201]
+    - id: confluent-kafka-go/needless-rebootstrap
+      title: A healthy client bootstraps again without need
+      impact: errors
+      introduced: v2.11.0
+      fixed: v2.12.0
+      reports: [https://github.com/confluentinc/librdkafka/issues/5178]
+    - id: confluent-kafka-go/unmatched-pattern-cpu
+      title: A subscription whose pattern matches none of many topics uses about 30% more CPU
+      impact: delay
+      introduced: v2.10.0
+      fixed: v2.13.2
+      reports: [https://github.com/confluentinc/librdkafka/pull/5324]
     - id: confluent-kafka-go/close-without-coordinator
       title: A consumer can crash when it closes while its coordinator is unavailable
       impact: panic

@@ -1,0 +1,57 @@
+package episodebugs
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestBugExplainsOnlyItsOwnFailures(t *testing.T) {
+	const (
+		pulsar    = "github.com/apache/pulsar-client-go"
+		franz     = "github.com/twmb/franz-go"
+		confluent = "github.com/confluentinc/confluent-kafka-go/v2"
+
+		lost     = "records violate topic/no-loss: "
+		panics   = "SendAsync panics at producer_partition.go:1385: "
+		leak     = "a goroutine of internal.(*connection).run outlives Close: "
+		stalled  = "the group stalls: consumer_block-rebalance=true_commits=transactions_"
+		rejected = "_start.produce.not-leader-or-follower.x1_0ms.send.a.x8"
+	)
+	for _, c := range []struct{ module, release, check, failure, finding string }{
+		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.b.x2_0ms.stream.a.x2", "overtaken-sequence"},
+		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.a.x2_1ms.send.a.x2", ""},
+		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.response-lost.x1_0ms.send.a.x2", ""},
+		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_0ms.send.a.x2_0ms.send.b.x2", ""},
+
+		{pulsar, "v0.11.1", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", "send-during-close-panics"},
+		{pulsar, "v0.22.0", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", "send-during-close-panics"},
+		{pulsar, "v0.11.0", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", ""},
+		{pulsar, "unversioned", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", ""},
+		{pulsar, "v0.21.0", "calls/no-panic", panics + "producer_1ms.send.a.x1", ""},
+		{pulsar, "v0.21.0", "calls/no-panic", "SendAsync panics at bus.go:12: producer_1ms.send.a.x1_1ms.close", ""},
+
+		// A wrapper that never closes its client has a bug of its own.
+		{pulsar, "v0.21.0", "goroutines/released", leak + "producer_start.warm-up_0ms.send.a.x1", ""},
+		{pulsar, "v0.21.0", "goroutines/released", leak + "producer_0ms.connections.reset", "connection-outlives-close"},
+
+		{franz, "v1.22.4", "consumer/complete", stalled + "0ms.heartbeat.member-evicted.a.3ms", "end-blocks-rebalance"},
+		{franz, "v1.22.4", "consumer/complete", stalled + "0ms.fetch.response-lost.a.x1", ""},
+		// An upgrade removes a fixed bug, so nothing excuses it.
+		{franz, "v1.20.0", "calls/complete", "the callback of SendAsync is never called: producer_0ms.produce.unknown-producer-id.x1", ""},
+
+		{confluent, "v2.15.1", "topic/no-loss", lost + "producer_acks=idempotent_batch=1" + rejected, "not-leader-or-follower"},
+		{confluent, "v2.15.1", "topic/no-loss", lost + "producer_acks=idempotent_in-flight=1" + rejected, ""},
+		{confluent, "v2.15.1", "topic/no-loss", lost + "producer_acks=idempotent_0ms.produce.response-lost.x1", ""},
+	} {
+		explanation := ""
+		for _, entry := range Of(c.module, c.release) {
+			if entry.Check == c.check && regexp.MustCompile(entry.Fails).MatchString(c.failure) {
+				explanation += entry.Evidence
+			}
+		}
+		assert.Contains(t, explanation, c.finding, "%s %s", c.release, c.failure)
+		assert.Equal(t, c.finding == "", explanation == "", "%s %s: %s", c.release, c.failure, explanation)
+	}
+}
