@@ -223,7 +223,7 @@ func (e *Env) bundleHead() string {
 	line("claim", "%s", e.c.Claim)
 	line("issue", "%s", e.c.Issue)
 	line("verdict", "%s", e.summary())
-	line("reason", "%s", e.result.reason)
+	line("reason", "%s", e.result.Reason)
 	for _, w := range e.warnings {
 		line("warning", "%v", explainWarning(w))
 	}

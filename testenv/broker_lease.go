@@ -168,10 +168,10 @@ func (e *Env) stopBrokers() {
 		b.state.leave(e)
 		if !b.active {
 			b.discard()
-			b.grant.Fail(errors.New(e.result.reason))
+			b.grant.Fail(errors.New(e.result.Reason))
 			continue
 		}
-		b.closeLinks(e.harmed || e.result.verdict == evidence.NotRecovered)
+		b.closeLinks(e.harmed || e.result.Verdict == evidence.NotRecovered)
 		e.bounded("keep the head start of "+b.name, cleanupLimit, b.keep)
 		// Whatever happened to a Concurrent case, it happened to its own topics and links.
 		reusable := b.shared && !b.inCohort || !e.harmed && e.clearsBroker() && !b.keepsClients()
@@ -203,7 +203,7 @@ func (b *Broker) keepsClients() bool {
 // clearsBroker reports whether the result rules out that the broker is to blame.
 func (e *Env) clearsBroker() bool {
 	r := e.result
-	return r.verdict == evidence.Recovered || r.verdict == evidence.NotRun || r.atFault == evidence.Client
+	return r.Verdict == evidence.Recovered || r.Verdict == evidence.NotRun || r.AtFault == evidence.Client
 }
 
 // isWaitedFor reports whether another test waits for a multi-node cluster like one of this test's.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -32,7 +33,7 @@ func (e *Env) cleanup() {
 	}
 	if where, is := panicking.Where(); is {
 		e.t.Fail()
-		e.decide(result{verdict: evidence.NotRecovered, atFault: evidence.Unknown, kind: evidence.Panicked, reason: "the test panicked at " + where})
+		e.recordEnding(verdict.Unblamed(evidence.Panicked, "the test panicked at "+where))
 		if e.failures.continued() {
 			// The code may rely on the wait that failed. FailNow ends the panic, which would
 			// take the package's other cases with it.
@@ -78,7 +79,8 @@ func (e *Env) healAll() {
 		if f.healed {
 			continue
 		}
-		if f.healed = true; f.fault.ofBroker && othersHeal {
+		f.healed = true
+		if f.fault.ofBroker && othersHeal {
 			continue
 		}
 		limit := cleanupLimit
@@ -103,17 +105,8 @@ func (e *Env) bounded(what string, limit time.Duration, act func(ctx context.Con
 	_, err := poll.Until(context.Background(), poll.Options{Budget: e.capToDeadline(limit)}, NoRetry(act))
 	if err != nil {
 		e.say("cleanup", "%s: %v", what, err)
-		if e.logStack(err) {
-			e.t.Fail()
-			r := result{verdict: evidence.NotRecovered, atFault: evidence.Unknown, kind: evidence.Panicked, reason: fmt.Sprintf("%s: %v", what, err)}
-			if own := new(panicking.Client); errors.As(err, &own) {
-				r.atFault, r.reason = evidence.Client, fmt.Sprintf("%s: %v: the client is at fault", what, own)
-			}
-			e.decide(r)
-			if len(e.failures.all) > 0 {
-				e.failures.all = append(e.failures.all, failure{result: r, FailedCheck: evidence.FailedCheck{Check: evidence.CheckID(what), Symptom: Panic, Reason: r.reason}})
-				e.result = e.failures.decisive().result
-			}
+		if isPanic(err) {
+			e.recordPanic(what, err)
 		}
 		return false
 	}
@@ -121,13 +114,29 @@ func (e *Env) bounded(what string, limit time.Duration, act func(ctx context.Con
 	return true
 }
 
-// logStack logs the stack of a panic that ended a wait, if one did.
-func (e *Env) logStack(err error) bool {
+// recordPanic fails the test after a panic in a step of the clean-up.
+func (e *Env) recordPanic(step string, err error) {
 	e.t.Helper()
-	var panicked *poll.Panicked
-	if !errors.As(err, &panicked) {
-		return false
+	e.logStack(err)
+	e.t.Fail()
+	r := verdict.Unblamed(evidence.Panicked, fmt.Sprintf("%s: %v", step, err))
+	if own, is := errors.AsType[*panicking.Client](err); is {
+		r.AtFault, r.Reason = evidence.Client, fmt.Sprintf("%s: %v: the client is at fault", step, own)
 	}
-	e.t.Logf("panic: %v\n%s", panicked.Value, panicked.Stack)
-	return true
+	e.recordEnding(r)
+	if len(e.failures.all) > 0 { // no known bug may hide it
+		var f failure
+		f.Check, f.Symptom, f.Kind, f.AtFault, f.Reason = evidence.CheckID(step), Panic, r.Kind, r.AtFault, r.Reason
+		e.failures.all = append(e.failures.all, f)
+	}
+}
+
+func isPanic(err error) bool { return errors.As(err, new(*poll.Panicked)) }
+
+// logStack logs the stack of a panic that ended a wait, if one did.
+func (e *Env) logStack(err error) {
+	e.t.Helper()
+	if panicked, is := errors.AsType[*poll.Panicked](err); is {
+		e.t.Logf("panic: %v\n%s", panicked.Value, panicked.Stack)
+	}
 }

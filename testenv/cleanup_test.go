@@ -195,7 +195,7 @@ func TestWitnessIsClosedAfterItHasBlamedTheClient(t *testing.T) {
 	d := timedScenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
 		e.Witness("a fresh client sends", func(context.Context) error {
-			e.CloseAtEnd("the witness", func() { closed = string(e.result.atFault) })
+			e.CloseAtEnd("the witness", func() { closed = string(e.outcome().AtFault) })
 			return nil
 		})
 		e.Inject(harmless).Heal()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -54,7 +56,8 @@ type Env struct {
 	witness       *witness
 	counted       []counted
 	counts        map[string]int
-	result        result
+	ending        verdict.Result // why the test has ended early, if no check is the reason
+	result        verdict.Result // zero until the clean-up
 	failures      failures
 	warnings      []evidence.FailedCheck
 	histories     []*history.History
@@ -64,6 +67,10 @@ type Env struct {
 
 	// recoveries has the slowest recovery of each wait, by its claim.
 	recoveries map[string]evidence.Recovery
+	// tightest is the recovery that came nearest to its budget.
+	tightest struct{ took, budget time.Duration }
+	// probeBegan is when the latest probe of a wait began.
+	probeBegan atomic.Pointer[time.Time]
 	// brokersInReplay is how many brokers the reported replay command names.
 	brokersInReplay int
 
@@ -204,8 +211,9 @@ func (e *Env) Note(format string, args ...any) {
 func (e *Env) NotRun(format string, args ...any) {
 	e.t.Helper()
 	if e.settings.Require && !e.settings.List {
-		e.decide(result{verdict: evidence.NotRun, kind: evidence.Skipped, reason: fmt.Sprintf(format, args...)})
-		e.t.Fatalf("not run, and BROKERFAULT_REQUIRE=1 asks for every test to run: %s", e.result.reason)
+		reason := fmt.Sprintf(format, args...)
+		e.recordEnding(verdict.NotRun(reason))
+		e.t.Fatalf("not run, and BROKERFAULT_REQUIRE=1 asks for every test to run: %s", reason)
 	}
 	e.Unsupported(format, args...)
 }
@@ -215,8 +223,9 @@ func (e *Env) NotRun(format string, args ...any) {
 // changes.
 func (e *Env) Unsupported(format string, args ...any) {
 	e.t.Helper()
-	e.decide(result{verdict: evidence.NotRun, kind: evidence.Skipped, reason: fmt.Sprintf(format, args...)})
-	e.t.Skipf("not run: %s", e.result.reason)
+	reason := fmt.Sprintf(format, args...)
+	e.recordEnding(verdict.NotRun(reason))
+	e.t.Skipf("not run: %s", reason)
 }
 
 // say writes a line to the timeline and to the test's log.

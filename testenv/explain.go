@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,19 +14,17 @@ import (
 
 // explanation returns the failure message of the test.
 func (e *Env) explanation() string {
-	r := e.facts()
+	r := e.explainable()
 	r.Fault, r.Replay = e.timeline.Details().FaultNames(), e.replay()
 	e.failures.explained = true
 	return r.Explain().String()
 }
 
-func (e *Env) facts() evidence.Result {
-	r := evidence.Result{Verdict: e.result.verdict, Kind: e.result.kind, AtFault: e.result.atFault, Reason: e.result.reason}
-	for _, f := range e.failures.all {
-		r.Checks = append(r.Checks, f.FailedCheck)
-	}
-	if len(r.Checks) > 0 && r.Verdict == evidence.NotRecovered {
-		r.Known = e.failures.decisive().entry
+func (e *Env) explainable() evidence.Result {
+	o := e.outcome()
+	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason, Checks: e.failures.checks()}
+	if o.Known != nil && o.Verdict == evidence.NotRecovered {
+		r.Known = *o.Known
 	}
 	return r
 }
@@ -35,7 +32,7 @@ func (e *Env) facts() evidence.Result {
 // describe fills in the fault, the expectation and the observation of a failed wait.
 func (e *Env) describe(f *evidence.FailedCheck, err error) {
 	f.Fault = e.timeline.Details().FaultNames()
-	if slices.ContainsFunc(e.faults, func(i *Injected) bool { return !i.healed }) {
+	if e.anyFaultActive() {
 		f.Fault += " (still active)"
 	}
 	f.Expected, f.Observed = f.Claim, err.Error()
@@ -59,25 +56,13 @@ func (e *Env) describe(f *evidence.FailedCheck, err error) {
 	}
 }
 
-// suspect names the code under test. A witness cannot distinguish a wrapper from its library.
-func (e *Env) suspect() string {
-	if e.c.Client.program {
-		return "the service"
-	}
-	if e.libraryCommand() == "" {
-		return "the client"
-	}
-	module, _ := e.library()
-	return fmt.Sprintf("the wrapper or its library (%s)", evidence.LibraryName(module))
-}
-
 // hint returns what to try next. Advice on settings would mislead for a known bug.
 func (e *Env) hint(f failure) string {
 	if f.Listed || f.Symptom == Incompatible {
 		return ""
 	}
 	var hints []string
-	if e.c.Help != "" && f.result.atFault != evidence.Broker {
+	if e.ofSuite && f.AtFault != evidence.Broker {
 		module, version := e.library()
 		hints = libraryFix(e.c.Name, module, cmp.Or(e.baseRelease(), version), f.FailedCheck)
 	}
@@ -91,9 +76,9 @@ func (e *Env) hint(f failure) string {
 	bug := f.Symptom == Panic || f.Symptom == Loss && f.component != "" && len(hints) == 0
 	alone := e.libraryCommand()
 	switch {
-	case f.result.atFault == evidence.Broker:
+	case f.AtFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
-	case f.result.atFault != evidence.Client || e.c.Help == "":
+	case f.AtFault != evidence.Client || e.c.Help == "":
 	case e.c.Client.program:
 		hints = append(hints, "usual causes: "+e.c.Help)
 	case alone != "":

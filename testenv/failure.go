@@ -6,26 +6,22 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // failure is one symptom of a failed check.
 type failure struct {
-	evidence.FailedCheck
+	verdict.Failure
 	component string // empty unless the check is named
 	err       error
-	result    result
-	entry     evidence.Combination // zero unless the failure is listed
 	// explainsAll says that any later stall or violation counts as its consequence.
 	explainsAll bool
 }
 
-// accepted reports whether the failure leaves the test green.
-func (f failure) accepted() bool { return f.entry.Open != "" && f.entry.NamesCheck() }
-
 // byTextOnly reports whether the failure is listed with neither Check nor Symptom. Such an entry
 // describes a scenario up to its first failure and says nothing about the rest.
-func (f failure) byTextOnly() bool { return f.Listed && f.entry.Check == "" && f.entry.Symptom == "" }
+func (f failure) byTextOnly() bool { return f.Listed && f.Entry.Check == "" && f.Entry.Symptom == "" }
 
 // failures are the failed checks of a test, in order.
 type failures struct {
@@ -43,10 +39,11 @@ func (fs *failures) roots() []failure {
 	return slices.DeleteFunc(slices.Clone(fs.all), func(f failure) bool { return f.Follows != "" })
 }
 
-// decisive returns the failure that the verdict names: the first that fails the test, else the first.
-func (fs *failures) decisive() failure {
-	roots := fs.roots()
-	return roots[max(0, slices.IndexFunc(roots, func(f failure) bool { return !f.accepted() }))]
+func (fs *failures) checks() (checks []evidence.FailedCheck) {
+	for _, f := range fs.all {
+		checks = append(checks, f.FailedCheck)
+	}
+	return checks
 }
 
 // continued reports whether the scenario is running, or ran to its end, after a failed check.
@@ -68,25 +65,24 @@ func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 	e.endIfUnproven(claim, err)
 	found := c.classify(claim, err)
 	continues := true
-	var r result
+	var blamed verdict.Finding
+	var reason string
 	for _, f := range found {
 		if f.Follows != "" {
 			e.say("failed", "%v, a consequence of %s: %s", f.FailedCheck, f.Follows, f.Reason)
 			e.failures.all = append(e.failures.all, f)
 			continue
 		}
-		if r.verdict == "" {
-			r = e.blame(claim, err)
-			r.budget = budget
+		if blamed.AtFault == "" {
+			blamed, reason = e.blame(claim, err)
 		}
-		f.result = r
-		f.Responsible, f.Hint = r.responsible, e.hint(f)
+		f.Kind, f.AtFault, f.Responsible = blamed.Kind, blamed.AtFault, blamed.Responsible
+		f.Reason, f.Budget, f.Hint = reason, budget, e.hint(f)
 		e.attribute(&f)
 		if f.Hint != "" {
-			f.result.reason += "; " + f.Hint
+			f.Reason += "; " + f.Hint
 		}
 		c.watchOvertime(&f)
-		f.Reason = f.result.reason
 		f.explainsAll = f.byTextOnly() && !keepGoing() || e.witness != nil && e.witness.closed
 		e.say("failed", "%v: %s", f.FailedCheck, claim)
 		e.failures.all = append(e.failures.all, f)
@@ -98,7 +94,6 @@ func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 		}
 		continues = continues && (keepGoing() || f.Listed && !unprepared)
 	}
-	e.result = e.failures.decisive().result
 	if !continues || !e.judging() || isIncompatibility(err) {
 		e.stop()
 	}
@@ -113,18 +108,20 @@ func keepGoing() bool { return os.Getenv(evidence.KeepGoing) == "1" }
 // classify returns a failure for each symptom of a wait's error.
 func (c NamedCheck) classify(claim string, err error) []failure {
 	c.env.t.Helper()
-	behind := slices.ContainsFunc(c.env.failures.roots(), func(f failure) bool { return f.Symptom == Stall && c.dependsOn(f) })
+	behind := slices.ContainsFunc(c.env.failures.roots(), func(f failure) bool {
+		return f.Symptom == Stall && c.dependsOn(f)
+	})
 	var found []failure
 	for _, s := range symptomsOf(err, behind) {
 		if !slices.Contains(evidence.Symptoms, s) {
 			c.env.endUnproven(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
 		}
-		f := failure{component: c.component(), err: err, FailedCheck: evidence.FailedCheck{
-			Check: c.idFor(claim), Symptom: s, Claim: claim, Reason: fmt.Sprintf("%s: %v", claim, err), Follows: c.cause(s, err),
-		}}
+		f := failure{component: c.component(), err: err}
+		f.Check, f.Symptom, f.Follows = c.idFor(claim), s, c.cause(s, err)
+		f.Claim, f.Reason = claim, fmt.Sprintf("%s: %v", claim, err)
 		c.env.describe(&f.FailedCheck, err)
-		f.entry, f.Listed = c.env.entryFor(f.FailedCheck)
-		f.Sometimes = f.entry.Sometimes
+		f.Entry, f.Listed = c.env.entryFor(f.FailedCheck)
+		f.Sometimes = f.Entry.Sometimes
 		found = append(found, f)
 	}
 	return found
@@ -147,42 +144,24 @@ func (e *Env) healAfterStall() {
 
 // failScenario records that the code between the waits failed after a failed check.
 func (e *Env) failScenario(s Symptom, reason string) {
-	e.failures.all = append(e.failures.all, failure{FailedCheck: evidence.FailedCheck{
-		Check: evidence.ScenarioCheck, Symptom: s, Reason: reason, Follows: e.failures.all[0].Check,
-	}})
+	var f failure
+	f.Check, f.Symptom, f.Reason, f.Follows = evidence.ScenarioCheck, s, reason, e.failures.all[0].Check
+	e.failures.all = append(e.failures.all, f)
 }
 
 // stop ends a test with failed checks.
 func (e *Env) stop() {
 	e.t.Helper()
 	e.failures.stopped = true
-	if e.failures.decisive().accepted() {
+	if !e.outcome().Fails {
 		e.t.Skip(e.explanation())
 	}
 	e.t.Fatal(e.explanation())
 }
 
-// concludeFailures records the failed checks, and fails a test that continued after one that is not accepted.
-func (e *Env) concludeFailures() {
-	e.t.Helper()
-	first := e.failures.decisive()
-	if e.failures.continued() {
-		if e.t.Failed() && e.failures.all[len(e.failures.all)-1].Claim != "" {
-			e.failScenario(Violation, "an assertion of the test failed")
-		}
-		if e.t.Failed() || !first.accepted() {
-			e.t.Error(e.explanation())
-		}
+// recordLateAssertion records that the test's own code has failed after a failed check.
+func (e *Env) recordLateAssertion() {
+	if e.failures.continued() && e.t.Failed() && e.failures.all[len(e.failures.all)-1].Claim != "" {
+		e.failScenario(Violation, "an assertion of the test failed")
 	}
-	if e.result.verdict == evidence.NotRecovered {
-		e.timeline.Add("verdict", "not recovered: %s", e.result.reason)
-		if first.Listed {
-			e.recordListed(first.entry)
-		}
-	}
-	checks := make([]evidence.FailedCheck, len(e.failures.all))
-	for i, f := range e.failures.all {
-		checks[i] = f.FailedCheck
-	}
-	e.attrChecks("failed_checks", checks)
 }

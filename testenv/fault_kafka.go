@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -64,7 +65,8 @@ func (k *Kafka) Truncate(f KafkaFrames) Fault { return k.frames(f, "truncated", 
 //
 // A code that no broker sends in that situation is rejected, with a list of the valid ones. Requests
 // that cannot get the code, such as a Produce with acks=1 for NOT_ENOUGH_REPLICAS, pass and are not
-// counted for Only. So do those of a version that the build's kmsg does not know. Fail needs Kafka 0.10.
+// counted for Only. So do those of a version that the build's kmsg does not know. If no other request
+// comes, the fault's error says why they were skipped. Fail needs Kafka 0.10.
 func (k *Kafka) Fail(f KafkaFrames, code int16) Fault { return k.fail(f, code, nil) }
 
 // AnyPartition is, for [Kafka.FailPartition], whichever partition the error can hit first.
@@ -97,7 +99,18 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 		}
 		return KafkaRequests(f.Key).Only(f.Nth).match(k.opaque()) // the editor follows a request to its response
 	}
-	return frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: framing.Edit(failure.Editor(partition))}.fault()
+	var skipped frames.Skipped
+	action := framing.Edit(skipped.Editor(failure, partition))
+	fault := frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: action}.fault()
+	acted := fault.Bites
+	fault.Bites = func(ctx context.Context) error {
+		err := acted(ctx)
+		if why := skipped.String(); err != nil && why != "" {
+			return fmt.Errorf("%s; apart from those, %w", why, err)
+		}
+		return err
+	}
+	return fault
 }
 
 // Requests returns how many requests with this API key have reached the links since the start,

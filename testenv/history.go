@@ -28,7 +28,7 @@ func (e *Env) noteInHistory(kind history.Kind, fault string) {
 // addHistories numbers the later ones of a test with several workloads, such as the fault-free run of a sweep.
 func (e *Env) addHistories(b *evidence.Bundle) {
 	for i, h := range e.histories {
-		h.Append(history.Event{Kind: history.Concluded, Name: string(e.result.verdict), Text: e.result.reason})
+		h.Append(history.Event{Kind: history.Concluded, Name: string(e.result.Verdict), Text: e.result.Reason})
 		name := history.FileName
 		if i > 0 {
 			name = strings.Replace(name, ".", fmt.Sprintf("-%d.", i+1), 1)

@@ -112,26 +112,17 @@ func (e *Env) untilRejected(probe Probe) Probe {
 	}
 }
 
-// blameIncompatibility returns the result of a wait that failed with an incompatibility. No witness is needed.
-func blameIncompatibility(claim string, err error) result {
-	return result{
-		verdict: evidence.NotRecovered, atFault: evidence.Client, kind: evidence.WaitFailed, wait: claim, reason: fmt.Sprintf("%s: %v", claim, err),
-		responsible: "the client, with this broker: upgrade the client, or choose another release of the broker",
-	}
-}
-
-// afterUpgrade adds to the failure of a witness that the broker was upgraded, if it is healthy. The library may
-// not work with the new version.
-func (e *Env) afterUpgrade(why string) string {
+// afterUpgrade returns that the library may not work with a broker that was upgraded and is healthy, or "".
+func (e *Env) afterUpgrade() string {
 	for _, b := range e.brokers {
 		if b.upgraded().release != "" {
 			ctx, cancel := context.WithTimeout(e.ctx, e.scaled(readyAnswers))
 			healthy := b.ready(ctx) == nil
 			cancel()
 			if healthy {
-				return fmt.Sprintf("%s, which is healthy, after the upgrade from %s: %s", e.pair(b), b.plan.release(), why)
+				return fmt.Sprintf("%s, which is healthy, after the upgrade from %s", e.pair(b), b.plan.release())
 			}
 		}
 	}
-	return why
+	return ""
 }

@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -80,37 +79,4 @@ func (e *Env) listedElsewhere(f failure) (evidence.Combination, bool) {
 		}
 	}
 	return evidence.Combination{}, false
-}
-
-// checkHeld fails a test whose claim held although these versions were seen to fail every time.
-func (e *Env) checkHeld() {
-	e.t.Helper()
-	switch tested, inferred := e.knownBad(); {
-	case len(tested) > 0 && tested[0].Sometimes:
-		e.recordListed(tested[0])
-		e.say("listed", "the claim held in this run, but is known to be flaky: %s", tested[0].Evidence)
-	case len(tested) > 0:
-		e.result.kind = evidence.HoldsThoughListed
-		e.result.reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): the entry or the check is wrong", tested[0].Evidence)
-		e.t.Error(e.result.reason)
-	case len(inferred) > 0:
-		if inferred[0].Sometimes {
-			e.recordListed(inferred[0])
-		}
-		e.say("listed", "the claim held although the failure of %s is inferred for this build", inferred[0].Client)
-	}
-}
-
-// recordListed records why the claim is listed as failing.
-func (e *Env) recordListed(bad evidence.Combination) {
-	e.attr("known_bad", bad.Evidence)
-	if bad.Helps != "" {
-		e.attr("helps", bad.Helps)
-	}
-	if bad.Open != "" {
-		e.attr("reported", bad.Open)
-	}
-	if bad.Sometimes {
-		e.attr("sometimes", cmp.Or(bad.Fails, bad.Check))
-	}
 }

@@ -20,7 +20,7 @@ import (
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance
 // claim. Such a case has the name PACKAGE/CLAIM/CLIENT.
 func (e *Env) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) {
-	if e.c.Help == "" {
+	if !e.ofSuite {
 		return evidence.Combination{}, false
 	}
 	module, version := e.library()

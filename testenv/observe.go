@@ -7,24 +7,28 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
-// observe records the settings of the client under test. Only in a claim are all requests on the links that
-// client's: a case of an incident has further clients, such as its witness.
+// observe records the settings that requests reveal, unless the test writes those requests itself.
 func (e *Env) observe(watch func(*observed.Clients, *framing.Rules), rules *framing.Rules) {
-	if e.c.Help != "" {
+	if !e.c.Client.none {
 		watch(&e.clients, rules)
 	}
 }
 
 // Observed returns the sorted values that the client's requests have shown for a property so far: "library",
 // "acks", "idempotence", "isolation level", "session timeout", "subscription type", "topic" or "group". It
-// returns nothing unless the [Case] has Help, as the claims of the suites do, and the links can read the requests.
+// counts all clients that the test connects to the broker's addresses. It returns nothing with [NoClient], and if the
+// links cannot read the requests.
 func (e *Env) Observed(property string) []string {
 	return e.clients.Values(observed.Property(property))
 }
 
-// attribute names the observed setting that explains a failure. Its fix replaces the general hints.
+// attribute names the observed setting that explains a failure. Its fix replaces the general hints. Only in
+// a suite are all requests on the links the client's: a case of an incident has further clients, such as its witness.
 func (e *Env) attribute(f *failure) {
 	f.AdoptCause(f.err)
+	if !e.ofSuite {
+		return
+	}
 	// The remaining faults of a suite move leaders, but those of a program hit the program.
 	failover := slices.ContainsFunc(e.faults, func(i *Injected) bool { return i.fault.ofBroker || !i.fault.ofLinks && !e.c.Client.program })
 	if cause := e.clients.Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover}); cause.Setting != "" && !f.Listed {

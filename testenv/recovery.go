@@ -45,7 +45,7 @@ func (e *Env) noteRecovery(claim string, took, budget time.Duration) {
 	if wait := evidence.OneLine(claim); took.Milliseconds() >= e.recoveries[wait].MS {
 		e.recoveries[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
 	}
-	if e.result.budget == 0 || float64(took)/float64(budget) > float64(e.result.took)/float64(e.result.budget) {
-		e.result.took, e.result.budget = took, budget
+	if t := &e.tightest; t.budget == 0 || float64(took)/float64(budget) > float64(t.took)/float64(t.budget) {
+		t.took, t.budget = took, budget
 	}
 }

@@ -56,7 +56,7 @@ func (e *Env) preserve() {
 		e.snapshot = &snapshot{goroutines: e.dumpGoroutines()}
 	}
 	// A dump pauses the JVM for all tests that share it, so it waits until the broker is blamed.
-	if e.snapshot.threads != nil || e.c.Concurrent && e.result.atFault != evidence.Broker {
+	if e.snapshot.threads != nil || e.c.Concurrent && e.outcome().AtFault != evidence.Broker {
 		return
 	}
 	var nodes []runtime.Node
@@ -78,12 +78,18 @@ func (e *Env) preserve() {
 
 // dumpGoroutines returns all stacks. For one of many trials it returns only those with the trial's label.
 func (e *Env) dumpGoroutines() []byte {
-	var dump bytes.Buffer
-	if !e.isTrial() {
-		_ = pprof.Lookup("goroutine").WriteTo(&dump, 2) // A buffer never fails.
-		return dump.Bytes()
+	if e.isTrial() {
+		return e.ownGoroutines()
 	}
-	_ = pprof.Lookup("goroutine").WriteTo(&dump, 1)
+	var dump bytes.Buffer
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 2) // A buffer never fails.
+	return dump.Bytes()
+}
+
+// ownGoroutines returns the goroutine profile of the stacks with the test's label.
+func (e *Env) ownGoroutines() []byte {
+	var dump bytes.Buffer
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 1) // A buffer never fails.
 	var own []byte
 	label := fmt.Appendf(nil, "%q:%q", panicking.TestLabel, e.t.Name())
 	for stack := range bytes.SplitAfterSeq(dump.Bytes(), []byte("\n\n")) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Probe tries something once. It should respect its context, which ends with the wait's budget; a
-// probe that does not is reported as hung and abandoned.
+// probe that does not is reported as hung and abandoned. If it hangs inside the client, that blames the client.
 type Probe = func(ctx context.Context) error
 
 // Permanent wraps an error that no further probe can fix, so that the wait fails immediately.
@@ -242,6 +242,7 @@ var digits = regexp.MustCompile(`\d+`)
 func (e *Env) observed(probe Probe) poll.Probe {
 	last, noted := "", 0
 	return func(ctx context.Context) error {
+		e.probeBegan.Store(new(time.Now()))
 		err := probe(ctx)
 		kind := "succeeds"
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -25,15 +26,15 @@ func (c NamedCheck) warn(claim string, err error) bool {
 		return false
 	}
 	found := c.classify(claim, err)
-	if slices.ContainsFunc(found, func(f failure) bool { return f.Symptom == Panic || f.Listed && f.entry.NamesCheck() }) {
+	if slices.ContainsFunc(found, func(f failure) bool { return f.Symptom == Panic || f.Listed && f.Entry.NamesCheck() }) {
 		return false
 	}
 	e.judged = true
 	e.preserveGoroutines()
 	blamed := e.blameWarning(claim, err)
 	for _, f := range found {
-		f.result = blamed
-		f.Warning, f.Responsible, f.Hint = true, blamed.responsible, e.hint(f)
+		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
+		f.Hint = e.hint(f)
 		text := explainWarning(f.FailedCheck)
 		e.warnings = append(e.warnings, f.FailedCheck)
 		e.say("warning", "%v", text)
@@ -45,12 +46,13 @@ func (c NamedCheck) warn(claim string, err error) bool {
 }
 
 // blameWarning asks the witness, unless that would close the clients which the test still needs.
-func (e *Env) blameWarning(claim string, err error) result {
+func (e *Env) blameWarning(claim string, err error) verdict.Finding {
 	e.t.Helper()
 	if e.witness != nil && e.witness.closing {
-		return result{responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
+		return verdict.Finding{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
 	}
-	return e.blame(claim, err)
+	found, _ := e.blame(claim, err)
+	return found
 }
 
 func explainWarning(f evidence.FailedCheck) evidence.Explanation {

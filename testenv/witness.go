@@ -3,9 +3,9 @@ package testenv
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -72,41 +72,57 @@ type independentError struct{ error }
 
 func (e independentError) Unwrap() error { return e.error }
 
-// hasDefaultWitness reports whether a working broker shows that the client is at fault. That takes a claim
-// about the client, and a broker that no fault has touched.
-func (e *Env) hasDefaultWitness() bool {
-	return e.c.NoFault && len(e.brokers) > 0 && e.c.About != AboutBroker && e.c.About != AboutRelease
+// witnessFor returns the witness that can be asked about a failed wait, or nil.
+func (e *Env) witnessFor(q verdict.Inquiry) *witness {
+	if e.witness != nil && (e.witness.underFault || !q.FaultActive) {
+		return e.witness
+	}
+	// In these cases, a broker that works is enough to blame the client.
+	aboutClient := e.c.About != AboutBroker && e.c.About != AboutRelease
+	switch {
+	case len(e.brokers) == 0 || e.anyFaultActive():
+	case q.Hung != "":
+		return e.readiness("the readiness probe passes while " + q.Hung + " hangs")
+	case e.c.NoFault && aboutClient && q.Cause != verdict.ProbePanicked:
+		return e.readiness("no fault was injected and the readiness probe passes")
+	}
+	return nil
 }
 
-func (e *Env) defaultWitness() *witness {
+// readiness returns the witness that all brokers are ready.
+func (e *Env) readiness(claim string) *witness {
 	var probes []Probe
 	for _, b := range e.brokers {
 		probes = append(probes, b.ready)
 	}
-	return &witness{claim: "no fault was injected and the readiness probe passes", probe: Independent(inOrder(probes...))}
+	return &witness{claim: claim, probe: Independent(inOrder(probes...))}
 }
 
-func (e *Env) ask() (evidence.Blame, string) {
+// ask tries a witness, which may be nil.
+func (e *Env) ask(w *witness) verdict.Testimony {
 	e.t.Helper()
-	if e.witness == nil {
-		e.witness = e.defaultWitness()
+	if w == nil {
+		return verdict.Testimony{}
 	}
-	if e.witness.closing {
+	if w.closing {
 		e.closeClients()
-		e.witness.closed = true
+		w.closed = true
 	}
-	wait := evidence.Begun(e.witness.claim, e.scaled(witnessBudget))
-	e.trace(wait, "witness", "%s?", e.witness.claim)
-	r, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(witnessBudget), Every: time.Second}, poll.Probe(e.witness.probe))
-	if e.logStack(err) || r.Hung || errors.Is(err, poll.ErrGoexit) {
-		return evidence.Unknown, fmt.Sprintf("inconclusive: the witness did not finish (%v)", err)
+	wait := evidence.Begun(w.claim, e.scaled(witnessBudget))
+	e.trace(wait, "witness", "%s?", w.claim)
+	r, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(witnessBudget), Every: time.Second}, w.probe)
+	e.logStack(err)
+	said := verdict.Testimony{Claim: w.claim, Err: err}
+	switch {
+	case isPanic(err) || r.Hung || errors.Is(err, poll.ErrGoexit):
+		said.Outcome = verdict.Unfinished
+	case errors.As(err, new(independentError)):
+		said.Outcome = verdict.FailedIndependently
+	case err != nil:
+		said.Outcome, said.Upgrade = verdict.FailedToo, e.afterUpgrade()
+	default:
+		said.Outcome = verdict.Succeeded
+		e.sayWait(wait.After(r.Took), "witness", "%s after %v", w.claim, r.Took.Round(time.Millisecond))
 	}
-	if errors.As(err, new(independentError)) {
-		return evidence.Broker, fmt.Sprintf("an independent client fails too (%s: %v)", e.witness.claim, err)
-	}
-	if err != nil {
-		return evidence.Unknown, e.afterUpgrade(fmt.Sprintf("a fresh client fails too (%s: %v), but it may use the same library, so client and broker cannot be told apart", e.witness.claim, err))
-	}
-	e.sayWait(wait.After(r.Took), "witness", "%s after %v", e.witness.claim, r.Took.Round(time.Millisecond))
-	return evidence.Client, e.witness.claim
+	return said
 }

@@ -192,12 +192,11 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
 	}
 	when := values{"outage": s.Outage.String()}.expand(c.when)
-	ofEnv := t
 	if (s.TLS || s.Auth != "") && c.cluster == shared {
 		// Only the private links of a suite's concurrent case decrypt TLS, which the faults of requests need.
-		ofEnv, concurrent = hooks.Suite{TB: t}, true
+		concurrent = true
 	}
-	env := testenv.New(ofEnv, testenv.Case{
+	env := testenv.New(hooks.Suite{TB: t}, testenv.Case{
 		Name: path.Join(in, c.name, s.Name), Claim: "when " + when + ", it resumes, and every accepted message reaches the output",
 		Broker: s.Broker, Client: testenv.Program(s.Name), Help: help, Shares: true, Concurrent: concurrent && c.cluster == shared,
 		KnownBad: s.knownBad(c),

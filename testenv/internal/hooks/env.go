@@ -12,11 +12,11 @@ import (
 // SuiteWaitLimit is the longest wait of a suite. The extra time before the first fault does not extend it.
 const SuiteWaitLimit = 4 * time.Minute
 
-// Suite is a test that runs a claim, a trial or an episode. testenv.New takes it in place of the test.
+// Suite is a test that runs a claim, a trial, an episode or a claim about a service. testenv.New takes it in place of the test.
 //
 // Such a case changes no credentials or certificates, so if it is Concurrent, it shares even a cluster with TLS or
 // authentication. Its waits end within [SuiteWaitLimit], and a wrapper's failure names the command that tests the
-// library alone.
+// library alone. The open bugs of that library are known, and the settings on its links are its client's.
 type Suite struct{ testing.TB }
 
 // Env is the private part of a *testenv.Env.

@@ -173,9 +173,6 @@ func (f Failure) fits(request kmsg.Request) bool {
 		if f.Code == unknownFetchSession || f.Code == invalidFetchEpoch {
 			return r.SessionEpoch > 0
 		}
-		if f.Code == serverError { // older versions repeat it for each partition
-			return version >= 13
-		}
 		return f.Code != storageError || version >= 6
 	case *kmsg.ListOffsetsRequest:
 		if f.Code == leaderNotAvailable || f.Code == offsetNotAvailable { // KIP-207

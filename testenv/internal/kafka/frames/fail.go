@@ -78,6 +78,10 @@ func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
 	switch r := response.(type) {
 	case *kmsg.JoinGroupResponse:
 		r.MemberID = x.request.(*kmsg.JoinGroupRequest).MemberID
+	case *kmsg.FetchResponse:
+		if e.Code == serverError && r.Version < 13 { // these versions repeat the error for each requested partition
+			e.split(x.request, r)
+		}
 	case *kmsg.MetadataResponse:
 		if !e.OfPartition() && len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
 			r.Topics = nil // a list of all topics leaves out the unknown and the denied ones

@@ -1,0 +1,90 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+)
+
+// blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
+func (e *Env) blame(claim string, err error) (found verdict.Finding, reason string) {
+	e.t.Helper()
+	reason = fmt.Sprintf("%s: %v", claim, err)
+	q := verdict.Inquiry{Suspect: e.suspect(), FaultActive: e.underFault()}
+	switch {
+	case errors.As(err, new(*panicking.Client)):
+		q.Cause = verdict.ClientPanicked
+	case isIncompatibility(err):
+		q.Cause = verdict.Incompatible
+	case isPanic(err):
+		q.Cause = verdict.ProbePanicked
+		e.logStack(err)
+	}
+	if q.Cause == verdict.ClientPanicked || q.Cause == verdict.Incompatible {
+		found = verdict.Blame(q)
+		return found, reason + found.Suffix
+	}
+	if why := e.standstill(); why != "" {
+		reason += "; " + why
+	}
+	if q.Suspect != "" {
+		q.Hung = e.hungCall(err)
+		q.Witness = e.ask(e.witnessFor(q))
+	}
+	if kind := e.interrupted(nil); kind != "" && q.Witness.Outcome != verdict.NotAsked {
+		e.endUnproven(kind, "%s: %v", claim, context.Cause(e.ctx))
+	}
+	found = verdict.Blame(q)
+	if found.AtFault != evidence.Broker && evidence.IsOfHarness(err) {
+		e.endUnproven(evidence.HarnessFailed, "%s: %v", claim, err)
+	}
+	reason += found.Suffix
+	counts := e.logCounts()
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		reason += fmt.Sprintf("; %s: %d", name, counts[name])
+	}
+	return found, reason
+}
+
+// suspect names the code under test, or is empty. A witness cannot distinguish a wrapper from its library.
+func (e *Env) suspect() string {
+	switch {
+	case e.c.Client.none:
+		return ""
+	case e.c.Client.program:
+		return "the service"
+	case e.libraryCommand() == "":
+		return "the client"
+	}
+	module, _ := e.library()
+	return fmt.Sprintf("the wrapper or its library (%s)", evidence.LibraryName(module))
+}
+
+// standstill returns what a broker of the test cannot do while a fault is active on some of its nodes, or "".
+func (e *Env) standstill() string {
+	for _, b := range e.brokers {
+		if b.plan.standstill == nil {
+			continue
+		}
+		if why := b.plan.standstill(); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// underFault reports whether a fault is active that is to be healed before the client is judged.
+func (e *Env) underFault() bool {
+	return slices.ContainsFunc(e.faults, func(f *Injected) bool { return !f.healed && !f.fault.lasting })
+}
+
+// anyFaultActive is underFault, including the lasting faults.
+func (e *Env) anyFaultActive() bool {
+	return slices.ContainsFunc(e.faults, func(f *Injected) bool { return !f.healed })
+}

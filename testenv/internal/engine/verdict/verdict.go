@@ -1,0 +1,139 @@
+// Package verdict decides a test from what has happened in it. Its functions are pure: package testenv collects
+// the facts, asks the witness, and reports the result.
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Result is what a test is reported with.
+type Result struct {
+	Verdict evidence.Verdict
+	Kind    evidence.ReasonKind
+	AtFault evidence.Blame
+	Reason  string
+	// Wait is the claim of the wait that failed, and Budget its limit if that was a recovery.
+	Wait   string
+	Budget time.Duration
+	// Known is the entry that lists the failure, or a flaky failure that did not occur. Nil is none.
+	Known *evidence.Combination
+	// Fails says that the result fails the test. Otherwise the test passes or is skipped.
+	Fails bool
+}
+
+// Failure is one symptom of a failed check.
+type Failure struct {
+	evidence.FailedCheck
+	// Kind and AtFault come from [Blame]. They are empty for a consequence of another failure.
+	Kind    evidence.ReasonKind
+	AtFault evidence.Blame
+	// Budget is the limit of a recovery, or zero.
+	Budget time.Duration
+	// Entry is zero unless the failure is listed.
+	Entry evidence.Combination
+}
+
+// Accepted reports whether the failure leaves the test green: it is an open bug, listed with its check.
+func (f Failure) Accepted() bool { return f.Entry.Open != "" && f.Entry.NamesCheck() }
+
+// Facts are all that a verdict depends on.
+type Facts struct {
+	// Failures are in order. The first one is no consequence.
+	Failures []Failure
+	// Ending says why the test has ended early, if no check is the reason. It is zero otherwise.
+	Ending Result
+	// Faults counts those that took effect. NoFault says that the case declares that it has none.
+	Faults  int
+	NoFault bool
+	// Waited says that a wait has passed since the latest fault, or without faults since the start.
+	Waited bool
+	// Failed and Skipped are what the test's own code has done, as with an assertion.
+	Failed, Skipped bool
+	// FullDisk describes a disk that is full, or is nil.
+	FullDisk error
+	// Tested are the known bugs that were seen with the versions of this run, and Inferred those that only have them
+	// in their range.
+	Tested, Inferred []evidence.Combination
+}
+
+// Decide returns the verdict.
+func Decide(f Facts) Result {
+	if len(f.Failures) > 0 {
+		// Checks that the environment has prevented must not count as passed, so a known bug cannot hide that.
+		if first := decisive(f.Failures); !first.Accepted() || f.Ending.Verdict != evidence.Environment {
+			return first.result()
+		}
+	}
+	judging := f.Faults > 0 || f.NoFault
+	switch {
+	case f.Ending.Verdict != "":
+		return f.Ending
+	case f.Failed && !judging:
+		return Unproven(evidence.Asserted, "an assertion failed before any fault was injected")
+	case f.Failed && f.NoFault && !f.Waited:
+		return Unproven(evidence.Asserted, "an assertion failed before the first wait")
+	case f.Failed && f.FullDisk != nil:
+		return Unproven(evidence.DiskFull, fmt.Sprintf("an assertion of the test failed, and %v", f.FullDisk))
+	case f.Failed:
+		return Unblamed(evidence.Asserted, "an assertion of the test failed")
+	case f.Skipped:
+		return NotRun("the test skipped itself")
+	case !judging:
+		return Unproven(evidence.BadScenario,
+			"the test injected no fault, so it proves nothing; if it needs none, set Case.NoFault")
+	case !f.Waited && f.NoFault:
+		return Unproven(evidence.BadScenario, "the test waited for nothing, so it proves nothing")
+	case !f.Waited:
+		return Unproven(evidence.BadScenario, "the test waited for nothing after its latest fault, so it proves nothing")
+	}
+	return held(f.Tested, f.Inferred)
+}
+
+// decisive returns the failure that the verdict names: the first that fails the test, else the first.
+func decisive(all []Failure) Failure {
+	return all[max(0, slices.IndexFunc(all, func(f Failure) bool { return f.Follows == "" && !f.Accepted() }))]
+}
+
+func (f Failure) result() Result {
+	r := Result{
+		Verdict: evidence.NotRecovered, Kind: f.Kind, AtFault: f.AtFault, Reason: f.Reason,
+		Wait: f.Claim, Budget: f.Budget, Fails: !f.Accepted(),
+	}
+	if f.Listed {
+		r.Known = &f.Entry
+	}
+	return r
+}
+
+// held returns the result of a claim that has held. That fails the test if these versions were seen to fail every time.
+func held(tested, inferred []evidence.Combination) Result {
+	r := Result{Verdict: evidence.Recovered}
+	switch entries := slices.Concat(tested, inferred); {
+	case len(entries) > 0 && entries[0].Sometimes:
+		r.Known = &entries[0]
+	case len(tested) > 0:
+		r.Kind, r.Fails = evidence.HoldsThoughListed, true
+		r.Reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): "+
+			"the entry or the check is wrong", tested[0].Evidence)
+	}
+	return r
+}
+
+// Unproven returns the verdict environment.
+func Unproven(kind evidence.ReasonKind, reason string) Result {
+	return Result{Verdict: evidence.Environment, Kind: kind, Reason: reason, Fails: true}
+}
+
+// Unblamed returns the result of a failure outside any check.
+func Unblamed(kind evidence.ReasonKind, reason string) Result {
+	return Result{Verdict: evidence.NotRecovered, Kind: kind, AtFault: evidence.Unknown, Reason: reason, Fails: true}
+}
+
+// NotRun returns the verdict "not run".
+func NotRun(reason string) Result {
+	return Result{Verdict: evidence.NotRun, Kind: evidence.Skipped, Reason: reason}
+}
