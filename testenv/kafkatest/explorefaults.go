@@ -11,38 +11,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// episodeRequests has the weights of each request for producers, transactions and consumers, and its causes.
+// episodeRequests adds the faults of the cluster to those of the request table.
 func episodeRequests() []explore.Request {
-	const atStart, later = true, false
-	w := explore.Weights
-	all := []explore.Request{
-		faultsOf("api-versions", kmsg.ApiVersions, w(1, 1, 1), atStart, "connections.reset", "connections.closed"),
-		faultsOf("metadata", kmsg.Metadata, w(6, 2, 5), atStart, "produce.not-leader-or-follower", "produce.request-lost", "fetch.not-leader-or-follower", "fetch.response-lost", "join"),
-		faultsOf("find-coordinator", kmsg.FindCoordinator, w(0, 2, 3), atStart, "heartbeat.not-coordinator", "consumer-group-heartbeat.not-coordinator", "offset-commit.not-coordinator", "end-txn.not-coordinator"),
-		faultsOf("init-producer-id", kmsg.InitProducerID, w(2, 3, 0), atStart, "produce.response-lost", "produce.unknown-producer-id"),
-		faultsOf("produce", kmsg.Produce, w(16, 8, 0), later, "send", "stream", "commit", "abort"),
-		faultsOf("add-partitions-to-txn", kmsg.AddPartitionsToTxn, w(0, 4, 0), later, "commit", "abort"),
-		faultsOf("end-txn", kmsg.EndTxn, w(0, 6, 1), later, "commit", "abort", "append"),
-		faultsOf("join-group", kmsg.JoinGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
-		faultsOf("sync-group", kmsg.SyncGroup, w(0, 0, 3), later, "join", "heartbeat.member-evicted"),
-		faultsOf("heartbeat", kmsg.Heartbeat, w(0, 0, 4), later),
-		faultsOf("consumer-group-heartbeat", frames.ConsumerGroupHeartbeat, w(0, 0, 8), atStart, "join", "leave"),
-		faultsOf("offset-fetch", kmsg.OffsetFetch, w(0, 0, 3), atStart, "join", "heartbeat.member-evicted", "consumer-group-heartbeat.member-evicted"),
-		faultsOf("list-offsets", kmsg.ListOffsets, w(0, 0, 3), atStart, "fetch.offset-out-of-range", "join"),
-		faultsOf("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, w(0, 0, 1), later, "topic.leader-moves", "fetch.fenced-leader-epoch"),
-		faultsOf("fetch", kmsg.Fetch, w(0, 0, 6), later, "append"),
-		faultsOf("offset-commit", kmsg.OffsetCommit, w(0, 0, 5), later, "append"),
-		faultsOf("add-offsets-to-txn", kmsg.AddOffsetsToTxn, w(0, 0, 1), later, "append"),
-		faultsOf("txn-offset-commit", kmsg.TxnOffsetCommit, w(0, 0, 2), later, "append"),
-		faultsOf("leave-group", kmsg.LeaveGroup, w(0, 0, 1), later, "leave", "close"),
-	}
+	w, all := explore.Weights, requestTable().Episodes(addEpisodeFaults)
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producers draw it.
 	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Faults: []explore.Fault{
 		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
@@ -59,11 +36,9 @@ func episodeRequests() []explore.Request {
 		explore.Request{Name: "topic", Weights: w(2, 1, 2), Causes: traffic, Faults: []explore.Fault{move}})
 }
 
-func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
-	q := explore.Request{
-		Name: name, Weights: weights, AtStart: atStart, Causes: causes, Sent: explore.SentFrames(int(key)),
-		Faults: slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key)),
-	}
+func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
+	q.Sent = explore.SentFrames(int(key))
+	q.Faults = slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key))
 	if slices.Contains([]kmsg.Key{kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.TxnOffsetCommit}, key) {
 		q.Faults = append(q.Faults, eviction(key))
 	}
@@ -87,7 +62,6 @@ func faultsOf(name string, key kmsg.Key, weights map[schedule.Kind]int, atStart 
 	if key == kmsg.Produce {
 		q.Faults = append(q.Faults, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
 	}
-	return q
 }
 
 // formerAddress always moves the same broker, so that a client can still ask the other one.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
@@ -22,35 +22,13 @@ type (
 	variant = trial.Fault[*driver]
 )
 
-// sweptRequests limits a request to some phases where the others would repeat the same trials. Group
-// requests come first, because their trials may wait for a session timeout.
+// sweptRequests begins with the group requests, because their trials may wait for a session timeout.
 func sweptRequests() []request {
-	const p, c = conformance.Producer, conformance.Consumer
-	return []request{
-		swept("join-group", kmsg.JoinGroup, c, sweep.Start, sweep.Rebalance),
-		swept("sync-group", kmsg.SyncGroup, c, sweep.Start, sweep.Rebalance),
-		swept("consumer-group-heartbeat", frames.ConsumerGroupHeartbeat, c, sweep.Start, sweep.Run, sweep.Rebalance, sweep.Close),
-		swept("heartbeat", kmsg.Heartbeat, c, sweep.Run, sweep.Rebalance),
-		swept("offset-fetch", kmsg.OffsetFetch, c, sweep.Start, sweep.Rebalance, sweep.Restart),
-		swept("offset-commit", kmsg.OffsetCommit, c, sweep.Run, sweep.Rebalance, sweep.Close),
-		swept("leave-group", kmsg.LeaveGroup, c, sweep.Close),
-		swept("consumer-metadata", kmsg.Metadata, c, sweep.Start, sweep.Rebalance, sweep.Reconnect),
-		swept("consumer-find-coordinator", kmsg.FindCoordinator, c, sweep.Start, sweep.Reconnect),
-		swept("consumer-api-versions", kmsg.ApiVersions, c, sweep.Start, sweep.Reconnect),
-		swept("list-offsets", kmsg.ListOffsets, c, sweep.Start, sweep.Restart),
-		swept("offset-for-leader-epoch", kmsg.OffsetForLeaderEpoch, c, sweep.Restart),
-		swept("fetch", kmsg.Fetch, c, sweep.Start, sweep.Run),
-
-		swept("produce", kmsg.Produce, p, sweep.Start, sweep.Run, sweep.Transact),
-		swept("producer-metadata", kmsg.Metadata, p, sweep.Start, sweep.Reconnect),
-		swept("producer-find-coordinator", kmsg.FindCoordinator, p, sweep.Transact),
-		swept("producer-api-versions", kmsg.ApiVersions, p, sweep.Start, sweep.Reconnect),
-		swept("init-producer-id", kmsg.InitProducerID, p, sweep.Start, sweep.Transact),
-		swept("add-partitions-to-txn", kmsg.AddPartitionsToTxn, p, sweep.Transact),
-		swept("add-offsets-to-txn", kmsg.AddOffsetsToTxn, p, sweep.Transact),
-		swept("txn-offset-commit", kmsg.TxnOffsetCommit, p, sweep.Transact),
-		swept("end-txn", kmsg.EndTxn, p, sweep.Transact),
-	}
+	return requests.Swept(requestTable(), addSweepFaults,
+		"join-group", "sync-group", "consumer-group-heartbeat", "heartbeat", "offset-fetch", "offset-commit", "leave-group",
+		"consumer-metadata", "consumer-find-coordinator", "consumer-api-versions", "list-offsets", "offset-for-leader-epoch",
+		"fetch", "produce", "producer-metadata", "producer-find-coordinator", "producer-api-versions", "init-producer-id",
+		"add-partitions-to-txn", "add-offsets-to-txn", "txn-offset-commit")
 }
 
 var onlyOnce = []sweep.Extent{sweep.Once}
@@ -63,19 +41,22 @@ var unanswered = map[kmsg.Key]sweep.Phase{
 	kmsg.Heartbeat: sweep.Run, frames.ConsumerGroupHeartbeat: sweep.Run, kmsg.OffsetCommit: sweep.Run,
 }
 
-func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase) request {
-	requests, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
-	q := request{
-		Name: name, Of: of, Phases: phases, Recovers: key == kmsg.Metadata, Retried: key == kmsg.Produce,
-		// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
-		Unmetered: key == kmsg.SyncGroup,
-		Count:     func(d *driver) int { return d.kafka.Requests(key.Int16()) },
-		Faults: []variant{
-			{Name: "response-lost", New: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) }},
-			{Name: "response-truncated", Extents: onlyOnce, New: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) }},
-			{Name: "request-lost", New: func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, requests)) }},
-		},
-	}
+func addSweepFaults(q *request, key kmsg.Key) {
+	sent, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
+	q.Recovers, q.Retried = key == kmsg.Metadata, key == kmsg.Produce
+	// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
+	q.Unmetered = key == kmsg.SyncGroup
+	q.Count = func(d *driver) int { return d.kafka.Requests(key.Int16()) }
+	q.Faults = []variant{{
+		Name: "response-lost",
+		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) },
+	}, {
+		Name: "response-truncated", Extents: onlyOnce,
+		New: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) },
+	}, {
+		Name: "request-lost",
+		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, sent)) },
+	}}
 	if in, ok := unanswered[key]; ok {
 		q.Faults = append(q.Faults, variant{Name: "response-dropped", Extents: onlyOnce, OnlyIn: in, Unanswered: true, New: func(d *driver, _ sweep.Extent) testenv.Fault {
 			return d.kafka.Hold(responses.Only(1)) // a broker responds in order
@@ -85,12 +66,11 @@ func swept(name string, key kmsg.Key, of conformance.Part, phases ...sweep.Phase
 		q.Faults = append(q.Faults, errorResponse(f))
 	}
 	if key == kmsg.SyncGroup || key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
-		q.Faults = append(q.Faults, groupChange("member-evicted", "its member is evicted", requests, (*driver).Evict))
+		q.Faults = append(q.Faults, groupChange("member-evicted", "its member is evicted", sent, (*driver).Evict))
 	}
 	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
-		q.Faults = append(q.Faults, groupChange("generation-advanced", "the group has a new generation", requests, (*driver).advanceGeneration))
+		q.Faults = append(q.Faults, groupChange("generation-advanced", "the group has a new generation", sent, (*driver).advanceGeneration))
 	}
-	return q
 }
 
 func within(e sweep.Extent, f testenv.KafkaFrames) testenv.KafkaFrames {
@@ -117,10 +97,7 @@ var longFailures = map[frames.Failure]sweep.Phase{
 
 func errorResponse(f frames.Failure) variant {
 	all := testenv.KafkaFrames{Key: f.Key.Int16(), Answers: f.Applied}
-	w := variant{Name: strings.ToLower(strings.ReplaceAll(f.Name(), "_", "-"))}
-	if f.Applied {
-		w.Name = "applied-" + w.Name
-	}
+	w := variant{Name: explore.ErrorName(f.Name(), f.Applied)}
 	if f.OfPartition() {
 		w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.OnceOnePartition, sweep.LastingOnePartition}
 	}
@@ -173,10 +150,10 @@ func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver)
 
 // groupChange holds a request back while its group changes. The broker itself then responds with
 // UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION.
-func groupChange(name, until string, requests testenv.KafkaFrames, change func(*driver, context.Context) error) variant {
+func groupChange(name, until string, sent testenv.KafkaFrames, change func(*driver, context.Context) error) variant {
 	// In a rebalance, the other member would wait for a SyncGroup response that never comes.
 	return variant{Name: name, Extents: onlyOnce, Except: []sweep.Phase{sweep.Rebalance}, New: func(d *driver, _ sweep.Extent) testenv.Fault {
-		f := d.kafka.Hold(requests.Only(1))
+		f := d.kafka.Hold(sent.Only(1))
 		held, changed := f.Bites, false
 		f.Name += " until " + until
 		f.Bites = func(ctx context.Context) error {

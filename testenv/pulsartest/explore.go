@@ -7,7 +7,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -76,36 +75,21 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 	return api
 }
 
-// episodeRequests has the weights of each command for producers and consumers, and its causes.
+// episodeRequests adds the faults of the topic to those of the request table.
 func episodeRequests() []explore.Request {
-	const atStart, later = true, false
-	w := func(producer, consumer int) map[schedule.Kind]int {
-		return explore.Weights(producer, producer, consumer)
-	}
-	return []explore.Request{
-		faultsOf("connect", "CONNECT", "CONNECTED", w(1, 1), atStart, "connections.reset"),
-		faultsOf("metadata", "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE", w(2, 2), atStart, "stream", "append"),
-		faultsOf("lookup", "LOOKUP", "LOOKUP_RESPONSE", w(3, 3), atStart, "connections.reset", "send.close-producer", "ack.close-consumer"),
-		faultsOf("producer", "PRODUCER", "PRODUCER_SUCCESS", w(6, 1), atStart, "connections.reset", "send.response-lost", "send.close-producer", "topic.partition-added"),
-		faultsOf("send", "SEND", "SEND_RECEIPT", w(12, 3), later, "send", "stream", "send-sync", "append"),
-		faultsOf("close-producer", "CLOSE_PRODUCER", "SUCCESS", w(1, 0), later, "close"),
-		faultsOf("subscribe", "SUBSCRIBE", "SUCCESS", w(0, 6), atStart, "connections.reset", "message.response-lost", "ack.close-consumer", "topic.partition-added"),
-		faultsOf("flow", "FLOW", "", w(0, 2), later, "connections.reset"),
-		faultsOf("message", "", "MESSAGE", w(0, 5), later, "append"),
-		faultsOf("ack", "ACK", "", w(0, 5), later, "append"),
-		faultsOf("redeliver", "REDELIVER_UNACKNOWLEDGED_MESSAGES", "", w(0, 1), later, "fail-handler"),
-		faultsOf("last-message-id", "GET_LAST_MESSAGE_ID", "GET_LAST_MESSAGE_ID_RESPONSE", w(0, 1), later, "append"),
-		faultsOf("close-consumer", "CLOSE_CONSUMER", "", w(0, 1), later, "leave", "close"),
-		{Name: "topic", Weights: w(1, 2), Causes: []string{"stream", "append"}, Faults: []explore.Fault{
+	return append(requestTable().Episodes(addEpisodeFaults), explore.Request{
+		Name: "topic", Weights: episodeWeights(1, 2), Causes: []string{"stream", "append"}, Faults: []explore.Fault{
 			{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)},
 			{Name: "unloaded", Dedicated: true, Inject: changeTopic((*episodeTopic).unloadFirst)},
-		}},
-	}
+		},
+	})
 }
 
-// faultsOf returns a request with all its faults. The command or the response may be empty.
-func faultsOf(name, command, response string, weights map[schedule.Kind]int, atStart bool, causes ...string) explore.Request {
-	q := explore.Request{Name: name, Weights: weights, AtStart: atStart, Causes: causes}
+func addEpisodeFaults(q *explore.Request, wire command) {
+	command, response := wire.request, wire.response
+	if command == "CLOSE_CONSUMER" { // only the sweep fails its response
+		response = ""
+	}
 	if number, known := frames.Type(command); known {
 		q.Sent = explore.SentFrames(number)
 	}
@@ -137,7 +121,6 @@ func faultsOf(name, command, response string, weights map[schedule.Kind]int, atS
 			q.Faults = append(q.Faults, ignored)
 		}
 	}
-	return q
 }
 
 func changeTopic(change func(*episodeTopic, context.Context) error) func(context.Context, explore.Injection) error {

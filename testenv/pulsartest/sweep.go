@@ -1,12 +1,12 @@
 package pulsartest
 
 import (
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
@@ -36,22 +36,9 @@ type (
 func (c Client) sweep() trial.Sweep[*driver] {
 	return trial.Sweep[*driver]{
 		Broker: "pulsar",
-		Requests: []request{
-			swept("subscribe", conformance.Consumer, "SUBSCRIBE", "SUCCESS"),
-			swept("producer", conformance.Producer, "PRODUCER", "PRODUCER_SUCCESS"),
-			swept("send", conformance.Producer, "SEND", "SEND_RECEIPT"),
-			swept("flow", conformance.Consumer, "FLOW", ""),
-			swept("message", conformance.Consumer, "", "MESSAGE"),
-			swept("ack", conformance.Consumer, "ACK", ""),
-			swept("consumer-lookup", conformance.Consumer, "LOOKUP", "LOOKUP_RESPONSE"),
-			swept("producer-lookup", conformance.Producer, "LOOKUP", "LOOKUP_RESPONSE"),
-			swept("consumer-metadata", conformance.Consumer, "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE"),
-			swept("producer-metadata", conformance.Producer, "PARTITIONED_METADATA", "PARTITIONED_METADATA_RESPONSE"),
-			swept("consumer-connect", conformance.Consumer, "CONNECT", "CONNECTED"),
-			swept("producer-connect", conformance.Producer, "CONNECT", "CONNECTED"),
-			swept("close-consumer", conformance.Consumer, "CLOSE_CONSUMER", "SUCCESS"),
-			swept("close-producer", conformance.Producer, "CLOSE_PRODUCER", "SUCCESS"),
-		},
+		Requests: requests.Swept(requestTable(), addSweepFaults,
+			"subscribe", "producer", "send", "flow", "message", "ack", "consumer-lookup", "producer-lookup",
+			"consumer-metadata", "producer-metadata", "consumer-connect", "producer-connect"),
 		Events: []variant{
 			{Name: "unloaded", Extents: once, New: func(d *driver, _ sweep.Extent) testenv.Fault { return d.unload() }},
 			{Name: "killed", Extents: once, Exclusive: true, New: func(d *driver, _ sweep.Extent) testenv.Fault { return d.broker.Kill() }},
@@ -69,16 +56,16 @@ func (c Client) sweep() trial.Sweep[*driver] {
 
 var once = []sweep.Extent{sweep.Once}
 
-// swept returns a request with all its faults. The command or the response may be empty.
-func swept(name string, of conformance.Part, command, response string) request {
+func addSweepFaults(q *request, wire command) {
+	command, response := wire.request, wire.response
 	up, down := testenv.PulsarFromClients(command), testenv.PulsarFromBroker(response)
-	q, counted := request{Name: name, Of: of, Phases: phases[command]}, down
+	counted := down
 	if command != "" {
 		counted = up
-		q.Faults = append(failures("", up), damage("request-lost", up, (*testenv.Pulsar).Lose, nil))
+		q.Faults = append(failures(up), damage("request-lost", up, (*testenv.Pulsar).Lose, nil))
 	}
 	if response != "" {
-		q.Faults = append(q.Faults, failures("applied-", down)...)
+		q.Faults = append(q.Faults, failures(down)...)
 		q.Faults = append(q.Faults, damage("response-lost", down, (*testenv.Pulsar).Lose, nil), damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
 	}
 	if fault, ok := unanswered[command]; ok {
@@ -89,7 +76,6 @@ func swept(name string, of conformance.Part, command, response string) request {
 	q.Count = func(d *driver) int { return d.broker.Count(counted) }
 	q.Retried = command == "SEND"
 	q.Unmetered = command == "SEND" || command == "FLOW" || command == "ACK" || response == "MESSAGE"
-	return q
 }
 
 // unanswered has the commands whose response a client must not wait for indefinitely. Nothing can overtake CONNECTED.
@@ -97,27 +83,13 @@ var unanswered = map[string]func(*testenv.Pulsar, testenv.PulsarCommands) testen
 	"CONNECT": (*testenv.Pulsar).Hold, "PARTITIONED_METADATA": (*testenv.Pulsar).Drop, "LOOKUP": (*testenv.Pulsar).Drop,
 }
 
-// phases leaves out those in which timing decides whether a command is sent, and those that repeat
-// another: a consumer that restarts or joins finds its broker as the first one did.
-var phases = map[string][]sweep.Phase{
-	"CONNECT":              {sweep.Start, sweep.Reconnect},
-	"LOOKUP":               {sweep.Start, sweep.Reconnect},
-	"PARTITIONED_METADATA": {sweep.Start},
-	"SEND":                 {sweep.Start, sweep.Run, sweep.Reconnect},
-	"FLOW":                 {sweep.Start, sweep.Rebalance, sweep.Reconnect},
-	"ACK":                  {sweep.Run, sweep.Rebalance, sweep.Reconnect},
-	"":                     {sweep.Start, sweep.Run, sweep.Rebalance, sweep.Reconnect},
-}
-
 func damage(name string, c testenv.PulsarCommands, fault func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault, extents []sweep.Extent) variant {
 	return variant{Name: name, Extents: extents, New: func(d *driver, e sweep.Extent) testenv.Fault { return fault(d.broker, limited(c, e)) }}
 }
 
-var wordBreak = regexp.MustCompile(`([a-z])([A-Z])|_`)
-
-func failures(prefix string, c testenv.PulsarCommands) (variants []variant) {
+func failures(c testenv.PulsarCommands) (variants []variant) {
 	for _, code := range frames.Codes(c.Type, c.FromBroker) {
-		w := variant{Name: prefix + strings.ToLower(wordBreak.ReplaceAllString(code, "$1-$2")), New: func(d *driver, e sweep.Extent) testenv.Fault {
+		w := variant{Name: explore.ErrorName(code, c.FromBroker), New: func(d *driver, e sweep.Extent) testenv.Fault {
 			if e.OnePartition() {
 				return d.broker.FailTopic(c, code, d.partition(1))
 			}

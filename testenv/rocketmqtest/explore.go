@@ -38,9 +38,9 @@ func (c Client) explorer() explore.Suite {
 	c.API, subject.Patience = api, episodePatience
 	// The broker never frees the space of large records. A transaction has one message.
 	subject.SmallRecords, subject.SingleTransactions = true, true
-	requests := grpcFaults()
+	requests := grpcTable().Episodes(addMethodFaults)
 	if c.Remoting {
-		requests = remotingFaults()
+		requests = remotingTable().Episodes(addFrameFaults)
 	}
 	return explore.Suite{Broker: "rocketmq", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: requests, Start: c.startEpisodes}
 }
