@@ -3,10 +3,14 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,6 +20,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -60,24 +65,38 @@ func TestReleasedCaseNamesSelectACase(t *testing.T) {
 	}
 }
 
-// Users copy the texts of the suites' waits into Combination.Fails. Reaching a wait takes a broker, so this test
-// looks for the string literals in the source.
+// Users copy the texts of the suites' waits into Combination.Fails. The registry has most of them. Reaching the
+// other waits takes a broker, so their texts must be string literals of their package.
 func TestReleasedWaitTextsExist(t *testing.T) {
+	var registered []string
+	for _, c := range check.All() {
+		registered = append(registered, strconv.Quote(c.Text))
+	}
+	texts := map[string][]string{"internal/engine/check": registered}
 	for _, line := range releasedLines(t, "waits.txt") {
 		pkg, literal, _ := strings.Cut(line, " ")
-		files, err := filepath.Glob(root + "testenv/" + pkg + "/*.go")
-		require.NoError(t, err)
-		for _, shared := range []string{"check", "conformance"} {
-			more, err := filepath.Glob(root + "testenv/internal/engine/" + shared + "/*.go")
-			require.NoError(t, err)
-			files = append(files, more...)
+		if texts[pkg] == nil {
+			texts[pkg] = slices.Concat(registered, stringLiterals(t, pkg), stringLiterals(t, "internal/engine/conformance"))
 		}
-		assert.True(t, slices.ContainsFunc(files, func(file string) bool {
-			source, err := os.ReadFile(file)
-			require.NoError(t, err)
-			return !strings.HasSuffix(file, "_test.go") && strings.Contains(string(source), literal)
-		}), line)
+		assert.True(t, slices.Contains(texts[pkg], literal), line)
 	}
+}
+
+// stringLiterals returns those of a package below testenv, without its tests, in quotes.
+func stringLiterals(t *testing.T, pkg string) (literals []string) {
+	t.Helper()
+	files, err := filepath.Glob(root + "testenv/" + pkg + "/*.go")
+	require.NoError(t, err)
+	for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+		require.NoError(t, err)
+		for node := range ast.Preorder(parsed) {
+			if literal, is := node.(*ast.BasicLit); is && literal.Kind == token.STRING {
+				literals = append(literals, literal.Value)
+			}
+		}
+	}
+	return literals
 }
 
 func TestReleasedReportsOpenWhole(t *testing.T) {

@@ -35,7 +35,7 @@ const (
 	Requests = "-requests"
 )
 
-// Excused counts the errors that are no cost, such as those after a cancellation. It only shows that a client has given up.
+// Excused counts the errors that are no cost, such as those after a cancellation. It only shows that a client has reported a denial.
 const Excused = "excused"
 
 // Unreported is a denial that the client keeps retrying without an error for the application. Quiet is no cost: it shows that

@@ -152,7 +152,6 @@ func (p *producerRun) countStored(partitions [][]history.Stored) {
 			p.count(storedTwice, 1)
 		} else if _, failed := p.costly.Load(record.ID); failed && p.plan.Kind == schedule.Transactions {
 			p.count(sendErrors, -1)
-			p.count(costs.Excused, 1)
 		}
 		seen[record.ID] = true
 	}
