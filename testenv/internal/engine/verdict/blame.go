@@ -81,8 +81,8 @@ func Blame(q Inquiry) Finding {
 		return ofBroker("no client under test takes part")
 	case q.Witness.Outcome != NotAsked:
 		return q.weigh(q.Witness)
-	case q.Hung != "": // A fault may make a call fail, but never excuses a call that does not return.
-		why := q.Hung + " has outlasted the wait, whatever the broker does"
+	case q.Hung != "":
+		why := "the call " + q.Hung + " hangs, which no fault excuses"
 		return ofClient(why, q.Suspect+": "+why)
 	case q.FaultActive:
 		return ofNobody("the fault is still active, so no witness was asked")
