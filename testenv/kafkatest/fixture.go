@@ -1,10 +1,12 @@
 package kafkatest
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
 // threeBrokers is the cluster of most claims, so that they share it.
@@ -23,6 +25,8 @@ type fixture struct {
 	holdsNames bool
 	// bootstrap, if it is set, is the only address that the client gets.
 	bootstrap string
+	// imitated is the release that the links imitate, or empty.
+	imitated string
 }
 
 // require ends the test if the harness itself has failed.
@@ -65,9 +69,10 @@ func (f *fixture) at(log string, first int) Cluster {
 		all = []string{f.bootstrap}
 	}
 	user, password := f.kafka.Credentials()
+	version := cmp.Or(f.imitated, f.kafka.Version())
 	return Cluster{
 		Addresses: slices.Concat(all[first-1:], all[:first-1]),
-		Version:   f.kafka.Version(), Before: f.kafka.Before, Log: f.env.Log(log),
+		Version:   version, Before: func(release ...int) bool { return dist.Before(version, release...) }, Log: f.env.Log(log),
 		TLS: f.kafka.TLSConfig(), SASL: f.client.Security.SASL, User: user, Password: password, Token: f.kafka.Token,
 	}
 }

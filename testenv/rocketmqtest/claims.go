@@ -112,7 +112,7 @@ var all = slices.Concat([]claim{{
 	},
 	Needs: engine.Consumer, Setup: setup{prepare: (*driver).retryOnce},
 	Steps: []engine.Step{start, engine.With((*driver).deadLetter), resumes},
-}}, sharedClaims(), upgradeClaims)
+}}, sharedClaims(), upgradeClaims, featureClaims())
 
 // sharedClaims returns the claims that all brokers have.
 func sharedClaims() []claim {

@@ -55,9 +55,17 @@ type Claim struct {
 	Heavy bool
 	// Long says that the claim mostly waits. It starts immediately, and no claim waits for it.
 	Long bool
+	// Last says that the claim measures the whole process. It starts when all others have ended.
+	Last bool
 	// KnownBad has the subject's entries for the claim. It is set for [Suite.Run].
 	KnownBad []testenv.Combination
 }
+
+// FeaturePrefix begins the names of the claims that inject no fault.
+const FeaturePrefix = "feature-"
+
+// IsFeature reports whether the claim injects no fault.
+func (c Claim) IsFeature() bool { return strings.HasPrefix(c.Name, FeaturePrefix) }
 
 // Suite is all claims about clients of a kind of broker. T is what a claim's test is given
 // besides its Env.
@@ -78,6 +86,7 @@ const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conforma
 func NewEnv(t testing.TB, c testenv.Case) *testenv.Env {
 	t.Helper()
 	c.Shares, c.Help = true, help
+	cases.begin(t)
 	return testenv.New(hooks.Suite{TB: t}, c)
 }
 
@@ -126,15 +135,16 @@ func eachOf(claims []Claim, limit int, test func(Claim)) {
 		}
 	}
 	var running sync.WaitGroup
-	defer running.Wait()
 	running.Go(func() { wave(func(c Claim) bool { return c.Long }) })
 	for _, concurrent := range []bool{true, false} {
 		running.Go(func() {
 			for _, heavy := range []bool{false, true} {
-				wave(func(c Claim) bool { return !c.Long && c.Concurrent == concurrent && c.Heavy == heavy })
+				wave(func(c Claim) bool { return !c.Long && !c.Last && c.Concurrent == concurrent && c.Heavy == heavy })
 			}
 		})
 	}
+	running.Wait()
+	wave(func(c Claim) bool { return c.Last })
 }
 
 // TestClaim tests a client for one claim, in the test that calls it.
@@ -165,6 +175,7 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		Client:     subject.Client,
 		Concurrent: c.Concurrent,
 		Cohort:     c.Cohort,
+		NoFault:    c.IsFeature(),
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})

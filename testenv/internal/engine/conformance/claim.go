@@ -93,7 +93,7 @@ func (c Claim[S]) Require(env *testenv.Env, has Abilities) {
 	}
 }
 
-// Test runs the claim's steps and then all checks.
+// Test runs the claim's steps and then all checks. The steps of a feature apply their own checks.
 func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) {
 	t.Helper()
 	c.Require(env, Abilities{
@@ -113,8 +113,11 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 	}
 	r := newRun(t, env, d, client, c.Needs == TransactionalProducer)
 	r.aliases, r.eitherPart = c.Aliases, c.Needs == Either && !c.AboutConsumer
+	r.noFault = c.IsFeature()
 	r.Do(c.Steps...)
-	verify(r)
+	if !c.IsFeature() {
+		verify(r)
+	}
 }
 
 // Shared returns the shared claims that apply to a type of driver. d may be a nil pointer. adapt sets each claim

@@ -41,6 +41,8 @@ type Run struct {
 	aliases     Aliases
 	// eitherPart says that the claim needs only one of producer and consumer.
 	eitherPart bool
+	// noFault says that the claim is a feature.
+	noFault bool
 
 	history   *history.History
 	shared    *workload.Shared

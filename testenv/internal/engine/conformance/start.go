@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -39,19 +40,49 @@ func StartLight(members int) Step {
 		for range members {
 			Join(r)
 		}
-		if r.hasMembers() && r.lacks(r.group.Consumes()) {
-			r.group.Retire()
-		}
-		if !r.hasMembers() {
+		if awaitMembers(r); !r.hasMembers() {
 			return
-		}
-		r.Await(check.ConsumerStarts, r.diagnosed(r.group.Consumes()))
-		if n, ok := r.driver.(Namer); ok {
-			r.Verify(check.ConsumerStarts.Saying("the consumer is in its group"), n.WrongGroup)
 		}
 		r.Allow(check.UsualLimit, r.group.Shares())
 		markFloor(r)
 	}
+}
+
+// startConsumer starts one member, and waits until it works.
+func startConsumer(r *Run) { r.Do(Join, awaitMembers) }
+
+// awaitMembers checks that the first members read every partition, in the group that they were given.
+func awaitMembers(r *Run) {
+	if retireIfUnsupported(r); !r.hasMembers() {
+		return
+	}
+	r.Await(r.initial(check.ConsumerStarts), r.diagnosed(r.group.Consumes()))
+	if n, ok := r.driver.(Namer); ok {
+		r.Verify(check.ConsumerStarts.Saying("the consumer is in its group"), n.WrongGroup)
+	}
+}
+
+func retireIfUnsupported(r *Run) {
+	if r.hasMembers() && r.lacks(r.group.Consumes()) {
+		r.group.Retire()
+	}
+}
+
+// startSupportedProducer starts the client's producer, or the reference client's if that is unsupported.
+func startSupportedProducer(r *Run) {
+	StartProducer(r)
+	if r.lacks(workload.Closed(r.producer.Created, "Produce has not returned")) {
+		r.producers.Produce = nil
+		StartProducer(r)
+	}
+}
+
+// initial returns a check of the client's start, with a text that suits the claim.
+func (r *Run) initial(c check.Check) check.Check {
+	if r.noFault {
+		return c.Saying(strings.TrimSuffix(c.Text, " before the fault"))
+	}
+	return c
 }
 
 // awaitProducer starts the first producer, and checks that its records reach the topic.
@@ -63,13 +94,9 @@ func awaitProducer(r *Run) {
 		}
 		return nil
 	}
-	StartProducer(r)
-	if r.lacks(workload.Closed(r.producer.Created, "Produce has not returned")) {
-		r.producers.Produce = nil
-		StartProducer(r)
-	}
+	startSupportedProducer(r)
 	acknowledged := r.diagnosed(r.producer.Acknowledges(1))
-	r.Await(check.ProducerStarts, func(ctx context.Context) (int, error) {
+	r.Await(r.initial(check.ProducerStarts), func(ctx context.Context) (int, error) {
 		left, err := acknowledged(ctx)
 		if err == nil {
 			return left, nil

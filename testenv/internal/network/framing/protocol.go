@@ -15,6 +15,9 @@ const Types = 256
 // Unknown is the type of a frame that no rule can match, and that is not counted.
 const Unknown = -1
 
+// Any selects the frames of every known type, in a rule with an [Editor].
+const Any = -2
+
 // Frame is what the beginning of a frame says.
 type Frame struct {
 	// Type is what rules select frames by: below Types, or Unknown.

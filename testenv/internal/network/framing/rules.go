@@ -133,6 +133,14 @@ func (r *Rules) Seen(frameType int, d link.Direction) int64 {
 	return r.seen[d][frameType].Load()
 }
 
+// Total returns how many frames of all known types have arrived in a direction.
+func (r *Rules) Total(d link.Direction) (n int64) {
+	for frameType := range Types {
+		n += r.seen[d][frameType].Load()
+	}
+	return n
+}
+
 // Inspect is the inspector of a link whose connections these rules apply to.
 func (r *Rules) Inspect(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 	shared := &connection{Conn: c, rules: r}
@@ -171,7 +179,8 @@ func (r *Rules) decide(frameType int, d link.Direction) *Rule {
 func (r *Rules) editors(frameType int, d link.Direction) (rules []*Rule) {
 	for _, rule := range *r.active.Load() {
 		m := rule.match
-		if rule.action.editor != nil && m.Type == frameType && m.Direction == d && (m.last() == 0 || rule.Matched() < m.last()) {
+		ofType := m.Type == frameType || m.Type == Any && frameType != Unknown
+		if rule.action.editor != nil && ofType && m.Direction == d && (m.last() == 0 || rule.Matched() < m.last()) {
 			rules = append(rules, rule)
 		}
 	}

@@ -32,6 +32,8 @@ const (
 	codecSnappy
 )
 
+var codecNames = map[uint64]string{codecNone: "none", codecLZ4: "lz4", codecZlib: "zlib", codecZstd: "zstd", codecSnappy: "snappy"}
+
 const (
 	checksumMagic = "\x0e\x01"
 	checksumEnd   = len(checksumMagic) + 4
@@ -40,6 +42,15 @@ const (
 // HasChecksum reports whether an encoded entry has a checksum.
 func HasChecksum(entry []byte) bool {
 	return len(entry) > checksumEnd && bytes.HasPrefix(entry, []byte(checksumMagic))
+}
+
+// Packing returns the name of an encoded entry's codec, and whether the entry is a batch.
+func Packing(entry []byte) (codec string, batched bool) {
+	if HasChecksum(entry) {
+		entry = entry[checksumEnd:]
+	}
+	meta, _, _ := cutSized(entry)
+	return codecNames[meta.Uint(metaCompression)], meta.HasUint(metaBatch)
 }
 
 func checksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }

@@ -16,3 +16,12 @@ func Sender(frame []byte) string {
 	}
 	return fmt.Sprintf("%s client, protocol version %d", h.Language, h.Version)
 }
+
+// Request returns the name and the code of a whole, valid request, and "" for a response or an unknown code.
+func Request(frame []byte) (name string, code int) {
+	h, _, err := readHeader(frame)
+	if frameType, known := types[h.Code]; err == nil && known && h.Flag&isResponse == 0 {
+		return names[frameType], h.Code
+	}
+	return "", 0
+}

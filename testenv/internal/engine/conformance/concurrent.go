@@ -1,0 +1,87 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+)
+
+// callConcurrently is for the race detector, which finds no race between goroutines that have synchronized. The usual
+// callers all do, through the history. These begin together, and report to it only after their last call.
+func callConcurrently(r *Run) {
+	if r.client.OneCaller && r.hasProducer() {
+		r.env.Unsupported("the client has not promised that Send may be called concurrently (Client.Strict)")
+	}
+	r.Do(CreateTopic, awaitProducer, startConsumer)
+	if r.hasProducer() {
+		stopProducer(r)
+		r.withProducer(r.sendConcurrently)
+	} else {
+		r.Do(Backlog, stopProducer)
+	}
+	if topic := r.readTopic(); topic != nil {
+		r.judgeStage(topic, check.Stored)
+		if r.group.Exists() {
+			r.awaitRule(topic, check.ConsumerComplete, r.noteDiscarded)
+			r.judgeStage(topic, check.Consumed)
+			LeaveAll(r)
+		}
+	}
+}
+
+func (r *Run) sendConcurrently(ctx context.Context, send Send) error {
+	const (
+		calls = 12
+		// A slow client makes fewer calls.
+		lasts = 2 * time.Second
+	)
+	type call struct {
+		records history.Span
+		values  []string
+		err     error
+	}
+	callers := make([][]call, workload.MaxCallers)
+	for id := range callers {
+		for i := range calls {
+			records := r.topic.Issue(id, 1+(id+i)%2)
+			callers[id] = append(callers[id], call{records, r.topic.Texts(records), errNotSent})
+		}
+	}
+	var running sync.WaitGroup
+	began := time.Now()
+	for _, own := range callers {
+		running.Go(func() {
+			for i := 0; i == 0 || i < len(own) && time.Since(began) < lasts; i++ {
+				own[i].err = traffic.Call("Send", func() error { return send(ctx, own[i].values...) })
+			}
+		})
+	}
+	running.Wait()
+	var failure error
+	acknowledged := false
+	for id, own := range callers {
+		for _, c := range own {
+			if c.err == nil {
+				acknowledged = true
+				r.history.Append(history.Event{Kind: history.Acknowledged, Actor: id, Span: c.records})
+				continue
+			}
+			r.history.Append(history.Event{Kind: history.Failed, Actor: id, Span: c.records, Text: c.err.Error()})
+			if r.shared.NoteFatal(c.err, true); !errors.Is(c.err, errNotSent) {
+				failure = c.err
+			}
+		}
+	}
+	if acknowledged { // a client may shed load
+		return nil
+	}
+	return failure
+}
+
+var errNotSent = errors.New("the call was not made")

@@ -1,0 +1,195 @@
+package conformance
+
+import (
+	"context"
+	"runtime"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+const (
+	// costSamples is how often each cost is measured.
+	costSamples = 7
+	// slowRound is the duration of a round from which a client is too slow for further ones.
+	slowRound  = 2 * time.Second
+	idleWindow = 500 * time.Millisecond
+)
+
+// meter measures a client without the history, which would cost more than the client does.
+type meter struct {
+	run  *Run
+	send Send
+	// consuming says that a round ends when its records are handled.
+	consuming     bool
+	sent, handled atomic.Int64
+	traits        []evidence.Trait
+}
+
+// measureCosts reports traits, and requires no more of the client than that it starts and closes.
+func measureCosts(r *Run) {
+	r.Do(CreateTopic, awaitProducer, stopProducer)
+	if !r.hasProducer() {
+		r.env.Unsupported("the client has no producer")
+	}
+	m := &meter{run: r}
+	alone, heapBefore := claims.Alone(), liveHeap()
+	consuming, stopConsumer := context.WithCancel(r.env.Context())
+	defer stopConsumer()
+	stopped := make(chan struct{})
+	r.env.Go(func(context.Context) {
+		defer close(stopped)
+		if r.group.Exists() {
+			_ = r.client.Consume(consuming, m.handle) // without a consumer, the producer is measured alone
+		}
+	})
+	if r.withProducer(func(ctx context.Context, send Send) error {
+		m.send = send
+		ctx, cancel := context.WithTimeout(ctx, check.ProducerLimit)
+		defer cancel()
+		if m.start(ctx, stopped) && Latencies(ctx, "blocking send", func() error { return m.sendNew(ctx, 1) }, &m.traits) {
+			m.measureLoad(ctx, alone, heapBefore)
+			m.measureIdle(ctx)
+		}
+		return nil
+	}) {
+		r.Report(m.traits...)
+	}
+	stopConsumer()
+	r.Await(check.ConsumerCloses, workload.Closed(stopped, "it is still running"))
+}
+
+// firstMeasured is above the numbers of the history's records.
+const firstMeasured = 100_000_000
+
+func (m *meter) handle(value string) error {
+	if len(value) == len("100000000") {
+		m.handled.Add(1)
+	}
+	return nil
+}
+
+func (m *meter) sendNew(ctx context.Context, n int) error {
+	values := make([]string, n)
+	for i := range values {
+		values[i] = strconv.FormatInt(firstMeasured+m.sent.Add(1), 10)
+	}
+	return m.send(ctx, values...)
+}
+
+// start reports whether the producer works, and the consumer too unless it has stopped.
+func (m *meter) start(ctx context.Context, stopped <-chan struct{}) bool {
+	if m.sendNew(ctx, 1) != nil {
+		return false
+	}
+	for m.handled.Load() == 0 {
+		select {
+		case <-stopped:
+			return true
+		case <-ctx.Done():
+			return false
+		case <-time.After(workload.PollInterval):
+		}
+	}
+	m.consuming = true
+	return true
+}
+
+// round sends records in one call, waits until they are handled, and reports whether that has succeeded.
+func (m *meter) round(ctx context.Context, records int) bool {
+	ctx, cancel := context.WithTimeout(ctx, 3*slowRound)
+	defer cancel()
+	err := m.sendNew(ctx, records)
+	for err == nil && m.consuming && m.handled.Load() < m.sent.Load() && ctx.Err() == nil {
+		time.Sleep(time.Millisecond)
+	}
+	return err == nil && ctx.Err() == nil
+}
+
+// Latencies appends the trait of a call's duration, and reports whether every call has succeeded.
+func Latencies(ctx context.Context, name string, call func() error, traits *[]evidence.Trait) bool {
+	t := evidence.Trait{Name: "latency of a " + name, Unit: "ms"}
+	for first := time.Now(); len(t.Samples) < 3 || len(t.Samples) < 3*costSamples && time.Since(first) < slowRound; {
+		began := time.Now()
+		if call() != nil || ctx.Err() != nil {
+			return false
+		}
+		t.Samples = append(t.Samples, float64(time.Since(began).Microseconds())/1000)
+	}
+	*traits = append(*traits, t)
+	return true
+}
+
+// measureLoad needs rounds of one size, since each has a fixed cost. A client that is too slow for them has no traits.
+func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore float64) {
+	_, burst := m.run.driver.Size()
+	records := burst / 4
+	for _, n := range []int{1 + records/256, 1 + records/16, records} { // these also warm the client up
+		if began := time.Now(); !m.round(ctx, n) || time.Since(began) > slowRound {
+			return
+		}
+	}
+	took := evidence.Trait{Name: "time per record", Unit: "µs"}
+	cpu := evidence.Trait{Name: "CPU time per record", Unit: "µs"}
+	allocations := evidence.Trait{Name: "allocations per record", Unit: "allocations"}
+	heap := evidence.Trait{Name: "heap after the work", Unit: "MiB"}
+	for range costSamples {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		began, cpuBefore := time.Now(), monitor.CPUTime()
+		if !m.round(ctx, records) {
+			return
+		}
+		took.Samples = append(took.Samples, float64(time.Since(began).Microseconds())/float64(records))
+		cpu.Samples = append(cpu.Samples, float64((monitor.CPUTime()-cpuBefore).Microseconds())/float64(records))
+		runtime.ReadMemStats(&after)
+		allocations.Samples = append(allocations.Samples, float64(after.Mallocs-before.Mallocs)/float64(records))
+		// The ratio of two small differences is noise.
+		heap.Samples = append(heap.Samples, max(1, liveHeap()-heapBefore))
+	}
+	if m.traits = append(m.traits, took); alone() {
+		m.traits = append(m.traits, cpu, allocations, heap)
+	}
+}
+
+// liveHeap returns MiB. The second collection frees what pools have kept.
+func liveHeap() float64 {
+	runtime.GC()
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return float64(stats.HeapAlloc) / (1 << 20)
+}
+
+func (m *meter) measureIdle(ctx context.Context) {
+	rules, _ := m.run.driver.(Tapper).Frames()
+	count := func() (requests, made, open int) {
+		if rules != nil {
+			requests = int(rules.Total(link.Up))
+		}
+		made, open = m.run.instruments.ConnectionCounts()
+		return requests, made, open
+	}
+	requests := evidence.Trait{Name: "requests while idle", Unit: "per s"}
+	dials := evidence.Trait{Name: "new connections while idle", Unit: "per s"}
+	connections := evidence.Trait{Name: "open connections while idle", Unit: "connections"}
+	workload.Sleep(ctx, idleWindow)
+	for range costSamples {
+		requestsBefore, madeBefore, _ := count()
+		workload.Sleep(ctx, idleWindow)
+		sent, made, open := count()
+		requests.Samples = append(requests.Samples, float64(sent-requestsBefore)/idleWindow.Seconds())
+		dials.Samples = append(dials.Samples, float64(made-madeBefore)/idleWindow.Seconds())
+		connections.Samples = append(connections.Samples, float64(open))
+	}
+	if ctx.Err() == nil {
+		m.traits = append(m.traits, requests, dials, connections)
+	}
+}

@@ -1,0 +1,119 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// Tapper is a driver whose requests can be decoded. The features need one.
+type Tapper interface {
+	// Frames returns the rules of the client's links, or nil if those are encrypted, and the protocol's decoder.
+	Frames() (*framing.Rules, observed.Decoder)
+}
+
+// FeatureClaim describes a claim without a fault. Its name gets the prefix of features.
+func FeatureClaim(name, text string) claims.Claim {
+	return claims.Claim{Name: claims.FeaturePrefix + name, Text: text, Concurrent: true}
+}
+
+// Features returns the claims without a fault that need only the functions of every client, all with one setup.
+func Features[S any](setup S) []Claim[S] {
+	costs := FeatureClaim("costs", "a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
+	costs.Last = true
+	return []Claim[S]{{
+		Claim: FeatureClaim("round-trip", "records are stored, consumed and committed; the fields of the requests and the partitions of keys are noted"),
+		Setup: setup, Steps: []Step{roundTrip},
+	}, {
+		Claim: FeatureClaim("concurrent-callers", "the records of 16 unsynchronized callers of a new producer are stored as promised, and consumed meanwhile"),
+		Setup: setup, Steps: []Step{callConcurrently},
+	}, {
+		Claim: costs, Setup: setup, Steps: []Step{measureCosts},
+	}}
+}
+
+// Report records traits of the client.
+func (r *Run) Report(traits ...evidence.Trait) {
+	for _, t := range traits {
+		hooks.ReportTrait(r.env, t)
+	}
+}
+
+// Tap decodes the client's requests from now on.
+func (r *Run) Tap() *observed.Wire {
+	rules, decode := r.driver.(Tapper).Frames()
+	if rules == nil {
+		return &observed.Wire{}
+	}
+	wire, stop := observed.Tap(rules, decode)
+	r.t.Cleanup(stop)
+	return wire
+}
+
+// Completes checks that calls of the client return nil within the check's limit. If they return
+// [errors.ErrUnsupported], the claim is not run.
+func (r *Run) Completes(c check.Check, calls func(ctx context.Context) error) bool {
+	r.t.Helper()
+	ctx, cancel := context.WithCancel(r.env.Context())
+	defer cancel()
+	var err error
+	done := make(chan struct{})
+	r.env.Go(func(context.Context) {
+		defer close(done)
+		err = traffic.Call("the client", func() error { return calls(ctx) })
+		r.shared.NoteFatal(err, false)
+	})
+	return r.Await(c, func(context.Context) (int, error) {
+		select {
+		case <-done:
+			if err == nil || errors.Is(err, errors.ErrUnsupported) {
+				return 0, nil
+			}
+			return 1, testenv.Permanent(err)
+		case <-time.After(workload.PollInterval):
+			return 1, errors.New("a call is pending")
+		}
+	})
+}
+
+// withProducer checks that the calls of a new producer complete, and closes it. It has no callers of its own.
+func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) bool {
+	r.t.Helper()
+	var stop func()
+	done := make(chan struct{})
+	ok := r.Completes(r.initial(check.ProducerStarts).Within(check.ConsumerLimit), func(ctx context.Context) (err error) {
+		defer close(done)
+		var send Send
+		// As a service does, it waits for the broker to notice that the previous producer is gone.
+		for attempt := 1; ; attempt++ {
+			if send, stop, err = r.producers.Produce(); err == nil {
+				return calls(ctx, send)
+			}
+			if stop = nil; attempt == produceAttempts || r.shared.NoteFatal(err, false) {
+				return fmt.Errorf("create a producer: %w", err)
+			}
+			workload.Sleep(ctx, time.Second)
+		}
+	})
+	closed := make(chan struct{})
+	r.env.Go(func(context.Context) {
+		defer close(closed)
+		if <-done; stop != nil {
+			r.shared.NoteFatal(traffic.Call("stop", func() error { stop(); return nil }), true)
+		}
+	})
+	return ok && r.Await(check.ProducerCloses, workload.Closed(closed, "it is still running"))
+}
+
+const produceAttempts = 10

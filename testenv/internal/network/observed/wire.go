@@ -1,0 +1,98 @@
+package observed
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+)
+
+// Wire has the fields of the requests of a client that does fixed work without a fault.
+//
+// Its traits must be the same in every run. So a decoder reads only requests that this work always needs, and
+// of several values the highest counts: the others are placeholders, or what is left of a deadline.
+type Wire struct {
+	mu     sync.Mutex
+	part   string
+	fields map[string]reading
+}
+
+type reading struct {
+	rank int64
+	text string
+}
+
+// Decoder notes the fields of a whole request.
+type Decoder func(w *Wire, frame []byte)
+
+// Tap decodes all requests until stop is called.
+func Tap(rules *framing.Rules, decode Decoder) (w *Wire, stop func()) {
+	w = &Wire{}
+	return w, rules.Add(framing.Match{Type: framing.Any}, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+		decode(w, frame)
+		return nil
+	})).Remove
+}
+
+// SetPart says whose requests follow: "producer".
+func (w *Wire) SetPart(part string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.part = part
+}
+
+// ofPart returns the name of a field that producers and consumers both send, with different values.
+func (w *Wire) ofPart(name string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return name + " of the " + w.part
+}
+
+func (w *Wire) note(name string, rank int64, text string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.fields == nil {
+		w.fields = map[string]reading{}
+	}
+	if old, seen := w.fields[name]; !seen || rank > old.rank || rank == old.rank && text > old.text {
+		w.fields[name] = reading{rank, text[:min(len(text), maxValueBytes)]}
+	}
+}
+
+func (w *Wire) number(name string, n int64) { w.note(name, n, strconv.FormatInt(n, 10)) }
+
+func (w *Wire) flag(name string, set bool) { w.note(name, 0, strconv.FormatBool(set)) }
+
+// enum notes a number by its name, if it has one.
+func (w *Wire) enum(name string, n int64, names ...string) {
+	if n < 0 || n >= int64(len(names)) {
+		w.number(name, n)
+		return
+	}
+	w.note(name, n, names[n])
+}
+
+// millis keeps two significant digits, because some clients derive a timeout from a deadline.
+func (w *Wire) millis(name string, n int64) {
+	unit := int64(1)
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	if n > 0 && n < 1<<31-1 {
+		n = (n + unit - 1) / unit * unit
+	}
+	w.number(name, n)
+}
+
+// Traits returns the fields, sorted by name.
+func (w *Wire) Traits() (traits []evidence.Trait) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(w.fields)) {
+		traits = append(traits, evidence.Trait{Name: name, Value: w.fields[name].text})
+	}
+	return traits
+}

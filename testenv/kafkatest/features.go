@@ -1,0 +1,48 @@
+package kafkatest
+
+import (
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// featureClaims returns the claims without a fault.
+func featureClaims() []claim {
+	all := engine.Features(setup{spec: oneBroker})
+	for _, p := range frames.Profiles {
+		all = append(all, claim{
+			Claim: engine.FeatureClaim("protocol-"+p.Name,
+				"a producer, a group and a transaction work with an imitation of the protocol of "+p.Title+"; a failure is a warning"),
+			Setup: setup{spec: oneBroker},
+			Steps: steps{since(p.Needs...), engine.With(func(d *driver, r *engine.Run) { d.imitate(r, p) })},
+		})
+	}
+	for i := range all {
+		all[i].Steps = append(steps{since(1, 0)}, all[i].Steps...)
+	}
+	return all
+}
+
+func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
+	return hooks.Frames(d.kafka), observed.Kafka
+}
+
+// imitate runs a round trip while the links speak the protocol of a profile.
+func (d *driver) imitate(r *engine.Run, p frames.Profile) {
+	rules, _ := d.Frames()
+	if rules == nil {
+		d.env.Unsupported("the links of a client with a fixed topic or group cannot read TLS")
+	}
+	wire := r.Tap()
+	imitation := &frames.Imitation{Profile: p}
+	d.imitated = p.Release
+	r.RoundTripWith(engine.Imitated{Rejected: imitation.Rejected, End: rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit)).Remove})
+	// Newer versions lack this field, so no other claim sees it.
+	for _, t := range wire.Traits() {
+		if t.Name == observed.Retention && p.Name == frames.Profiles[0].Name {
+			r.Report(t)
+		}
+	}
+}

@@ -1,0 +1,21 @@
+package rocketmqtest
+
+import (
+	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// featureClaims returns the claims without a fault.
+func featureClaims() []claim {
+	return engine.Features(setup{prepare: func(d *driver) {
+		d.queues = 3
+		d.watchAcks()
+		d.withoutRenewal()
+	}})
+}
+
+func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
+	return hooks.Frames(d.broker), observed.RocketMQ
+}
