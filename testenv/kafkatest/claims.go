@@ -18,6 +18,8 @@ type setup struct {
 	spec testenv.KafkaSpec
 	// optional claims restart several brokers or wait for long timeouts, so they run only on request.
 	optional bool
+	// mechanism is the SASL mechanism that replaces the client's own security, or empty.
+	mechanism string
 }
 
 const stored = "each acknowledged record is stored once and in order"

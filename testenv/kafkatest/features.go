@@ -10,7 +10,7 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	all := engine.Features(setup{spec: oneBroker})
+	all := append(engine.Features(setup{spec: oneBroker}), recordClaims()...)
 	for _, p := range frames.Profiles {
 		all = append(all, claim{
 			Claim: engine.FeatureClaim("protocol-"+p.Name,
@@ -38,7 +38,8 @@ func (d *driver) imitate(r *engine.Run, p frames.Profile) {
 	wire := r.Tap()
 	imitation := &frames.Imitation{Profile: p}
 	d.imitated = p.Release
-	r.RoundTripWith(engine.Imitated{Rejected: imitation.Rejected, End: rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit)).Remove})
+	rule := rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit))
+	r.RoundTripWith(engine.Imitated{Rejected: imitation.Rejected, End: rule.Remove})
 	// Newer versions lack this field, so no other claim sees it.
 	for _, t := range wire.Traits() {
 		if t.Name == observed.Retention && p.Name == frames.Profiles[0].Name {

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
@@ -22,11 +24,44 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 	ids := strings.Fields
 	slow := client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: traffictest.InJSON, Decode: traffictest.OfJSON}
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
-		{Claim: "feature-protocol-1.0", Name: "needs-metadata-v9", Client: client{Produce: produceAfterMetadataV9, Strict: true}, Warns: ids("protocol/produces")},
+		{
+			Claim: "feature-protocol-1.0", Name: "needs-metadata-v9",
+			Client: client{Produce: produceAfterMetadataV9, Strict: true}, Warns: ids("protocol/produces"),
+		},
 		{Claim: "feature-protocol-2.7", Name: "has-metadata-v9", Client: client{Produce: produceAfterMetadataV9, Strict: true}},
-		{Claim: "feature-protocol-2.1", Name: "never-commits", Client: client{Consume: consumeWithoutCommits}, Warns: ids("protocol/consumes")},
-		{Claim: "feature-round-trip", Name: "never-commits", Client: client{Consume: consumeWithoutCommits}, Fails: ids("consumer/commits-all")},
-		{Claim: "feature-concurrent-callers", Name: "drops-when-busy", Client: client{Produce: produceDroppingWhenBusy}, Fails: ids("topic/no-loss")},
+		{
+			Claim: "feature-protocol-2.1", Name: "never-commits", Client: client{Consume: consumeWithoutCommits},
+			Warns: ids("protocol/consumes"),
+		},
+		{
+			Claim: "feature-round-trip", Name: "never-commits", Client: client{Consume: consumeWithoutCommits},
+			Fails: ids("consumer/commits-all"),
+		},
+		{
+			Claim: "feature-concurrent-callers", Name: "drops-when-busy",
+			Client: client{Produce: produceDroppingWhenBusy}, Fails: ids("topic/no-loss"),
+		},
+		{
+			Claim: "feature-defaults", Name: "drops-headers", Client: sending(func(r *feature.Record) { r.Headers = nil }), Fails: ids("records/stored-intact"),
+		},
+		{
+			Claim: "feature-defaults", Name: "drops-times", Client: consuming(func(r *feature.Record) { r.Time = time.Now() }), Fails: ids("records/consumed-intact"),
+		},
+		{
+			Claim: "feature-batching", Name: "cuts-values", Client: sending(func(r *feature.Record) { r.Value = r.Value[:len(r.Value)/2] }), Fails: ids("records/stored"),
+		},
+		{
+			Claim: "feature-compression", Name: "one-codec", Client: changing(func(o *feature.Options) { o.Compression = "gzip" }), Fails: ids("records/stored-intact"),
+		},
+		{
+			Claim: "feature-pattern", Name: "wide-pattern", Client: changing(func(o *feature.Options) { o.Pattern = strings.Replace(o.Pattern, "orders-", "", 1) }), Fails: ids("records/selected"),
+		},
+		{
+			Claim: "feature-partitions", Name: "one-partition", Client: changing(func(o *feature.Options) { o.Partitions = o.Partitions[:1] }), Fails: ids("records/consumed"),
+		},
+		{
+			Claim: "feature-rebalance-callbacks", Name: "never-revokes", Client: changing(func(o *feature.Options) { o.Revoked = func([]int) {} }), Fails: ids("records/option-applies"),
+		},
 		{Claim: "feature-round-trip", Name: "keyed", Client: keyedAdapter()},
 		{Claim: "feature-round-trip", Name: "slow", Client: slow},
 		{Claim: "feature-concurrent-callers", Name: "slow", Client: slow},
@@ -67,4 +102,42 @@ func produceDroppingWhenBusy(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 		}
 		return sendWith(c)(ctx, topic, values...)
 	}, c.Close, nil
+}
+
+// changing returns a client that changes its options.
+func changing(change func(*feature.Options)) kafkatest.Client {
+	return kafkatest.Client{Produce: produce, Features: feature.API[kafkatest.Cluster]{
+		Producer: func(at kafkatest.Cluster, o feature.Options) (feature.Producer, error) {
+			change(&o)
+			return produceRecords(at, o)
+		},
+		Consumer: func(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {
+			change(&o)
+			return consumeRecords(at, o, handle)
+		},
+	}}
+}
+
+// sending returns a client whose producer changes records.
+func sending(change func(*feature.Record)) kafkatest.Client {
+	c := kafkatest.Client{Produce: produce}
+	c.Features.Producer = func(at kafkatest.Cluster, o feature.Options) (feature.Producer, error) {
+		p, err := produceRecords(at, o)
+		return feature.Producer{Close: p.Close, Send: func(ctx context.Context, records ...feature.Record) error {
+			for i := range records {
+				change(&records[i])
+			}
+			return p.Send(ctx, records...)
+		}}, err
+	}
+	return c
+}
+
+// consuming returns a client whose consumer changes records.
+func consuming(change func(*feature.Record)) kafkatest.Client {
+	c := kafkatest.Client{Produce: produce}
+	c.Features.Consumer = func(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {
+		return consumeRecords(at, o, func(r feature.Record) { change(&r); handle(r) })
+	}
+	return c
 }

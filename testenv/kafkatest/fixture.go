@@ -73,7 +73,8 @@ func (f *fixture) at(log string, first int) Cluster {
 	return Cluster{
 		Addresses: slices.Concat(all[first-1:], all[:first-1]),
 		Version:   version, Before: func(release ...int) bool { return dist.Before(version, release...) }, Log: f.env.Log(log),
-		TLS: f.kafka.TLSConfig(), SASL: f.client.Security.SASL, User: user, Password: password, Token: f.kafka.Token,
+		TLS: f.kafka.TLSConfig(), CA: f.kafka.Authority(), SASL: f.client.Security.SASL, User: user, Password: password,
+		Token: f.kafka.Token,
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -34,7 +36,9 @@ func startsBrokers(t *testing.T) {
 func TestFranzGo(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
-	kafkatest.Test(t, adapter())
+	c := adapter()
+	c.Features = franzFeatures
+	kafkatest.Test(t, c)
 }
 
 func TestFranzGoSweep(t *testing.T) {
@@ -101,8 +105,15 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 	if at.TLS != nil {
 		all = append(all, kgo.DialTLSConfig(at.TLS))
 	}
-	if at.SASL == "SCRAM-SHA-512" {
+	switch at.SASL {
+	case "PLAIN":
+		all = append(all, kgo.SASL(plain.Auth{User: at.User, Pass: at.Password}.AsMechanism()))
+	case "SCRAM-SHA-256":
+		all = append(all, kgo.SASL(scram.Auth{User: at.User, Pass: at.Password}.AsSha256Mechanism()))
+	case "SCRAM-SHA-512":
 		all = append(all, kgo.SASL(scram.Auth{User: at.User, Pass: at.Password}.AsSha512Mechanism()))
+	case "OAUTHBEARER":
+		all = append(all, kgo.SASL(oauth.Auth{Token: at.Token(time.Hour)}.AsMechanism()))
 	}
 	return append(append(all, extraOptions...), more...)
 }

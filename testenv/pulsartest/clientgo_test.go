@@ -78,7 +78,9 @@ var clientGo = pulsartest.Client{
 func TestPulsarClientGo(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel() // with the other APIs, which would otherwise wait for the package's next turn
-	pulsartest.Test(t, clientGo)
+	c := clientGo
+	c.Features = clientGoFeatures
+	pulsartest.Test(t, c)
 }
 
 // BROKERFAULT_TRIALS='*' runs all trials.

@@ -115,7 +115,7 @@ func (d *driver) partition(p int) string {
 	if d.partitions == 0 {
 		return d.topic
 	}
-	return fmt.Sprintf("%s-partition-%d", d.topic, p)
+	return partitionOf(d.topic, p)
 }
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {

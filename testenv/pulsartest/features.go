@@ -8,7 +8,9 @@ import (
 )
 
 // featureClaims returns the claims without a fault.
-func featureClaims() []claim { return conformance.Features(setup{partitions: 3}) }
+func featureClaims() []claim {
+	return append(conformance.Features(setup{partitions: 3}), recordClaims()...)
+}
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
 	return hooks.Frames(d.broker), observed.Pulsar

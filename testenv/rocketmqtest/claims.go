@@ -209,7 +209,9 @@ func (d *driver) noAcksFromProxy(r *engine.Run) {
 
 func test(t testing.TB, env *testenv.Env, row claim, c Client) {
 	t.Helper()
-	row.Require(env, engine.Abilities{Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil})
+	row.Require(env, engine.Abilities{
+		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: c.Features.IsSet(),
+	})
 	requested := env.Full() || slices.Contains(c.Claims, row.Name)
 	switch { // before a broker is started in vain
 	case row.Setup.about != "" && c.Remoting != (row.Setup.about == nameServer):

@@ -119,7 +119,9 @@ var refusedByNewProxy = testenv.Combination{
 func TestRocketMQClients(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
-	rocketmqtest.Test(t, official())
+	c := official()
+	c.Features = officialFeatures
+	rocketmqtest.Test(t, c)
 }
 
 func TestRocketMQClientsSweep(t *testing.T) {

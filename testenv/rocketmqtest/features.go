@@ -9,11 +9,11 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	return engine.Features(setup{prepare: func(d *driver) {
+	return append(engine.Features(setup{prepare: func(d *driver) {
 		d.queues = 3
 		d.watchAcks()
 		d.withoutRenewal()
-	}})
+	}}), recordClaims()...)
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {

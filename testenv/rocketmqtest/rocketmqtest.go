@@ -26,6 +26,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -75,6 +76,9 @@ type Client struct {
 	Strict bool
 	// API is the client's own API, with its settings, for episodes. It is optional.
 	API episode.API[Cluster]
+	// Features are the client's options and its calls with whole records, for further claims without a fault. They
+	// are optional.
+	Features feature.API[Cluster]
 	// Claims are the names of the claims to test: "broker-killed". Empty is all of them.
 	Claims []string
 	// KnownBad and KnownGood are those of [testenv.Case], by the name of the claim:

@@ -31,7 +31,9 @@ func clientGo() rocketmqtest.Client {
 
 func TestRocketMQClientGo(t *testing.T) {
 	t.Parallel()
-	rocketmqtest.Test(t, clientGo())
+	c := clientGo()
+	c.Features = clientGoFeatures
+	rocketmqtest.Test(t, c)
 }
 
 func TestRocketMQClientGoSweep(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/sha512"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -57,11 +58,18 @@ const iterations = 4096
 // AddUser has the user of the secrets log in with SCRAM and the present password. Without KRaft,
 // only the controller does this.
 func (s *Security) AddUser(ctx context.Context, address string) error {
+	if s.mechanism == AllMechanisms { // a request may name a user only once
+		return errors.Join(s.addUser(ctx, address, Scram256), s.addUser(ctx, address, Scram512))
+	}
+	return s.addUser(ctx, address, s.mechanism)
+}
+
+func (s *Security) addUser(ctx context.Context, address, mechanism string) error {
 	user, password := s.Credentials()
 	add := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
-	add.Name, add.Mechanism, add.Iterations, add.Salt = user, s.scramNumber(), iterations, []byte(rand.Text())
+	add.Name, add.Mechanism, add.Iterations, add.Salt = user, scramNumber(mechanism), iterations, []byte(rand.Text())
 	var err error
-	if s.mechanism == Scram512 {
+	if mechanism == Scram512 {
 		add.SaltedPassword, err = pbkdf2.Key(sha512.New, password, add.Salt, iterations, sha512.Size)
 	} else {
 		add.SaltedPassword, err = pbkdf2.Key(sha256.New, password, add.Salt, iterations, sha256.Size)
@@ -77,15 +85,15 @@ func (s *Security) AddUser(ctx context.Context, address string) error {
 // RemoveUser has the brokers refuse the user.
 func (s *Security) RemoveUser(ctx context.Context, address string) error {
 	remove := kmsg.NewAlterUserSCRAMCredentialsRequestDeletion()
-	remove.Name, remove.Mechanism = User, s.scramNumber()
+	remove.Name, remove.Mechanism = User, scramNumber(s.mechanism)
 	r := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 	r.Deletions = append(r.Deletions, remove)
 	return alterUser(ctx, address, r)
 }
 
 // scramNumber returns the mechanism's number in requests (KIP-554).
-func (s *Security) scramNumber() int8 {
-	if s.mechanism == Scram512 {
+func scramNumber(mechanism string) int8 {
+	if mechanism == Scram512 {
 		return 2
 	}
 	return 1

@@ -46,7 +46,7 @@ func (s *Security) client() sasl.Mechanism {
 		return plain.Auth{User: user, Pass: password}.AsMechanism()
 	case Scram256:
 		return scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
-	case Scram512:
+	case Scram512, AllMechanisms: // the last that [Security.AddUser] adds
 		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
 	case OAuthBearer:
 		return oauth.Auth{Token: Token(time.Minute)}.AsMechanism()

@@ -24,6 +24,8 @@ const (
 	Scram256    = "SCRAM-SHA-256"
 	Scram512    = "SCRAM-SHA-512"
 	OAuthBearer = "OAUTHBEARER"
+	// AllMechanisms lets clients choose. It is for suites, which change no credentials.
+	AllMechanisms = Plain + "," + Scram256 + "," + Scram512 + "," + OAuthBearer
 )
 
 // User is the user that clients log in as.
@@ -90,7 +92,9 @@ func (s *Security) Check(version string, config map[string]string) error {
 func (s *Security) Any() bool { return s.tls || s.mechanism != "" }
 
 // Scram reports whether users log in with SCRAM.
-func (s *Security) Scram() bool { return s.mechanism == Scram256 || s.mechanism == Scram512 }
+func (s *Security) Scram() bool {
+	return s.mechanism == Scram256 || s.mechanism == Scram512 || s.mechanism == AllMechanisms
+}
 
 // HasPassword reports whether users log in with a password.
 func (s *Security) HasPassword() bool { return s.mechanism == Plain || s.Scram() }
@@ -162,7 +166,9 @@ func (s *Security) settings(version, home string) map[string]string {
 	}
 	if s.mechanism != "" {
 		set[clientListener+"sasl.enabled.mechanisms"] = s.mechanism
-		set[clientListener+strings.ToLower(s.mechanism)+".sasl.jaas.config"] = s.jaas()
+		for mechanism := range strings.SplitSeq(s.mechanism, ",") {
+			set[clientListener+strings.ToLower(mechanism)+".sasl.jaas.config"] = s.jaas(mechanism)
+		}
 	}
 	return set
 }
@@ -180,9 +186,9 @@ func (s *Security) KeyStore() map[string]string {
 	}
 }
 
-func (s *Security) jaas() string {
+func (s *Security) jaas(mechanism string) string {
 	const security = "org.apache.kafka.common.security."
-	switch s.mechanism {
+	switch mechanism {
 	case Plain:
 		_, password := s.Credentials()
 		return fmt.Sprintf("%splain.PlainLoginModule required user_%s=%q;", security, User, password)

@@ -37,7 +37,11 @@ func (s Server) Messages(ctx context.Context, topic string, queue int) (bodies [
 }
 
 // Message is a stored message. Its producer chooses ID, and on a FIFO topic Group.
-type Message struct{ Body, ID, Group string }
+type Message struct {
+	Body, ID, Group string
+	// Properties has all of them, or is nil.
+	Properties map[string]string
+}
 
 // Read returns the messages of a queue from an offset to its end.
 func (s Server) Read(ctx context.Context, topic string, queue int, from int64) ([]Message, error) {
@@ -111,7 +115,8 @@ func decodeMessages(messages []byte) ([]Message, error) {
 		if err != nil {
 			return nil, fmt.Errorf("decompress a body: %w", err)
 		}
-		decoded = append(decoded, Message{Body: string(body), ID: property(rest, idProperty), Group: property(rest, groupProperty)})
+		all := messageProperties(rest)
+		decoded = append(decoded, Message{Body: string(body), ID: all[idProperty], Group: all[groupProperty], Properties: all})
 		messages = messages[size:]
 	}
 	return decoded, nil
@@ -123,15 +128,18 @@ const (
 	nameEnd, valueEnd         = "\x01", "\x02"
 )
 
-// property returns a property from the bytes after a body: the topic and the properties, each with its length.
-func property(rest []byte, name string) string {
+// messageProperties returns those in the bytes after a body: the topic and the properties, each with its length.
+func messageProperties(rest []byte) (all map[string]string) {
 	if len(rest) == 0 {
-		return ""
+		return nil
 	}
 	for pair := range strings.SplitSeq(string(rest[min(len(rest), 1+int(rest[0])+2):]), valueEnd) {
-		if value, found := strings.CutPrefix(pair, name+nameEnd); found {
-			return value
+		if name, value, found := strings.Cut(pair, nameEnd); found {
+			if all == nil {
+				all = map[string]string{}
+			}
+			all[name] = value
 		}
 	}
-	return ""
+	return all
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 )
@@ -13,11 +14,24 @@ const sendBatch = 320
 
 // Send stores messages in a queue with one request. group is their message group on a FIFO topic, else empty.
 func (s Server) Send(ctx context.Context, topic string, queue int, group string, bodies [][]byte) error {
+	messages := make([]Message, len(bodies))
+	for i, body := range bodies {
+		messages[i] = Message{Body: string(body), Group: group}
+	}
+	return s.SendMessages(ctx, topic, queue, messages)
+}
+
+// SendMessages is Send for messages with properties. It leaves out empty ones, and chooses the IDs.
+func (s Server) SendMessages(ctx context.Context, topic string, queue int, messages []Message) error {
 	var batch []byte
-	for _, body := range bodies {
-		properties := idProperty + nameEnd + rand.Text() + valueEnd
-		if group != "" {
-			properties += groupProperty + nameEnd + group + valueEnd
+	for _, m := range messages {
+		all := map[string]string{idProperty: rand.Text(), groupProperty: m.Group}
+		maps.Copy(all, m.Properties)
+		body, properties := m.Body, ""
+		for name, value := range all {
+			if value != "" {
+				properties += name + nameEnd + value + valueEnd
+			}
 		}
 		// Size, magic number, checksum, flag and body length (MessageDecoder.encodeMessage).
 		for _, n := range []int{5*4 + len(body) + 2 + len(properties), 0, 0, 0, len(body)} {

@@ -59,29 +59,24 @@ func (r *Run) sendConcurrently(ctx context.Context, send Send) error {
 		running.Go(func() {
 			for i := 0; i == 0 || i < len(own) && time.Since(began) < lasts; i++ {
 				own[i].err = traffic.Call("Send", func() error { return send(ctx, own[i].values...) })
+				if own[i].err != nil {
+					workload.Sleep(ctx, lasts/calls)
+				}
 			}
 		})
 	}
 	running.Wait()
-	var failure error
-	acknowledged := false
 	for id, own := range callers {
 		for _, c := range own {
-			if c.err == nil {
-				acknowledged = true
-				r.history.Append(history.Event{Kind: history.Acknowledged, Actor: id, Span: c.records})
-				continue
+			e := history.Event{Kind: history.Acknowledged, Actor: id, Span: c.records}
+			if c.err != nil { // a client may shed load, or reject calls while it connects
+				e.Kind, e.Text = history.Failed, c.err.Error()
+				r.shared.NoteFatal(c.err, true)
 			}
-			r.history.Append(history.Event{Kind: history.Failed, Actor: id, Span: c.records, Text: c.err.Error()})
-			if r.shared.NoteFatal(c.err, true); !errors.Is(c.err, errNotSent) {
-				failure = c.err
-			}
+			r.history.Append(e)
 		}
 	}
-	if acknowledged { // a client may shed load
-		return nil
-	}
-	return failure
+	return nil
 }
 
 var errNotSent = errors.New("the call was not made")

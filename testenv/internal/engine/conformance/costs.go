@@ -131,7 +131,7 @@ func Latencies(ctx context.Context, name string, call func() error, traits *[]ev
 func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore float64) {
 	_, burst := m.run.driver.Size()
 	records := burst / 4
-	for _, n := range []int{1 + records/256, 1 + records/16, records} { // these also warm the client up
+	for n := 3; n <= records; n *= 4 { // these also warm the client up
 		if began := time.Now(); !m.round(ctx, n) || time.Since(began) > slowRound {
 			return
 		}
@@ -154,7 +154,8 @@ func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore f
 		// The ratio of two small differences is noise.
 		heap.Samples = append(heap.Samples, max(1, liveHeap()-heapBefore))
 	}
-	if m.traits = append(m.traits, took); alone() {
+	m.traits = append(m.traits, took)
+	if alone() {
 		m.traits = append(m.traits, cpu, allocations, heap)
 	}
 }

@@ -30,13 +30,16 @@ func FeatureClaim(name, text string) claims.Claim {
 
 // Features returns the claims without a fault that need only the functions of every client, all with one setup.
 func Features[S any](setup S) []Claim[S] {
-	costs := FeatureClaim("costs", "a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
+	costs := FeatureClaim("costs",
+		"a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
 	costs.Last = true
 	return []Claim[S]{{
-		Claim: FeatureClaim("round-trip", "records are stored, consumed and committed; the fields of the requests and the partitions of keys are noted"),
+		Claim: FeatureClaim("round-trip",
+			"records are stored, consumed and committed; the fields of the requests and the partitions of keys are noted"),
 		Setup: setup, Steps: []Step{roundTrip},
 	}, {
-		Claim: FeatureClaim("concurrent-callers", "the records of 16 unsynchronized callers of a new producer are stored as promised, and consumed meanwhile"),
+		Claim: FeatureClaim("concurrent-callers",
+			"the records of 16 unsynchronized callers of a new producer are stored as promised, and consumed meanwhile"),
 		Setup: setup, Steps: []Step{callConcurrently},
 	}, {
 		Claim: costs, Setup: setup, Steps: []Step{measureCosts},
@@ -100,7 +103,9 @@ func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) boo
 			if send, stop, err = r.producers.Produce(); err == nil {
 				return calls(ctx, send)
 			}
-			if stop = nil; attempt == produceAttempts || r.shared.NoteFatal(err, false) {
+			stop = nil
+			fatal := r.shared.NoteFatal(err, false)
+			if fatal || attempt == produceAttempts {
 				return fmt.Errorf("create a producer: %w", err)
 			}
 			workload.Sleep(ctx, time.Second)
@@ -109,7 +114,8 @@ func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) boo
 	closed := make(chan struct{})
 	r.env.Go(func(context.Context) {
 		defer close(closed)
-		if <-done; stop != nil {
+		<-done
+		if stop != nil {
 			r.shared.NoteFatal(traffic.Call("stop", func() error { stop(); return nil }), true)
 		}
 	})

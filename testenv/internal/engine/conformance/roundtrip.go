@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
@@ -46,7 +47,9 @@ func hasOwnKey(p check.Placed) bool { return p.Key != "" && p.Caller != history.
 // transacts starts a transactional producer, and returns the goal that it has committed, or that this version of
 // the client has no transactions.
 func (r *Run) transacts() Goal {
-	r.transactor = &workload.Transactor{Topic: r.topic, Limit: r.Scaled(transactionLimit), CommitsOnly: true, Transact: r.client.Transact}
+	r.transactor = &workload.Transactor{
+		Topic: r.topic, Limit: r.Scaled(transactionLimit), CommitsOnly: true, Transact: r.client.Transact,
+	}
 	unsupported := make(chan struct{})
 	usual := r.producers.Produce
 	defer func() { r.producers.Produce = usual }()
@@ -78,8 +81,17 @@ func reportKeys(r *Run) {
 	for i := range count {
 		values = append(values, fmt.Sprint(first+i))
 	}
+	sendAll := func(ctx context.Context, send Send) (err error) {
+		for range produceAttempts { // a new producer may reject calls while it connects
+			if err = send(ctx, slices.Clone(values)...); err == nil {
+				break
+			}
+			workload.Sleep(ctx, time.Second)
+		}
+		return err
+	}
 	for range 2 {
-		if !r.withProducer(func(ctx context.Context, send Send) error { return send(ctx, slices.Clone(values)...) }) {
+		if !r.withProducer(sendAll) {
 			return
 		}
 		slices.Reverse(values)
@@ -173,7 +185,8 @@ func (r *Run) RoundTripWith(protocol Imitated) {
 		return
 	}
 	closeProducer()
-	if r.Do(Join, retireIfUnsupported); r.hasMembers() {
+	r.Do(Join, retireIfUnsupported)
+	if r.hasMembers() {
 		consumes, commits := r.group.Consumes(), r.CommitsAdvance()
 		if !passes(check.ProtocolConsumes, consumes) || !passes(check.ProtocolConsumes, commits) {
 			return

@@ -40,7 +40,8 @@ func StartLight(members int) Step {
 		for range members {
 			Join(r)
 		}
-		if awaitMembers(r); !r.hasMembers() {
+		awaitMembers(r)
+		if !r.hasMembers() {
 			return
 		}
 		r.Allow(check.UsualLimit, r.group.Shares())
@@ -53,7 +54,8 @@ func startConsumer(r *Run) { r.Do(Join, awaitMembers) }
 
 // awaitMembers checks that the first members read every partition, in the group that they were given.
 func awaitMembers(r *Run) {
-	if retireIfUnsupported(r); !r.hasMembers() {
+	retireIfUnsupported(r)
+	if !r.hasMembers() {
 		return
 	}
 	r.Await(r.initial(check.ConsumerStarts), r.diagnosed(r.group.Consumes()))

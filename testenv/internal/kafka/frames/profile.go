@@ -36,23 +36,30 @@ type Profile struct {
 // The versions are listed here because those of package kversion belong to a client under test. Each list has
 // them in the order of the API keys, and -1 for an API that clients are not offered.
 var Profiles = []Profile{
-	release(1, 0, 5, 6, 2, 5, 1, 0, 4, 1, 3, 3, 1, 2, 1, 1, 1, 1, 1, 1, 1, 2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0),
-	release(2, 1, 7, 10, 4, 7, 1, 0, 4, 1, 6, 5, 2, 3, 2, 2, 2, 2, 2, 1, 2, 3, 3, 1, 1, 2, 1, 1, 1, 0, 2, 1, 1, 1, 2, 1, 1, 1, 0, 1,
+	release(1, 0, 5, 6, 2, 5, 1, 0, 4, 1, 3, 3, 1, 2, 1, 1, 1, 1, 1, 1, 1, 2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
+		0, 0, 0, 0),
+	release(2, 1, 7, 10, 4, 7, 1, 0, 4, 1, 6, 5, 2, 3, 2, 2, 2, 2, 2, 1, 2, 3, 3, 1, 1, 2, 1, 1, 1, 0, 2, 1, 1, 1, 2,
+		1, 1, 1, 0, 1,
 		1, 1, 1, 1, 1),
-	release(2, 7, 8, 12, 5, 9, 4, 3, 6, 3, 8, 7, 3, 7, 4, 4, 5, 5, 4, 1, 3, 6, 5, 2, 4, 3, 2, 2, 2, 0, 3, 2, 2, 2, 3, 1, 1, 2, 2, 3,
+	release(2, 7, 8, 12, 5, 9, 4, 3, 6, 3, 8, 7, 3, 7, 4, 4, 5, 5, 4, 1, 3, 6, 5, 2, 4, 3, 2, 2, 2, 0, 3, 2, 2, 2, 3,
+		1, 1, 2, 2, 3,
 		2, 2, 2, 2, 2, 2, 1, 0, 0, 0, 0, 0, 0, 0, -1, -1, -1, -1, 0, 0),
-	release(3, 1, 9, 13, 7, 12, 5, 3, 7, 3, 8, 8, 4, 7, 4, 4, 5, 5, 4, 1, 3, 7, 6, 2, 4, 4, 3, 3, 3, 1, 3, 2, 2, 2, 4, 2, 2, 2, 2, 3,
+	release(3, 1, 9, 13, 7, 12, 5, 3, 7, 3, 8, 8, 4, 7, 4, 4, 5, 5, 4, 1, 3, 7, 6, 2, 4, 4, 3, 3, 3, 1, 3, 2, 2, 2, 4,
+		2, 2, 2, 2, 3,
 		2, 2, 2, 2, 2, 2, 1, 0, 0, 0, 1, 1, 0, 0, -1, -1, -1, -1, 0, 0, -1, -1, 0, 0, -1, -1, -1, 0, 0, 0),
 	kafka35,
 	eventHubs(),
 }
 
-var kafka35 = release(3, 5, 9, 15, 8, 12, 7, 4, 8, 3, 8, 8, 4, 9, 4, 5, 5, 5, 4, 1, 3, 7, 6, 2, 4, 4, 3, 3, 3, 1, 3, 3, 3, 3, 4, 2, 2, 4, 2, 3,
+var kafka35 = release(3, 5, 9, 15, 8, 12, 7, 4, 8, 3, 8, 8, 4, 9, 4, 5, 5, 5, 4, 1, 3, 7, 6, 2, 4, 4, 3, 3, 3, 1, 3, 3, 3,
+	3, 4, 2, 2, 4, 2, 3,
 	3, 2, 2, 3, 2, 2, 1, 0, 0, 0, 1, 1, 0, 0, -1, -1, -1, -1, 3, 1, 0, -1, 0, 0, -1, -1, -1, 0, 0, 0)
 
 func release(major, minor int, highest ...int16) Profile {
 	name := fmt.Sprintf("%d.%d", major, minor)
-	p := Profile{Name: name, Title: "Kafka " + name, Release: name + ".0", Needs: []int{major, minor}, Highest: map[int16]int16{}}
+	p := Profile{
+		Name: name, Title: "Kafka " + name, Release: name + ".0", Needs: []int{major, minor}, Highest: map[int16]int16{},
+	}
 	for key, version := range highest {
 		if version >= 0 {
 			p.Highest[int16(key)] = version
@@ -145,5 +152,6 @@ func (m *Imitation) negotiate(frame []byte, version int16, accepted bool) *frami
 
 // Header returns the API key and the version of a whole request.
 func Header(frame []byte) (key, version int16) {
-	return int16(binary.BigEndian.Uint16(frame[framing.SizeBytes:])), int16(binary.BigEndian.Uint16(frame[framing.SizeBytes+2:]))
+	return int16(binary.BigEndian.Uint16(frame[framing.SizeBytes:])),
+		int16(binary.BigEndian.Uint16(frame[framing.SizeBytes+2:]))
 }

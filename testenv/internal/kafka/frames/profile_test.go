@@ -28,7 +28,8 @@ func sendTo(m *Imitation, key kmsg.Key, version int16) *framing.Outcome {
 
 func TestProfilesAgreeWithAnotherTable(t *testing.T) {
 	for name, versions := range map[string]*kversion.Versions{
-		"1.0": kversion.V1_0_0(), "2.1": kversion.V2_1_0(), "2.7": kversion.V2_7_0(), "3.1": kversion.V3_1_0(), "3.5": kversion.V3_5_0(),
+		"1.0": kversion.V1_0_0(), "2.1": kversion.V2_1_0(), "2.7": kversion.V2_7_0(), "3.1": kversion.V3_1_0(),
+		"3.5": kversion.V3_5_0(),
 	} {
 		want := map[int16]int16{}
 		versions.EachMaxKeyVersion(func(key, version int16) { want[key] = version })
@@ -42,7 +43,8 @@ func TestImitationClosesTheConnectionOfARequestThatItsReleaseLacks(t *testing.T)
 	require.True(t, sendTo(m, kmsg.JoinGroup, 3).HangUp)
 	require.True(t, sendTo(m, kmsg.DeleteGroups, 0).HangUp)
 	require.Equal(t, []string{
-		"Kafka 1.0 rejects JoinGroup v3 and accepts v0 to v2", "Kafka 1.0 rejects DeleteGroups v0, an API that it does not have",
+		"Kafka 1.0 rejects JoinGroup v3 and accepts v0 to v2",
+		"Kafka 1.0 rejects DeleteGroups v0, an API that it does not have",
 	}, m.Rejected())
 	m = imitate("event-hubs")
 	require.True(t, sendTo(m, kmsg.ApiVersions, 4).Reset)
@@ -53,7 +55,8 @@ func TestImitationClosesTheConnectionOfARequestThatItsReleaseLacks(t *testing.T)
 func TestImitationAdvertisesTheVersionsOfBothBrokers(t *testing.T) {
 	type api = kmsg.ApiVersionsResponseApiKey
 	actual := &kmsg.ApiVersionsResponse{ApiKeys: []api{
-		{ApiKey: 1, MinVersion: 4, MaxVersion: 17}, {ApiKey: 2, MinVersion: 6, MaxVersion: 9}, {ApiKey: 18, MaxVersion: 4}, {ApiKey: 68},
+		{ApiKey: 1, MinVersion: 4, MaxVersion: 17}, {ApiKey: 2, MinVersion: 6, MaxVersion: 9},
+		{ApiKey: 18, MaxVersion: 4}, {ApiKey: 68},
 	}}
 	for _, test := range []struct {
 		profile        string
@@ -65,7 +68,8 @@ func TestImitationAdvertisesTheVersionsOfBothBrokers(t *testing.T) {
 		{"2.7", 4, 0, kerr.UnsupportedVersion.Code, []api{{ApiKey: 18, MaxVersion: 3}}},
 		{"2.1", 3, 0, kerr.UnsupportedVersion.Code, nil},
 	} {
-		frame, done := sendTo(imitate(test.profile), kmsg.ApiVersions, test.asked).Opposite(frameOf([]byte{0, 0, 0, 7}, actual.AppendTo(nil)))
+		frame, done := sendTo(imitate(test.profile), kmsg.ApiVersions,
+			test.asked).Opposite(frameOf([]byte{0, 0, 0, 7}, actual.AppendTo(nil)))
 		require.True(t, done)
 		got := kmsg.ApiVersionsResponse{Version: test.replied}
 		require.NoError(t, got.ReadFrom(frame[responseBytes:]))

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -13,6 +14,11 @@ import (
 type Record struct {
 	Offset     int64
 	Key, Value []byte
+	Headers    []kmsg.Header
+	// Timestamp is in Unix milliseconds. Append gives a record without one the time of its batch.
+	Timestamp int64
+	// Codec and BatchSize are those of a batch that was read. They are zero in the formats before Kafka 0.11.
+	Codec, BatchSize int
 	// Age is how far Append dates a batch back that begins with this record.
 	Age time.Duration
 }
@@ -39,12 +45,17 @@ var errMalformed = errors.New("malformed record batch")
 
 // encodeBatch completes a batch that has its producer fields set.
 func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
+	now := time.Now().Add(-first(records).Age).UnixMilli()
+	b.Magic, b.PartitionLeaderEpoch, b.FirstTimestamp = 2, -1, cmp.Or(first(records).Timestamp, now)
 	for i, r := range records {
-		body := (&kmsg.Record{OffsetDelta: int32(i), Key: r.Key, Value: r.Value}).AppendTo(nil)[1:] // without its length
+		at := cmp.Or(r.Timestamp, now)
+		b.MaxTimestamp = max(b.MaxTimestamp, at)
+		raw := kmsg.Record{
+			OffsetDelta: int32(i), TimestampDelta: int32(at - b.FirstTimestamp), Key: r.Key, Value: r.Value, Headers: r.Headers,
+		}
+		body := raw.AppendTo(nil)[1:] // without its length
 		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
 	}
-	now := time.Now().Add(-first(records).Age).UnixMilli()
-	b.Magic, b.PartitionLeaderEpoch, b.FirstTimestamp, b.MaxTimestamp = 2, -1, now, now
 	b.NumRecords, b.LastOffsetDelta = int32(len(records)), int32(len(records)-1)
 	return seal(b.AppendTo(nil), magicAt+1, crc32.Castagnoli)
 }
@@ -100,7 +111,11 @@ func decodeBatch(data []byte) (batch, error) {
 		}
 		var r kmsg.Record
 		err, data = r.ReadFrom(data[:n+int(size)]), data[n+int(size):]
-		b.records = append(b.records, Record{Offset: raw.FirstOffset + int64(r.OffsetDelta), Key: r.Key, Value: r.Value})
+		b.records = append(b.records, Record{
+			Offset: raw.FirstOffset + int64(r.OffsetDelta), Key: r.Key, Value: r.Value, Headers: r.Headers,
+			Timestamp: raw.FirstTimestamp + int64(r.TimestampDelta), Codec: int(raw.Attributes & codecMask),
+			BatchSize: int(raw.NumRecords),
+		})
 	}
 	return b, err
 }

@@ -37,7 +37,9 @@ func TestWholeBatchesAreDecoded(t *testing.T) {
 		batches, err := decode(slices.Concat(data, data[:len(data)-1]), false)
 		require.NoError(t, err, name)
 		require.Len(t, batches, 1, name)
-		require.Equal(t, sample, batches[0].records, name)
+		require.Len(t, batches[0].records, 1, name)
+		got := batches[0].records[0]
+		require.Equal(t, sample, []Record{{Offset: got.Offset, Key: got.Key, Value: got.Value}}, name)
 	}
 }
 

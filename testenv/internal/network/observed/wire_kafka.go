@@ -8,8 +8,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 )
 
-// Retention is the name of a field that OffsetCommit has up to version 4.
-const Retention = "OffsetCommit retention_time_ms"
+const (
+	// Retention is the name of a field that OffsetCommit has up to version 4.
+	Retention = "OffsetCommit retention_time_ms"
+	// AutoCreation begins the names of that field for each part of a client.
+	AutoCreation = "Metadata allow_auto_topic_creation"
+)
 
 // kafkaRequests are those that a round trip needs. A heartbeat depends on how long it takes.
 var kafkaRequests = map[int16]string{
@@ -29,7 +33,7 @@ func Kafka(w *Wire, frame []byte) {
 	switch r := frames.Request(frame).(type) {
 	case *kmsg.MetadataRequest:
 		if len(r.Topics) > 0 { // before version 4, the broker always may
-			w.flag(w.ofPart("Metadata allow_auto_topic_creation"), r.AllowAutoTopicCreation || version < 4)
+			w.flag(w.ofPart(AutoCreation), r.AllowAutoTopicCreation || version < 4)
 		}
 	case *kmsg.ProduceRequest:
 		readProduce(w, r)

@@ -28,10 +28,17 @@ var pulsarFields = map[int][]pulsarField{
 		{name: "PRODUCER encrypted", path: path(5), values: bools},
 		{name: "PRODUCER schema type", path: path(7, 4)},
 		{name: "PRODUCER user_provided_producer_name", path: path(9), absent: 1, values: bools},
-		{name: "PRODUCER producer_access_mode", path: path(10), values: []string{"Shared", "Exclusive", "WaitForExclusive", "ExclusiveWithFencing"}},
+		{
+			name: "PRODUCER producer_access_mode", path: path(10), values: []string{
+				"Shared", "Exclusive", "WaitForExclusive", "ExclusiveWithFencing",
+			},
+		},
 	},
 	wire.Subscribe: {
-		{name: "SUBSCRIBE subType", path: path(wire.SubscribeType), values: []string{"Exclusive", "Shared", "Failover", "Key_Shared"}},
+		{
+			name: "SUBSCRIBE subType", path: path(wire.SubscribeType),
+			values: []string{"Exclusive", "Shared", "Failover", "Key_Shared"},
+		},
 		{name: "SUBSCRIBE priority_level", path: path(7)},
 		{name: "SUBSCRIBE durable", path: path(wire.SubscribeDurable), absent: 1, values: bools},
 		{name: "SUBSCRIBE read_compacted", path: path(11), values: bools},

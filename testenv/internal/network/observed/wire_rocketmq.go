@@ -9,7 +9,8 @@ import (
 // rocketMQFields has the fields of remoting requests. SendMessageRequestHeaderV2.java abbreviates those of a send.
 var rocketMQFields = map[string][]struct{ name, short string }{
 	"SEND_MESSAGE": {
-		{"defaultTopic", "c"}, {"defaultTopicQueueNums", "d"}, {"sysFlag", "f"}, {"flag", "h"}, {"unitMode", "k"}, {"maxReconsumeTimes", "l"},
+		{"defaultTopic", "c"}, {"defaultTopicQueueNums", "d"}, {"sysFlag", "f"}, {"flag", "h"}, {"unitMode", "k"},
+		{"maxReconsumeTimes", "l"},
 	},
 	"PULL_MESSAGE": {{name: "maxMsgNums"}, {name: "suspendTimeoutMillis"}, {name: "expressionType"}},
 }

@@ -121,7 +121,7 @@ func (p Position) before(q Position) bool {
 // Message is a stored message. The messages of a batch share their position.
 type Message struct {
 	Position
-	Payload []byte
+	wire.Item
 }
 
 // Read returns all messages that were stored before the call, as [Cursor.Next] does.

@@ -82,12 +82,12 @@ func (c *Cursor) readToEnd(ctx context.Context, messages []Message) ([]Message, 
 			continue // the broker has rewound its cursor
 		}
 		c.at = next
-		payloads, err := c.decoder.Decode(m.Entry)
+		items, err := c.decoder.Decode(m.Entry)
 		if err != nil {
-			payloads = [][]byte{[]byte(err.Error())}
+			items = []wire.Item{{Payload: []byte(err.Error())}}
 		}
-		for _, payload := range payloads {
-			messages = append(messages, Message{next, payload})
+		for _, item := range items {
+			messages = append(messages, Message{next, item})
 		}
 	}
 	return messages, nil

@@ -32,7 +32,9 @@ const (
 	codecSnappy
 )
 
-var codecNames = map[uint64]string{codecNone: "none", codecLZ4: "lz4", codecZlib: "zlib", codecZstd: "zstd", codecSnappy: "snappy"}
+var codecNames = map[uint64]string{
+	codecNone: "none", codecLZ4: "lz4", codecZlib: "zlib", codecZstd: "zstd", codecSnappy: "snappy",
+}
 
 const (
 	checksumMagic = "\x0e\x01"
@@ -60,6 +62,8 @@ type Entry struct {
 	// Key is the key of the whole entry. Empty is none.
 	Key      string
 	Payloads [][]byte
+	// more has further fields of its metadata.
+	more Fields
 }
 
 // Encode returns the entry as it follows a SEND command.
@@ -68,6 +72,7 @@ func (e Entry) Encode(producer string, sequence uint64) []byte {
 	if e.Key != "" {
 		meta = meta.WithText(metaKey, e.Key)
 	}
+	meta = append(meta, e.more...)
 	var body []byte
 	if len(e.Payloads) == 1 {
 		body = e.Payloads[0]
@@ -86,8 +91,8 @@ type Decoder struct {
 	chunks map[string][][]byte // of incomplete messages, by UUID
 }
 
-// Decode returns the payloads of an entry. A chunked message is returned with its last chunk.
-func (d *Decoder) Decode(entry []byte) ([][]byte, error) {
+// Decode returns the messages of an entry. A chunked message is returned with its last chunk.
+func (d *Decoder) Decode(entry []byte) ([]Item, error) {
 	if HasChecksum(entry) {
 		want := binary.BigEndian.Uint32(entry[len(checksumMagic):])
 		if entry = entry[checksumEnd:]; checksum(entry) != want {
@@ -108,18 +113,18 @@ func (d *Decoder) Decode(entry []byte) ([][]byte, error) {
 		return nil, fmt.Errorf("%w: decompress: %w", ErrMalformed, err)
 	}
 	if !meta.HasUint(metaBatch) {
-		return [][]byte{body}, nil
+		return []Item{ofEntry.decode(meta, meta, body)}, nil
 	}
-	var payloads [][]byte
+	var items []Item
 	for range meta.Uint(metaBatch) {
 		single, rest, ok := cutSized(body)
 		size := single.Uint(singleSize)
 		if !ok || size > uint64(len(rest)) {
 			return nil, fmt.Errorf("%w: truncated batch", ErrMalformed)
 		}
-		payloads, body = append(payloads, rest[:size]), rest[size:]
+		items, body = append(items, ofBatch.decode(meta, single, rest[:size])), rest[size:]
 	}
-	return payloads, nil
+	return items, nil
 }
 
 // assemble ignores chunks that a producer has resent.

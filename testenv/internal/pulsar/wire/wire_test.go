@@ -19,14 +19,14 @@ func TestDamagedEntryIsRejected(t *testing.T) {
 
 func TestResentChunksAreIgnored(t *testing.T) {
 	var d Decoder
-	var got [][]byte
+	var got []Item
 	for _, n := range []byte{0, 1, 0, 1, 2, 2} {
 		meta := Fields{}.WithText(metaUUID, "m").WithUint(metaChunks, 3).WithUint(metaChunk, uint64(n))
-		payloads, err := d.Decode(append(appendSized(nil, meta), 'a'+n))
+		items, err := d.Decode(append(appendSized(nil, meta), 'a'+n))
 		require.NoError(t, err)
-		got = append(got, payloads...)
+		got = append(got, items...)
 	}
-	require.Equal(t, [][]byte{[]byte("abc")}, got)
+	require.Equal(t, []Item{{Payload: []byte("abc"), Codec: "none", BatchSize: 1}}, got)
 }
 
 func FuzzDecode(f *testing.F) {
@@ -46,6 +46,6 @@ func FuzzDecode(f *testing.F) {
 		got, err := new(Decoder).Decode(Entry{Payloads: [][]byte{data, data}}.Encode("p", 0))
 		require.NoError(t, err)
 		require.Len(t, got, 2)
-		require.Equal(t, string(data), string(got[1]))
+		require.Equal(t, string(data), string(got[1].Payload))
 	})
 }

@@ -1,0 +1,106 @@
+// Package feature describes the options of a client, and its calls with whole records, to the function Test of
+// kafkatest, pulsartest and rocketmqtest. Claims without a fault use each family of options once, and a reference
+// client compares every field of the records in both directions.
+//
+//	client.Features.Producer = func(at kafkatest.Cluster, o feature.Options) (feature.Producer, error) {
+//		if o.Compression != "" {
+//			return feature.Producer{}, errors.ErrUnsupported
+//		}
+//		bus, err := orders.Open(at.Addresses)
+//		return feature.Producer{Send: bus.PublishRecords, Close: bus.Close}, err
+//	}
+package feature
+
+import (
+	"context"
+	"time"
+)
+
+// API has the constructors of a client. Either may be nil. For an option that the client lacks, a constructor must
+// return an error that is [errors.ErrUnsupported]: that part of the claim is not run then. The same goes for the
+// TLS and SASL of Kafka's Cluster, which the claims "feature-tls-*" set.
+type API[Cluster any] struct {
+	Producer func(at Cluster, o Options) (Producer, error)
+	// Consumer begins at the start of its topics, and calls handle with each record, possibly concurrently.
+	Consumer func(at Cluster, o Options, handle func(Record)) (Consumer, error)
+}
+
+// IsSet reports whether the API has a constructor.
+func (a API[Cluster]) IsSet() bool { return a.Producer != nil || a.Consumer != nil }
+
+// Options differ from the library's defaults in one family of settings at a time. A zero field leaves the default
+// untouched.
+type Options struct {
+	// Topics has the one topic of a producer, or those of a consumer.
+	Topics []string
+	// Group is the consumer's group or subscription.
+	Group string
+
+	// Compression is the producer's codec: "gzip", "snappy", "lz4" or "zstd" on Kafka, and "zlib" in place of
+	// "gzip" on Pulsar.
+	Compression string
+	// Linger is how long the producer waits for further records of a batch. Unbatched says that it sends each alone.
+	Linger    time.Duration
+	Unbatched bool
+	// Keyed asks for the library's usual way to choose a partition by key. On RocketMQ, that is
+	// [Record.OrderingKey], and the topic is a FIFO topic.
+	Keyed bool
+	// Partitions, if it is not nil, makes the producer send to [Record.Partition]. The consumer reads only these
+	// partitions, on Kafka without a group.
+	Partitions []int
+	// CreatesTopics allows the Kafka producer to have a missing topic created.
+	CreatesTopics bool
+	// Schema makes Pulsar's producer and consumer use the string schema.
+	Schema bool
+
+	// Pattern is a regular expression for the consumer's topics, in place of Topics.
+	Pattern string
+	// Tag makes the RocketMQ consumer receive only the messages with this tag.
+	Tag string
+	// Assigned and Revoked are for the Kafka consumer's rebalance callbacks. If they are set, it must commit its
+	// handled records in the callback that calls Revoked, and nowhere else.
+	Assigned, Revoked func(partitions []int)
+}
+
+// Record is a record or message. A field that the broker lacks is zero.
+type Record struct {
+	Topic string
+	// Partition counts in a record to be sent only with [Options.Partitions]. It and Offset are compared for a
+	// consumed record only on Kafka.
+	Partition int
+	Offset    int64
+	// Key and Value are nil for Kafka's null, which differs from empty. RocketMQ's keys are separated by spaces.
+	Key, Value []byte
+	// Headers are the properties of Pulsar and RocketMQ. A consumed record may have further ones.
+	Headers []Header
+	// Time is Kafka's timestamp or Pulsar's event time. Zero leaves it to the library.
+	Time time.Time
+	// OrderingKey is Pulsar's, or RocketMQ's message group or sharding key.
+	OrderingKey string
+	// Tag is RocketMQ's.
+	Tag string
+	// DeliverAt is when Pulsar may deliver the message. It is not compared for a consumed one.
+	DeliverAt time.Time
+}
+
+// Header is a header or a property.
+type Header struct {
+	Key   string
+	Value []byte
+}
+
+// Producer is a producer for one topic.
+type Producer struct {
+	// Send hands all records to the library before it waits, if the library can do that. It returns nil once they
+	// are acknowledged.
+	Send  func(ctx context.Context, records ...Record) error
+	Close func()
+}
+
+// Consumer is a consumer that has not started yet.
+type Consumer struct {
+	// Run consumes until ctx ends, and closes the consumer. It is called once.
+	Run func(ctx context.Context) error
+	// Pause stops or resumes the fetching of a topic while Run is running. It may be nil.
+	Pause func(topic string, paused bool) error
+}

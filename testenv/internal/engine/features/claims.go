@@ -1,0 +1,307 @@
+package features
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/brokerfault/brokerfault/testenv/feature"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// Feature is a claim about one family of options.
+type Feature struct {
+	Name, Text string
+	run        func(*session)
+}
+
+// The features. A suite takes those that its broker has.
+var (
+	Defaults = Feature{
+		"defaults", "with the library's untouched defaults, every field of a record is stored and consumed unchanged", defaults,
+	}
+	Batching = Feature{"batching", "every field is stored and consumed unchanged, with batching on and off", batching}
+	Codecs   = Feature{
+		"compression", "every field is stored and consumed unchanged with each codec, which the stored batch has", compression,
+	}
+	Keys     = Feature{"keys", "two producers give each key the same partition, which is noted", keys}
+	Explicit = Feature{
+		"partitions", "a producer sends to the partitions that it is given, and a consumer reads only those", partitions,
+	}
+	Pattern = Feature{"pattern", "a consumer reads the topics that match its pattern, and no others", pattern}
+	Pause   = Feature{
+		"pause", "while one of two busy topics is paused, the other is consumed; the paused one resumes without a gap", pause,
+	}
+	Callback = Feature{
+		"rebalance-callbacks", "rebalance callbacks report each partition's owner, and commits in them succeed, also at the close", callbacks,
+	}
+	Creation = Feature{
+		"auto-creation", "a producer can have its topic created on first use; whether it does so by default is noted", creation,
+	}
+	Schema = Feature{"schema", "every field is stored and consumed unchanged with the string schema", schema}
+	Empty  = Feature{"empty-values", "messages without a payload are stored and consumed, alone and in batches", empty}
+	Tags   = Feature{"tags", "a consumer gets the messages with its tag, and no others", tags}
+)
+
+// Connects returns a feature for a suite that sets up a special way to connect.
+func Connects(name, text string) Feature {
+	return Feature{name, text, func(s *session) {
+		topic := s.newTopic("orders", false)
+		stored := s.produce("over this connection", feature.Options{}, numbered(topic, "client", 1))
+		s.consumeAll(feature.Options{}, topic, stored, numbered(topic, "reference", 1)...)
+	}}
+}
+
+// Claims returns features as claims with one setup.
+func Claims[S any](setup S, features ...Feature) (all []conformance.Claim[S]) {
+	for _, f := range features {
+		all = append(all, conformance.Claim[S]{
+			Claim: conformance.FeatureClaim(f.Name, f.Text), Uses: conformance.WholeRecords, Setup: setup,
+			Steps: []conformance.Step{step(f.run)},
+		})
+	}
+	return all
+}
+
+func defaults(s *session) {
+	const what = "with the defaults"
+	topic, wire := s.newTopic("orders", false), s.Tap()
+	wire.SetPart("producer")
+	stored := s.produce(what, feature.Options{}, s.samples(topic, "client"))
+	wire.SetPart("consumer")
+	s.consumeAll(feature.Options{}, topic, stored, s.samples(topic, "reference")...)
+	s.reportNulls()
+	// Whether a consumer has committed before it is closed depends on its timers.
+	traits := slices.DeleteFunc(wire.Traits(), func(t evidence.Trait) bool {
+		return strings.HasPrefix(t.Name, "OffsetCommit ") || strings.HasPrefix(t.Name, "ACK ")
+	})
+	var latencies []evidence.Trait
+	if s.withProducer("one by one", feature.Options{Topics: []string{topic}}, func(ctx context.Context, p feature.Producer) error {
+		send := func() error { return p.Send(ctx, feature.Record{Topic: topic, Value: []byte("timed")}) }
+		err := send() // it connects
+		if err == nil {
+			conformance.Latencies(ctx, "blocking send", send, &latencies)
+		}
+		return err
+	}) {
+		traits = append(traits, latencies...)
+	}
+	for _, t := range traits {
+		if !strings.HasSuffix(t.Name, " version") { // under the name that other claims use, a comparison lists it once
+			t.Name += " by default"
+		}
+		s.Report(t)
+	}
+}
+
+func batching(s *session) {
+	topic := s.newTopic("orders", false)
+	batched := s.produce("in batches", feature.Options{Linger: 100 * time.Millisecond}, s.samples(topic, "batched"))
+	if batched != nil {
+		s.Verify(check.RecordsOptionApplies.Saying("a producer that lingers makes batches"), func(context.Context) error {
+			if !slices.ContainsFunc(batched, func(r Stored) bool { return r.BatchSize != 1 }) {
+				return errors.New("each record is stored alone")
+			}
+			return nil
+		})
+	}
+	single := s.produce("without batching", feature.Options{Unbatched: true}, s.samples(topic, "single"))
+	s.consumeAll(feature.Options{}, topic, append(batched, single...))
+}
+
+func compression(s *session) {
+	topic := s.newTopic("orders", false)
+	var stored []Stored
+	for _, codec := range s.Codecs {
+		stored = append(stored, s.produce("with "+codec, feature.Options{Compression: codec}, s.samples(topic, codec))...)
+	}
+	s.consumeAll(feature.Options{}, topic, stored)
+}
+
+func schema(s *session) {
+	topic, o := s.newTopic("orders", false), feature.Options{Schema: true}
+	texts := slices.DeleteFunc(s.samples(topic, "client"),
+		func(r feature.Record) bool { return !utf8.Valid(r.Value) || len(r.Value) == 0 })
+	s.consumeAll(o, topic, s.produce("with a schema", o, texts))
+}
+
+func keys(s *session) {
+	topic, o := s.newTopic("orders", true), feature.Options{Keyed: true}
+	// Hash functions differ in their last bytes, and in what they make of the highest bit.
+	names := []string{
+		"a", "ab", "abc", "abcd", "abcde", "order-1", "order-2", "order-3", "é", "値段", "0", strings.Repeat("key", 20),
+	}
+	var stored []Stored
+	for producer := range 2 {
+		var records []feature.Record
+		for _, key := range names {
+			r := feature.Record{Topic: topic, Key: []byte(key), Value: fmt.Appendf(nil, "%d-%s", producer, key)}
+			if s.GroupsNeedFIFO {
+				r.OrderingKey = key
+			}
+			records = append(records, r)
+		}
+		stored = append(stored, s.produce("with keys", o, records)...)
+		slices.Reverse(names) // a producer that ignores keys would repeat itself
+	}
+	if len(stored) == 0 {
+		return
+	}
+	byKey := map[string][]int{}
+	for _, r := range stored {
+		byKey[string(r.Key)] = append(byKey[string(r.Key)], r.Partition)
+	}
+	s.Verify(check.RecordsOptionApplies.Saying("each key has one partition"), func(context.Context) (err error) {
+		for _, key := range names {
+			if all := byKey[key]; slices.Min(all) != slices.Max(all) {
+				err = errors.Join(err, fmt.Errorf("key %q is in partitions %v", key, all))
+			}
+		}
+		return err
+	})
+	s.Report(conformance.KeyTraits(byKey)...)
+	s.consumeAll(o, topic, stored)
+}
+
+// selects checks that a consumer gets only some records. add stores more of both kinds. The consumer gets them in
+// two rounds, so that the unwanted ones of the first round have had time to arrive.
+func (s *session) selects(o feature.Options, others string, add func(round string) (wanted, unwanted []Stored)) {
+	wanted, unwanted := add("early")
+	c := s.consume(o)
+	if c == nil {
+		return
+	}
+	if c.receives("its records", wanted) {
+		wanted, _ = add("late")
+		c.receives("its later records", wanted)
+	}
+	c.omits(others, unwanted)
+	c.close()
+}
+
+func split(all []Stored, isWanted func(Stored) bool) (wanted, unwanted []Stored) {
+	return slices.DeleteFunc(slices.Clone(all), func(r Stored) bool { return !isWanted(r) }), slices.DeleteFunc(all, isWanted)
+}
+
+func partitions(s *session) {
+	topic := s.newTopic("orders", false)
+	o := feature.Options{Topics: []string{topic}, Partitions: []int{0, 2}}
+	records := numbered(topic, "client", 3)
+	slices.Reverse(records) // so that a round robin does not pass
+	s.produce("in given partitions", o, records)
+	s.selects(o, "of another partition", func(round string) (_, _ []Stored) {
+		return split(s.append(numbered(topic, round, 2)),
+			func(r Stored) bool { return slices.Contains(o.Partitions, r.Partition) })
+	})
+}
+
+func pattern(s *session) {
+	topics := []string{s.newTopic("orders-east", false), s.newTopic("orders-west", false), s.newTopic("invoices", false)}
+	s.selects(feature.Options{Pattern: s.TopicName("orders-") + ".*"}, "of another topic", func(round string) (_, _ []Stored) {
+		var all []Stored
+		for i, topic := range topics {
+			all = append(all, s.append(numbered(topic, round+strconv.Itoa(i), 1))...)
+		}
+		return split(all, func(r Stored) bool { return r.Topic != topics[2] })
+	})
+}
+
+func tags(s *session) {
+	topic := s.newTopic("orders", false)
+	s.selects(feature.Options{Topics: []string{topic}, Tag: "paid"}, "with another tag", func(round string) (_, _ []Stored) {
+		records := numbered(topic, round, 3)
+		for i := range records {
+			records[i].Tag = []string{"open", "", "paid"}[i/Partitions]
+		}
+		return split(s.append(records), func(r Stored) bool { return r.Tag == "paid" })
+	})
+}
+
+func pause(s *session) {
+	const rounds = 5
+	paused, active := s.newTopic("orders", false), s.newTopic("invoices", false)
+	add := func(name string) (_, _ []Stored) {
+		return s.append(numbered(paused, "paused-"+name, 2)), s.append(numbered(active, "active-"+name, 2))
+	}
+	held, flowing := add("first")
+	c := s.consume(feature.Options{Topics: []string{paused, active}})
+	if c == nil {
+		return
+	}
+	defer c.close()
+	if c.Pause == nil {
+		s.tested, s.lacking = false, errors.New("the consumer cannot pause a topic")
+		return
+	}
+	setPaused := func(on bool) bool {
+		return s.Completes(check.RecordsOptionApplies.Saying("Pause succeeds").Within(check.UsualLimit),
+			func(context.Context) error { return c.Pause(paused, on) })
+	}
+	if !c.receives("both topics", append(held, flowing...)) || !setPaused(true) {
+		return
+	}
+	var all []Stored
+	for round := range rounds {
+		held, flowing = add(strconv.Itoa(round))
+		all = append(all, held...)
+		if !c.receives("the topic that is not paused", flowing) {
+			return
+		}
+	}
+	c.omits("of the paused topic, once its pending fetches have ended", held)
+	if setPaused(false) {
+		c.receives("the resumed topic", all)
+	}
+}
+
+// creationLimit is ample for the first request of a producer.
+const creationLimit = 3 * time.Second
+
+func creation(s *session) {
+	topic := s.TopicName("orders")
+	if s.produce("in a new topic", feature.Options{CreatesTopics: true}, numbered(topic, "client", 1)) == nil {
+		return
+	}
+	// The request decides: a producer may give up before a busy broker has created the topic.
+	topic, wire := s.TopicName("invoices"), s.Tap()
+	send := func(ctx context.Context, p feature.Producer) error {
+		ctx, cancel := context.WithTimeout(ctx, s.Scaled(creationLimit))
+		defer cancel()
+		_ = p.Send(ctx, feature.Record{Topic: topic, Value: []byte("first")}) // it fails unless the topic is created
+		return nil
+	}
+	if s.withProducer("or rejected", feature.Options{Topics: []string{topic}}, send) {
+		creates := slices.ContainsFunc(wire.Traits(), func(t evidence.Trait) bool {
+			return strings.HasPrefix(t.Name, observed.AutoCreation) && t.Value == "true"
+		})
+		s.Report(evidence.Trait{Name: "a producer creates a missing topic by default", Value: strconv.FormatBool(creates)})
+	}
+}
+
+// empty is for Pulsar, whose empty messages have no payload on the wire unless they are in a batch.
+func empty(s *session) {
+	topic := s.newTopic("orders", false)
+	message := func(key string, headers ...feature.Header) feature.Record {
+		return feature.Record{Topic: topic, Key: []byte(key), Value: []byte{}, Headers: headers}
+	}
+	batched := s.produce("with empty values", feature.Options{}, []feature.Record{message("first"), message("second")})
+	property := feature.Header{Key: headerPrefix + "a", Value: []byte("1")}
+	alone := s.append([]feature.Record{message("bare"), message("with-property", property)})
+	later := s.append(numbered(topic, "later", 1))
+	c := s.consume(feature.Options{Topics: []string{topic}})
+	if c == nil {
+		return
+	}
+	if c.receives("batched empty messages, and later ones", append(batched, later...)) {
+		s.Verify(check.RecordsEmpty, func(context.Context) error { return check.Listing("skipped messages", c.filter(alone, false)) })
+	}
+	c.close()
+}

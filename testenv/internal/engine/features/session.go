@@ -1,0 +1,310 @@
+package features
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/feature"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// session is one test of a claim.
+type session struct {
+	*conformance.Run
+	Target
+	// tested says that the client has had the options of a producer or a consumer, and lacking why it had none.
+	tested  bool
+	lacking error
+	// nulls has the changes between null and empty, by "stored" and "consumed".
+	nulls map[string][]string
+}
+
+// step returns the step that runs a claim. One whose options the client lacks is not run.
+func step(claim func(*session)) conformance.Step {
+	return conformance.With(func(d Driver, r *conformance.Run) {
+		s := &session{Run: r, Target: d.Target(), nulls: map[string][]string{}}
+		claim(s)
+		if !s.tested {
+			r.Env().Unsupported("%v", cmp.Or(s.lacking, errors.New("the client has no such part (Client.Features)")))
+		}
+	})
+}
+
+// prepare retries an action of the reference client, whose failure ends the test.
+func (s *session) prepare(text string, action testenv.Probe) {
+	s.Prepare("the reference client "+text, action)
+}
+
+// newTopic creates a topic, which the witness then uses.
+func (s *session) newTopic(suffix string, keyed bool) string {
+	topic := s.TopicName(suffix)
+	s.prepare("creates a topic", func(ctx context.Context) error { return s.Create(ctx, topic, keyed) })
+	s.Env().Witness("the reference client reads the topic", testenv.Independent(func(ctx context.Context) error {
+		_, err := s.read(ctx, topic, Partitions)
+		return err
+	}))
+	return topic
+}
+
+func (s *session) read(ctx context.Context, topic string, partitions int) (all []Stored, err error) {
+	for p := range partitions {
+		records, err := s.Read(ctx, topic, p)
+		if err != nil {
+			return nil, evidence.OfHarness(err)
+		}
+		for _, r := range records {
+			r.Topic, r.Partition = topic, p
+			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+// supports runs calls of the client, and reports whether it has their options and they have succeeded.
+func (s *session) supports(c check.Check, calls func(context.Context) error) bool {
+	var unsupported error
+	if !s.Completes(c, func(ctx context.Context) error {
+		err := calls(ctx)
+		if errors.Is(err, errors.ErrUnsupported) {
+			unsupported, err = err, nil
+		}
+		return err
+	}) {
+		s.tested = true
+		return false
+	}
+	if unsupported != nil {
+		s.lacking = unsupported
+		s.Env().Note("not tested: %v", unsupported)
+		return false
+	}
+	s.tested = true
+	return true
+}
+
+// withProducer runs calls with a new producer, and closes it.
+func (s *session) withProducer(what string, o feature.Options, calls func(context.Context, feature.Producer) error) bool {
+	return s.NewProducer != nil && s.supports(check.RecordsSent.Saying("records are acknowledged "+what), func(ctx context.Context) error {
+		p, err := s.NewProducer(o)
+		if err != nil {
+			return err
+		}
+		if p.Close != nil {
+			defer p.Close()
+		}
+		return calls(ctx, p)
+	})
+}
+
+// produce has a new producer send records to one topic, and checks that they are stored as they were sent. It
+// returns them as they are stored, or nil if that was not tested or has failed.
+func (s *session) produce(what string, o feature.Options, records []feature.Record) []Stored {
+	o.Topics = []string{records[0].Topic}
+	copies := make([]feature.Record, len(records))
+	for i, r := range records {
+		copies[i] = clone(r)
+	}
+	if !s.withProducer(what, o, func(ctx context.Context, p feature.Producer) error { return p.Send(ctx, copies...) }) {
+		return nil
+	}
+	partitions := Partitions
+	if o.CreatesTopics {
+		partitions = 1
+	}
+	stored, found := s.awaitStored(check.RecordsStored.Saying("every record is stored "+what), records, partitions)
+	if !found || !s.Verify(check.RecordsStoredIntact.Saying("every field is stored as it was sent "+what), func(context.Context) (err error) {
+		for i, want := range records {
+			got := stored[i]
+			s.nulls["stored"] = append(s.nulls["stored"], nullChanges(want, got.Record)...)
+			err = errors.Join(err, differences(want, got.Record))
+			if o.Partitions != nil && got.Partition != want.Partition {
+				err = errors.Join(err,
+					fmt.Errorf("record %s is in partition %d, not %d", id(want), got.Partition, want.Partition))
+			}
+			if o.Compression != "" && len(want.Value) > compressible && got.Codec != o.Compression {
+				err = errors.Join(err, fmt.Errorf("record %s has the codec %s", id(want), got.Codec))
+			}
+		}
+		return err
+	}) {
+		return nil
+	}
+	return stored
+}
+
+// awaitStored returns what is stored for each record. It waits, because a producer need not ask for acknowledgements.
+func (s *session) awaitStored(c check.Check, records []feature.Record, partitions int) (stored []Stored, found bool) {
+	found = s.Await(c, func(ctx context.Context) (int, error) {
+		all, err := s.read(ctx, records[0].Topic, partitions)
+		if err != nil {
+			return len(records), err
+		}
+		var missing []string
+		stored = make([]Stored, len(records))
+		for i, want := range records {
+			if at := slices.IndexFunc(all, func(got Stored) bool { return id(got.Record) == id(want) }); at >= 0 {
+				stored[i] = all[at]
+			} else {
+				missing = append(missing, id(want))
+			}
+		}
+		return len(missing), check.Listing("missing records", missing)
+	})
+	return stored, found
+}
+
+// append has the reference client store records of one topic, and returns them as they are stored.
+func (s *session) append(records []feature.Record) []Stored {
+	for p := range Partitions {
+		if own := slices.DeleteFunc(slices.Clone(records), func(r feature.Record) bool { return r.Partition != p }); len(own) > 0 {
+			s.prepare("appends records", func(ctx context.Context) error { return s.Store(ctx, own[0].Topic, p, own) })
+		}
+	}
+	var stored []Stored
+	s.prepare("reads its records", func(ctx context.Context) error {
+		all, err := s.read(ctx, records[0].Topic, Partitions)
+		stored = nil
+		for _, want := range records {
+			at := slices.IndexFunc(all, func(got Stored) bool { return id(got.Record) == id(want) })
+			if at < 0 {
+				return cmp.Or(err, fmt.Errorf("record %s is missing", id(want)))
+			}
+			stored, err = append(stored, all[at]), errors.Join(err, differences(want, all[at].Record))
+		}
+		return err
+	})
+	return stored
+}
+
+// consumer is a running consumer of the client.
+type consumer struct {
+	feature.Consumer
+	session *session
+	stop    context.CancelFunc
+	// done is closed when Run has returned err.
+	done chan struct{}
+	err  error
+
+	mu       sync.Mutex
+	received map[string]feature.Record
+}
+
+// consume starts a consumer. It returns nil if that was not tested or has failed.
+func (s *session) consume(o feature.Options) *consumer {
+	c := &consumer{session: s, done: make(chan struct{}), received: map[string]feature.Record{}}
+	o.Group = s.GroupName
+	if s.NewConsumer == nil || !s.supports(check.RecordsConsumed.Saying("a consumer is created"), func(context.Context) (err error) {
+		c.Consumer, err = s.NewConsumer(o, c.handle)
+		return err
+	}) {
+		return nil
+	}
+	ctx, stop := context.WithCancel(s.Env().Context())
+	c.stop = stop
+	s.Env().Go(func(context.Context) {
+		defer close(c.done)
+		c.err = traffic.Call("Run", func() error { return c.Run(ctx) })
+	})
+	return c
+}
+
+func (c *consumer) handle(r feature.Record) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.received[id(r)] = clone(r)
+}
+
+func (c *consumer) find(r Stored) (feature.Record, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	got, found := c.received[id(r.Record)]
+	return got, found
+}
+
+// filter returns the IDs of the records that the consumer has received, or has not.
+func (c *consumer) filter(records []Stored, received bool) (ids []string) {
+	for _, r := range records {
+		if _, found := c.find(r); found == received {
+			ids = append(ids, id(r.Record))
+		}
+	}
+	return ids
+}
+
+// receives checks that the consumer gets records as they are stored.
+func (c *consumer) receives(what string, records []Stored) bool {
+	s := c.session
+	return s.Await(check.RecordsConsumed.Saying("the consumer gets "+what), func(context.Context) (int, error) {
+		missing := c.filter(records, false)
+		select {
+		case <-c.done:
+			return len(missing), testenv.Permanent(errors.Join(errors.New("the call of Run has returned"), c.err))
+		default:
+			return len(missing), check.Listing("missing records", missing)
+		}
+	}) && s.Verify(check.RecordsConsumedIntact, func(context.Context) (err error) {
+		for _, want := range records {
+			got, _ := c.find(want)
+			got.DeliverAt = want.DeliverAt
+			s.nulls["consumed"] = append(s.nulls["consumed"], nullChanges(want.Record, got)...)
+			err = errors.Join(err, differences(want.Record, got))
+			if s.Offsets && (got.Topic != want.Topic || got.Partition != want.Partition || got.Offset != want.Offset) {
+				err = errors.Join(err,
+					fmt.Errorf("record %s is said to be at %s, not at %s", id(got), place(got), place(want.Record)))
+			}
+		}
+		return err
+	})
+}
+
+func place(r feature.Record) string {
+	return fmt.Sprintf("offset %d of %s-%d", r.Offset, r.Topic, r.Partition)
+}
+
+// omits checks that the consumer has got none of some records.
+func (c *consumer) omits(what string, records []Stored) {
+	c.session.Verify(check.RecordsSelected.Saying("the consumer gets no record "+what), func(context.Context) error {
+		return check.Listing("unwanted records", c.filter(records, true))
+	})
+}
+
+func (c *consumer) close() bool {
+	c.stop()
+	return c.session.Await(check.ConsumerCloses, workload.Closed(c.done, "it is still running"))
+}
+
+// consumeAll has a new consumer read the client's records and those that the reference client adds.
+func (s *session) consumeAll(o feature.Options, topic string, stored []Stored, added ...feature.Record) {
+	if len(added) > 0 {
+		stored = append(stored, s.append(added)...)
+	}
+	o.Topics = []string{topic}
+	if len(stored) == 0 {
+		return
+	}
+	if c := s.consume(o); c != nil {
+		c.receives("every record", stored)
+		c.close()
+	}
+}
+
+// reportNulls makes traits of them, since some libraries cannot tell null from empty. A change would turn records
+// into tombstones, or the reverse.
+func (s *session) reportNulls() {
+	for part, tested := range map[string]bool{"stored": s.NewProducer != nil, "consumed": s.NewConsumer != nil} {
+		if changes := slices.Compact(slices.Sorted(slices.Values(s.nulls[part]))); s.Nulls && tested {
+			s.Report(evidence.Trait{Name: "null and empty when " + part,
+				Value: cmp.Or(strings.Join(changes, ", "), "unchanged"), Blocks: true})
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package wire
+
+import "google.golang.org/protobuf/encoding/protowire"
+
+// Item is a message with its metadata.
+type Item struct {
+	Payload          []byte
+	Key, OrderingKey string
+	// Properties are pairs of a name and a value.
+	Properties [][2]string
+	// EventTime and DeliverAt are in Unix milliseconds, or zero.
+	EventTime, DeliverAt uint64
+	// Codec and BatchSize are those of the entry that it was decoded from.
+	Codec     string
+	BatchSize int
+}
+
+// itemFields are the numbers of a message's own fields.
+type itemFields struct{ properties, key, eventTime, orderingKey Field }
+
+// Those of MessageMetadata, and of SingleMessageMetadata.
+var ofEntry, ofBatch = itemFields{4, metaKey, 12, 18}, itemFields{1, 2, 5, 7}
+
+const (
+	metaDeliverAt       Field = 19
+	pairName, pairValue Field = 1, 2
+)
+
+// Alone returns the entry that has only this message.
+func (m Item) Alone() Entry {
+	e := Entry{Key: m.Key, Payloads: [][]byte{m.Payload}}
+	for _, p := range m.Properties {
+		e.more = e.more.WithBytes(ofEntry.properties, Fields{}.WithText(pairName, p[0]).WithText(pairValue, p[1]))
+	}
+	if m.EventTime != 0 {
+		e.more = e.more.WithUint(ofEntry.eventTime, m.EventTime)
+	}
+	if m.OrderingKey != "" {
+		e.more = e.more.WithText(ofEntry.orderingKey, m.OrderingKey)
+	}
+	if m.DeliverAt != 0 {
+		e.more = e.more.WithUint(metaDeliverAt, m.DeliverAt)
+	}
+	return e
+}
+
+// decode returns a message whose own fields are in own, and those of its entry in meta.
+func (f itemFields) decode(meta, own Fields, payload []byte) Item {
+	m := Item{
+		Payload: payload, Key: own.Text(f.key), OrderingKey: own.Text(f.orderingKey), EventTime: own.Uint(f.eventTime),
+		DeliverAt: meta.Uint(metaDeliverAt), Codec: codecNames[meta.Uint(metaCompression)],
+		BatchSize: max(1, int(meta.Uint(metaBatch))),
+	}
+	for len(own) > 0 {
+		_, _, size := protowire.ConsumeField(own)
+		if size < 0 {
+			break
+		}
+		if pair := own[:size].Nested(f.properties); pair != nil {
+			m.Properties = append(m.Properties, [2]string{pair.Text(pairName), pair.Text(pairValue)})
+		}
+		own = own[size:]
+	}
+	return m
+}
