@@ -38,7 +38,7 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	cases(t)
 	latest := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), clientModule, "@v", "v1.3.0.mod")
 	require.NoError(t, os.WriteFile(latest, []byte("module "+clientModule+"\n\ngo 1.26\n\nretract v1.2.0 // it corrupts offsets\n"), 0o600))
-	const reason = "example.com/client v1.2.0 is retracted by its author: it corrupts offsets"
+	const reason = "example.com/client v1.2.0: it corrupts offsets"
 	out, words := says(t, gate.ExitFailed, "compare", "-base", "old.mod")
 	require.Contains(t, out, reason)
 	require.Contains(t, out, "1 fixed")

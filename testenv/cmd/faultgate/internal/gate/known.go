@@ -22,7 +22,7 @@ type Retraction struct {
 }
 
 func (r Retraction) String() string {
-	return fmt.Sprintf("%s %s is retracted by its author: %s", r.Module, r.Version, r.Reason)
+	return fmt.Sprintf("%s %s: %s", r.Module, r.Version, r.Reason)
 }
 
 // KnownBug is a finding of faultgate audit.

@@ -41,7 +41,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	others := beside(nil, c.Other)
 	for _, r := range c.Retracted {
 		t := other(gate.Failure{Test: r.Module})
-		t.Failure = &junit.Result{Message: legal(r.String()), Type: "retracted"}
+		t.Failure = &junit.Result{Message: legal("retracted: " + r.String()), Type: "retracted"}
 		others.AddTestcase(t)
 	}
 	for _, d := range c.Differences {

@@ -28,7 +28,7 @@ func Sections(c *gate.Comparison) []Section {
 
 func knownSections(k gate.Known) []Section {
 	return slices.DeleteFunc([]Section{
-		{"retracted", texts(k.Retracted), len(k.Retracted)},
+		{"retracted by the author", texts(k.Retracted), len(k.Retracted)},
 		{"known bugs that this adds", texts(k.Adds), 4},
 		{"known bugs that this fixes", texts(k.Fixes), 2},
 	}, func(s Section) bool { return len(s.Lines) == 0 })
