@@ -96,6 +96,24 @@ func (r *firstRace) accesses() (found []access) {
 	return found
 }
 
+// excerptFrames is how much of each stack a report shows, so that a race fits a screen.
+const excerptFrames = 3
+
+// excerpt returns the innermost frames of both accesses. A frame has two lines.
+func (r *firstRace) excerpt() string {
+	var lines []string
+	for i, line := range r.lines {
+		if accessLine.MatchString(line) {
+			stack := r.lines[i:min(i+1+2*excerptFrames, len(r.lines))]
+			if end := slices.Index(stack, ""); end >= 0 {
+				stack = stack[:end]
+			}
+			lines = append(lines, stack...)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // judge names the race in the cell of a test that it has failed.
 func (r *firstRace) judge(cell *Cell) {
 	accesses := r.accesses()
@@ -104,7 +122,7 @@ func (r *firstRace) judge(cell *Cell) {
 		places = append(places, a.String())
 	}
 	observed := cmp.Or(strings.Join(places, " and "), "see the output")
-	cell.Output = strings.TrimSpace(strings.Join(r.lines, "\n"))
+	cell.Output = r.excerpt()
 	if strings.Contains(cell.Replay, "go test -run") {
 		cell.Replay = strings.Replace(cell.Replay, "go test -run", "go test -race -run", 1)
 	} else if cell.Replay != "" {

@@ -34,6 +34,8 @@ Write at 0x00c0 by goroutine 7:
       /mod/client@v1.1.0/balancer.go:56 +0x44
   example.com/caller.Send()
       /caller/send.go:3 +0x44
+  example.com/caller.Run()
+      /caller/run.go:3 +0x44
 
 Previous read at 0x00c0 by goroutine 8:
   ` + module + `.(*RoundRobin).next()
@@ -51,6 +53,7 @@ Goroutine 7 (running) created at:`) {
 	cell := cellOf("example.com/client")
 	require.Equal(t, "data race: write in client.(*RoundRobin).balance (balancer.go:56) and read in client.(*RoundRobin).next (balancer.go:49)", cell.Reason)
 	require.Equal(t, "data race", cell.FailedChecks[0].What())
+	require.Regexp(t, `(?s)^Write at .*send.go:3 \+0x44\nPrevious read .*balancer.go:49 \+0x44$`, cell.Output)
 	require.Equal(t, "faultgate run -- -race", cell.Replay)
 	require.Equal(t, Untold, cellOf("github.com/brokerfault/brokerfault/testenv/client").Outcome())
 }
