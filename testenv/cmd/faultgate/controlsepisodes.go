@@ -39,7 +39,11 @@ func replayControls(exploration string, f *findings.Finding) (controls gate.Cont
 	if e == nil || e.Schedule == "" {
 		return nil
 	}
-	for i, version := range slices.Concat(e.Fails, e.Passes) {
+	versions := slices.Concat(e.Fails, e.Passes)
+	if newest := f.Product().Recommended; f.Fixed != "" && !slices.Contains(versions, newest) {
+		versions = append(versions, newest)
+	}
+	for i, version := range versions {
 		at := gate.Combination{Client: version, Broker: e.Broker, Evidence: "finding " + f.ID(), Sometimes: e.Rare}
 		controls = append(controls, gate.Control{Case: path.Join(exploration, e.Schedule), At: at, Bad: i < len(e.Fails)})
 	}

@@ -126,6 +126,6 @@ func newRoot() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(wrongFlag)
 	root.AddCommand(newRun(), newSweep(), newExplore(), newService(), newList(), newCompare(), newControls(), newBisect(), newReport(), newJudge(), newPlan(), newMerge())
-	root.AddCommand(newNew(), newDoctor(), newPrefetch(), newAudit(), newVersion())
+	root.AddCommand(newNew(), newDoctor(), newPrefetch(), newAudit(), newExport(), newVersion())
 	return root
 }

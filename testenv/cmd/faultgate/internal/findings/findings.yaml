@@ -273,6 +273,7 @@
       workaround: >-
         Keep batching enabled, and give delayed messages and those with replication settings a producer of their own.
         Call that producer, and any with `DisableBatching`, from one goroutine at a time.
+      workaround_run: The exported test runs it with delayed messages.
       reports:
         - https://github.com/apache/pulsar-client-go/issues/1407
         - https://github.com/apache/pulsar-client-go/pull/1411
@@ -733,6 +734,7 @@
         low `MaxVersions` does not use.
       workaround: >-
         Replace the client after a transaction in which a record has failed.
+      workaround_run: The exported test runs it.
       episode:
         schedule: transactions_partitioner=first_start.warm-up_0ms.produce.applied-not-leader-or-follower.x6_1ms.commit.x1_hit5ms.cancel
         fails: [v1.22.4]
@@ -990,7 +992,6 @@
       episode:
         schedule: producer_acks=idempotent_batch=1_3ms.produce.unknown-producer-id.x1_4ms.stream.b.x9
         fails: [v1.61.0]
-        passes: [v1.62.0]
         failures:
           - checks: [topic/no-loss]
             schedule: '_acks=idempotent.*\.produce\.unknown-producer-id'
