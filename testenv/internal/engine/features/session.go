@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/feature"
@@ -114,7 +115,16 @@ func (s *session) produce(what string, o feature.Options, records []feature.Reco
 	for i, r := range records {
 		copies[i] = clone(r)
 	}
-	if !s.withProducer(what, o, func(ctx context.Context, p feature.Producer) error { return p.Send(ctx, copies...) }) {
+	send := func(ctx context.Context, p feature.Producer) error {
+		err := p.Send(ctx, copies...)
+		// Clients give a missing topic about a second, which is less than a busy broker needs to create it.
+		for o.CreatesTopics && err != nil && ctx.Err() == nil {
+			workload.Sleep(ctx, 250*time.Millisecond)
+			err = p.Send(ctx, copies...)
+		}
+		return err
+	}
+	if !s.withProducer(what, o, send) {
 		return nil
 	}
 	partitions := Partitions
