@@ -59,7 +59,7 @@ func expectations() []expectation {
 			all = append(all, expectation{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: []string{faulty.check}})
 		}
 	}
-	return all
+	return append(all, featureExpectations()...)
 }
 
 func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
