@@ -15,7 +15,7 @@ import (
 // cause is what the failures of one client have in common. The zero value is none.
 type cause struct {
 	client string
-	// what is an observed setting, or for a service a check with its symptom.
+	// what is an observed cause, such as a setting, or the check that an upgrade has broken.
 	what string
 	fix  string
 	// change keeps regressions apart from failures of both sides.
@@ -37,10 +37,6 @@ func causeOf(c gate.Cell) (found cause) {
 	}
 	for _, f := range c.FailedChecks {
 		one := cause{client: claimedClient(c), what: f.Cause, fix: f.Hint}
-		// A service has few checks, each of which any fault can trip.
-		if f.Cause == "" && (strings.HasPrefix(f.Check, "service/") || strings.HasPrefix(f.Check, "output/")) {
-			one.what, one.fix = f.String(), ""
-		}
 		switch {
 		case f.Follows != "" || f.Listed:
 		case one.what == "" || found.what != "" && found != one:
@@ -103,9 +99,6 @@ func causeLines(r *gate.Report) (lines []string) {
 	slices.SortStableFunc(causes, func(a, b cause) int { return len(claims[b]) - len(claims[a]) })
 	for _, c := range causes {
 		line := fmt.Sprintf("cause: %s fails %s of %s", c.what, strings.Join(claims[c], ", "), c.client)
-		if c.fix == "" {
-			line = fmt.Sprintf("finding: %s of %s, in %s", c.what, c.client, strings.Join(claims[c], ", "))
-		}
 		lines = append(lines, strings.TrimSuffix(line+"; "+c.fix, "; "))
 	}
 	return lines

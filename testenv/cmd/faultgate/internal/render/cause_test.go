@@ -32,10 +32,9 @@ func TestFailuresWithOneCauseAreOneFinding(t *testing.T) {
 	for _, f := range Failures(r) {
 		names = append(names, f.Cell.ClaimID)
 	}
-	assert.Equal(t, []string{"leader-killed", "leaders-move", "topic-recreated", "sigterm"}, names, "a further failure must stay visible")
+	assert.Equal(t, []string{"leader-killed", "leaders-move", "topic-recreated", "sigterm", "second-instance"}, names, "a further failure must stay visible")
 	overview := []string{
 		"cause: acks=1 fails leader-killed, rolling-restart of bus; set acks=all",
-		"finding: stall in service/exits of forward, in sigterm, second-instance",
 		"settings of bus: acks 1", "settings of forward: acks 1",
 	}
 	assert.Contains(t, ReportText(r), "also fails:  rolling-restart\n")
