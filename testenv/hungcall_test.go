@@ -19,7 +19,7 @@ func TestCallThatHangsInTheClientBlamesItWithoutAWitness(t *testing.T) {
 		time.Sleep(2 * budget)
 		return true
 	}
-	hangs := func(context.Context) error {
+	hangs := func(context.Context) error { //nolint:unparam // It is a Probe.
 		assert.Condition(t, sleeps)
 		return nil
 	}
@@ -32,7 +32,7 @@ func TestCallThatHangsInTheClientBlamesItWithoutAWitness(t *testing.T) {
 			return hangs(ctx)
 		}
 	}
-	hangsInTest := func(context.Context) error {
+	hangsInTest := func(context.Context) error { //nolint:unparam // It is a Probe.
 		sleeps()
 		return nil
 	}

@@ -60,7 +60,7 @@ func produceRecords(at pulsartest.Cluster, o feature.Options) (feature.Producer,
 			}
 			p.SendAsync(ctx, m, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { outcomes <- err })
 		}
-		err = p.Flush()
+		err = p.Flush() //nolint:staticcheck // Old releases have only this one.
 		for range records {
 			err = errors.Join(err, <-outcomes)
 		}

@@ -39,7 +39,8 @@ func TestWholeBatchesAreDecoded(t *testing.T) {
 		require.Len(t, batches, 1, name)
 		require.Len(t, batches[0].records, 1, name)
 		got := batches[0].records[0]
-		require.Equal(t, sample, []Record{{Offset: got.Offset, Key: got.Key, Value: got.Value}}, name)
+		decoded := []Record{{Offset: got.Offset, Key: got.Key, Value: got.Value}}
+		require.Equal(t, sample, decoded, name)
 	}
 }
 

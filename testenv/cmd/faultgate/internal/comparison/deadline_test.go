@@ -43,12 +43,12 @@ type machine struct {
 
 var claims = []string{"explore", "sweep", "rare-a", "rare-b", "core-a", "core-b", raceClaim, "feature-codecs", "old-bug"}
 
-func (m *machine) compare(ctx context.Context, within time.Duration) (*gate.Comparison, time.Duration) {
+func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
 	side := func(name, version string) Side {
 		return Side{Name: name, Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
 	}
 	p := &Plan{
-		Suite: &suite.Suite{Stderr: io.Discard, Episodes: &suite.Episodes{Budget: time.Hour}}, Within: within, Parallel: 2,
+		Suite: &suite.Suite{Stderr: io.Discard, Episodes: &suite.Episodes{Budget: time.Hour}}, Within: limit, Parallel: 2,
 		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
 		InCore: func(name string) bool { return strings.Contains(name, "/core-") },
 	}
@@ -137,7 +137,7 @@ func onHead(failing string) func(string, string, int) bool {
 func TestLimitedTimeIsSpentByValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machine{listed: map[string]string{"old-bug": ">=v1.1.0"}}
-		result, _ := m.compare(t.Context(), limit)
+		result, _ := m.compare(t.Context())
 		require.Equal(t, []string{
 			"head old-bug", "base old-bug", "head feature-codecs", "base feature-codecs", "head " + raceClaim,
 			"head core-a", "head core-b", "head rare-a", "head rare-b", "head sweep", "head explore",
@@ -180,7 +180,7 @@ func TestDecisionWithinALimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				result, took := test.machine.compare(t.Context(), limit)
+				result, took := test.machine.compare(t.Context())
 				require.LessOrEqual(t, took, limit+grace)
 				require.Zero(t, test.machine.running)
 				text := result.Closing() + "; " + result.Limit.String()
@@ -195,7 +195,7 @@ func TestDecisionWithinALimit(t *testing.T) {
 func TestFailureThatIsListedForBothSidesIsNotRunOnTheBase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machine{fails: func(claim, _ string, _ int) bool { return claim == "core-a" }, listed: map[string]string{"core-a": ">=v1.0.0"}}
-		result, _ := m.compare(t.Context(), limit)
+		result, _ := m.compare(t.Context())
 		require.Equal(t, "allow", result.Decision())
 		require.Contains(t, result.Closing(), "1 known failure")
 		require.Equal(t, []int{0, 1}, []int{m.count("base core-a"), m.count("head core-a")})
@@ -206,7 +206,7 @@ func TestRepeatsOverlapWithinALimitOnlyIfTheyMostlyWait(t *testing.T) {
 	for took, jobs := range map[time.Duration]int{time.Second: 1, longWait: 4} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &machine{fails: onHead(raceClaim), takes: map[string]time.Duration{raceClaim: took}}
-			m.compare(t.Context(), limit)
+			m.compare(t.Context())
 			require.Equal(t, jobs, m.maxJobs)
 		})
 	}
@@ -216,7 +216,7 @@ func TestInterruptIsNotTakenForTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		result, took := (&machine{takes: map[string]time.Duration{"rare-a": time.Hour}}).compare(ctx, limit)
+		result, took := (&machine{takes: map[string]time.Duration{"rare-a": time.Hour}}).compare(ctx)
 		require.Equal(t, time.Minute+grace, took)
 		require.Equal(t, "undecided", result.Decision())
 		require.False(t, result.Limit.Missed())
