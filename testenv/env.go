@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // Env owns everything that a scenario starts. When the test ends, also after a
@@ -125,6 +126,9 @@ func New(t testing.TB, c Case) *Env {
 	}
 	if err := supervisor.Supported(); err != nil {
 		e.NotRun("%v", err)
+	}
+	if reason := tier.OmitsCase(c.Name); reason != "" {
+		e.Unsupported("%s", reason)
 	}
 	if c.Name == "" {
 		e.Note("the case has no Name: faultgate neither lists nor runs it by name")

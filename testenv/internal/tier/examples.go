@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// RunExamples runs examples that need a test and a broker, in the second tier and the full profile. Each is a
+// RunExamples runs examples that need a test and a broker, with -tags harness and the full profile. Each is a
 // subtest, which it finds in *current. It must not read that after it has called Parallel.
 func RunExamples(t *testing.T, current **testing.T, examples ...func()) {
 	Harness(t)

@@ -1,13 +1,13 @@
-// Package tier separates the tests of this repository. Plain go test runs the incident cases, the suites with
-// their real clients, and the unit tests. The build tag "harness" adds the tests of the harness itself that
-// need a JVM, Maven or the Go compiler:
+// Package tier divides the tests of this repository into three sizes. It leaves users' tests alone.
 //
-//	go test -tags harness ./testenv/...
+//	go test -short ./...          the unit tests, without Java or Docker
+//	go test ./...                 also the four founding scenario packages, and the core of the other cases
+//	go test -tags harness ./...   also all other cases, and the harness's tests that need a JVM, Maven or the compiler
 package tier
 
 import "testing"
 
-// Harness skips a test of the second tier, unless go test has -tags harness and no -short.
+// Harness skips a test of the harness itself, unless go test has -tags harness and no -short.
 func Harness(t testing.TB) {
 	t.Helper()
 	if !harness || testing.Short() {

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // Subject is the client under test.
@@ -179,6 +180,9 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})
+	if reason := tier.OmitsClaim(name); reason != "" && !c.IsFeature() {
+		env.Unsupported("%s", reason)
+	}
 	c.KnownBad = subject.KnownBad[c.Name]
 	s.Run(t, env, c, with)
 }

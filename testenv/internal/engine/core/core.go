@@ -9,13 +9,13 @@ import (
 	"sync"
 )
 
-// table has a row for each case or claim that has caught a bug. Its header says how it is measured.
+// table has a row for each measured case or claim that has caught a bug. Its header has the method.
 //
 //go:embed value.tsv
 var table string
 
 // maxSecondsPerBug is the most CPU time that a case of the core costs for each bug that it has caught.
-const maxSecondsPerBug = 10
+const maxSecondsPerBug = 5
 
 // row is a scenario case, or a claim of one broker's suite: "kafkatest/buffers-full".
 type row struct {

@@ -2,7 +2,7 @@
 //
 //	go run ./testenv/internal/engine/core/measure -run 'TestFranzGo$/buffers-full' ./testenv/kafkatest
 //
-// The arguments are those of go test. The cases run one at a time, with brokers as processes, and each is
+// The arguments are those of go test, for one package. The cases run one at a time, with brokers as processes, and each is
 // charged with what the test and its brokers use meanwhile. The start of a cluster has its own column.
 package main
 
@@ -44,7 +44,7 @@ func main() {
 }
 
 func measure(args []string) error {
-	args = append([]string{"test", "-json", "-vet=off", "-count=1", "-p=1", "-parallel=1", "-timeout=2h"}, args...)
+	args = append([]string{"test", "-json", "-vet=off", "-count=1", "-parallel=1", "-timeout=2h"}, args...)
 	test := exec.CommandContext(context.Background(), "go", args...)
 	test.Env, test.Stderr = append(os.Environ(), "BROKERFAULT_BACKEND=process"), os.Stderr
 	output, err := test.StdoutPipe()
@@ -62,7 +62,7 @@ func measure(args []string) error {
 			continue
 		}
 		before := used
-		used = cpuSeconds(test.Process.Pid)
+		used = max(used, cpuSeconds(test.Process.Pid)) // The brokers drop out of the sum when the test binary exits.
 		if e.Action == "attr" && e.Key == "case" {
 			costs[e.Test] = &cost{name: e.Value}
 		} else if c := costs[e.Test]; c != nil {
@@ -72,20 +72,17 @@ func measure(args []string) error {
 	return test.Wait()
 }
 
-// charge adds the CPU seconds before an event of the test, and prints the row after the last one.
+// charge adds the CPU seconds before a line of the test's output. After the result, it prints the row.
 func (c *cost) charge(e event, seconds float64) {
-	if c.isStarting {
-		c.start += seconds
-	} else {
-		c.run += seconds
-	}
 	switch {
-	case strings.Contains(e.Output, ", runtime process"):
-		c.isStarting = true
-	case strings.Contains(e.Output, " is ready after "):
-		c.isStarting = false
 	case e.Action == "pass" || e.Action == "fail" || e.Action == "skip":
 		fmt.Printf("%s\t%s\t%.0f\t%.1f\t%.1f\n", c.name, e.Action, e.Elapsed, c.run, c.start)
+	case c.isStarting:
+		c.start += seconds
+		c.isStarting = !strings.Contains(e.Output, " is ready after ")
+	default:
+		c.run += seconds
+		c.isStarting = strings.Contains(e.Output, ", runtime process")
 	}
 }
 
