@@ -13,27 +13,9 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  lint:
+  all:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with:
-          go-version: 1.26.x
-          check-latest: true
-      - run: go vet ./...
-      - run: go -C testenv/clients vet ./...
-      - run: GOOS=darwin CGO_ENABLED=0 go vet ./...
-      - run: test -z "$(gofmt -l .)"
-      - run: go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
-      - run: golangci-lint run ./... && cd testenv/clients && golangci-lint run ./...
-      - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-
-  # The job "test" checks released flags, settings, case names and stored reports.
-  compatibility:
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:
@@ -42,10 +24,15 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - run: bash .ci/compat api
-      - run: bash .ci/compat floors
-      - run: go -C testenv/clients test -count=1 .
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+          cache: maven
+          cache-dependency-path: testenv/internal/*/jars.go
+      - run: bash .ci/run all
 
+  # Every test in containers, and with the latest Go.
   test:
     name: test (${{ matrix.runtime }}, Go ${{ matrix.go }})
     runs-on: ubuntu-latest
@@ -55,7 +42,6 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {runtime: process, go: 1.26.x}
           - {runtime: container, go: 1.26.x}
           - {runtime: process, go: stable}
     steps:

@@ -55,7 +55,8 @@ func ExampleSections(root string) ([]Section, error) {
 	}.Starter()
 	return []Section{
 		Marked("docs/writing-cases.md", "case", "```go\n"+scenario+"```\n"),
-		Marked("README.md", "starter", "```go\n"+string(starter)+"```\n"),
+		Marked("README.md", "case", "```go\n"+scenario+"```\n"),
+		Marked("docs/conformance.md", "starter", "```go\n"+string(starter)+"```\n"),
 	}, errors.Join(errScenario, errStarter)
 }
 
