@@ -18,7 +18,7 @@ import (
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.Plan) (*gate.Comparison, *gate.Report, error) {
 	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, p.parallel, p.quick, p.failFast
-	plan.Within, plan.InCore = p.within, core.Has
+	plan.Within, plan.InCore = p.within, p.isRequired
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(s.Stderr, render.ConfirmedText(ch))
@@ -32,6 +32,9 @@ func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.
 	}
 	return plan.Run(ctx)
 }
+
+// isRequired reports whether a decision within a limit takes a case. Each of a user's own cases stands for an incident.
+func (p *compare) isRequired(e gate.Entry) bool { return core.Has(e.Case) || p.own && e.ClaimID == "" }
 
 // nameOf names a side by what it ran with, or else by its argument.
 func nameOf(set suite.Set, argument string) string {

@@ -42,7 +42,7 @@ type step struct {
 
 func (r *runner) steps() (steps []step) {
 	left := slices.Concat(r.Cases, r.Added)
-	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e gate.Entry) bool { return !e.IsFeature() && r.InCore(e.Case) })
+	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e gate.Entry) bool { return !e.IsFeature() && r.InCore(e) })
 	for _, t := range order {
 		s := step{tier: t, cases: slices.DeleteFunc(slices.Clone(left), func(e gate.Entry) bool { return !t.has(r, e) })}
 		left = slices.DeleteFunc(left, func(e gate.Entry) bool { return s.cases.Named(e.Case) })
@@ -121,8 +121,7 @@ func (r *runner) lacking(s step) gate.Catalogue {
 				tests[c.Test] = true
 			}
 		}
-		// With a chosen broker, a case has one test in place of one for each version.
-		return len(tests) >= len(e.Tests) || len(tests) > 0 && len(r.Head.Brokers) > 0
+		return len(tests) >= len(e.Tests)
 	}
 	return slices.DeleteFunc(slices.Clone(s.cases), func(e gate.Entry) bool {
 		return has(head, e) && (!s.bothSides || has(base, e)) || r.completed(e, s.bothSides)

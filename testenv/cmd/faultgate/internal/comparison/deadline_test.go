@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 const (
@@ -43,19 +44,23 @@ type machine struct {
 
 var claims = []string{"explore", "sweep", "rare-a", "rare-b", "core-a", "core-b", raceClaim, "feature-codecs", "old-bug"}
 
-func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
+func newPlan() *Plan {
 	side := func(name, version string) Side {
 		return Side{Name: name, Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
 	}
-	p := &Plan{
+	return &Plan{
 		Suite: &suite.Suite{Stderr: io.Discard, Episodes: &suite.Episodes{Budget: time.Hour}}, Within: limit, Parallel: 2,
 		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
-		InCore: func(name string) bool { return strings.Contains(name, "/core-") },
+		InCore: func(e gate.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
 	}
+}
+
+func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
+	p := newPlan()
 	for _, claim := range claims {
 		e := gate.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
 		if versions := m.listed[claim]; versions != "" {
-			e.KnownBad = []gate.Combination{{Client: "v1.1.0", Versions: versions}}
+			e.KnownBad = []gate.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
 		}
 		p.Cases = append(p.Cases, e)
 	}
@@ -139,7 +144,7 @@ func TestLimitedTimeIsSpentByValue(t *testing.T) {
 		m := &machine{listed: map[string]string{"old-bug": ">=v1.1.0"}}
 		result, _ := m.compare(t.Context())
 		require.Equal(t, []string{
-			"head old-bug", "base old-bug", "head feature-codecs", "base feature-codecs", "head " + raceClaim,
+			"head old-bug", "head feature-codecs", "base feature-codecs", "head " + raceClaim,
 			"head core-a", "head core-b", "head rare-a", "head rare-b", "head sweep", "head explore",
 		}, slices.Compact(m.runs))
 		require.Equal(t, "allow", result.Decision())
@@ -200,6 +205,41 @@ func TestFailureThatIsListedForBothSidesIsNotRunOnTheBase(t *testing.T) {
 		require.Contains(t, result.Closing(), "1 known failure")
 		require.Equal(t, []int{0, 1}, []int{m.count("base core-a"), m.count("head core-a")})
 	})
+}
+
+func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
+	listed := func(c gate.Combination) []gate.Combination {
+		c.Client = "v1.1.0"
+		return []gate.Combination{c}
+	}
+	for name, test := range map[string]struct {
+		entry     gate.Entry
+		newBroker bool
+		tier      string
+	}{
+		"bad for the head":           {entry: gate.Entry{KnownBad: listed(gate.Combination{})}, tier: "cases listed as bad"},
+		"sometimes bad for the head": {entry: gate.Entry{KnownBad: listed(gate.Combination{Sometimes: true})}, tier: "core"},
+		"a stall of both sides": {
+			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall})},
+			tier:  "other cases",
+		},
+		"a loss of both sides": {
+			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Loss})},
+			tier:  "core",
+		},
+		"a rolling upgrade, for a client": {entry: gate.Entry{ClaimID: settings.UpgradeClaim}, tier: "other cases"},
+		"a rolling upgrade, for a broker": {entry: gate.Entry{ClaimID: settings.UpgradeClaim}, newBroker: true, tier: "core"},
+	} {
+		p := newPlan()
+		test.entry.Case, test.entry.Client = "p/case", module
+		p.Cases = gate.Catalogue{test.entry, {Case: "p/core-b/c", ClaimID: "core-b"}}
+		if test.newBroker {
+			p.Head.Brokers = []suite.Broker{{Name: "kafka", Version: "4.4.0"}}
+		}
+		steps := p.newRunner(t.Context(), nil).steps()
+		at := slices.IndexFunc(steps, func(s step) bool { return s.cases.Named(test.entry.Case) })
+		require.Equal(t, test.tier, steps[at].name, name)
+	}
 }
 
 func TestRepeatsOverlapWithinALimitOnlyIfTheyMostlyWait(t *testing.T) {

@@ -1,9 +1,11 @@
 package comparison
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -20,7 +22,7 @@ type tier struct {
 
 // order has the tiers that are most likely to show a regression for their CPU time first.
 var order = []tier{
-	{name: "cases listed as bad", has: (*runner).isListedForHead, bothSides: true},
+	{name: "cases listed as bad", has: (*runner).isListedForHead},
 	{name: "features", has: func(r *runner, e gate.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
 	{name: "race detector", has: func(r *runner, e gate.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
@@ -40,11 +42,29 @@ const (
 	episodeShare = 0.3
 )
 
+// isListedForHead leaves intermittent failures to the core, where they run beside other cases.
 func (r *runner) isListedForHead(e gate.Entry) bool {
-	return !e.IsSweep() && !r.raced.Named(e.Case) && listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
+	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
 }
 
-// isCore takes all selected cases if none is in the core, as with a user's own, so that "allow" rests on something.
+// isCore takes all selected cases if none is in the core, so that "allow" rests on something.
 func (r *runner) isCore(e gate.Entry) bool {
-	return !e.IsSweep() && (!r.hasCore || r.InCore(e.Case) || e.ClaimID == settings.UpgradeClaim)
+	switch {
+	case e.IsSweep():
+		return false
+	case !r.hasCore, listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set):
+		return true
+	case e.ClaimID == settings.UpgradeClaim:
+		return !slices.Equal(r.Base.Brokers, r.Head.Brokers)
+	}
+	return r.InCore(e) && !r.stallsOnBothSides(e)
+}
+
+// stallsOnBothSides reports whether a case is listed to wait out a deadline with either version. It takes long, and
+// shows little.
+func (r *runner) stallsOnBothSides(e gate.Entry) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool {
+		return c.Symptom != "" && c.Symptom != evidence.Stall
+	})
+	return r.Base.Code == r.Head.Code && alwaysFails(e, r.Head.Set) && alwaysFails(e, r.Base.Set)
 }

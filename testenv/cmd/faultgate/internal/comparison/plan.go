@@ -39,7 +39,7 @@ type Plan struct {
 	// Within limits the time after the tests are built, which is then spent by value. It implies Quick. Zero runs all.
 	Within time.Duration
 	// InCore reports whether a decision within a limit requires a case. Nil requires all but sweeps and episodes.
-	InCore func(name string) bool
+	InCore func(gate.Entry) bool
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
 	NamedBrokers []string
 	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.
