@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -115,7 +116,11 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 	if slices.Contains(s.Flags, raceFlag) {
 		dir += raceFlag
 	}
-	return []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
+	flags := []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
+	if !strings.Contains(os.Getenv("GOFLAGS"), "ldflags") {
+		flags = append(flags, "-ldflags=-s -w") // With -o, go test would link debug information too, which takes longer.
+	}
+	return flags
 }
 
 // Build builds the tests of some cases with a set, and runs none. The report has what went wrong.
