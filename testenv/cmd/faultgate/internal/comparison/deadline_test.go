@@ -34,6 +34,8 @@ type machine struct {
 	fails func(claim, side string, n int) bool
 	// listed has the claims that are listed as bad, with their versions.
 	listed map[string]string
+	// more are further claims.
+	more []string
 
 	mu sync.Mutex
 	// runs has "SIDE CLAIM" for each run that has begun.
@@ -57,7 +59,7 @@ func newPlan() *Plan {
 
 func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
 	p := newPlan()
-	for _, claim := range claims {
+	for _, claim := range slices.Concat(claims, m.more) {
 		e := gate.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
 		if versions := m.listed[claim]; versions != "" {
 			e.KnownBad = []gate.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
@@ -220,7 +222,7 @@ func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
 		"bad for the head":           {entry: gate.Entry{KnownBad: listed(gate.Combination{})}, tier: "cases listed as bad"},
 		"sometimes bad for the head": {entry: gate.Entry{KnownBad: listed(gate.Combination{Sometimes: true})}, tier: "core"},
 		"a stall of both sides": {
-			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall})},
+			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall, Sometimes: true})},
 			tier:  "other cases",
 		},
 		"a loss of both sides": {
@@ -240,6 +242,16 @@ func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
 		at := slices.IndexFunc(steps, func(s step) bool { return s.cases.Named(test.entry.Case) })
 		require.Equal(t, test.tier, steps[at].name, name)
 	}
+}
+
+func TestFollowUpsWaitUntilTheFirstRunLeavesCPUsIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{fails: onHead("core-a"), more: strings.Fields("core-c core-d core-e core-f core-g core-h")}
+		result, _ := m.compare(t.Context())
+		require.Equal(t, "block", result.Decision())
+		require.Greater(t, slices.Index(m.runs, "base core-a"), slices.Index(m.runs, "head core-e"))
+		require.Less(t, slices.Index(m.runs, "base core-a"), slices.Index(m.runs, "head core-h"))
+	})
 }
 
 func TestRepeatsOverlapWithinALimitOnlyIfTheyMostlyWait(t *testing.T) {

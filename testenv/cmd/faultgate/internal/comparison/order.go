@@ -66,5 +66,5 @@ func (r *runner) stallsOnBothSides(e gate.Entry) bool {
 	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool {
 		return c.Symptom != "" && c.Symptom != evidence.Stall
 	})
-	return r.Base.Code == r.Head.Code && alwaysFails(e, r.Head.Set) && alwaysFails(e, r.Base.Set)
+	return r.Base.Code == r.Head.Code && listedAsBad(e, r.Head.Set) && listedAsBad(e, r.Base.Set)
 }

@@ -42,8 +42,9 @@ type job struct {
 	// until, unless it is zero, is when the job is ended. cut reports whether that or the time limit has ended it.
 	until time.Time
 	cut   bool
-	// report has the results so far.
-	report *gate.Report
+	// report has the results so far, and running is set until there can be no more.
+	report  *gate.Report
+	running bool
 }
 
 // runner is the state of a comparison.
@@ -99,7 +100,7 @@ func (r *runner) stage(ctx context.Context, jobs []job, width int) {
 	for {
 		select {
 		case <-r.news:
-			if r.followUp(ctx, beside) {
+			if !r.isCrowded() && r.followUp(ctx, beside) {
 				r.notify()
 			}
 		case <-done:
@@ -107,6 +108,23 @@ func (r *runner) stage(ctx context.Context, jobs []job, width int) {
 			return
 		}
 	}
+}
+
+// stragglers is how many cases of a first run leave its CPUs mostly idle.
+const stragglers = 3
+
+// isCrowded reports whether first runs under a time limit still need all CPUs. A follow-up would start further
+// clusters and slow everything down. Later, it finds their clusters idle, and takes all failures in one run.
+func (r *runner) isCrowded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	pending := 0
+	for _, j := range r.started {
+		if j.running {
+			pending += len(j.cases) - len(j.report.Cells)
+		}
+	}
+	return r.Within > 0 && !r.FailFast && pending > stragglers*r.width
 }
 
 // longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.
@@ -279,7 +297,7 @@ func (r *runner) run(ctx context.Context, j job) bool {
 		return false
 	}
 	s := r.suiteOf(j)
-	j.report = gate.NewReport()
+	j.report, j.running = gate.NewReport(), true
 	asked := j
 	r.update(func() { r.started = append(r.started, &j) })
 	streams := j.finished != nil || j.round == 0 && s.Runs() == 1 // With -count, the first runs of a case must not decide.
@@ -303,7 +321,7 @@ func (r *runner) run(ctx context.Context, j job) bool {
 	if outOfTime(ctx) {
 		report, cut = cutShort(ended), true
 	}
-	r.update(func() { j.report, j.cut = report, cut })
+	r.update(func() { j.report, j.cut, j.running = report, cut, false })
 	if j.round == 0 {
 		r.notify()
 	}
