@@ -1,7 +1,6 @@
 package servicetest
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,30 +13,17 @@ import (
 	"github.com/hamba/avro/v2"
 )
 
-// readSchema reads the Avro schema, and checks that the message template fits it.
-func (s *spec) readSchema() (err error) {
-	if s.Schema == "" {
-		return nil
-	}
-	if s.in.shape != viaTopic {
-		return errors.New("a schema needs a topic as the input")
-	}
-	if s.schemaText, err = s.readFile("schema", s.Schema); err != nil {
-		return err
-	}
-	s.schemaText = strings.TrimPrefix(s.schemaText, "\ufeff")
-	if s.schema, err = avro.ParseWithCache(s.schemaText, "", &avro.SchemaCache{}); err != nil {
-		return fmt.Errorf("the schema %q is not one of Avro, in JSON: %.200s", s.Schema, err.Error())
-	}
-	id := newIDPrefix().id(1)
-	message, err := encodeAvro(s.schema, values{"id": id, "key": keyName(0)}.expand(s.Message))
+func (s *spec) readAvro(file string) (*schema, error) {
+	text, err := s.readSchemaFile(file)
 	if err != nil {
-		return fmt.Errorf("the message template does not fit the schema: %w", err)
+		return nil, err
 	}
-	if !bytes.Contains(message, []byte(id)) {
-		return errors.New(`the message template has no "{id}" in a string, and a number is not found in binary output`)
+	parsed, err := avro.ParseWithCache(text, "", &avro.SchemaCache{})
+	if err != nil {
+		return nil, fmt.Errorf("the schema %q is neither Avro in JSON nor a .proto file: %.200s", file, err.Error())
 	}
-	return nil
+	encode := func(message string) ([]byte, error) { return encodeAvro(parsed, message) }
+	return &schema{encode: encode, main: registered{Schema: text}}, nil
 }
 
 // encodeAvro converts plain JSON, in which a union has no wrapper and takes the first type that fits.

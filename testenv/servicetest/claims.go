@@ -202,7 +202,9 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 		KnownBad: s.knownBad(c),
 	})
 	r := newRun(t, env, s, c)
+	reportRequests := r.tapRequests()
 	r.warmUp()
+	reportRequests()
 	worked()
 	c.steps(r)
 	r.verify()

@@ -215,6 +215,9 @@ func (e expectation) test(t *testing.T) {
 	default:
 		assert.Equal(t, "recovered", attrs["verdict"], attrs["reason"])
 		assert.Contains(t, attrs["details"], e.setting)
+		if e.setting != "" {
+			assert.NotEmpty(t, attrs[evidence.TraitsAttr], "the fields of the requests are reported")
+		}
 	}
 }
 

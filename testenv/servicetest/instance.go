@@ -19,8 +19,10 @@ const firstBackoff, maxBackoff = time.Second, 8 * time.Second
 // instance is a copy of the service. Like an orchestrator, it restarts a program that exits.
 type instance struct {
 	command supervisor.Command
+	// execute starts the command. A nil stdout is the log.
+	execute func(c supervisor.Command, log, stdout io.Writer) (*process, error)
 	values  values
-	// dir has the pipes.
+	// dir has the pipes, the configuration and the credentials.
 	dir string
 	log *tail
 	// stdout returns the writer for a new process. It is nil unless stdout is the output.
@@ -43,6 +45,11 @@ type exit struct {
 	status string
 }
 
+// asProcess executes a command on this machine.
+func (i *instance) asProcess(c supervisor.Command, log, stdout io.Writer) (*process, error) {
+	return launch(c, i.dir, log, stdout)
+}
+
 func (i *instance) start() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -61,7 +68,7 @@ func (i *instance) launch() error {
 			return err
 		}
 	}
-	p, err := launch(i.command, i.dir, i.log, stdout)
+	p, err := i.execute(i.command, i.log, stdout)
 	if err != nil {
 		return err
 	}

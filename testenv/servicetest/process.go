@@ -16,13 +16,25 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
+// execution is a process group or a container.
+type execution interface {
+	Signal(syscall.Signal) error
+	// Err waits for the exit, and returns nil for the status 0.
+	Err() error
+}
+
 // process is one execution of a command, with all its descendants.
 type process struct {
-	*supervisor.Process
+	execution
+	// marker is a variable in the environment of all of them.
 	marker string
 	began  time.Time
 	// ended is closed when the process has exited and its output is read.
 	ended chan struct{}
+}
+
+func newProcess() *process {
+	return &process{marker: "FAULTGATE_PROCESS=" + rand.Text(), began: time.Now(), ended: make(chan struct{})}
 }
 
 // launch starts a command under the supervisor. Its output goes through named pipes in dir, so no file grows.
@@ -32,7 +44,7 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 	if err != nil {
 		return nil, err
 	}
-	p := &process{marker: "FAULTGATE_PROCESS=" + rand.Text(), began: time.Now(), ended: make(chan struct{})}
+	p := newProcess()
 	c.Marker, c.Env = p.marker, slices.Concat(os.Environ(), c.Env, []string{p.marker})
 	var copying sync.WaitGroup
 	var readers []*os.File
@@ -53,12 +65,14 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 			_, _ = io.Copy(to, reader)
 		})
 	}
-	if p.Process, err = session.Start(c); err != nil {
+	started, err := session.Start(c)
+	if err != nil {
 		return nil, err
 	}
+	p.execution = started
 	go func() {
 		defer close(p.ended)
-		<-p.Done()
+		<-started.Done()
 		copied := make(chan struct{})
 		go func() { copying.Wait(); close(copied) }()
 		select {
@@ -98,7 +112,7 @@ func (p *process) hasEnded() bool {
 }
 
 func (p *process) kill() {
-	_ = p.Signal(syscall.SIGKILL) // it fails only if the supervisor has exited, which ends the process too
+	_ = p.Signal(syscall.SIGKILL) // It fails only if the supervisor or the engine has exited, which ends the process too
 	<-p.ended
 }
 

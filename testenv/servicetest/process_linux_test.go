@@ -32,6 +32,7 @@ func TestChildInAnotherSessionEndsWithTheService(t *testing.T) {
 func TestRestartedServiceGetsTheUnreadLinesOfStdin(t *testing.T) {
 	out := &tail{}
 	i := &instance{command: shell(`read line && echo $line && exit 3`), dir: t.TempDir(), log: &tail{}, stdout: func() io.Writer { return out }}
+	i.execute = i.asProcess
 	var err error
 	i.stdin, err = newStdin(i.dir)
 	require.NoError(t, err)

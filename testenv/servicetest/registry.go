@@ -2,7 +2,6 @@ package servicetest
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -34,6 +33,8 @@ type registered struct {
 	Subject    string          `json:"subject,omitempty"`
 	ID         int             `json:"id,omitempty"`
 	Version    int             `json:"version,omitempty"`
+	// serialized is the other form of a Protobuf schema, its descriptor in Base64. It may be empty.
+	serialized string
 }
 
 // The API's error codes.
@@ -74,6 +75,10 @@ func (g *registry) serve(w http.ResponseWriter, r *http.Request, handle func(*ht
 		response, code = handle(r, body)
 		g.mu.Unlock()
 	}
+	if s, is := response.(registered); is && s.serialized != "" && r.URL.Query().Get("format") == "serialized" {
+		s.Schema = s.serialized
+		response = s
+	}
 	w.Header().Set("Content-Type", "application/vnd.schemaregistry.v1+json")
 	if code != 0 {
 		w.WriteHeader(code / 100)
@@ -98,7 +103,7 @@ func (g *registry) find(s registered) int {
 // add registers a schema. The caller holds mu.
 func (g *registry) add(subject string, s registered) registered {
 	if g.find(s) == 0 {
-		g.schemas = append(g.schemas, registered{Schema: s.Schema, SchemaType: s.SchemaType, References: s.References})
+		g.schemas = append(g.schemas, registered{Schema: s.Schema, SchemaType: s.SchemaType, References: s.References, serialized: s.serialized})
 	}
 	id := g.find(s)
 	if !slices.Contains(g.subjects[subject], id) {
@@ -157,28 +162,4 @@ func (g *registry) lookUp(r *http.Request, s registered) (any, int) {
 	default:
 		return g.version(subject, at+1), 0
 	}
-}
-
-// startRegistry registers the schema for the input topics, under the subjects of Confluent's TopicNameStrategy.
-func (r *run) startRegistry() {
-	r.t.Helper()
-	g, err := listenAsRegistry(r.env.Context())
-	r.must(err)
-	r.env.CloseAtEnd("the schema registry", func() { _ = g.server.Close() })
-	r.registryURL = g.url
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for i := 0; i < len(r.names.inputs) && r.schema != nil; i++ {
-		id := g.add(r.names.inputs[i]+"-value", registered{Schema: r.schemaText}).ID
-		r.wirePrefix = binary.BigEndian.AppendUint32([]byte{0}, uint32(id))
-	}
-}
-
-// encode returns a message as the input gets it.
-func (r *run) encode(text string) []byte {
-	if r.schema == nil {
-		return []byte(text)
-	}
-	message, _ := encodeAvro(r.schema, text) // readSchema has tried the template.
-	return slices.Concat(r.wirePrefix, message)
 }

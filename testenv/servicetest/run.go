@@ -191,7 +191,10 @@ func (r *run) newInstance() *instance {
 	case viaStdio:
 		i.stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.log) }
 	}
-	i.values = v
+	i.values, i.execute = v, i.asProcess
+	if r.Image != "" {
+		r.inContainer(i)
+	}
 	r.render(i)
 	r.instances = append(r.instances, i)
 	logName := strings.TrimSuffix("service-"+v["instance"], "-1")
@@ -221,7 +224,7 @@ func (r *run) render(i *instance) {
 	if r.Config != "" {
 		r.must(errors.Join(os.MkdirAll(filepath.Dir(v["config"]), 0o700), os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)))
 	}
-	i.command.Env, i.command.Args = v.expandAll(r.Env), append(r.Command[:1:1], v.expandAll(r.Command[1:])...)
+	i.command.Env, i.command.Args = v.expandAll(r.Env), slices.Concat(r.program, v.expandAll(r.args))
 }
 
 // Ports are below the range of outgoing connections, one of which could take a port while its service restarts.

@@ -50,22 +50,26 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/hamba/avro/v2"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 )
 
 // Service is a program, with its input and output and its promises.
 type Service struct {
 	// Broker is "kafka", "pulsar" or "rocketmq". The version is that of BROKERFAULT_KAFKA and its siblings.
 	Broker string
-	// Name ends the names of the cases. Empty is [NameOf] the command.
+	// Name ends the names of the cases. Empty is the image's name, or [NameOf] the command.
 	Name string
 	// Command is the program and its arguments. No shell interprets them.
 	Command []string
-	// Env has variables, as NAME=VALUE, on top of those of this process. Reports and logs have ${NAME} in place
-	// of a value, also where the service prints it.
+	// Image is the container image to run, or empty. Its containers use the network of this machine. Command is then
+	// optional, and replaces the image's command as it does in docker run.
+	Image string
+	// Env has variables, as NAME=VALUE, on top of those of this process or the image. Reports and logs have
+	// ${NAME} in place of a value, also where the service prints it.
 	Env []string
 	// Dir is the program's working directory. Empty is the current one.
 	Dir string
@@ -97,8 +101,9 @@ type Service struct {
 	// Message is the template of a message, of at most 64 KiB. {id} is a number of 15 digits, which has to be
 	// in the output as text. {key} is one of three keys. Empty is {"id":"{id}"}.
 	Message string
-	// Schema is the file of an Avro schema, of at most 1 MiB, or empty. Message is then JSON that is sent as Avro,
-	// in Confluent's wire format if the service gets {registry}. {id} has to be in a string.
+	// Schema is the file of an Avro or Protobuf schema, of at most 1 MiB, or empty. "order.proto#Refund" selects
+	// another message than the first. Message is then JSON that is sent in binary, in Confluent's wire format if the
+	// service gets {registry}. {id} has to be in a string.
 	Schema string
 
 	// TLS makes Kafka or Pulsar require TLS.
@@ -163,9 +168,11 @@ type spec struct {
 	inTopics, outTopics, deadTopics []topic
 	// config is the content of the Config file.
 	config string
-	// schema is nil unless messages are Avro.
-	schema     avro.Schema
-	schemaText string
+	// schema is nil if messages are text.
+	schema *schema
+	// program and args are the two parts of Command. An image has no program.
+	program, args []string
+	image         func() (*container.Image, error)
 	// uses has the placeholders that reach the service.
 	uses    map[string]bool
 	secrets *secrets
@@ -206,17 +213,25 @@ func NameOf(command []string) string {
 	return notInNames.ReplaceAllString(name, "-")
 }
 
+// CaseName returns Name, or its default. The service must have a command or an image.
+func (s Service) CaseName() string {
+	if s.Image != "" {
+		return cmp.Or(s.Name, imageName(s.Image))
+	}
+	return cmp.Or(s.Name, NameOf(s.Command))
+}
+
 func (s Service) parse() (*spec, error) {
 	switch {
 	case topicNames[s.Broker] == nil:
 		return nil, fmt.Errorf("unknown broker %q: it is kafka, pulsar or rocketmq", s.Broker)
-	case len(s.Command) == 0 || s.Command[0] == "":
+	case s.Image == "" && (len(s.Command) == 0 || s.Command[0] == ""):
 		return nil, errors.New("the service has no command")
 	case s.Recovery < 0 || s.Grace < 0 || s.Startup < 0 || s.Outage < 0:
 		return nil, errors.New("a duration cannot be negative")
-	case containerClient.MatchString(strings.Join(s.Command, " ")):
+	case s.Image == "" && containerClient.MatchString(strings.Join(s.Command, " ")):
 		return nil, errors.New("the command starts a container, which signals and clean-up would not reach, so copies " +
-			"would keep running: give the program that the image runs, such as java -jar app.jar")
+			"would keep running: name its image with -image, and its variables with -env")
 	case s.Ready != "" && !isLoopback(s.Ready):
 		return nil, fmt.Errorf("the readiness URL %q is not a loopback URL, such as http://127.0.0.1:{port}/ready", s.Ready)
 	case notInNames.MatchString(s.Name):
@@ -224,13 +239,14 @@ func (s Service) parse() (*spec, error) {
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
 		return nil, fmt.Errorf("invalid group name %q", s.Group)
 	}
-	s.Name = cmp.Or(s.Name, NameOf(s.Command))
+	s.Name = s.CaseName()
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
 	s.Recovery, s.Grace = cmp.Or(s.Recovery, 90*time.Second), cmp.Or(s.Grace, 30*time.Second)
 	s.Startup, s.Outage = cmp.Or(s.Startup, 2*time.Minute), cmp.Or(s.Outage, DefaultOutage)
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
+	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
-		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.parseTopics, p.parseSecurity,
+		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkImage, p.parseTopics, p.parseSecurity,
 		p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
 	} {
 		if err := step(); err != nil {
@@ -248,6 +264,10 @@ func (s *spec) findProgram() (err error) {
 	if info, err := os.Stat(s.Dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("the working directory %q does not exist", s.Dir)
 	}
+	if s.Image != "" {
+		s.args = s.Command
+		return nil
+	}
 	program := s.Command[0]
 	if strings.ContainsRune(program, filepath.Separator) {
 		program = s.inDir(program)
@@ -255,7 +275,7 @@ func (s *spec) findProgram() (err error) {
 	if program, err = exec.LookPath(program); err != nil {
 		return fmt.Errorf("cannot run the program %q: %s", s.Command[0], errors.Unwrap(err).Error())
 	}
-	s.Command = append([]string{program}, s.Command[1:]...)
+	s.program, s.args = []string{program}, s.Command[1:]
 	return nil
 }
 
@@ -349,7 +369,7 @@ func (s *spec) checkTemplates() error {
 		known []string
 		uses  map[string]bool
 	}{
-		{"the command", s.Command[1:], known, s.uses},
+		{"the command", s.args, known, s.uses},
 		{"the environment", s.Env, known, s.uses},
 		{"the config template", []string{s.config}, without(known, "config"), s.uses},
 		{"the input", []string{s.in.target}, ports, map[string]bool{}},

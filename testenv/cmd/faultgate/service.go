@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,14 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -30,6 +26,7 @@ type serviceCommand struct {
 	service                  servicetest.Service
 	broker, base, baseBroker string
 	parallel                 int
+	strict                   bool
 	in, out, env             []string
 	// file is the path of faultgate.yaml or empty, and fileCommand the command in it.
 	file        string
@@ -46,7 +43,7 @@ func newService() *cobra.Command {
 		Short: "test a program as it is deployed, in any language",
 		Long: "service starts a broker and the program, feeds it numbered messages during faults of both, and checks\n" +
 			"that every accepted message reaches the output. It needs neither a go.mod nor Go.\n" +
-			"It needs --broker, --in, --out and the program, or a file with them, which faultgate new writes.\n\n" +
+			"It needs --broker, --in, --out and the program or --image, or a file with them, which faultgate new writes.\n\n" +
 			"Arguments, --env, --config, --in and --out may have placeholders: {brokers}, {in}, {out}, {group},\n" +
 			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, {registry}, and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
@@ -69,13 +66,14 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
 	f.StringArrayVar(&s.in, "in", nil, "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
 	f.StringArrayVar(&s.out, "out", nil, "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; repeat it for more topics")
+	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a topic in which a message is not lost either")
 	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
 	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}")
-	f.StringVar(&v.Schema, "schema", "", "an Avro schema by which --message is encoded; with {registry}, in Confluent's wire format")
+	f.StringVar(&v.Schema, "schema", "", "an Avro or Protobuf schema (order.avsc, order.proto, order.proto#Refund) by which --message is encoded; with {registry}, in Confluent's wire format")
 	f.BoolVar(&v.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
 	f.StringVar(&v.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&v.ExactlyOnce, "exactly-once", false, "the service promises that no message is in the output twice")
@@ -86,7 +84,8 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&v.Ready, "ready", "", "a URL that responds with 2xx once the service has started, such as http://127.0.0.1:{port}/ready")
 	f.DurationVar(&v.Outage, "outage", servicetest.DefaultOutage, "how long the faults of the claims outage, writes-rejected and broker-killed last")
 	f.StringSliceVar(&v.Claims, "claim", nil, "only these claims, such as sigkill,leader-killed")
-	f.StringVar(&s.base, "base", "", "compare with the build before a change: a program that gets the same arguments, or a command split at spaces")
+	f.StringVar(&s.base, "base", "", "compare with the build before a change: an image, a program that gets the same arguments, or a command split at spaces")
+	f.BoolVar(&s.strict, "strict", false, "with --base or --base-broker, also block on changes, and on failures that were seen once")
 	f.StringVar(&s.baseBroker, "base-broker", "", "compare with the broker before an upgrade: NAME=VERSION")
 	f.IntVar(&s.parallel, "parallel", 0, "how many claims run concurrently; the default is four for each CPU")
 	f.StringVar(&s.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
@@ -94,8 +93,8 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 }
 
 func (s *serviceCommand) run(c *cobra.Command, command []string) error {
-	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" {
-		return errors.New("service takes flags, then --, then the program with its arguments; or -f and a file")
+	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" && s.service.Image == "" {
+		return errors.New("service takes flags, then --, then the program with its arguments; or --image, or -f and a file")
 	}
 	if s.file != "" {
 		if err := s.readFile(c); err != nil {
@@ -107,8 +106,10 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	v := &s.service
 	switch {
-	case len(command) == 0:
-		return fmt.Errorf("%s has no command, and none follows --", s.file)
+	case len(command) == 0 && v.Image == "":
+		return fmt.Errorf("%s has no command and no image, and no command follows --", s.file)
+	case s.strict && s.base == "" && s.baseBroker == "" && c.Flags().Changed("strict"):
+		return errors.New("--strict is for a comparison: add --base or --base-broker")
 	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0:
 		return errors.New("--broker, --in and --out are needed; faultgate service --help has an example")
 	case s.parallel < 0 || s.parallel == 0 && c.Flags().Changed("parallel"):
@@ -119,7 +120,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	v.In, v.MoreIn, v.Out, v.MoreOut = s.in[0], s.in[1:], s.out[0], s.out[1:]
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
 	s.display = progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
-	head, err := s.newRun(c, "--broker", s.broker, command)
+	head, err := s.newRun(c, "--broker", s.broker, deployment{v.Image, command})
 	if err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	began := time.Now()
 	report := s.report(c.Context(), head)
 	report.Origins = []gate.Origin{originOf(c, nil, began, version())}
-	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, command)
+	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
 	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
 }
 
@@ -162,14 +163,20 @@ func (s *serviceCommand) withNotes(result shown) shown {
 	return result
 }
 
-// newRun returns the run of a command on a broker, or what is wrong with them.
-func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, command []string) (run servicerun.Run, err error) {
+// deployment is what a run starts: a command, or an image with an optional command.
+type deployment struct {
+	image   string
+	command []string
+}
+
+// newRun returns the run of a deployment on a broker, or what is wrong with them.
+func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deployment) (run servicerun.Run, err error) {
 	run = servicerun.Run{
 		Service: s.service, Parallel: s.parallel, Artifacts: s.artifacts, Finished: s.display.Report,
-		Command: s.replayLine(c, broker, []string{evidence.ClaimInCommand}, command),
+		Command: s.replayLine(c, broker, []string{evidence.ClaimInCommand}, d),
 	}
 	name, release, chosen := strings.Cut(broker, "=")
-	run.Service.Broker, run.Service.Command = name, command
+	run.Service.Broker, run.Service.Image, run.Service.Command = name, d.image, d.command
 	if _, _, err := run.Service.Plan(); err != nil {
 		return run, err
 	}
@@ -189,7 +196,7 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, command [
 // report runs the claims once.
 func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *gate.Report {
 	claims, fixed, _ := run.Service.Plan() // newRun has checked it
-	note := "test " + servicetest.NameOf(run.Service.Command)
+	note := "test " + run.Service.CaseName()
 	if fixed != "" && len(claims) > 1 {
 		note += ", one claim at a time because " + fixed + " is fixed"
 	}
@@ -210,78 +217,4 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *gate.R
 		}
 	}
 	return report
-}
-
-// compare runs both sides, and repeats the claims that differ until the gate can decide.
-func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
-	command := slices.Clone(head.Service.Command)
-	if _, err := os.Stat(s.base); err == nil || len(strings.Fields(s.base)) == 1 {
-		command[0] = s.base
-	} else if s.base != "" {
-		command = strings.Fields(s.base)
-	}
-	baseBroker := cmp.Or(s.baseBroker, s.broker)
-	if name, _, _ := strings.Cut(baseBroker, "="); name != head.Service.Broker {
-		return fmt.Errorf("--base-broker %q: it takes another version of %s", baseBroker, head.Service.Broker)
-	}
-	if baseBroker == s.broker && slices.Equal(command, head.Service.Command) {
-		return errors.New("base and head have the same command and the same broker: nothing changes")
-	}
-	base, err := s.newRun(c, "--base-broker", baseBroker, command)
-	if err != nil {
-		return fmt.Errorf("the base: %w", err)
-	}
-	name := func(run servicerun.Run, broker string) string {
-		if s.baseBroker == "" {
-			return shellescape.QuoteCommand(run.Service.Command[:differsUpTo(command, head.Service.Command, len(run.Service.Command))])
-		}
-		return run.Service.Command[0] + " on " + broker
-	}
-	baseName, headName := s.service.Redact(name(base, baseBroker)), s.service.Redact(name(head, s.broker))
-	// The gate pairs the cases by name.
-	head.Service.Name = servicetest.NameOf(head.Service.Command)
-	base.Service.Name = head.Service.Name
-
-	const maxRounds = 5
-	before, after := gate.NewReport(), gate.NewReport()
-	var result *gate.Comparison
-	for range maxRounds {
-		for _, side := range []struct {
-			run  servicerun.Run
-			name string
-			into *gate.Report
-		}{{head, headName, after}, {base, baseName, before}} {
-			side.run.Env = append(slices.Clone(side.run.Env), evidence.KeepGoing+"=1")
-			report := s.report(c.Context(), side.run)
-			for i := range report.Cells {
-				report.Cells[i].With = side.name
-			}
-			side.into.Add(report)
-		}
-		result = gate.Compare(baseName, headName, before, after)
-		var claims []string
-		for _, name := range result.Unsettled() {
-			claims = append(claims, strings.Split(name, "/")[1])
-		}
-		if len(claims) == 0 {
-			break
-		}
-		_, _ = fmt.Fprintln(s.display, "repeat the claims whose results differ")
-		base.Service.Claims, head.Service.Claims = claims, claims
-	}
-	before.Add(after)
-	return s.print(c, s.withNotes(shown{
-		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
-		markdown: func() string { return render.ComparisonMarkdown(result) },
-		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: before},
-	}), result.ExitCode())
-}
-
-// differsUpTo returns how many words tell two commands apart, and at most limit.
-func differsUpTo(a, b []string, limit int) int {
-	n := 0
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return min(n+1, limit)
 }

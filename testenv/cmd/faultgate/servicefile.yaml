@@ -7,6 +7,8 @@ broker: kafka
 
 # The program and its arguments. No shell interprets them.
 command: [./service]
+# Or a container image, for which the command is optional.
+# image: billing:latest
 
 # Each claim gives the placeholders its own values. Reports never show the value of a variable.
 env:
@@ -22,7 +24,7 @@ group: billing
 
 # A message that the service accepts. {id} has to reach the output.
 message: '{"id":"{id}"}'
-# To send it as Avro. For Confluent's wire format, also pass the service {registry}.
+# To send it as Avro or Protobuf. For Confluent's wire format, also pass the service {registry}.
 # schema: order.avsc
 
 # What the broker requires. Pass the service {ca}, {user} and {password}.

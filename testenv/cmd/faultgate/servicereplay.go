@@ -15,7 +15,7 @@ import (
 
 // replayLine returns the shell command that runs some claims of one build on one broker. The values of -env are
 // variables of the shell in it.
-func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, command []string) string {
+func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []string, d deployment) string {
 	var words []string
 	for _, name := range decisive {
 		if value := os.Getenv("BROKERFAULT_" + name); value != "" {
@@ -28,6 +28,9 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, com
 	if c.Flags().Changed("broker") || broker != s.broker {
 		words = append(words, "-broker", shellescape.Quote(broker))
 	}
+	if c.Flags().Changed("image") || d.image != s.service.Image {
+		words = append(words, "-image", shellescape.Quote(d.image))
+	}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if several, is := f.Value.(pflag.SliceValue); is {
@@ -35,7 +38,7 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, com
 		}
 		for _, v := range values {
 			switch {
-			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "claim", "base", "base-broker"}, f.Name):
+			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "image", "claim", "base", "base-broker", "strict"}, f.Name):
 			case f.Name == "env":
 				words = append(words, "-env", quoteVariable(v))
 			case f.Value.Type() != "bool":
@@ -47,11 +50,11 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims, com
 			}
 		}
 	})
-	if slices.Equal(command, s.fileCommand) {
+	if slices.Equal(d.command, s.fileCommand) {
 		return strings.Join(words, " ")
 	}
 	words = append(words, "--")
-	for _, word := range command {
+	for _, word := range d.command {
 		words = append(words, quoteWithoutSecrets(word, s.service.Env))
 	}
 	return strings.Join(words, " ")

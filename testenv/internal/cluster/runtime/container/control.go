@@ -69,7 +69,7 @@ func (n *node) Pause(ctx context.Context) error {
 	if !n.running() {
 		return fmt.Errorf("pause %s: %w", n.Name(), runtime.ErrNotRunning)
 	}
-	if err := n.freeze(ctx); err != nil {
+	if err := n.freeze(ctx, n.container); err != nil {
 		return fmt.Errorf("pause %s: %w", n.Name(), err)
 	}
 	n.paused = true
@@ -78,10 +78,10 @@ func (n *node) Pause(ctx context.Context) error {
 
 // freeze retries for a while: with cgroup v1, runc 1.1 was seen to give up on a busy machine
 // ("unable to freeze") before all threads had stopped. It thaws the container then.
-func (n *node) freeze(ctx context.Context) error {
+func (r *Runtime) freeze(ctx context.Context, container string) error {
 	limit := time.After(freezeLimit)
 	for {
-		_, err := n.engine.ContainerPause(ctx, n.container, client.ContainerPauseOptions{})
+		_, err := r.engine.ContainerPause(ctx, container, client.ContainerPauseOptions{})
 		if err == nil || !strings.Contains(err.Error(), "unable to freeze") {
 			return err
 		}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// baseOf returns what --base makes of the head.
+func (s *serviceCommand) baseOf(head deployment) deployment {
+	_, err := os.Stat(s.base)
+	switch {
+	case s.base == "":
+		return head
+	case head.image != "":
+		return deployment{s.base, head.command}
+	case err == nil, len(strings.Fields(s.base)) == 1:
+		return deployment{command: append([]string{s.base}, head.command[1:]...)}
+	}
+	return deployment{command: strings.Fields(s.base)}
+}
+
+// words returns the image, if there is one, and the command.
+func (d deployment) words() []string { return append(strings.Fields(d.image), d.command...) }
+
+// compare runs both sides, and repeats the claims that differ until the gate can decide.
+func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
+	is := deployment{head.Service.Image, head.Service.Command}
+	was := s.baseOf(is)
+	baseBroker := cmp.Or(s.baseBroker, s.broker)
+	if name, _, _ := strings.Cut(baseBroker, "="); name != head.Service.Broker {
+		return fmt.Errorf("--base-broker %q: it takes another version of %s", baseBroker, head.Service.Broker)
+	}
+	if baseBroker == s.broker && slices.Equal(was.words(), is.words()) {
+		return errors.New("base and head have the same command and the same broker: nothing changes")
+	}
+	base, err := s.newRun(c, "--base-broker", baseBroker, was)
+	if err != nil {
+		return fmt.Errorf("the base: %w", err)
+	}
+	name := func(d deployment, broker string) string {
+		words := d.words()
+		if s.baseBroker == "" {
+			return shellescape.QuoteCommand(words[:differsUpTo(was.words(), is.words(), len(words))])
+		}
+		return words[0] + " on " + broker
+	}
+	baseName, headName := s.service.Redact(name(was, baseBroker)), s.service.Redact(name(is, s.broker))
+	// The gate pairs the cases by name.
+	head.Service.Name = head.Service.CaseName()
+	base.Service.Name = head.Service.Name
+
+	const maxRounds = 5
+	before, after := gate.NewReport(), gate.NewReport()
+	var result *gate.Comparison
+	for range maxRounds {
+		for _, side := range []struct {
+			run  servicerun.Run
+			name string
+			into *gate.Report
+		}{{head, headName, after}, {base, baseName, before}} {
+			side.run.Env = append(slices.Clone(side.run.Env), evidence.KeepGoing+"=1")
+			report := s.report(c.Context(), side.run)
+			for i := range report.Cells {
+				report.Cells[i].With = side.name
+			}
+			side.into.Add(report)
+		}
+		result = gate.Compare(baseName, headName, before, after)
+		var claims []string
+		for _, name := range result.Unsettled() {
+			claims = append(claims, strings.Split(name, "/")[1])
+		}
+		if len(claims) == 0 {
+			break
+		}
+		_, _ = fmt.Fprintln(s.display, "repeat the claims whose results differ")
+		base.Service.Claims, head.Service.Claims = claims, claims
+	}
+	before.Add(after)
+	result.Strict = s.strict
+	return s.print(c, s.withNotes(shown{
+		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
+		markdown: func() string { return render.ComparisonMarkdown(result) },
+		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: before},
+	}), result.ExitCode())
+}
+
+// differsUpTo returns how many words tell two commands apart, and at most limit.
+func differsUpTo(a, b []string, limit int) int {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return min(n+1, limit)
+}

@@ -1,0 +1,176 @@
+package container
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// controlLimit bounds the start of a program and a signal to it, which a busy engine delays.
+const controlLimit = 2 * time.Minute
+
+// Image is a user's image that the engine has.
+type Image struct {
+	runtime *Runtime
+	// id stays the same if the tag is moved during a test.
+	id         string
+	stopSignal string
+}
+
+// Image returns an image, and pulls it if the engine does not have it.
+func (r *Runtime) Image(ctx context.Context, ref string) (*Image, error) {
+	id, err := r.pull(ctx, ref, func(string, ...any) {})
+	if err != nil {
+		return nil, fmt.Errorf("get the image %q: %w; check its name, build it, or log in to its registry (docker login)", ref, err)
+	}
+	info, err := r.engine.ImageInspect(ctx, id)
+	if err != nil {
+		return nil, fmt.Errorf("inspect the image %q: %w", ref, err)
+	}
+	image := &Image{runtime: r, id: id}
+	if info.Config != nil {
+		image.stopSignal = info.Config.StopSignal
+	}
+	return image, nil
+}
+
+// Program is what an image's entry point is started with.
+type Program struct {
+	// Args replace the image's command, unless they are empty. Env is added to the image's variables.
+	Args, Env []string
+	// Dirs are directories of this machine that the container has at the same paths.
+	Dirs []string
+	// User replaces the image's user, unless it is empty.
+	User           string
+	Stdout, Stderr io.Writer
+}
+
+// Process is a container in the network of this machine, where it reaches the links on loopback.
+type Process struct {
+	image *Image
+	name  string
+	done  chan struct{}
+	err   error
+}
+
+// programs numbers the containers of [Image.Start].
+var programs atomic.Int64
+
+// Start runs a new container, which is removed when it exits, or else when the test binary does.
+func (i *Image) Start(program Program) (*Process, error) {
+	r := i.runtime
+	ctx, cancel := context.WithTimeout(context.Background(), controlLimit)
+	defer cancel()
+	p := &Process{
+		image: i, done: make(chan struct{}),
+		name: fmt.Sprintf("brokerfault-%s-service-%d", strings.TrimPrefix(r.session.ID, "session-"), programs.Add(1)),
+	}
+	host := &container.HostConfig{NetworkMode: "host"}
+	for _, dir := range program.Dirs {
+		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: dir, Target: dir})
+	}
+	// The engine keeps no log, which would have the secrets that the program prints.
+	host.LogConfig.Type = "none"
+	_, err := r.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: p.name, HostConfig: host, Config: &container.Config{
+		Image: i.id, Cmd: program.Args, Env: program.Env, User: program.User,
+		Labels:      map[string]string{supervisor.Label: r.session.ID},
+		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
+	}})
+	if err == nil {
+		err = p.begin(ctx, program)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("start a container: %w", err), p.remove())
+	}
+	return p, nil
+}
+
+// begin attaches and waits before the start, so that it misses neither the first line nor a quick exit.
+func (p *Process) begin(ctx context.Context, program Program) error {
+	engine := p.image.runtime.engine
+	output, err := engine.ContainerAttach(ctx, p.name, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
+	if err != nil {
+		return err
+	}
+	copied := make(chan struct{})
+	go func() {
+		defer close(copied)
+		_, _ = stdcopy.StdCopy(program.Stdout, program.Stderr, output.Reader)
+	}()
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	exit := engine.ContainerWait(life, p.name, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
+	go func() {
+		defer close(p.done)
+		defer end()
+		select {
+		case e := <-exit.Result:
+			if e.StatusCode != 0 {
+				p.err = fmt.Errorf("exit status %d", e.StatusCode)
+			}
+		case err := <-exit.Error:
+			p.err = fmt.Errorf("wait for the container: %w", err)
+		}
+		late := time.AfterFunc(lastLines, output.Close)
+		<-copied
+		late.Stop()
+		output.Close()
+		_ = p.remove() // The supervisor removes it if this fails.
+	}()
+	if _, err = engine.ContainerStart(ctx, p.name, client.ContainerStartOptions{}); err != nil {
+		end()
+		output.Close()
+		<-p.done
+	}
+	return err
+}
+
+func (p *Process) remove() error {
+	ctx, cancel := context.WithTimeout(context.Background(), tidyLimit)
+	defer cancel()
+	return p.image.runtime.removeContainer(ctx, p.name)
+}
+
+// Done is closed once the container has exited and its output is written.
+func (p *Process) Done() <-chan struct{} { return p.done }
+
+// Err waits for that, and returns how the container exited. Nil means exit status 0.
+func (p *Process) Err() error {
+	<-p.done
+	return p.err
+}
+
+// Signal acts as an orchestrator does: SIGTERM is the image's stop signal and goes to the first process only, and a
+// freeze covers all processes. It does nothing once the container has exited.
+func (p *Process) Signal(signal syscall.Signal) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), controlLimit)
+	defer cancel()
+	r, name := p.image.runtime, strconv.Itoa(int(signal))
+	if signal == syscall.SIGTERM {
+		name = cmp.Or(p.image.stopSignal, name)
+	}
+	if signal == supervisor.Freeze {
+		err = r.freeze(ctx, p.name)
+	} else if signal == supervisor.Resume {
+		_, err = r.engine.ContainerUnpause(ctx, p.name, client.ContainerUnpauseOptions{})
+	} else {
+		_, err = r.engine.ContainerKill(ctx, p.name, client.ContainerKillOptions{Signal: name})
+	}
+	if gone(err) {
+		return nil
+	}
+	return err
+}

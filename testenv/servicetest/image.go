@@ -1,0 +1,104 @@
+package servicetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/distribution/reference"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+const pullLimit = 30 * time.Minute
+
+// imageName returns the last element of an image's name, without its tag or digest.
+func imageName(ref string) string {
+	name, _, _ := strings.Cut(ref, "@")
+	name, _, _ = strings.Cut(path.Base(name), ":")
+	return notInNames.ReplaceAllString(name, "-")
+}
+
+func (s *spec) checkImage() error {
+	if s.Image == "" {
+		return nil
+	}
+	if _, err := reference.ParseAnyReference(s.Image); err != nil {
+		return fmt.Errorf("invalid image %.100q: write it as for docker run, such as billing:1.4, with arguments in the command", s.Image)
+	}
+	if s.in.shape == viaStdio {
+		return errors.New("stdin cannot be the input of an image: the engine would lose the unread lines at a restart")
+	}
+	if s.out.shape == viaFile && !strings.HasPrefix(s.out.target, "{dir}/") {
+		return errors.New("the output file of an image has to be in {dir}, the only directory that its containers share")
+	}
+	return nil
+}
+
+// getImage pulls the image if the engine lacks it.
+func (s *spec) getImage() (*container.Image, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), pullLimit)
+	defer cancel()
+	if err := container.Answers(ctx); err != nil {
+		return nil, errors.New("the image needs a container engine on this machine: start Docker, or set DOCKER_HOST to its socket")
+	}
+	engine, err := container.New(ctx, container.Options{})
+	if err != nil {
+		return nil, err
+	}
+	return engine.Image(ctx, s.Image)
+}
+
+// inContainer makes an instance start containers of the service's image. They have the instance's files and {dir}
+// at the paths of this machine, so placeholders need no translation.
+func (r *run) inContainer(i *instance) {
+	r.t.Helper()
+	image, err := r.image()
+	r.must(err)
+	data, user := i.values["dir"], ""
+	if r.uses["dir"] || r.out.shape == viaFile { // This user could not read or remove the files of another.
+		user = fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())
+	}
+	i.execute = func(c supervisor.Command, log, stdout io.Writer) (*process, error) {
+		if err := errors.Join(shareFiles(i.dir), os.Chmod(data, 0o777)); err != nil {
+			return nil, err
+		}
+		p := newProcess()
+		running, err := image.Start(container.Program{
+			Args: c.Args, Env: append([]string{p.marker}, c.Env...), Dirs: []string{i.dir, data}, User: user,
+			Stdout: cmp.Or(stdout, log), Stderr: log,
+		})
+		if err != nil {
+			return nil, err
+		}
+		p.execution = running
+		go func() {
+			<-running.Done()
+			close(p.ended)
+		}()
+		return p, nil
+	}
+}
+
+// shareFiles lets any user of a container read a directory. On this machine, its parent keeps other users out.
+func shareFiles(dir string) error {
+	return filepath.WalkDir(dir, func(name string, entry os.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir():
+			return os.Chmod(name, 0o755)
+		case entry.Type().IsRegular():
+			return os.Chmod(name, 0o644)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,87 @@
+package servicetest
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// schema turns the JSON of a message into its binary form.
+type schema struct {
+	encode func(text string) ([]byte, error)
+	// main is what the registry has for the input topics, and imports what that refers to, each under its subject.
+	main    registered
+	imports []registered
+	// selector follows the schema's ID in Confluent's wire format.
+	selector []byte
+}
+
+// readSchema reads the schema, and checks that the message template fits it.
+func (s *spec) readSchema() (err error) {
+	if s.Schema == "" {
+		return nil
+	}
+	if s.in.shape != viaTopic {
+		return errors.New("a schema needs a topic as the input")
+	}
+	if file, message, _ := strings.Cut(s.Schema, "#"); strings.HasSuffix(file, ".proto") {
+		s.schema, err = s.readProtobuf(file, message)
+	} else {
+		s.schema, err = s.readAvro(s.Schema)
+	}
+	if err != nil {
+		return err
+	}
+	id := newIDPrefix().id(1)
+	message, err := s.schema.encode(values{"id": id, "key": keyName(0)}.expand(s.Message))
+	if err != nil {
+		return fmt.Errorf("the message template does not fit the schema: %w", err)
+	}
+	if !bytes.Contains(message, []byte(id)) {
+		return errors.New(`the message template has no "{id}" in a string, and a number is not found in binary output`)
+	}
+	return nil
+}
+
+func (s *spec) readSchemaFile(file string) (string, error) {
+	text, err := s.readFile("schema", file)
+	return strings.TrimPrefix(text, "\ufeff"), err
+}
+
+// startRegistry registers the schema for the input topics, under the subjects of Confluent's TopicNameStrategy.
+func (r *run) startRegistry() {
+	r.t.Helper()
+	g, err := listenAsRegistry(r.env.Context())
+	r.must(err)
+	r.env.CloseAtEnd("the schema registry", func() { _ = g.server.Close() })
+	r.registryURL = g.url
+	if r.schema != nil {
+		r.wirePrefix = r.schema.register(g, r.names.inputs)
+	}
+}
+
+// register returns what begins a message in Confluent's wire format.
+func (s *schema) register(g *registry, topics []string) (wirePrefix []byte) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, imported := range s.imports {
+		g.add(imported.Subject, imported)
+	}
+	var id int
+	for _, topic := range topics {
+		id = g.add(topic+"-value", s.main).ID
+	}
+	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), s.selector...)
+}
+
+// encode returns a message as the input gets it.
+func (r *run) encode(text string) []byte {
+	if r.schema == nil {
+		return []byte(text)
+	}
+	message, _ := r.schema.encode(text) // readSchema has tried the template.
+	return slices.Concat(r.wirePrefix, message)
+}

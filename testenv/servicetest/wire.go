@@ -1,0 +1,33 @@
+package servicetest
+
+import (
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// tapRequests decodes the service's requests until report is called, which records their fields for a comparison.
+func (r *run) tapRequests() (report func()) {
+	var rules *framing.Rules
+	var decode observed.Decoder
+	switch b := r.broker.(type) {
+	case *kafkaBroker:
+		rules, decode = hooks.Frames(b.Kafka), observed.Kafka
+	case *pulsarBroker:
+		rules, decode = hooks.Frames(b.Pulsar), observed.Pulsar
+	case *rocketMQBroker:
+		rules, decode = hooks.Frames(b.RocketMQ), observed.RocketMQ
+	}
+	if rules == nil {
+		return func() {}
+	}
+	wire, stop := observed.Tap(rules, decode)
+	r.t.Cleanup(stop)
+	wire.SetPart("service")
+	return func() {
+		stop()
+		for _, t := range wire.Traits() {
+			hooks.ReportTrait(r.env, t)
+		}
+	}
+}
