@@ -33,6 +33,37 @@ func (k *Kafka) ReplaceAuthority() Fault {
 	return f
 }
 
+// RevokeClientCertificate is a one-shot fault: the brokers no longer accept the clients' certificate, as after its
+// expiry, and [Kafka.TLSConfig] has a new one. They replace the CA that they trust; those before 2.7 are restarted
+// for it. Open connections are not affected, as with RenewCertificates.
+func (k *Kafka) RevokeClientCertificate() Fault {
+	var former handshake
+	return Fault{
+		Name: "the certificate of clients of " + k.name + " is revoked",
+		Apply: func(ctx context.Context) error {
+			if !k.security.AsksForCertificate() {
+				return errors.New("clients present no certificate: set KafkaSecurity.ClientCertificate")
+			}
+			former = k.security.Login()
+			return k.installCertificates(ctx, k.security.ReplaceClientCertificate)
+		},
+		Bites: func(ctx context.Context) error {
+			for range networkThreads {
+				if err := k.eachLogin(ctx, k.security.Login(), func(err error) error { return err }); err != nil {
+					return err
+				}
+			}
+			return k.eachLogin(ctx, former, func(err error) error {
+				if err == nil {
+					return errors.New("the former certificate was accepted")
+				}
+				return nil
+			})
+		},
+		BitesWithin: readyLimit + 2*stopGrace,
+	}
+}
+
 // installCertificates makes a new certificate and gives it to every broker, down or not: one that
 // missed it would come back with an old one.
 func (k *Kafka) installCertificates(ctx context.Context, renew func()) error {

@@ -20,7 +20,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/secrets", Claim: "brokers take new secrets while they run"})
 	const mechanism = "SCRAM-SHA-256"
-	k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{TLS: true, SASL: mechanism}})
+	k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{ClientCertificate: true, SASL: mechanism}})
 	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
 	before := logsIn(k, mechanism)
 	sends := func(secrets []kgo.Opt) Probe { return sendsTo(k, secrets...) }
@@ -51,6 +51,11 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 	e.Inject(k.ChangePassword())
 	require.ErrorIs(t, refuses(before), kerr.SaslAuthenticationFailed)
 	e.Recovers("a client logs in with the new password", 10*time.Second, sends(logsIn(k, mechanism)))
+
+	before = logsIn(k, mechanism)
+	e.Inject(k.RevokeClientCertificate())
+	require.Error(t, refuses(before))
+	e.Recovers("a client connects with the new certificate", 10*time.Second, sends(logsIn(k, mechanism)))
 }
 
 func TestOldBrokersRestartForNewSecrets(t *testing.T) {
@@ -98,6 +103,7 @@ func TestFaultsOfSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 		"connect without TLS":       with("PLAIN").RenewCertificates(),
 		"has to ask for it":         with("").ReplaceAuthority(),
 		"log in without a password": with("OAUTHBEARER").ChangePassword(),
+		"present no certificate":    with("").RevokeClientCertificate(),
 		"only users of SCRAM":       with("PLAIN").RefuseLogins(),
 	} {
 		require.ErrorContains(t, f.Apply(t.Context()), want)

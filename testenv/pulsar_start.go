@@ -30,6 +30,9 @@ func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)
 	}
 	p.version = spec.Version
+	if spec.Proxy {
+		e.attr("proxy_version", cmp.Or(plan.node(pulsar.Proxy).Bill.Version, spec.Version))
+	}
 	e.start(plan)
 	return p
 }

@@ -165,6 +165,28 @@ func (r *RocketMQ) CreateGroup(ctx context.Context, g RocketMQGroup) error {
 	return r.onBrokers(func(s rocketmq.Server) error { return s.CreateGroup(ctx, rocketmq.Group(g)) })
 }
 
+// RocketMQCommand is the content of a request or a response of the remoting protocol.
+type RocketMQCommand struct {
+	// Fields are those of its header class, such as ResetOffsetRequestHeader.
+	Fields map[string]string
+	Body   []byte
+}
+
+// Admin sends the first broker a request, as mqadmin does, past the links and with the credentials of the run.
+// The code is one of RocketMQ's RequestCode.java. A rejection is an error with the broker's code and remark.
+// This resets the offsets of a group:
+//
+//	r.Admin(ctx, 222, testenv.RocketMQCommand{Fields: map[string]string{
+//		"topic": "orders", "group": "billing", "timestamp": "1", "isForce": "true",
+//	}})
+func (r *RocketMQ) Admin(ctx context.Context, code int, request RocketMQCommand) (response RocketMQCommand, err error) {
+	admin, err := r.admin(1)
+	if err == nil {
+		response.Fields, response.Body, err = admin.Request(ctx, code, request.Fields, request.Body)
+	}
+	return response, err
+}
+
 // ConsumerOffset returns the offset up to which a group has consumed a queue of the first broker.
 func (r *RocketMQ) ConsumerOffset(ctx context.Context, group, topic string, queue int) (int64, error) {
 	admin, err := r.admin(1)

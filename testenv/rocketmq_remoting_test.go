@@ -28,6 +28,13 @@ func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 		all := []int{1, 2}[:brokers]
 		e.Within("it leads to each broker", 10*time.Second, leads(all...))
 
+		const getMaxOffset = 30
+		response, err := r.Admin(t.Context(), getMaxOffset, RocketMQCommand{Fields: map[string]string{"topic": "orders", "queueId": "1"}})
+		require.NoError(t, err)
+		require.Equal(t, "0", response.Fields["offset"])
+		_, err = r.Admin(t.Context(), 64000, RocketMQCommand{})
+		require.ErrorContains(t, err, "not supported")
+
 		cut := e.Inject(r.NameServer().Cut())
 		require.Error(t, leads(all...)(t.Context()))
 		require.NoError(t, r.hasRoute(t.Context(), "orders"), "the harness asks past the link")

@@ -40,10 +40,9 @@ type Security struct {
 	tls, clientCertificate bool
 	mechanism              string // empty if nobody has to log in
 
-	clients certificates.Pair
-	trusted *certificates.Authority // of clients
-
 	mu       sync.Mutex
+	clients  certificates.Pair
+	trusted  *certificates.Authority // of clients
 	servers  *certificates.Authority
 	server   certificates.Pair
 	password string
@@ -151,7 +150,6 @@ func (s *Security) settings(version, home string) map[string]string {
 	case s.tls && ReadsPEM(version):
 		set[clientListener+"ssl.keystore.type"] = "PEM"
 		set[clientListener+"ssl.truststore.type"] = "PEM"
-		set[clientListener+"ssl.truststore.certificates"] = s.trusted.PEM()
 		maps.Copy(set, s.KeyStore())
 	case s.tls:
 		for store, file := range map[string]string{"keystore": keyStore, "truststore": trustStore} {
@@ -176,13 +174,14 @@ func (s *Security) settings(version, home string) map[string]string {
 // clientListener begins the settings of the listener for clients.
 const clientListener = "listener.name.client."
 
-// KeyStore returns the settings with the brokers' present certificate.
+// KeyStore returns the settings with the brokers' present certificate, and the CA of their clients.
 func (s *Security) KeyStore() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return map[string]string{
 		clientListener + "ssl.keystore.certificate.chain": s.server.Certificate,
 		clientListener + "ssl.keystore.key":               s.server.Key,
+		clientListener + "ssl.truststore.certificates":    s.trusted.PEM(),
 	}
 }
 
@@ -217,6 +216,17 @@ func (s *Security) Renew() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.server = s.servers.Server()
+}
+
+// AsksForCertificate reports whether clients have to present one.
+func (s *Security) AsksForCertificate() bool { return s.clientCertificate }
+
+// ReplaceClientCertificate makes a new certificate for clients, of a new CA.
+func (s *Security) ReplaceClientCertificate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trusted = certificates.NewAuthority()
+	s.clients = s.trusted.Client(User)
 }
 
 // ReplaceAuthority makes a new certificate for the brokers, of another authority, and returns the

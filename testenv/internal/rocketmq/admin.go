@@ -38,6 +38,12 @@ type Server struct {
 	Pool *Pool
 }
 
+// Request sends any request, and returns the fields and the body of its response.
+func (s Server) Request(ctx context.Context, code int, fields map[string]string, body []byte) (map[string]string, []byte, error) {
+	response, err := s.call(ctx, command{Code: code, Fields: fields, Body: body})
+	return response.Fields, response.Body, err
+}
+
 // Route returns the address of each broker that the name server's route of a topic leads to, by the
 // broker's name.
 func (s Server) Route(ctx context.Context, topic string) (map[string]string, error) {

@@ -14,11 +14,16 @@ func (e Entry) TestsBroker() bool {
 }
 
 // BrokerVersions returns the broker's version, or after a restart with another one both: "3.9.2 to 4.0.0".
+// A proxy's version follows in parentheses.
 func (c Cell) BrokerVersions() string {
-	if c.BrokerUpgradedTo == "" || c.BrokerUpgradedTo == c.BrokerVersion {
-		return c.BrokerVersion
+	text := c.BrokerVersion
+	if c.BrokerUpgradedTo != "" && c.BrokerUpgradedTo != c.BrokerVersion {
+		text += " to " + c.BrokerUpgradedTo
 	}
-	return c.BrokerVersion + " to " + c.BrokerUpgradedTo
+	if c.ProxyVersion != "" {
+		text += " (proxy " + c.ProxyVersion + ")"
+	}
+	return text
 }
 
 // PairAcross makes a comparison ignore a broker version in the names of subtests, so that "TestA/on_3.9.2" is

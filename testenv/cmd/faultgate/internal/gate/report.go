@@ -27,7 +27,9 @@ type Cell struct {
 	BrokerVersion string `json:"broker_version"`
 	// BrokerUpgradedTo is the version that the test restarted the broker with, or empty.
 	BrokerUpgradedTo string `json:"broker_upgraded_to,omitempty"`
-	Runtime          string `json:"runtime"`
+	// ProxyVersion is that of a Pulsar proxy in front of the broker, or empty.
+	ProxyVersion string `json:"proxy_version,omitempty"`
+	Runtime      string `json:"runtime"`
 	// With are the versions that the run was asked for; empty is those of go.mod and the
 	// settings. A case that names its own broker shows the same with several.
 	With    string           `json:"with,omitempty"`

@@ -129,7 +129,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		Claim: t.attrs["claim"], ClaimID: t.attrs["claim_id"], Subject: t.attrs["subject"],
 		Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
 		listing:          listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"], evidence.About(t.attrs["about"])},
-		BrokerUpgradedTo: t.attrs["broker_upgraded_to"],
+		BrokerUpgradedTo: t.attrs["broker_upgraded_to"], ProxyVersion: t.attrs["proxy_version"],
 	}
 	var bad []Failure
 	decode := func(name string, into any) {
