@@ -54,7 +54,7 @@ func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 	if key == kmsg.Metadata {
 		q.Faults = append(q.Faults, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
 			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
-		}), explore.OnFrames("empty", int(key), link.Up, explore.Always(framing.Edit(frames.OmitCluster))), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
+		}), emptyMetadata(), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
 	}
 	if key == kmsg.FindCoordinator {
 		q.Faults = append(q.Faults, explore.OnFrames("former-coordinator", int(key), link.Up, formerCoordinator))
@@ -62,6 +62,19 @@ func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 	if key == kmsg.Produce {
 		q.Faults = append(q.Faults, explore.Fault{Name: "stale-leader-hint", Counted: true, Inject: hintStaleLeaders})
 	}
+}
+
+// emptyMetadata imitates the start of a broker with ZooKeeper, so it has no effect from Kafka 4 on.
+func emptyMetadata() explore.Fault {
+	f := explore.OnFrames("empty", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitCluster)))
+	inject := f.Inject
+	f.Inject = func(ctx context.Context, in explore.Injection) error {
+		if !in.Topic.(*episodeTopic).kafka.Before(4, 0) {
+			return nil
+		}
+		return inject(ctx, in)
+	}
+	return f
 }
 
 // formerAddress always moves the same broker, so that a client can still ask the other one.

@@ -114,6 +114,8 @@ func fail(code, topic string) framing.Action {
 // outcome returns nil if the command cannot have the error.
 func outcome(c wire.Command, code string) *framing.Outcome {
 	switch {
+	case code == "ProducerFenced" && c.Uint(wire.ProducerAccessMode) == 0: // A broker fences only exclusive producers.
+		return nil
 	case code == "CLOSE_CONSUMER":
 		return consumers.disconnect(c, nil, nil)
 	case code == "CLOSE_PRODUCER":

@@ -55,7 +55,12 @@ func TestRejectionsFollowTheProtocol(t *testing.T) {
 		}
 		for _, code := range slices.Concat(f.codes, FatalCodes(f.command)) {
 			number := types[f.command]
-			o := outcome(wire.Command{Type: number, Fields: wire.Fields{}.WithUint(wire.RequestID[number], 77)}, code)
+			fields := wire.Fields{}.WithUint(wire.RequestID[number], 77)
+			if code == "ProducerFenced" {
+				require.Nil(t, outcome(wire.Command{Type: number, Fields: fields}, code), "a shared producer is never fenced")
+				fields = fields.WithUint(wire.ProducerAccessMode, 1)
+			}
+			o := outcome(wire.Command{Type: number, Fields: fields}, code)
 			require.Empty(t, o.Forward)
 			for _, want := range []string{`"requestId": +"77"`, `"error": +"` + code + `"`, `"ERROR"|"Failed"`} {
 				require.Regexp(t, want, decoded(t, o.Reply))

@@ -69,6 +69,7 @@ const (
 	PartitionsResponseText Field = 5
 
 	ProducerID          Field = 2
+	ProducerAccessMode  Field = 10
 	ProducerSuccessName Field = 2
 	SendCount           Field = 3
 	SendErrorCode       Field = 3
