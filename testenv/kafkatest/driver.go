@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -159,32 +158,19 @@ func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 
 // lead reorders the replicas of each partition (KIP-455) and elects the preferred leaders.
 func (d *driver) lead(topic string, placements [][]int) testenv.Fault {
-	reorder := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	reorder.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic}}
-	for p, replicas := range placements {
-		one := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(p)}
-		for _, id := range replicas {
-			one.Replicas = append(one.Replicas, int32(id))
-		}
-		reorder.Topics[0].Partitions = append(reorder.Topics[0].Partitions, one)
-	}
 	return testenv.Fault{
 		Name: "every partition gets another leader",
 		Apply: func(ctx context.Context) error {
-			return reference.Admin(ctx, d.reference, reorder, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
+			return d.reference.Reassign(ctx, topic, 0, placements...)
 		},
 		// An election has no effect until the reassignment is complete, so it is repeated.
 		Bites: func(ctx context.Context) error {
-			elect := kmsg.NewPtrElectLeadersRequest()
-			elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: reference.UpTo(len(placements))}}
-			if err := reference.Admin(ctx, d.reference, elect, func(kmsg.Response) error { return nil }); err != nil {
-				return err
-			}
+			rejected := d.reference.Elect(ctx, topic, reference.UpTo(len(placements))...)
 			for p, replicas := range placements {
 				if leader, err := d.kafka.Leader(ctx, topic, p); err != nil {
 					return err
 				} else if leader != replicas[0] {
-					return fmt.Errorf("broker %d still leads partition %d", leader, p)
+					return errors.Join(fmt.Errorf("broker %d still leads partition %d", leader, p), rejected)
 				}
 			}
 			return nil
@@ -193,16 +179,7 @@ func (d *driver) lead(topic string, placements [][]int) testenv.Fault {
 }
 
 func (d *driver) Grow(ctx context.Context, partitions int) error {
-	request := kmsg.NewPtrCreatePartitionsRequest()
-	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: d.topic, Count: int32(partitions)}}
-	return reference.Admin(ctx, d.reference, request, func(r *kmsg.CreatePartitionsResponse) (err error) {
-		for _, t := range r.Topics {
-			if t.ErrorCode != kerr.InvalidPartitions.Code { // an earlier attempt has succeeded
-				err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
-			}
-		}
-		return err
-	})
+	return d.reference.Grow(ctx, d.topic, partitions)
 }
 
 func (d *driver) FailRefreshes() testenv.Fault {

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/singleflight"
 
@@ -189,16 +188,7 @@ func (t *episodeTopic) Committed(ctx context.Context, group string) ([]int64, er
 func (t *episodeTopic) grow(ctx context.Context) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
-	request := kmsg.NewPtrCreatePartitionsRequest()
-	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: t.name, Count: t.partitions.Load() + 1}}
-	err := reference.Admin(ctx, t.reference, request, func(r *kmsg.CreatePartitionsResponse) (err error) {
-		for _, result := range r.Topics {
-			if result.ErrorCode != kerr.InvalidPartitions.Code { // an earlier attempt has succeeded
-				err = errors.Join(err, kerr.ErrorForCode(result.ErrorCode))
-			}
-		}
-		return err
-	})
+	err := t.reference.Grow(ctx, t.name, t.Partitions()+1)
 	if err == nil {
 		t.partitions.Add(1)
 	}
@@ -225,24 +215,9 @@ func (t *episodeTopic) elect(ctx context.Context, partition int) error {
 	if err != nil {
 		return err
 	}
-	reorder := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	reorder.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: t.name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-		{Partition: int32(partition), Replicas: []int32{int32(otherBroker(from)), int32(from)}},
-	}}}
-	err = reference.Admin(ctx, t.reference, reorder, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
-	if err != nil {
+	if err := t.reference.Reassign(ctx, t.name, partition, []int{otherBroker(from), from}); err != nil {
 		return err
 	}
-	elect := kmsg.NewPtrElectLeadersRequest()
-	elect.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: t.name, Partitions: []int32{int32(partition)}}}
-	var rejected error // not needed, if the broker that was asked for the leader has lagged
-	err = reference.Admin(ctx, t.reference, elect, func(r *kmsg.ElectLeadersResponse) error {
-		for _, topic := range r.Topics {
-			for _, p := range topic.Partitions {
-				rejected = kerr.ErrorForCode(p.ErrorCode)
-			}
-		}
-		return kerr.ErrorForCode(r.ErrorCode)
-	})
-	return errors.Join(err, rejected)
+	// No election is needed if the broker that was asked for the leader has lagged, which is an error too.
+	return t.reference.Elect(ctx, t.name, int32(partition))
 }

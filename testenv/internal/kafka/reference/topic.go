@@ -1,0 +1,53 @@
+package reference
+
+import (
+	"context"
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Grow adds partitions to a topic until it has this many.
+func (c *Client) Grow(ctx context.Context, topic string, partitions int) error {
+	request := kmsg.NewPtrCreatePartitionsRequest()
+	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(partitions)}}
+	return Admin(ctx, c, request, func(r *kmsg.CreatePartitionsResponse) (err error) {
+		for _, t := range r.Topics {
+			if t.ErrorCode != kerr.InvalidPartitions.Code { // An earlier attempt has succeeded.
+				err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
+			}
+		}
+		return err
+	})
+}
+
+// Reassign starts to give replicas to the partitions from start on, each with its preferred leader first (KIP-455).
+func (c *Client) Reassign(ctx context.Context, topic string, start int, placements ...[]int) error {
+	assignment := kmsg.AlterPartitionAssignmentsRequestTopic{Topic: topic}
+	for i, replicas := range placements {
+		one := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(start + i)}
+		for _, id := range replicas {
+			one.Replicas = append(one.Replicas, int32(id))
+		}
+		assignment.Partitions = append(assignment.Partitions, one)
+	}
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.Topics = append(request.Topics, assignment)
+	return Admin(ctx, c, request, func(r *kmsg.AlterPartitionAssignmentsResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
+}
+
+// Elect makes the preferred replicas the leaders (KIP-460). It is an error if one of them leads already, or cannot yet.
+func (c *Client) Elect(ctx context.Context, topic string, partitions ...int32) error {
+	request := kmsg.NewPtrElectLeadersRequest()
+	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: partitions}}
+	var rejected error
+	err := Admin(ctx, c, request, func(r *kmsg.ElectLeadersResponse) error {
+		rejected = nil
+		for _, p := range first(r.Topics).Partitions {
+			rejected = errors.Join(rejected, kerr.ErrorForCode(p.ErrorCode))
+		}
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	return errors.Join(err, rejected)
+}
