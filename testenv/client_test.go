@@ -58,6 +58,8 @@ func TestReplayOfACaseInACacheNamesNoPackage(t *testing.T) {
 	for _, module := range []string{"", clientsModule} {
 		e := &Env{t: t, dir: t.TempDir(), c: Case{Name: "a/b", Client: franzClient}}
 		writeSettled(t, e.dir+"/go.mod", "module github.com/brokerfault/brokerfault"+module+"\nrequire "+franzModule+" "+franzClient.Version())
+		require.NotContains(t, e.replay(), evidence.KeepGoing)
+		e.failures.all = make([]failure, 2)
 		require.Contains(t, e.replay(), evidence.KeepGoing+"=1 faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^a/b$'")
 	}
 }

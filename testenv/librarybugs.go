@@ -51,6 +51,12 @@ func splitCaseName(name string) (claim, subject string) {
 	return path.Base(path.Dir(name)), path.Base(name)
 }
 
+func (e *Env) isEpisode() bool {
+	claim, _ := splitCaseName(e.c.Name)
+	trial, _ := sweep.Parse(claim)
+	return e.ofSuite && trial.IsEpisode()
+}
+
 func init() {
 	hooks.LibraryRelease = func(client any, broker string) (module, release string) {
 		module, version := client.(Client).library(broker)

@@ -43,8 +43,8 @@ func (e *Env) replay() string {
 		}
 		r.Settings = append(r.Settings, s.Name+"="+value)
 	}
-	if value := os.Getenv(evidence.KeepGoing); value != "" {
-		r.Settings = append(r.Settings, evidence.KeepGoing+"="+value)
+	if keepGoing() && len(e.failures.roots()) > 1 { // Otherwise the replay would end at the first failure.
+		r.Settings = append(r.Settings, evidence.KeepGoing+"=1")
 	}
 	clients := e.chosenClients()
 	if tests, err := pins.Load(moduleRoot(e.dir)); err == nil {

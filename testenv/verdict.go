@@ -40,7 +40,7 @@ func (e *Env) conclude() {
 	case len(f.Failures) > 0 || f.Ending.Verdict != "": // the other facts take time to gather, and change nothing
 	case f.Failed:
 		f.FullDisk = e.fullDisk()
-	default:
+	case !e.isEpisode(): // An episode lists all bugs of its client, whatever its schedule.
 		f.Tested, f.Inferred = e.knownBad()
 	}
 	e.result = verdict.Decide(f)

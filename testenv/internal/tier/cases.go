@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
@@ -73,10 +74,10 @@ func currentRun() run {
 	}
 }
 
-func ownPackage() string {
+var ownPackage = sync.OnceValue(func() string {
 	module := strings.TrimSuffix(reflect.TypeFor[run]().PkgPath(), "testenv/internal/tier")
 	if info, ok := debug.ReadBuildInfo(); ok && strings.HasPrefix(info.Path, module) {
 		return strings.TrimSuffix(strings.TrimPrefix(info.Path, module), ".test")
 	}
 	return ""
-}
+})
