@@ -1,6 +1,10 @@
 package kafkatest
 
 import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
@@ -10,7 +14,13 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	all := append(engine.Features(setup{spec: oneBroker}), recordClaims()...)
+	all := engine.Features(setup{spec: oneBroker})
+	for i, c := range all {
+		if c.Name != engine.RoundTripClaim { // That one notes the client's own wait.
+			all[i].Steps = append(steps{engine.With(func(d *driver, _ *engine.Run) { d.shortenFetches() })}, c.Steps...)
+		}
+	}
+	all = append(all, recordClaims()...)
 	for _, p := range frames.Profiles {
 		all = append(all, claim{
 			Claim: engine.FeatureClaim("protocol-"+p.Name,
@@ -28,6 +38,17 @@ func featureClaims() []claim {
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
 	return hooks.Frames(d.kafka), observed.Kafka
 }
+
+// shortenFetches makes the few idle seconds of a claim show what a consumer does after an empty response. Some
+// consumers also close only after their pending fetch.
+func (d *driver) shortenFetches() {
+	if rules, _ := d.Frames(); rules != nil {
+		rules.Add(framing.Match{Type: int(kmsg.Fetch)}, framing.Edit(frames.ShortenFetch(idleFetchWait)))
+	}
+}
+
+// idleFetchWait is the default of Kafka's own consumer.
+const idleFetchWait = 500 * time.Millisecond
 
 // imitate runs a round trip while the links speak the protocol of a profile.
 func (d *driver) imitate(r *engine.Run, p frames.Profile) {

@@ -62,6 +62,11 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 		{
 			Claim: "feature-rebalance-callbacks", Name: "never-revokes", Client: changing(func(o *feature.Options) { o.Revoked = func([]int) {} }), Fails: ids("records/option-applies"),
 		},
+		{Claim: "feature-pause", Name: "never-pauses", Client: withoutPauses(), Fails: ids("records/selected")},
+		{
+			Claim: "feature-auto-creation", Name: "never-creates", Client: changing(func(o *feature.Options) { o.CreatesTopics = false }),
+			Fails: ids("records/stored"),
+		},
 		{Claim: "feature-round-trip", Name: "keyed", Client: keyedAdapter()},
 		{Claim: "feature-round-trip", Name: "slow", Client: slow},
 		{Claim: "feature-concurrent-callers", Name: "slow", Client: slow},
@@ -116,6 +121,16 @@ func changing(change func(*feature.Options)) kafkatest.Client {
 			return consumeRecords(at, o, handle)
 		},
 	}}
+}
+
+func withoutPauses() kafkatest.Client {
+	c := kafkatest.Client{Produce: produce}
+	c.Features.Consumer = func(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {
+		consumer, err := consumeRecords(at, o, handle)
+		consumer.Pause = func(string, bool) error { return nil }
+		return consumer, err
+	}
+	return c
 }
 
 // sending returns a client whose producer changes records.

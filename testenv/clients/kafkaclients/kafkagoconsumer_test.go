@@ -80,10 +80,12 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 
 // kafkaGoGenerations starts a Reader for each partition that a ConsumerGroup is assigned.
 func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, app episode.Application) (episode.Consumer, error) {
-	g, err := kafka.NewConsumerGroup(kafka.ConsumerGroupConfig{
-		ID: s.Group, Brokers: c.Brokers, Dialer: c.Dialer, Topics: topics, GroupBalancers: c.GroupBalancers, StartOffset: c.StartOffset, ErrorLogger: c.ErrorLogger,
+	config := kafka.ConsumerGroupConfig{
+		ID: s.Group, Brokers: c.Brokers, Topics: topics, GroupBalancers: c.GroupBalancers, StartOffset: c.StartOffset, ErrorLogger: c.ErrorLogger,
 		HeartbeatInterval: c.HeartbeatInterval, SessionTimeout: c.SessionTimeout, RebalanceTimeout: c.RebalanceTimeout, JoinGroupBackoff: c.JoinGroupBackoff,
-	})
+	}
+	setField(&config, "Dialer", c.Dialer)
+	g, err := kafka.NewConsumerGroup(config)
 	start := func(generation *kafka.Generation) {
 		handled := make(chan kafka.Message)
 		for _, assigned := range generation.Assignments[s.Topic] {

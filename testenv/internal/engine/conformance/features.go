@@ -28,6 +28,9 @@ func FeatureClaim(name, text string) claims.Claim {
 	return claims.Claim{Name: claims.FeaturePrefix + name, Text: text, Concurrent: true}
 }
 
+// RoundTripClaim is the name of the claim that notes the fields of requests.
+const RoundTripClaim = claims.FeaturePrefix + "round-trip"
+
 // Features returns the claims without a fault that need only the functions of every client, all with one setup.
 func Features[S any](setup S) []Claim[S] {
 	costs := FeatureClaim("costs",

@@ -142,8 +142,11 @@ func SplitCase(name string) (sweepCase string, t Trial, ok bool) {
 	return sweepCase, t, err == nil && t.Command() == claim
 }
 
-// IsKey reports whether a key of KnownBad or KnownGood is about the sweep and not about a claim.
-func IsKey(key string) bool { return key == Claim || strings.ContainsAny(key, ".*") }
+// IsKey reports whether a key of KnownBad or KnownGood is about the sweep and not about a claim. The name of a
+// claim may have the one dot of a release.
+func IsKey(key string) bool {
+	return key == Claim || strings.ContainsAny(key, "*_") || strings.Count(key, ".") > 1
+}
 
 // IsPattern reports whether a selector has a wildcard. Otherwise it is the name of a trial.
 func IsPattern(selector string) bool { return strings.Contains(selector, "*") }

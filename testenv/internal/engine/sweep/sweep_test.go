@@ -59,3 +59,10 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestClaimAboutAReleaseIsNoKeyOfTheSweep(t *testing.T) {
+	require.False(t, IsKey("feature-protocol-3.1"))
+	for _, key := range []string{Claim, timeout, "*.produce", "producer_1ms.close"} {
+		require.True(t, IsKey(key), key)
+	}
+}

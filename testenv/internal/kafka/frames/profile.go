@@ -27,6 +27,8 @@ type Profile struct {
 	lowest map[int16]int16
 	// resets says that it resets the connection of a newer ApiVersions request, in place of responding with an error.
 	resets bool
+	// lacksTopicIDs says that its metadata has none, although it accepts the requests that use them.
+	lacksTopicIDs bool
 }
 
 // Profiles has the releases at which clients change their ways: the oldest one in use, the last before flexible
@@ -48,6 +50,7 @@ var Profiles = []Profile{
 		2, 2, 2, 2, 3,
 		2, 2, 2, 2, 2, 2, 1, 0, 0, 0, 1, 1, 0, 0, -1, -1, -1, -1, 0, 0, -1, -1, 0, 0, -1, -1, -1, 0, 0, 0),
 	kafka35,
+	halfUpgraded(),
 	eventHubs(),
 }
 
@@ -65,6 +68,13 @@ func release(major, minor int, highest ...int16) Profile {
 			p.Highest[int16(key)] = version
 		}
 	}
+	return p
+}
+
+// halfUpgraded is a cluster whose operator has not raised inter.broker.protocol.version after an upgrade (KIP-516).
+func halfUpgraded() Profile {
+	p := kafka35
+	p.Name, p.Title, p.lacksTopicIDs = "3.5-without-topic-ids", "Kafka 3.5 with inter.broker.protocol.version=2.7", true
 	return p
 }
 
@@ -108,6 +118,13 @@ func (m *Imitation) Edit(frame []byte, _ func() bool) *framing.Outcome {
 		return &framing.Outcome{Reset: true}
 	case key == kmsg.ApiVersions.Int16():
 		return m.negotiate(frame, version, accepted)
+	case accepted && key == kmsg.Metadata.Int16() && m.lacksTopicIDs:
+		return editResponse(frame, func() bool { return true }, func(response *kmsg.MetadataResponse) bool {
+			for i := range response.Topics {
+				response.Topics[i].TopicID = [16]byte{}
+			}
+			return true
+		})
 	case accepted:
 		return nil
 	}

@@ -52,6 +52,15 @@ func TestImitationClosesTheConnectionOfARequestThatItsReleaseLacks(t *testing.T)
 	require.Len(t, m.Rejected(), 1)
 }
 
+func TestHalfUpgradedClusterHasNoTopicIDs(t *testing.T) {
+	response := &kmsg.MetadataResponse{Version: 12, Topics: []kmsg.MetadataResponseTopic{{Topic: new("orders"), TopicID: [16]byte{1}}}}
+	o := sendTo(imitate("3.5-without-topic-ids"), kmsg.Metadata, response.Version)
+	frame, _ := o.Opposite(frameOf([]byte{0, 0, 0, 7, 0}, response.AppendTo(nil)))
+	require.NoError(t, response.ReadFrom(frame[responseBytes+1:]))
+	require.Equal(t, "orders", *response.Topics[0].Topic)
+	require.Zero(t, response.Topics[0].TopicID)
+}
+
 func TestImitationAdvertisesTheVersionsOfBothBrokers(t *testing.T) {
 	type api = kmsg.ApiVersionsResponseApiKey
 	actual := &kmsg.ApiVersionsResponse{ApiKeys: []api{

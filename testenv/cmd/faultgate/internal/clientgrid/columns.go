@@ -44,7 +44,7 @@ var Columns = []Column{
 func Claims(cases gate.Catalogue, broker string) []gate.Entry {
 	claims := map[string]gate.Entry{}
 	for _, e := range cases {
-		if e.Broker == broker && e.ClaimID != "" && !sweep.IsKey(e.ClaimID) {
+		if e.Broker == broker && e.ClaimID != "" && !sweep.IsKey(e.ClaimID) && !e.IsFeature() {
 			claims[e.ClaimID] = e
 		}
 	}
