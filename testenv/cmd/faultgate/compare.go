@@ -220,6 +220,7 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	}
 	defer stop()
 	plan.Note, plan.NamedBrokers = func(text string) { at.note(c, text) }, sc.namedBrokers
+	plan.Findings = sc.findings
 	result, both, err := p.runPlan(c.Context(), s, plan)
 	if err != nil {
 		return err

@@ -71,6 +71,9 @@ func (sc *scope) addKnownBugs(product *findings.Product, base, head string) {
 		switch before, after := f.Affects(base), f.Affects(head); {
 		case before == findings.Unaffected && after.Known():
 			sc.known.Adds = append(sc.known.Adds, bug)
+			sc.findings.Added = append(sc.findings.Added, f.ShownBy()...)
+		case before != findings.Unaffected && after != findings.Unaffected:
+			sc.findings.Shared = append(sc.findings.Shared, f.Stalls()...)
 		case before.Known() && after == findings.Unaffected:
 			sc.known.Fixes = append(sc.known.Fixes, bug)
 		}

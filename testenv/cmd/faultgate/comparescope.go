@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
@@ -26,7 +27,8 @@ type scope struct {
 	// namedBrokers are those whose version --broker names.
 	namedBrokers []string
 	// known is what no test is needed for.
-	known gate.Known
+	known    gate.Known
+	findings comparison.Findings
 	// changed are the clients that need a verdict, and same those under test that did not change.
 	changed, same []clientChange
 	// untested are the changed clients that cannot get one.

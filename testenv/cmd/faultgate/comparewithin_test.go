@@ -60,3 +60,16 @@ func TestUpgradeAddsTheKnownBugsThatTheDowngradeFixes(t *testing.T) {
 	require.Equal(t, up.known.Fixes, down.known.Adds)
 	require.Equal(t, up.known.Adds, down.known.Fixes)
 }
+
+func TestFindingsSayWhichCasesCanShowAnUpgrade(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	var old, regressed scope
+	pulsar := db.Client("github.com/apache/pulsar-client-go")
+	old.addKnownBugs(pulsar, "v0.11.0", "v0.11.1")
+	require.Subset(t, old.findings.Shared, []string{"pulsarconsumer/acks-lost", "pulsartest/sends-time-out/pulsar-client-go"})
+	require.NotContains(t, old.findings.Shared, "pulsartest/buffers-full/pulsar-client-go", "its bug is rare")
+	regressed.addKnownBugs(pulsar, "v0.19.0", "v0.18.0")
+	require.Contains(t, regressed.findings.Added, "pulsarquota/self-heal")
+	require.NotContains(t, regressed.findings.Shared, "pulsarquota/self-heal")
+}

@@ -216,14 +216,20 @@ func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		entry     gate.Entry
+		findings  Findings
 		newBroker bool
 		tier      string
 	}{
-		"bad for the head":           {entry: gate.Entry{KnownBad: listed(gate.Combination{})}, tier: "cases listed as bad"},
-		"sometimes bad for the head": {entry: gate.Entry{KnownBad: listed(gate.Combination{Sometimes: true})}, tier: "core"},
+		"bad for the head":             {entry: gate.Entry{KnownBad: listed(gate.Combination{})}, tier: "cases listed as bad"},
+		"sometimes bad for the head":   {entry: gate.Entry{KnownBad: listed(gate.Combination{Sometimes: true})}, tier: "core"},
+		"a finding that the head adds": {findings: Findings{Added: []string{"p/case"}}, tier: "core"},
+		"a finding of both sides, tested with the head only": {
+			entry: gate.Entry{KnownBad: listed(gate.Combination{})}, findings: Findings{Shared: []string{"p/case"}},
+			tier: "cases of bugs in both versions",
+		},
 		"a stall of both sides": {
 			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall, Sometimes: true})},
-			tier:  "other cases",
+			tier:  "cases of bugs in both versions",
 		},
 		"a loss of both sides": {
 			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Loss})},
@@ -235,6 +241,7 @@ func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
 		p := newPlan()
 		test.entry.Case, test.entry.Client = "p/case", module
 		p.Cases = gate.Catalogue{test.entry, {Case: "p/core-b/c", ClaimID: "core-b"}}
+		p.Findings = test.findings
 		if test.newBroker {
 			p.Head.Brokers = []suite.Broker{{Name: "kafka", Version: "4.4.0"}}
 		}

@@ -26,9 +26,10 @@ var order = []tier{
 	{name: "features", has: func(r *runner, e gate.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
 	{name: "race detector", has: func(r *runner, e gate.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
-	{name: "other cases", has: func(_ *runner, e gate.Entry) bool { return !e.IsSweep() }, share: 0.4},
-	{name: "sweep trials", has: func(_ *runner, e gate.Entry) bool { return !e.IsExploration() }, share: 0.6},
-	{name: "episodes", has: func(*runner, gate.Entry) bool { return true }, share: 1},
+	{name: "other cases", has: func(r *runner, e gate.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
+	{name: "sweep trials", has: func(_ *runner, e gate.Entry) bool { return e.IsSweep() && !e.IsExploration() }, share: 0.6},
+	{name: "episodes", has: func(_ *runner, e gate.Entry) bool { return e.IsExploration() }, share: 1},
+	{name: "cases of bugs in both versions", has: func(*runner, gate.Entry) bool { return true }, share: 1},
 }
 
 const (
@@ -44,7 +45,13 @@ const (
 
 // isListedForHead leaves intermittent failures to the core, where they run beside other cases.
 func (r *runner) isListedForHead(e gate.Entry) bool {
-	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
+	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, r.Head.Set) && r.hasNewBug(e)
+}
+
+// hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
+func (r *runner) hasNewBug(e gate.Entry) bool {
+	listed := listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
+	return slices.Contains(r.Findings.Added, e.Case) || listed && !slices.Contains(r.Findings.Shared, e.Case)
 }
 
 // isCore takes all selected cases if none is in the core, so that "allow" rests on something.
@@ -52,7 +59,7 @@ func (r *runner) isCore(e gate.Entry) bool {
 	switch {
 	case e.IsSweep():
 		return false
-	case !r.hasCore, listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set):
+	case !r.hasCore, r.hasNewBug(e):
 		return true
 	case e.ClaimID == settings.UpgradeClaim:
 		return !slices.Equal(r.Base.Brokers, r.Head.Brokers)
@@ -60,11 +67,12 @@ func (r *runner) isCore(e gate.Entry) bool {
 	return r.InCore(e) && !r.stallsOnBothSides(e)
 }
 
-// stallsOnBothSides reports whether a case is listed to wait out a deadline with either version. It takes long, and
+// stallsOnBothSides reports whether a case is known to wait out a deadline with either version. It takes long, and
 // shows little.
 func (r *runner) stallsOnBothSides(e gate.Entry) bool {
 	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool {
 		return c.Symptom != "" && c.Symptom != evidence.Stall
 	})
-	return r.Base.Code == r.Head.Code && listedAsBad(e, r.Head.Set) && listedAsBad(e, r.Base.Set)
+	listed := listedAsBad(e, r.Head.Set) && listedAsBad(e, r.Base.Set)
+	return r.Base.Code == r.Head.Code && (listed || slices.Contains(r.Findings.Shared, e.Case))
 }

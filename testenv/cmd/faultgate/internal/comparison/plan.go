@@ -24,6 +24,12 @@ type Side struct {
 	Cache *suite.Verdicts
 }
 
+// Findings has the names of the cases that show known bugs.
+type Findings struct {
+	// Added are those of the bugs that only the head has, and Shared those that probably stall with both sides.
+	Added, Shared []string
+}
+
 // Plan is a comparison to run.
 type Plan struct {
 	Suite      *suite.Suite
@@ -40,6 +46,8 @@ type Plan struct {
 	Within time.Duration
 	// InCore reports whether a decision within a limit requires a case. Nil requires all but sweeps and episodes.
 	InCore func(gate.Entry) bool
+	// Findings decide the order within a limit.
+	Findings Findings
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
 	NamedBrokers []string
 	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.

@@ -88,6 +88,26 @@ type Finding struct {
 	fixDerived bool
 }
 
+// ShownBy returns the names of the cases that show the bug.
+func (f *Finding) ShownBy() []string {
+	if f.Seen == nil || slices.Contains(f.Cases, f.Seen.Case) {
+		return f.Cases
+	}
+	return append(slices.Clip(f.Cases), f.Seen.Case)
+}
+
+// Stalls returns those of them that wait out a deadline for the bug on any broker, or that test nothing else.
+func (f *Finding) Stalls() []string {
+	if f.Brokers != (Span{}) {
+		return nil
+	}
+	stalls := f.Impact == "stall" || f.Seen != nil && f.Seen.Symptom == evidence.Stall
+	return slices.DeleteFunc(slices.Clone(f.ShownBy()), func(name string) bool {
+		isClaim, isRare := strings.Count(name, "/") == 2, f.Seen != nil && f.Seen.Sometimes && f.Seen.Case == name
+		return isClaim && (!stalls || isRare)
+	})
+}
+
 // Sighting is a failed check of a conformance case.
 type Sighting struct {
 	// Case has the form PACKAGE/CLAIM/CLIENT.
