@@ -23,6 +23,8 @@ type API[Cluster any] struct {
 	Producer func(at Cluster, o Options) (Producer, error)
 	// Consumer begins at the start of its topics, and calls handle with each record, possibly concurrently.
 	Consumer func(at Cluster, o Options, handle func(Record)) (Consumer, error)
+	// Partitioners names the library's further ways to choose a partition by key, for [Options.Partitioner].
+	Partitioners []string
 }
 
 // IsSet reports whether the API has a constructor.
@@ -45,6 +47,8 @@ type Options struct {
 	// Keyed asks for the library's usual way to choose a partition by key. On RocketMQ, that is
 	// [Record.OrderingKey], and the topic is a FIFO topic.
 	Keyed bool
+	// Partitioner is one of [API.Partitioners], in place of the usual way.
+	Partitioner string
 	// Partitions, if it is not nil, makes the producer send to [Record.Partition]. The consumer reads only these
 	// partitions, on Kafka without a group.
 	Partitions []int
@@ -55,6 +59,8 @@ type Options struct {
 
 	// Pattern is a regular expression for the consumer's topics, in place of Topics.
 	Pattern string
+	// DefaultStart leaves it to the library where the Kafka consumer of a new group begins.
+	DefaultStart bool
 	// Tag makes the RocketMQ consumer receive only the messages with this tag.
 	Tag string
 	// Assigned and Revoked are for the Kafka consumer's rebalance callbacks. If they are set, it must commit its

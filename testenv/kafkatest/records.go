@@ -19,7 +19,7 @@ import (
 func recordClaims() []claim {
 	all := features.Claims(setup{spec: oneBroker}, features.Defaults, features.Batching, features.Codecs, features.Keys,
 		features.Explicit,
-		features.Pattern, features.Pause, features.Callback, features.Creation)
+		features.Pattern, features.Pause, features.Callback, features.Creation, features.Start)
 	for mechanism := range strings.SplitSeq(kafka.AllMechanisms, ",") {
 		connects := features.Connects("tls-"+strings.ToLower(mechanism),
 			"records are stored and consumed with TLS, a client certificate and SASL/"+mechanism)

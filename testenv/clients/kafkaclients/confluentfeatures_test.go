@@ -16,7 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-var confluentFeatures = feature.API[kafkatest.Cluster]{Producer: confluentProduceRecords, Consumer: confluentConsumeRecords}
+var confluentFeatures = feature.API[kafkatest.Cluster]{
+	Producer: confluentProduceRecords, Consumer: confluentConsumeRecords, Partitioners: []string{"murmur2_random"},
+}
 
 // confluentSecurity returns the settings for TLS and SASL.
 func confluentSecurity(at kafkatest.Cluster) (confluentSettings, error) {
@@ -57,6 +59,8 @@ func confluentProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.P
 		c["compression.type"] = o.Compression
 	case o.Linger > 0:
 		c["linger.ms"] = int(o.Linger.Milliseconds())
+	case o.Partitioner != "":
+		c["partitioner"] = o.Partitioner
 	case o.Unbatched:
 		c["linger.ms"], c["batch.num.messages"] = 0, 1
 	}
@@ -138,7 +142,10 @@ func confluentConsumeRecords(at kafkatest.Cluster, o feature.Options, handle fun
 	if o.Revoked != nil {
 		settings["enable.auto.commit"] = false
 	}
-	c, err := kafka.NewConsumer(settings.config(at, kafka.ConfigMap{"group.id": o.Group, "auto.offset.reset": "earliest"}))
+	if !o.DefaultStart {
+		settings["auto.offset.reset"] = "earliest"
+	}
+	c, err := kafka.NewConsumer(settings.config(at, kafka.ConfigMap{"group.id": o.Group}))
 	if err != nil {
 		return feature.Consumer{}, err
 	}

@@ -15,7 +15,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-var kafkaGoFeatures = feature.API[kafkatest.Cluster]{Producer: kafkaGoProduceRecords, Consumer: kafkaGoConsumeRecords}
+var kafkaGoFeatures = feature.API[kafkatest.Cluster]{
+	Producer: kafkaGoProduceRecords, Consumer: kafkaGoConsumeRecords, Partitioners: []string{"Murmur2Balancer", "CRC32Balancer"},
+}
 
 // kafkaGoMechanism returns nil without SASL.
 func kafkaGoMechanism(at kafkatest.Cluster) (sasl.Mechanism, error) {
@@ -49,6 +51,10 @@ func kafkaGoProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Pro
 	switch {
 	case o.Unbatched:
 		w.BatchSize = 1
+	case o.Partitioner == "Murmur2Balancer":
+		w.Balancer, w.BatchTimeout = kafka.Murmur2Balancer{}, 10*time.Millisecond
+	case o.Partitioner == "CRC32Balancer":
+		w.Balancer, w.BatchTimeout = kafka.CRC32Balancer{}, 10*time.Millisecond
 	case o.Keyed:
 		w.Balancer = &kafka.Hash{}
 	case o.Partitions != nil:

@@ -16,7 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-var saramaFeatures = feature.API[kafkatest.Cluster]{Producer: saramaProduceRecords, Consumer: saramaConsumeRecords}
+var saramaFeatures = feature.API[kafkatest.Cluster]{
+	Producer: saramaProduceRecords, Consumer: saramaConsumeRecords, Partitioners: []string{"NewReferenceHashPartitioner"},
+}
 
 // saramaUntouched keeps the default protocol version, unless the claim or the broker cannot work with it.
 func saramaUntouched(at kafkatest.Cluster, o feature.Options) *sarama.Config {
@@ -88,6 +90,8 @@ func saramaProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Prod
 		c.Producer.Flush.Frequency = o.Linger
 	case o.Unbatched:
 		c.Producer.Flush.MaxMessages = 1
+	case o.Partitioner != "":
+		c.Producer.Partitioner = sarama.NewReferenceHashPartitioner
 	case o.Partitions != nil:
 		c.Producer.Partitioner = sarama.NewManualPartitioner
 	case o.CreatesTopics:
@@ -130,7 +134,9 @@ func saramaRecord(m *sarama.ConsumerMessage) feature.Record {
 
 func saramaConsumeRecords(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {
 	c := saramaUntouched(at, o)
-	c.Consumer.Offsets.Initial = sarama.OffsetOldest
+	if !o.DefaultStart {
+		c.Consumer.Offsets.Initial = sarama.OffsetOldest
+	}
 	_, commits := reflect.TypeFor[sarama.ConsumerGroupSession]().MethodByName("Commit")
 	switch {
 	case o.Pattern != "":

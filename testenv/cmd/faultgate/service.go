@@ -93,6 +93,9 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 }
 
 func (s *serviceCommand) run(c *cobra.Command, command []string) error {
+	if c.ArgsLenAtDash() > 0 {
+		return fmt.Errorf("%d of the words before -- belong to no flag; a switch such as --json takes no value", c.ArgsLenAtDash())
+	}
 	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" && s.service.Image == "" {
 		return errors.New("service takes flags, then --, then the program with its arguments; or --image, or -f and a file")
 	}

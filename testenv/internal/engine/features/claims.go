@@ -1,6 +1,7 @@
 package features
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,7 @@ var (
 	Creation = Feature{
 		"auto-creation", "a producer can have its topic created on first use; whether it does so by default is noted", creation,
 	}
+	Start  = Feature{"default-start", "a new group gets new records; whether it also gets earlier ones by default is noted", start}
 	Schema = Feature{"schema", "every field is stored and consumed unchanged with the string schema", schema}
 	Empty  = Feature{"empty-values", "messages without a payload are stored and consumed, alone and in batches", empty}
 	Tags   = Feature{"tags", "a consumer gets the messages with its tag, and no others", tags}
@@ -83,22 +85,56 @@ func defaults(s *session) {
 	traits := slices.DeleteFunc(wire.Traits(), func(t evidence.Trait) bool {
 		return strings.HasPrefix(t.Name, "OffsetCommit ") || strings.HasPrefix(t.Name, "ACK ")
 	})
-	var latencies []evidence.Trait
+	var measured []evidence.Trait
 	if s.withProducer("one by one", feature.Options{Topics: []string{topic}}, func(ctx context.Context, p feature.Producer) error {
 		send := func() error { return p.Send(ctx, feature.Record{Topic: topic, Value: []byte("timed")}) }
 		err := send() // it connects
 		if err == nil {
-			conformance.Latencies(ctx, "blocking send", send, &latencies)
+			conformance.Latencies(ctx, "blocking send", send, &measured)
+			measured = append(measured, sizeLimit(ctx, p, topic)...)
 		}
 		return err
 	}) {
-		traits = append(traits, latencies...)
+		traits = append(traits, measured...)
 	}
 	for _, t := range traits {
 		if !strings.HasSuffix(t.Name, " version") { // under the name that other claims use, a comparison lists it once
 			t.Name += " by default"
 		}
 		s.Report(t)
+	}
+}
+
+// sizeLimit notes whether a producer takes a record just below the smallest default limit of the brokers.
+func sizeLimit(ctx context.Context, p feature.Producer, topic string) []evidence.Trait {
+	const kibibytes, patience = 950, 5 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	err := p.Send(ctx, feature.Record{Topic: topic, Value: slices.Repeat([]byte("x"), kibibytes<<10)})
+	if ctx.Err() != nil {
+		return nil
+	}
+	return []evidence.Trait{{Name: fmt.Sprintf("a record of %d KiB is accepted", kibibytes), Value: strconv.FormatBool(err == nil)}}
+}
+
+// start keeps appending, since nothing shows when a consumer that begins at the end has looked it up.
+func start(s *session) {
+	topic := s.newTopic("orders", false)
+	earlier := s.append([]feature.Record{{Topic: topic, Value: []byte("earlier")}})
+	c := s.consume(feature.Options{Topics: []string{topic}, DefaultStart: true})
+	if c == nil {
+		return
+	}
+	later := Stored{Record: feature.Record{Topic: topic, Value: []byte("later")}}
+	received := s.Await(check.RecordsConsumed.Saying("the consumer gets a new record"), func(ctx context.Context) (int, error) {
+		if _, found := c.find(later); found {
+			return 0, nil
+		}
+		return 1, cmp.Or(evidence.OfHarness(s.Store(ctx, topic, 0, []feature.Record{later.Record})), errors.New("it has got none"))
+	})
+	if c.close() && received {
+		_, found := c.find(earlier[0])
+		s.Report(evidence.Trait{Name: "a new group gets earlier records by default", Value: strconv.FormatBool(found)})
 	}
 }
 
@@ -135,15 +171,30 @@ func schema(s *session) {
 
 func keys(s *session) {
 	topic, o := s.newTopic("orders", true), feature.Options{Keyed: true}
+	stored := s.produceKeys(topic, o)
+	if len(stored) == 0 {
+		return
+	}
+	for _, name := range s.Partitioners {
+		s.produceKeys(topic, feature.Options{Keyed: true, Partitioner: name})
+	}
+	s.consumeAll(o, topic, stored)
+}
+
+// produceKeys checks that two producers give each key the same partition, and notes which.
+func (s *session) produceKeys(topic string, o feature.Options) (stored []Stored) {
+	with := ""
+	if o.Partitioner != "" {
+		with = " with " + o.Partitioner
+	}
 	// Hash functions differ in their last bytes, and in what they make of the highest bit.
 	names := []string{
 		"a", "ab", "abc", "abcd", "abcde", "order-1", "order-2", "order-3", "é", "値段", "0", strings.Repeat("key", 20),
 	}
-	var stored []Stored
 	for producer := range 2 {
 		var records []feature.Record
 		for _, key := range names {
-			r := feature.Record{Topic: topic, Key: []byte(key), Value: fmt.Appendf(nil, "%d-%s", producer, key)}
+			r := feature.Record{Topic: topic, Key: []byte(key), Value: fmt.Appendf(nil, "%d%s-%s", producer, o.Partitioner, key)}
 			if s.GroupsNeedFIFO {
 				r.OrderingKey = key
 			}
@@ -153,13 +204,13 @@ func keys(s *session) {
 		slices.Reverse(names) // a producer that ignores keys would repeat itself
 	}
 	if len(stored) == 0 {
-		return
+		return nil
 	}
 	byKey := map[string][]int{}
 	for _, r := range stored {
 		byKey[string(r.Key)] = append(byKey[string(r.Key)], r.Partition)
 	}
-	s.Verify(check.RecordsOptionApplies.Saying("each key has one partition"), func(context.Context) (err error) {
+	s.Verify(check.RecordsOptionApplies.Saying("each key has one partition"+with), func(context.Context) (err error) {
 		for _, key := range names {
 			if all := byKey[key]; slices.Min(all) != slices.Max(all) {
 				err = errors.Join(err, fmt.Errorf("key %q is in partitions %v", key, all))
@@ -167,8 +218,11 @@ func keys(s *session) {
 		}
 		return err
 	})
-	s.Report(conformance.KeyTraits(byKey)...)
-	s.consumeAll(o, topic, stored)
+	for _, t := range conformance.KeyTraits(byKey) {
+		t.Name += with
+		s.Report(t)
+	}
+	return stored
 }
 
 // selects checks that a consumer gets only some records. add stores more of both kinds. The consumer gets them in

@@ -37,12 +37,14 @@ type Target struct {
 	// GroupName is for the client's consumers.
 	GroupName string
 	// NewProducer and NewConsumer are those of the client. Either may be nil.
-	NewProducer func(feature.Options) (feature.Producer, error)
-	NewConsumer func(feature.Options, func(feature.Record)) (feature.Consumer, error)
+	NewProducer  func(feature.Options) (feature.Producer, error)
+	NewConsumer  func(feature.Options, func(feature.Record)) (feature.Consumer, error)
+	Partitioners []string
 }
 
 // Bind sets the client's constructors. at returns the cluster for a part, "producer" or "consumer".
 func Bind[Cluster any](t Target, api feature.API[Cluster], at func(part string) Cluster) Target {
+	t.Partitioners = api.Partitioners
 	if api.Producer != nil {
 		t.NewProducer = func(o feature.Options) (feature.Producer, error) { return api.Producer(at("producer"), o) }
 	}
