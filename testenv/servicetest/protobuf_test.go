@@ -58,7 +58,7 @@ func TestRegistryHasAProtobufSchemaWithItsImportsInBothForms(t *testing.T) {
 	defer g.server.Close()
 	s.schema.register(g, []string{"orders"})
 	get := func(path string) (got registered) {
-		response, err := http.Get(g.url + path) //nolint:noctx // The server ends with the test.
+		response, err := http.Get(g.url + path)
 		require.NoError(t, err)
 		defer response.Body.Close()
 		require.NoError(t, json.NewDecoder(response.Body).Decode(&got))

@@ -155,22 +155,27 @@ func (p *Process) Err() error {
 
 // Signal acts as an orchestrator does: SIGTERM is the image's stop signal and goes to the first process only, and a
 // freeze covers all processes. It does nothing once the container has exited.
-func (p *Process) Signal(signal syscall.Signal) (err error) {
+func (p *Process) Signal(signal syscall.Signal) error {
 	ctx, cancel := context.WithTimeout(context.Background(), controlLimit)
 	defer cancel()
+	if err := p.send(ctx, signal); !gone(err) {
+		return err
+	}
+	return nil
+}
+
+func (p *Process) send(ctx context.Context, signal syscall.Signal) error {
 	r, name := p.image.runtime, strconv.Itoa(int(signal))
 	if signal == syscall.SIGTERM {
 		name = cmp.Or(p.image.stopSignal, name)
 	}
 	if signal == supervisor.Freeze {
-		err = r.freeze(ctx, p.name)
-	} else if signal == supervisor.Resume {
-		_, err = r.engine.ContainerUnpause(ctx, p.name, client.ContainerUnpauseOptions{})
-	} else {
-		_, err = r.engine.ContainerKill(ctx, p.name, client.ContainerKillOptions{Signal: name})
+		return r.freeze(ctx, p.name)
 	}
-	if gone(err) {
-		return nil
+	if signal == supervisor.Resume {
+		_, err := r.engine.ContainerUnpause(ctx, p.name, client.ContainerUnpauseOptions{})
+		return err
 	}
+	_, err := r.engine.ContainerKill(ctx, p.name, client.ContainerKillOptions{Signal: name})
 	return err
 }
