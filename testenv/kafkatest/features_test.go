@@ -64,8 +64,8 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 		},
 		{Claim: "feature-pause", Name: "never-pauses", Client: withoutPauses(), Fails: ids("records/selected")},
 		{
-			Claim: "feature-auto-creation", Name: "never-creates", Client: changing(func(o *feature.Options) { o.CreatesTopics = false }),
-			Fails: ids("records/stored"),
+			Full: true, Claim: "feature-auto-creation", Name: "never-creates",
+			Client: changing(func(o *feature.Options) { o.CreatesTopics = false }), Fails: ids("records/sent"),
 		},
 		{Claim: "feature-round-trip", Name: "keyed", Client: keyedAdapter()},
 		{Claim: "feature-round-trip", Name: "slow", Client: slow},
