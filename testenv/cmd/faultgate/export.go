@@ -1,7 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -10,67 +14,133 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 const exportHelp = `Export writes a folder for an upstream issue: a small test that fails with the bug, its go.mod, and
-the text of the issue. The test has only the client's own calls, and needs nothing but a broker.
-Nothing is sent anywhere. DIR must not exist; by default it is named after the ID.
+the text of the issue. It takes the ID of a finding, or a file with the JSON of run, sweep, explore
+or compare. Nothing is sent anywhere. DIR must not exist; by default it is named after the bug.
 
-Only some findings have such a test. Without an ID, export lists them. For any other failure of an
-episode or a sweep, faultgate new --trial writes a test that needs brokerfault.`
+Without an argument, export lists the findings with the form of their tests: "standalone" needs only
+a broker, "schedule" has the client's own calls and brokerfault's faults, and "case" runs the case.`
+
+// maxListedFailures is the most failures of a report that an error names.
+const maxListedFailures = 20
+
+type exporter struct{ pattern string }
 
 func newExport() *cobra.Command {
-	return &cobra.Command{
-		Use:   "export [ID [DIR]]",
-		Short: "write a known bug as a standalone test and the text of an upstream issue",
+	var p exporter
+	c := &cobra.Command{
+		Use:   "export [ID|REPORT [DIR]]",
+		Short: "write a known bug or a failure as a test and the text of an upstream issue",
 		Long:  exportHelp,
-		Args:  arguments(0, 2, "the ID of a finding, and at most one directory"),
-		RunE:  runExport,
+		Args:  arguments(0, 2, "the ID of a finding or a report, and at most one directory"),
+		RunE:  p.run,
 	}
+	c.Flags().StringVar(&p.pattern, "case", "", "select one of a report's failures with this regular expression for its case and versions")
+	return c
 }
 
-func runExport(c *cobra.Command, args []string) error {
+func (p *exporter) run(c *cobra.Command, args []string) error {
 	db, err := findings.Load()
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	tests, err := export.All()
-	if err != nil {
-		return exitEnvironment(c, err)
+	if p.pattern != "" && (len(args) == 0 || db.Has(args[0])) {
+		return errors.New("--case selects a failure of a report, and no report is named")
 	}
 	if len(args) == 0 {
-		for _, t := range tests {
-			f := db.Finding(t.Finding)
-			_, err = fmt.Fprintf(c.OutOrStdout(), "%-42s %-6s %s\n", f.ID(), f.Impact, f.Title)
-		}
+		return listExports(c, db)
+	}
+	folder, err := p.folder(db, args[0])
+	if err != nil {
 		return err
 	}
-	f := db.Finding(args[0])
-	if f == nil {
-		return fmt.Errorf("%q is not the ID of a finding; faultgate export lists those that it can write", args[0])
-	}
-	i := slices.IndexFunc(tests, func(t export.Test) bool { return t.Finding == f.ID() })
-	if i < 0 {
-		return fmt.Errorf("%s has no standalone test; %s", f.ID(), insteadOfExport(f))
-	}
-	dir := strings.ReplaceAll(f.ID(), "/", "-")
+	dir := folder.Name
 	if len(args) > 1 {
 		dir = args[1]
 	}
-	if err := tests[i].Write(dir, f); err != nil {
+	var origin export.Origin
+	if folder.Form != export.Standalone {
+		if origin, err = ownOrigin(c); err != nil {
+			return exitEnvironment(c, err)
+		}
+	}
+	if err := folder.Write(dir, origin); err != nil {
 		return fmt.Errorf("write the folder: %w", err)
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "%s has the test. Its README.md has the command, and is the text of the issue.\n",
-		escape.Terminal(dir))
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s/README.md has the command, and is the text of the issue.\n", escape.Terminal(dir))
 	return err
 }
 
-func insteadOfExport(f *findings.Finding) string {
-	switch {
-	case f.Episode != nil && f.Episode.Schedule != "":
-		return "this writes one that needs brokerfault: faultgate new -client " + f.Product().Name + " -trial " + f.Episode.Schedule
-	case f.Reproduced():
-		return "this reproduces it: " + f.Command()
+func listExports(c *cobra.Command, db findings.Database) error {
+	var b strings.Builder
+	for _, product := range db {
+		for _, f := range product.Findings {
+			if !f.Reproduced() {
+				continue
+			}
+			folder, err := export.OfFinding(f)
+			if err != nil {
+				return exitEnvironment(c, err)
+			}
+			fmt.Fprintf(&b, "%-10s  %-9s  %-11s  %s: %s\n", folder.Form, f.Status(), f.Impact, f.ID(), f.Title)
+		}
 	}
-	return "it was not reproduced, and is reported at " + f.Reports[0]
+	_, err := fmt.Fprint(c.OutOrStdout(), b.String())
+	return err
+}
+
+// folder returns the folder of a finding, or of the selected failure of a report.
+func (p *exporter) folder(db findings.Database, name string) (*export.Folder, error) {
+	if f := db.Finding(name); f != nil {
+		return export.OfFinding(f)
+	}
+	if _, err := os.Stat(name); err != nil {
+		return nil, fmt.Errorf("%q is not the ID of a finding, nor a report; faultgate export lists the findings", name)
+	}
+	selects, err := regexp.Compile(p.pattern)
+	if err != nil {
+		return nil, fmt.Errorf("--case %q: %w", p.pattern, err)
+	}
+	all, err := export.Failures(name)
+	if err != nil {
+		return nil, err
+	}
+	selected := slices.DeleteFunc(slices.Clone(all), func(f export.Failure) bool {
+		return !slices.ContainsFunc([]string{f.Case, f.ShortName(), labelOf(f)}, selects.MatchString)
+	})
+	switch {
+	case len(all) == 0:
+		return nil, fmt.Errorf("%s has no failure", name)
+	case len(selected) == 0:
+		return nil, fmt.Errorf("--case %q matches none of the failures:%s", p.pattern, labelsOf(all))
+	case len(selected) > 1:
+		return nil, fmt.Errorf("select one of these %d failures with --case:%s", len(selected), labelsOf(selected))
+	}
+	return export.OfFailure(db, selected[0])
+}
+
+func labelOf(f export.Failure) string {
+	return fmt.Sprintf("%s %s on %s", f.ShortName(), f.ClientVersion, f.BrokerVersion)
+}
+
+func labelsOf(failures []export.Failure) (text string) {
+	for _, f := range failures[:min(len(failures), maxListedFailures)] {
+		text += "\n  " + labelOf(f)
+	}
+	return text
+}
+
+// ownOrigin returns the checkout that the command takes its cases from, or else its published version.
+func ownOrigin(c *cobra.Command) (export.Origin, error) {
+	var s suite.Suite
+	if err := s.Locate(c.Context()); err != nil {
+		return export.Origin{}, err
+	}
+	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(s.Dir, "@"+info.Main.Version) {
+		return export.Origin{Version: info.Main.Version}, nil
+	}
+	return export.Origin{Dir: s.Dir}, nil
 }

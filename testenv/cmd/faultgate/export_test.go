@@ -1,13 +1,17 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func TestExportWritesAFolderAndReplacesNothing(t *testing.T) {
@@ -27,18 +31,55 @@ func TestExportWritesAFolderAndReplacesNothing(t *testing.T) {
 	assert.Equal(t, "edited", string(test))
 }
 
-func TestExportSaysWhatToDoWithoutATest(t *testing.T) {
+func TestExportRejectsWhatItCannotWrite(t *testing.T) {
+	passed, failed := writeFailures(t, evidence.Recovered, "v1.22.3"), writeFailures(t, evidence.NotRecovered, "v1.22.3", "v1.22.4")
 	t.Chdir(t.TempDir())
-	for id, want := range map[string]string{
-		"typo":                         "not the ID",
-		"franz-go/coordinator-address": "faultgate new -client franz-go -trial transactions_",
-		"pulsarquota/self-heal":        "faultgate run -case",
-		"sarama/nil-token":             "reported at https://",
+	for want, args := range map[string][]string{
+		"not the ID":           {"typo"},
+		"reported at https://": {"sarama/nil-token"},
+		"no report is named":   {"-case", "x", "pulsarquota/self-heal"},
+		"has no failure":       {passed},
+		"these 2 failures":     {failed},
+		"matches none":         {"-case", "other", failed},
+		"no release":           {writeFailures(t, evidence.NotRecovered, "v1.22.3\nreplace x => /y")},
 	} {
-		_, stderr := says(t, exitUsage, "export", id)
+		_, stderr := says(t, exitUsage, append([]string{"export"}, args...)...)
 		assert.Contains(t, stderr, want)
 	}
 	written, err := os.ReadDir(".")
 	require.NoError(t, err)
 	assert.Empty(t, written)
+}
+
+func TestExportWritesTheSelectedFailureOfAReport(t *testing.T) {
+	report := writeFailures(t, evidence.NotRecovered, "v1.22.3", "v1.22.4")
+	t.Chdir(t.TempDir())
+	says(t, gate.ExitOK, "export", "-case", "v1.22.3", report, "bug")
+	for file, want := range map[string]string{
+		"go.mod":      "=> github.com/twmb/franz-go v1.22.3",
+		"bug_test.go": "kgo.MaxBufferedRecords(2),",
+		"README.md":   `**Observed:** Close \*hangs\*`,
+	} {
+		text, err := os.ReadFile("bug/" + file)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), want)
+	}
+}
+
+// writeFailures writes a report of one schedule with some versions of franz-go.
+func writeFailures(t *testing.T, verdict evidence.Verdict, versions ...string) (file string) {
+	t.Helper()
+	report := gate.NewReport()
+	for _, version := range versions {
+		report.Cells = append(report.Cells, gate.Cell{
+			Case: "kafkatest/explore/franz-go/producer_buffer=2_1ms.close", Package: export.Module + "/testenv/kafkatest",
+			Client: "github.com/twmb/franz-go", ClientVersion: version, BrokerVersion: "3.9.2", Verdict: verdict,
+			FailedChecks: []evidence.FailedCheck{{Check: "producer/closes", Observed: "Close *hangs*"}},
+		})
+	}
+	text, err := json.Marshal(report)
+	require.NoError(t, err)
+	file = filepath.Join(t.TempDir(), "report.json")
+	require.NoError(t, os.WriteFile(file, text, 0o600))
+	return file
 }

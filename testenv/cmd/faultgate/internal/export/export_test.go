@@ -24,7 +24,7 @@ import (
 
 func load(t *testing.T) ([]Test, findings.Database) {
 	t.Helper()
-	tests, err := All()
+	tests, err := standaloneTests()
 	require.NoError(t, err)
 	require.NotEmpty(t, tests)
 	db, err := findings.Load()
@@ -68,10 +68,21 @@ func TestExportedTestsFailOnRealBrokers(t *testing.T) {
 	}
 }
 
-// requireFailure runs the command of the issue's text, with other addresses.
 func requireFailure(t *testing.T, test Test, f *findings.Finding, addresses *strings.Replacer) {
+	out := runFailing(t, f, addresses)
+	assert.Contains(t, out, test.Observed)
+	assert.Equal(t, strings.Contains(test.source, "TestWorkaround"), strings.Contains(out, "--- PASS: TestWorkaround"))
+}
+
+// runFailing exports a finding, and runs the command of the issue's text with other addresses.
+func runFailing(t *testing.T, f *findings.Finding, addresses *strings.Replacer) (output string) {
+	t.Helper()
+	checkout, err := filepath.Abs("../../../../..")
+	require.NoError(t, err)
+	folder, err := OfFinding(f)
+	require.NoError(t, err)
 	dir := filepath.Join(t.TempDir(), "bug")
-	require.NoError(t, test.Write(dir, f))
+	require.NoError(t, folder.Write(dir, Origin{Dir: checkout}))
 	text, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	require.NoError(t, err)
 	command := regexp.MustCompile("```sh\n(.*)\n").FindStringSubmatch(string(text))
@@ -81,8 +92,7 @@ func requireFailure(t *testing.T, test Test, f *findings.Finding, addresses *str
 	out, err := run.CombinedOutput()
 	t.Logf("%s", out)
 	require.Error(t, err)
-	assert.Contains(t, string(out), test.Observed)
-	assert.Equal(t, strings.Contains(test.source, "TestWorkaround"), strings.Contains(string(out), "--- PASS: TestWorkaround"))
+	return string(out)
 }
 
 func startKafka(_ *testing.T, env *testenv.Env) *strings.Replacer {

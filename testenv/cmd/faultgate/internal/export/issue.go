@@ -1,10 +1,14 @@
 package export
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"al.essio.dev/pkg/shellescape"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // containers start a broker at the addresses of variables. They take its version.
@@ -13,7 +17,7 @@ var containers = map[string]string{
 	"Pulsar": "docker run --rm -p 127.0.0.1:6650:6650 -p 127.0.0.1:8080:8080 apachepulsar/pulsar:%s bin/pulsar standalone",
 }
 
-// variables tell a test where its broker is.
+// variables tell a standalone test where its broker is.
 var variables = []struct{ name, value string }{
 	{"KAFKA_ADDRESS", "localhost:9092"},
 	{"PULSAR_URL", "pulsar://localhost:6650"},
@@ -21,37 +25,67 @@ var variables = []struct{ name, value string }{
 }
 
 // command returns the shell command that runs the test.
-func (t Test) command() string {
+func (f *Folder) command() string {
+	if f.Form == Case {
+		return "go run -mod=mod " + Module + "/testenv/cmd/" + f.faultgate
+	}
 	var b strings.Builder
 	for _, v := range variables {
-		if strings.Contains(t.source, `"`+v.name+`"`) {
+		if strings.Contains(f.source, `"`+v.name+`"`) {
 			b.WriteString(v.name + "=" + v.value + " ")
 		}
+	}
+	if f.Form == Program && f.brokerVersion != "" {
+		b.WriteString("BROKERFAULT_" + strings.ToUpper(f.broker) + "=" + shellescape.Quote(f.brokerVersion) + " ")
 	}
 	return b.String() + "go test -mod=mod -count=1 -v"
 }
 
+func (f *Folder) describeVersions() string {
+	broker := f.brokerVersion
+	defaults, _ := settings.Parse(nil) // Only settings can be invalid.
+	for _, b := range defaults.Brokers() {
+		if strings.EqualFold(b.Broker, f.broker) {
+			broker = cmp.Or(broker, b.Version)
+		}
+	}
+	return escape.Markdown(fmt.Sprintf("%s %s on %s %s", f.client.Path, f.client.Version, f.broker, broker))
+}
+
 // issue returns the text for an upstream issue.
-func (t Test) issue(f *findings.Finding) string {
+func (f *Folder) issue(origin Origin) string {
 	var b strings.Builder
-	p := f.Product()
-	fmt.Fprintf(&b, "# %s\n\n%s\n\n", f.Title, f.Description)
-	for _, item := range [][2]string{
-		{"Versions", fmt.Sprintf("%s %s on %s %s", p.Module, f.LastTested(), p.Broker, t.Broker)},
-		{"Affected", f.Range()},
-		{"Expected", t.Expected},
-		{"Observed", "`TestBug` fails with `" + t.Observed + "`."},
-		{"Rate", t.Rate},
-		{"Workaround", f.Workaround},
-		{"Related", strings.Join(f.Reports, ", ")},
-	} {
+	fmt.Fprintf(&b, "# %s\n\n", f.title)
+	if f.description != "" {
+		b.WriteString(f.description + "\n\n")
+	}
+	items := [][2]string{{"Versions", f.versions}, {"Expected", f.expected}, {"Observed", f.observed}, {"Rate", f.rate}}
+	if known := f.finding; known != nil {
+		items = append(items, [][2]string{
+			{"Affected", known.Range()}, {"Workaround", known.Workaround}, {"Related", strings.Join(known.Reports, ", ")},
+		}...)
+	}
+	for _, item := range items {
 		if item[1] != "" {
 			fmt.Fprintf(&b, "- **%s:** %s\n", item[0], item[1])
 		}
 	}
-	fmt.Fprintf(&b, "\n## Reproduce\n\nThe test leaves its topics behind, so use a disposable broker, such as `%s`.\n",
-		fmt.Sprintf(containers[p.Broker], t.Broker))
-	fmt.Fprintf(&b, "Then, in this directory:\n\n```sh\n%s\n```\n\n", t.command())
-	fmt.Fprintf(&b, "Found by brokerfault as `%s`. The description and the range are model-labelled.\n", f.ID())
+	fmt.Fprintf(&b, "\n## Reproduce\n\n%s\n\n%s\n", f.preparation(origin), escape.CodeBlock("sh", f.command()))
+	if f.finding != nil {
+		fmt.Fprintf(&b, "\nFound by brokerfault as `%s`. The description and the range are model-labelled.\n", f.finding.ID())
+	}
 	return b.String()
+}
+
+// preparation says what the command needs.
+func (f *Folder) preparation(origin Origin) string {
+	if f.Form == Standalone {
+		return fmt.Sprintf("The test leaves its topics behind, so use a disposable broker, such as `%s`.\nThen, in this directory:",
+			fmt.Sprintf(containers[f.broker], f.brokerVersion))
+	}
+	text := "The test starts a real broker, and removes it afterwards. It needs Linux, Go 1.26, and either Docker or Java 17 with Maven.\n"
+	if origin.Dir != "" {
+		text += "`go.mod` takes brokerfault from a clone: on another machine, change the path in its `replace` directive.\n"
+	}
+	return text + "Keep this directory outside other Go modules, and run in it:"
 }

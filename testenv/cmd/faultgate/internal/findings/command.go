@@ -68,17 +68,22 @@ func (f *Finding) closest(version string) (Case, gate.Combination) {
 }
 
 func (f *Finding) command(c Case, module string, at gate.Combination) string {
-	args := []string{"faultgate", "run", "-case", "^" + regexp.QuoteMeta(c.Name) + "$"}
-	if _, trial, is := sweep.SplitCase(c.Name); is && trial.Command() == sweep.Explore {
-		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-trial", path.Base(c.Name)}, false // a replay repeats itself
-	} else if (gate.Entry{Case: c.Name}).IsExploration() {
+	return CaseCommand(c.Name, module, f.product.BrokerName(), at)
+}
+
+// CaseCommand returns the shell command that runs a case, trial or schedule with versions of a client and a broker.
+func CaseCommand(name, module, broker string, at gate.Combination) string {
+	args := []string{"faultgate", "run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
+	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
+		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-trial", path.Base(name)}, false // a replay repeats itself
+	} else if (gate.Entry{Case: name}).IsExploration() {
 		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-budget", "5m"}, false
 	}
 	if at.Client != "" {
 		args = append(args, "-client", module+"="+at.Client)
 	}
 	if at.Broker != "" {
-		args = append(args, "-broker", f.product.BrokerName()+"="+at.Broker)
+		args = append(args, "-broker", broker+"="+at.Broker)
 	}
 	if at.Sometimes {
 		args = append(args, "--", "-count=5")

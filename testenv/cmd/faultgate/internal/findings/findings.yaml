@@ -284,6 +284,19 @@
           - checks: [topic/no-loss]
             schedule: '_unbatched=true.*(\.(send[a-z-]*|stream)\.a\..*\.(send[a-z-]*|stream)\.[bc]\.|\.(send[a-z-]*|stream)\.b\..*\.(send[a-z-]*|stream)\.[ac]\.|\.(send[a-z-]*|stream)\.c\..*\.(send[a-z-]*|stream)\.[ab]\.)'
 
+    - title: A consumer discards an empty message that is not in a batch
+      id: pulsar-client-go/empty-message-discarded
+      impact: loss
+      since: v0.11.0
+      seen: {case: pulsartest/feature-empty-values/pulsar-client-go, with: v0.21.0}
+      description: >-
+        The consumer takes a message without a payload and without properties for a damaged batch, and acknowledges it
+        unseen. No fault is needed. That hits tombstones from a producer with `DisableBatching`. The claim shows it as
+        the warning `records/empty`.
+      workaround: >-
+        Give each empty message a property.
+      workaround_run: The exported test runs it.
+
     - title: A send that races with Close panics
       id: pulsar-client-go/send-during-close-panics
       impact: panic

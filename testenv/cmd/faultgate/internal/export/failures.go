@@ -1,0 +1,62 @@
+package export
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Failure is a case that has failed with one pair of versions. Its cell is the first run that did.
+type Failure struct {
+	gate.Cell
+	Failed, Runs int
+}
+
+// ShortName returns the name of the case as summaries print it.
+func (f Failure) ShortName() string { return gate.Change{Case: f.Case}.ShortName() }
+
+// Failures returns the failures in the JSON of a run, or those of the head in the JSON of a comparison.
+func Failures(path string) ([]Failure, error) {
+	if file, err := document.Read(path); err == nil && len(file.Documents) == 1 && file.Documents[0].Kind == document.Comparison {
+		return failuresOfHead(file.Documents[0].JSON)
+	}
+	report, err := gate.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	var all []Failure
+	index := map[[3]string]int{}
+	for _, c := range report.Cells {
+		key := [3]string{c.Case, c.ClientVersion, c.BrokerVersion}
+		if _, seen := index[key]; !seen {
+			index[key], all = len(all), append(all, Failure{})
+		}
+		f := &all[index[key]]
+		f.Runs++
+		if c.Verdict != evidence.NotRecovered {
+			continue
+		}
+		if f.Failed == 0 {
+			f.Cell = c
+		}
+		f.Failed++
+	}
+	return slices.DeleteFunc(all, func(f Failure) bool { return f.Failed == 0 }), nil
+}
+
+func failuresOfHead(text []byte) (all []Failure, err error) {
+	var comparison struct{ Changes []gate.Change }
+	if err := json.Unmarshal(text, &comparison); err != nil {
+		return nil, fmt.Errorf("read the comparison: %w", err)
+	}
+	for _, ch := range comparison.Changes {
+		if ch.Head != nil && ch.Head.Verdict == evidence.NotRecovered {
+			all = append(all, Failure{*ch.Head, ch.HeadRuns.Worst, ch.HeadRuns.All})
+		}
+	}
+	return all, nil
+}

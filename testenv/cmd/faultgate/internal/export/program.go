@@ -1,0 +1,101 @@
+package export
+
+import (
+	"embed"
+	"fmt"
+	"go/ast"
+	"go/format"
+	"go/parser"
+	"go/token"
+	"path"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// programs has a file for each library that defines "symbol", "imports", and the body of a constructor for each kind
+// of schedule. The data of a body is a [choices].
+//
+//go:embed programs/*.tmpl
+var programs embed.FS
+
+// constructors has the field of episode.API and the signature for each kind.
+var constructors = map[schedule.Kind]struct{ field, signature string }{
+	schedule.Producer:     {"Producer", "s episode.Setup) (episode.Producer, error)"},
+	schedule.Transactions: {"Transactor", "s episode.Setup) (episode.Producer, error)"},
+	schedule.Consumer:     {"Consumer", "s episode.Setup, app episode.Application) (episode.Consumer, error)"},
+}
+
+// replayTest takes the steps, suite, module, symbol, field, schedule, signature and body.
+const replayTest = `
+// TestBug creates the client many times, and makes these calls and faults with each:
+//
+//	%[1]s
+func TestBug(t *testing.T) {
+	%[2]s.Replay(t, %[2]s.Client{
+		Client: testenv.Client{Module: %[3]q, Symbol: %[4]s}, Strict: true,
+		API: episode.API[%[2]s.Cluster]{%[5]s: newClient},
+	}, %[6]q)
+}
+
+func newClient(at %[2]s.Cluster, %[7]s {%[8]s
+}
+`
+
+// program returns a test that replays a schedule with only the settings and calls that it needs, in plain Go. It
+// returns "" if the library's template lacks one of them.
+func program(module string, plan schedule.Schedule, checks []string) (string, error) {
+	lib, _ := library.Of(module)
+	templates, err := template.ParseFS(programs, "programs/"+evidence.LibraryName(lib.Module)+".tmpl")
+	if err != nil || templates.Lookup(string(plan.Kind)) == nil {
+		return "", nil //nolint:nilerr // The library has no template.
+	}
+	c, parts := newChoices(plan, checks), map[string]string{}
+	for _, name := range []string{"symbol", "imports", string(plan.Kind)} {
+		var b strings.Builder
+		if err := templates.ExecuteTemplate(&b, name, c); err != nil {
+			return "", err
+		}
+		parts[name] = b.String()
+	}
+	if !c.isCovered() {
+		return "", nil
+	}
+	plan.Settings = nil // They are in the code.
+	suite, constructor := lib.Broker+"test", constructors[plan.Kind]
+	code := fmt.Sprintf(replayTest, strings.Join(plan.Lines()[1:], "\n//\t"), suite, module, parts["symbol"],
+		constructor.field, plan, constructor.signature, parts[string(plan.Kind)])
+	return withImports(code,
+		[]string{"context", "crypto/rand", "errors", "slices", "strconv", "strings", "sync", "testing", "time"},
+		strings.Fields(strings.ReplaceAll(parts["imports"], "MODULE", module)),
+		[]string{Module + "/testenv", Module + "/testenv/episode", Module + "/testenv/" + suite})
+}
+
+// withImports returns the formatted file of some declarations, with those of the groups' packages that they use.
+func withImports(code string, groups ...[]string) (string, error) {
+	file, err := parser.ParseFile(token.NewFileSet(), "", "package bug\n"+code, parser.SkipObjectResolution)
+	if err != nil {
+		return "", err
+	}
+	var used []string
+	for n := range ast.Preorder(file) {
+		if selector, is := n.(*ast.SelectorExpr); is {
+			used = append(used, fmt.Sprint(selector.X))
+		}
+	}
+	var b strings.Builder
+	for _, group := range groups {
+		for _, imported := range group {
+			if slices.Contains(used, strings.TrimSuffix(path.Base(imported), "-go")) {
+				fmt.Fprintf(&b, "%q\n", imported)
+			}
+		}
+		b.WriteString("\n")
+	}
+	text, err := format.Source([]byte("package bug\n\nimport (\n" + b.String() + ")\n" + code))
+	return string(text), err
+}
