@@ -8,12 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
@@ -37,6 +37,9 @@ type compare struct {
 	strict      bool
 	within      time.Duration
 	episodes    suite.Episodes
+
+	// namedBrokers are those whose version --broker names.
+	namedBrokers []string
 }
 
 func newCompare() *cobra.Command {
@@ -115,15 +118,20 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 		s.Builds.Binaries, s.Grace = true, limitGrace
 	}
 	var at about
-	sc := scope{brokers: upgrades}
+	sc := &comparison.Scope{Options: comparison.Options{
+		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
+		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
+		List: func(preferred []string) (gate.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
+		Note: func(text string) { at.note(c, text) },
+	}}
 	for _, b := range shared {
-		sc.namedBrokers = append(sc.namedBrokers, b.Name)
+		p.namedBrokers = append(p.namedBrokers, b.Name)
 	}
 	for _, u := range upgrades {
-		sc.namedBrokers = append(sc.namedBrokers, u.Broker)
+		p.namedBrokers = append(p.namedBrokers, u.Broker)
 	}
-	err = p.judge(c, s, &sc, &at)
-	return p.refused(c, &sc, at, err)
+	err = p.judge(c, sc, &at)
+	return p.refused(c, sc, at, err)
 }
 
 // limitGrace is how long tests have to end at the time limit. The brokers then have to stop, within 15 s in all.
@@ -144,29 +152,29 @@ func (p *compare) checkWithin(c *cobra.Command) error {
 }
 
 // open finds the two sides.
-func (p *compare) open(c *cobra.Command, sc *scope, at *about) (err error) {
+func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
 	if p.base == "" {
 		return p.openHead(c, sc, at)
 	}
-	sc.base, sc.head, err = buildlist.Open(c.Context(), p.base, p.head)
+	sc.Base, sc.Head, err = buildlist.Open(c.Context(), p.base, p.head)
 	if errors.Is(err, buildlist.ErrNew) {
 		at.note(c, "the module is new, so its cases run on the head only")
-		sc.head, err = buildlist.OpenOne(c.Context(), p.head)
+		sc.Head, err = buildlist.OpenOne(c.Context(), p.head)
 		return err
 	}
 	if err != nil {
 		return err
 	}
-	*at = aboutOf(sc.base, sc.head)
+	*at = aboutOf(sc.Base, sc.Head)
 	_, _ = fmt.Fprint(c.ErrOrStderr(), at.text())
-	if sc.base.SameFile(sc.head) {
+	if sc.Base.SameFile(sc.Head) {
 		at.note(c, "--base and --head are the same file")
 	}
 	return nil
 }
 
 // openHead takes one module for both sides, which differ only in their brokers. An operator may have no module at all.
-func (p *compare) openHead(c *cobra.Command, sc *scope, at *about) (err error) {
+func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
 	if _, err := os.Stat(p.head); errors.Is(err, fs.ErrNotExist) && !c.Flags().Changed("head") {
 		root, err := new(suite.Suite).Root()
 		if root == "" && !p.own {
@@ -174,36 +182,39 @@ func (p *compare) openHead(c *cobra.Command, sc *scope, at *about) (err error) {
 		}
 		p.head = filepath.Join(root, p.head)
 	}
-	if sc.head, err = buildlist.OpenOne(c.Context(), p.head); err != nil {
+	if sc.Head, err = buildlist.OpenOne(c.Context(), p.head); err != nil {
 		return fmt.Errorf("--head: %w", err)
 	}
-	sc.base, at.HeadCommit = sc.head, sc.head.Commit
+	sc.Base, at.HeadCommit = sc.Head, sc.Head.Commit
 	return nil
 }
 
 // judge compares the two sides and writes the result. It fills in sc and at, which refused needs if there is no result.
-func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) error {
+func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error {
+	s := sc.Suite
 	if err := p.open(c, sc, at); err != nil {
 		return unresolved(c, err)
 	}
-	if err := fetchUpgrades(c, s, sc.brokers); err != nil {
+	if err := fetchUpgrades(c, s, sc.Brokers); err != nil {
 		return err
 	}
-	baseFiles, headFiles := sc.base.Export(), sc.head.Export()
+	baseFiles, headFiles := sc.Base.Export(), sc.Head.Export()
 	defer baseFiles.Close()
 	defer headFiles.Close()
-	if err := p.findScope(c, s, sc, headFiles, at); err != nil {
+	if err := sc.Find(c.Context(), headFiles); errors.As(err, new(explained)) {
 		return err
+	} else if err != nil {
+		return unresolved(c, err)
 	}
-	if p.failFast && len(sc.known.Retracted) > 0 {
+	if sc.IsBlocked() {
 		return p.printComparison(c, sc, *at, &gate.Comparison{
 			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{}, Stopped: true,
 		}, gate.NewReport())
 	}
-	if len(sc.changed)+len(sc.untested)+len(sc.brokers) == 0 && !sc.code {
+	if sc.IsEmpty() {
 		return p.unchanged(c, sc, *at)
 	}
-	plan, err := p.newPlan(c, s, sc, baseFiles, headFiles, at)
+	plan, err := sc.Plan(c.Context(), baseFiles, headFiles)
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
@@ -214,27 +225,25 @@ func (p *compare) judge(c *cobra.Command, s *suite.Suite, sc *scope, at *about) 
 	}
 	noteUnexecuted, stop := func() {}, func() {}
 	if p.within == 0 { // Coverage takes another build, and a test that is cut off writes none.
-		noteUnexecuted, stop = coverChanges(c, s, plan, at)
+		noteUnexecuted, stop = plan.CoverChanges(c.Context())
 	} else if err := fetchDefaultBrokers(c, s, slices.Concat(plan.Cases, plan.Added)); err != nil {
 		return err
 	}
 	defer stop()
-	plan.Note, plan.NamedBrokers = func(text string) { at.note(c, text) }, sc.namedBrokers
-	plan.Findings = sc.findings
-	result, both, err := p.runPlan(c.Context(), s, plan)
+	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
 		return err
 	}
 	if !result.Stopped && c.Context().Err() == nil {
 		noteUnexecuted()
 	}
-	result.Untested = slices.Concat(sc.untested, withoutVerdict(sc, result), untestedBrokers(sc.brokers, result))
+	result.Untested = sc.Untested(result)
 	return p.printComparison(c, sc, *at, result, both)
 }
 
 // printComparison adds what does not come from the tests to a result, and prints it.
-func (p *compare) printComparison(c *cobra.Command, sc *scope, at about, result *gate.Comparison, both *gate.Report) error {
-	result.Known, result.Strict = sc.known, p.strict
+func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *gate.Report) error {
+	result.Known, result.Strict = sc.Known, p.strict
 	return p.print(c, shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },
@@ -243,14 +252,10 @@ func (p *compare) printComparison(c *cobra.Command, sc *scope, at about, result 
 }
 
 // unchanged reports a change that touches no broker client.
-func (p *compare) unchanged(c *cobra.Command, sc *scope, at about) error {
-	var same suite.Set
-	for _, ch := range sc.same {
-		same.Clients = append(same.Clients, ch.head.clients()...)
-	}
-	if same.IsZero() && !sc.ignored {
-		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have none of the clients under test in common: %s",
-			p.base, p.head, strings.Join(sc.tested, ", ")))
+func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) error {
+	same, err := sc.Unchanged()
+	if err != nil {
+		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have %w", p.base, p.head, err))
 	}
 	nothing := "allow: both have the same versions of the clients under test: " + same.String()
 	if same.IsZero() {

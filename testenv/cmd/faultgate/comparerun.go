@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -11,17 +10,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/core"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
-func (p *compare) runPlan(ctx context.Context, s *suite.Suite, plan *comparison.Plan) (*gate.Comparison, *gate.Report, error) {
-	plan.Suite, plan.Parallel, plan.Quick, plan.FailFast = s, p.parallel, p.quick, p.failFast
-	plan.Within, plan.InCore = p.within, p.isRequired
+func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *gate.Report, error) {
+	plan.Parallel, plan.InCore, plan.NamedBrokers = p.parallel, p.isRequired, p.namedBrokers
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
-		_, _ = fmt.Fprint(s.Stderr, render.ConfirmedText(ch))
+		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))
 	}
 	if p.reuse {
 		in, err := settings.FromEnvironment()
@@ -42,25 +39,4 @@ func nameOf(set suite.Set, argument string) string {
 		return argument
 	}
 	return set.String()
-}
-
-// withoutVerdict returns the changed clients of which no case got a verdict on the head.
-func withoutVerdict(sc *scope, result *gate.Comparison) []gate.Untested {
-	var all []gate.Untested
-	for _, ch := range sc.changed {
-		cases := sc.cases.Of(ch.module())
-		reason, judged := "", false
-		for _, one := range result.Changes {
-			if h := one.Head; h != nil && cases.Named(h.SweepCase()) {
-				judged = judged || one.Kind == gate.Regressed || h.Verdict == evidence.Recovered || h.Verdict == evidence.NotRecovered
-				if h.Reason != "" {
-					reason = cmp.Or(reason, ": "+h.Reason)
-				}
-			}
-		}
-		if !judged {
-			all = append(all, ch.untested("none of its cases has a verdict"+reason))
-		}
-	}
-	return all
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -47,29 +46,4 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	require.NotContains(t, words, "build and run")
 	writeFiles(t, map[string]string{"x_test.go": healsAtTwo + "\nvar _ = client.Missing\n"})
 	require.Len(t, decision(t, gate.ExitFailed, "-base", "old.mod").Retracted, 1)
-}
-
-func TestUpgradeAddsTheKnownBugsThatTheDowngradeFixes(t *testing.T) {
-	db, err := findings.Load()
-	require.NoError(t, err)
-	var up, down scope
-	franz := db.Client("github.com/twmb/franz-go")
-	up.addKnownBugs(franz, "v1.22.3", "v1.22.4")
-	down.addKnownBugs(franz, "v1.22.4", "v1.22.3")
-	require.NotEmpty(t, up.known.Fixes)
-	require.Equal(t, up.known.Fixes, down.known.Adds)
-	require.Equal(t, up.known.Adds, down.known.Fixes)
-}
-
-func TestFindingsSayWhichCasesCanShowAnUpgrade(t *testing.T) {
-	db, err := findings.Load()
-	require.NoError(t, err)
-	var old, regressed scope
-	pulsar := db.Client("github.com/apache/pulsar-client-go")
-	old.addKnownBugs(pulsar, "v0.11.0", "v0.11.1")
-	require.Subset(t, old.findings.Shared, []string{"pulsarconsumer/acks-lost", "pulsartest/sends-time-out/pulsar-client-go"})
-	require.NotContains(t, old.findings.Shared, "pulsartest/buffers-full/pulsar-client-go", "its bug is rare")
-	regressed.addKnownBugs(pulsar, "v0.19.0", "v0.18.0")
-	require.Contains(t, regressed.findings.Added, "pulsarquota/self-heal")
-	require.NotContains(t, regressed.findings.Shared, "pulsarquota/self-heal")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -98,7 +99,10 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 		return nil, err
 	}
 	if o.own {
-		o.pinService(c.Context(), s)
+		// Without the service's versions, the tests check their versions themselves, and report what to do.
+		if deployed, err := comparison.ServiceHere(c.Context(), s, true); err == nil {
+			s.Pinned = slices.Concat(deployed...)
+		}
 	}
 	return s, nil
 }

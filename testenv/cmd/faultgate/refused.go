@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
@@ -13,7 +14,7 @@ import (
 
 // refused writes the files that were asked for where there is no comparison, and returns the error: a file of an earlier
 // run would pass for the answer.
-func (p *compare) refused(c *cobra.Command, sc *scope, at about, err error) error {
+func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err error) error {
 	var printed explained
 	var code exit
 	reason := err
@@ -24,11 +25,7 @@ func (p *compare) refused(c *cobra.Command, sc *scope, at about, err error) erro
 		return err
 	}
 	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{{Output: reason.Error()}}}
-	none.Untested = append(untestedBrokers(sc.brokers, nil), sc.untested...)
-	for _, ch := range sc.changed {
-		none.Untested = append(none.Untested, ch.untested("its cases did not run"))
-	}
-	none.Known = sc.known
+	none.Untested, none.Known = sc.Untested(nil), sc.Known
 	if none.Blocks() { // A retraction needs no test.
 		return p.printComparison(c, sc, at, none, gate.NewReport())
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -124,12 +125,12 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 }
 
 // deployed returns the service's clients, with whose versions brokerfault's cases run unless --client names others.
-func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) ([]build, error) {
+func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (comparison.Deployed, error) {
 	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
 	if r.own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
 		return nil, nil
 	}
-	builds, err := r.serviceHere(c.Context(), s)
+	builds, err := comparison.ServiceHere(c.Context(), s, r.own)
 	if err != nil {
 		return nil, unresolved(c, err)
 	}
@@ -137,39 +138,39 @@ func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) ([]build
 }
 
 // withService adds to a set the service's versions of the clients that the cases test.
-func withService(set suite.Set, deployed []build, cases gate.Catalogue) suite.Set {
+func withService(set suite.Set, deployed comparison.Deployed, cases gate.Catalogue) suite.Set {
 	given := set.Modules()
 	for _, b := range deployed {
-		if len(cases.Of(b[0].module)) > 0 && !slices.Contains(given, b[0].module) {
-			set.Clients = append(set.Clients, slices.DeleteFunc(b.clients(), func(c suite.Client) bool { return slices.Contains(given, c.Module) })...)
+		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
+			set.Clients = append(set.Clients, slices.DeleteFunc(slices.Clone(b), func(c suite.Client) bool { return slices.Contains(given, c.Module) })...)
 		}
 	}
 	return set
 }
 
 // noteOtherVersions names the clients for which a run says nothing about the service.
-func noteOtherVersions(w io.Writer, set suite.Set, deployed []build, cases gate.Catalogue) {
+func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed, cases gate.Catalogue) {
 	for _, client := range cases.Clients() {
 		if !slices.Contains(set.Modules(), client) {
 			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
 		}
 	}
 	for _, b := range deployed {
-		if c := b.clients()[0]; !slices.Contains(set.Modules(), c.Module) {
+		if c := b[0]; !slices.Contains(set.Modules(), c.Module) {
 			_, _ = fmt.Fprintf(w, "faultgate: this run does not test %[1]s; --client %[1]s=%[2]s does\n", c.Module, c.Version)
 		}
 	}
 }
 
 // selected are the cases of the pattern that are about these clients and brokers.
-func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed []build) (gate.Catalogue, error) {
+func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed comparison.Deployed) (gate.Catalogue, error) {
 	modules := set.Modules()
 	if err := s.Requires(c.Context(), modules...); err != nil {
 		return nil, err
 	}
 	var preferred []string
 	if s.Libraries = modules; len(modules) == 0 {
-		preferred = suite.Set{Clients: slices.Concat(deployed...).clients()}.Modules()
+		preferred = suite.Set{Clients: slices.Concat(deployed...)}.Modules()
 	}
 	cases, err := r.cataloguePreferring(c, s, preferred)
 	if err != nil {

@@ -1,11 +1,9 @@
-package main
+package comparison
 
 import (
 	"context"
 	"fmt"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -18,8 +16,8 @@ import (
 const retractionLimit = 30 * time.Second
 
 // findKnown sets and prints what is known about the upgrade, which takes no build.
-func (sc *scope) findKnown(c *cobra.Command, at *about) error {
-	if len(sc.changed)+len(sc.brokers) == 0 {
+func (sc *Scope) findKnown(ctx context.Context) error {
+	if len(sc.changed)+len(sc.Brokers) == 0 {
 		return nil
 	}
 	db, err := findings.Load()
@@ -27,23 +25,23 @@ func (sc *scope) findKnown(c *cobra.Command, at *about) error {
 		return err
 	}
 	for _, ch := range sc.changed {
-		sc.findRetractions(c, ch, at)
+		sc.findRetractions(ctx, ch)
 		if len(ch.base) > 0 {
 			sc.addKnownBugs(db.Client(ch.module()), ch.base[0].Release, ch.head[0].Release)
 		}
 	}
-	for _, u := range sc.brokers {
+	for _, u := range sc.Brokers {
 		if !settings.IsImage(u.From) && !settings.IsImage(u.To) {
 			sc.addKnownBugs(db.Broker(u.Broker), u.From, u.To)
 		}
 	}
-	_, _ = fmt.Fprint(c.ErrOrStderr(), render.KnownText(sc.known))
+	_, _ = fmt.Fprint(sc.Suite.Stderr, render.KnownText(sc.Known))
 	return nil
 }
 
 // findRetractions asks about the modules of a client whose versions are new.
-func (sc *scope) findRetractions(c *cobra.Command, ch clientChange, at *about) {
-	ctx, cancel := context.WithTimeout(c.Context(), retractionLimit)
+func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
+	ctx, cancel := context.WithTimeout(ctx, retractionLimit)
 	defer cancel()
 	had := map[suite.Client]bool{}
 	for _, client := range ch.base.clients() {
@@ -54,15 +52,15 @@ func (sc *scope) findRetractions(c *cobra.Command, ch clientChange, at *about) {
 			continue
 		}
 		if reason, err := suite.Retraction(ctx, client); err != nil {
-			at.note(c, fmt.Sprintf("it is not known whether %s %s is retracted: %v", client.Module, client.Version, err))
+			sc.Note(fmt.Sprintf("it is not known whether %s %s is retracted: %v", client.Module, client.Version, err))
 		} else if reason != "" {
-			sc.known.Retracted = append(sc.known.Retracted, gate.Retraction{Module: client.Module, Version: client.Version, Reason: reason})
+			sc.Known.Retracted = append(sc.Known.Retracted, gate.Retraction{Module: client.Module, Version: client.Version, Reason: reason})
 		}
 	}
 }
 
 // addKnownBugs adds the bugs that one version is known to have and the other to lack. A fork has no version.
-func (sc *scope) addKnownBugs(product *findings.Product, base, head string) {
+func (sc *Scope) addKnownBugs(product *findings.Product, base, head string) {
 	if product == nil || base == "" || head == "" {
 		return
 	}
@@ -70,12 +68,12 @@ func (sc *scope) addKnownBugs(product *findings.Product, base, head string) {
 		bug := gate.KnownBug{ID: f.ID(), Product: product.Name, Impact: f.Impact, Title: f.Title}
 		switch before, after := f.Affects(base), f.Affects(head); {
 		case before == findings.Unaffected && after.Known():
-			sc.known.Adds = append(sc.known.Adds, bug)
+			sc.Known.Adds = append(sc.Known.Adds, bug)
 			sc.findings.Added = append(sc.findings.Added, f.ShownBy()...)
 		case before != findings.Unaffected && after != findings.Unaffected:
 			sc.findings.Shared = append(sc.findings.Shared, f.Stalls()...)
 		case before.Known() && after == findings.Unaffected:
-			sc.known.Fixes = append(sc.known.Fixes, bug)
+			sc.Known.Fixes = append(sc.Known.Fixes, bug)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package comparison
 
 import (
 	"cmp"
@@ -6,34 +6,32 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
-// newPlan selects the cases, and puts directories of git revisions where they can be built. It moves the clients
+// Plan selects the cases, and puts directories of git revisions where they can be built. It moves the clients
 // that turn out to be untestable to sc.untested.
-func (p *compare) newPlan(c *cobra.Command, s *suite.Suite, sc *scope, baseFiles, headFiles *buildlist.Export, at *about) (*comparison.Plan, error) {
-	ctx, t := c.Context(), &comparison.Plan{}
-	t.Base.Brokers, t.Head.Brokers = sc.brokers.Sides()
+func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Export) (*Plan, error) {
+	s := sc.Suite
+	t := &Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
+	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
 	var testable []clientChange
 	for _, ch := range slices.Concat(sc.changed, sc.same) {
-		before, errBase := sideClients(ctx, ch.base, sc.base, baseFiles)
-		after, errHead := sideClients(ctx, ch.head, sc.head, headFiles)
+		before, errBase := sideClients(ctx, ch.base, sc.Base, baseFiles)
+		after, errHead := sideClients(ctx, ch.head, sc.Head, headFiles)
 		switch err := cmp.Or(errBase, errHead); {
 		case err != nil:
 			return nil, err
 		case !ch.differs() && !sc.code:
-			if p.own {
+			if sc.Own {
 				s.Pin(after)
 			} else if sc.upgrades(ch.module()) {
 				t.Base.Clients, t.Head.Clients = append(t.Base.Clients, after...), append(t.Head.Clients, after...)
 			}
 		case len(sc.cases.Of(ch.module())) == 0:
-			sc.untested = append(sc.untested, ch.untested(p.noCase(ch.module())))
+			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch.module())))
 		case ch.differs() && slices.Equal(before, after):
 			sc.untested = append(sc.untested, ch.untested("this repository does not track the directory, so its state at the base is unknown; faultgate run tests its current state"))
 		default:
@@ -42,17 +40,17 @@ func (p *compare) newPlan(c *cobra.Command, s *suite.Suite, sc *scope, baseFiles
 		}
 	}
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
-	t.Cases = sc.selectCases(c, at)
+	t.Cases = sc.selectCases()
 	ofChanged := func(keep func(clientChange) bool) gate.Catalogue {
 		return t.Cases.Of(pathsOf(slices.DeleteFunc(slices.Clone(sc.changed), func(ch clientChange) bool { return !keep(ch) }))...)
 	}
 	ofNew, ofOld := ofChanged(func(ch clientChange) bool { return ch.base == nil }), ofChanged(func(ch clientChange) bool { return ch.base != nil })
 	onBase := slices.DeleteFunc(slices.Clone(t.Cases), func(e gate.Entry) bool { return ofNew.Named(e.Case) && !ofOld.Named(e.Case) })
 	if sc.code {
-		t.Head.Code, onBase = sc.head.Label(), nil
-		if sc.base != nil {
+		t.Head.Code, onBase = sc.Head.Label(), nil
+		if sc.Base != nil {
 			var err error
-			if onBase, err = listBase(ctx, s, &t.Base.Set, sc, baseFiles); err != nil {
+			if onBase, err = sc.listBase(ctx, &t.Base.Set, baseFiles); err != nil {
 				return nil, err
 			}
 		}
@@ -67,18 +65,18 @@ func (p *compare) newPlan(c *cobra.Command, s *suite.Suite, sc *scope, baseFiles
 }
 
 // listBase has the base run its own source, and returns the cases that it has.
-func listBase(ctx context.Context, s *suite.Suite, base *suite.Set, sc *scope, files *buildlist.Export) (gate.Catalogue, error) {
+func (sc *Scope) listBase(ctx context.Context, base *suite.Set, files *buildlist.Export) (gate.Catalogue, error) {
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err
 	}
-	here = sc.base.Counterpart(sc.head, here)
+	here = sc.Base.Counterpart(sc.Head, here)
 	dir, err := files.Dir(ctx, here)
-	if err != nil || sc.base.Commit != "" && dir == here { // The commit lacks the tests.
+	if err != nil || sc.Base.Commit != "" && dir == here { // The commit lacks the tests.
 		return nil, err
 	}
-	base.Dir, base.Code = dir, sc.base.Label()
-	return s.ListIn(ctx, *base)
+	base.Dir, base.Code = dir, sc.Base.Label()
+	return sc.Suite.ListIn(ctx, *base)
 }
 
 // sideClients returns a build with its directories as one side has them.

@@ -1,4 +1,4 @@
-package main
+package comparison
 
 import (
 	"cmp"
@@ -16,8 +16,8 @@ import (
 
 // servicesOf returns the directories of the services that a module tests. Their versions count, not the module's
 // own, which the requirements of testenv raise. It returns nothing for a module that is a service itself.
-func (o *options) servicesOf(m *buildlist.Module) ([]string, error) {
-	if !m.InPlace() || !o.own && !slices.ContainsFunc(m.Requires(), suite.IsIn) {
+func servicesOf(m *buildlist.Module, own bool) ([]string, error) {
+	if !m.InPlace() || !own && !slices.ContainsFunc(m.Requires(), suite.IsIn) {
 		return nil, nil
 	}
 	tests, err := pins.Load(m.Dir())
@@ -31,7 +31,7 @@ func (o *options) servicesOf(m *buildlist.Module) ([]string, error) {
 }
 
 // changesIn returns the broker clients of one module on both sides. base is nil for a new module.
-func (o *options) changesIn(ctx context.Context, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
+func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
 	known := slices.Concat(tested, library.Paths())
 	required := head.Requires()
 	if base != nil {
@@ -42,7 +42,7 @@ func (o *options) changesIn(ctx context.Context, tested []string, parts suite.Pa
 	for _, module := range slices.Compact(required) {
 		switch owner := ownerOf(module, known); {
 		case slices.Contains(parts[owner], module), pins.IsBrokerfault(module):
-		case o.own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
+		case own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
 			parts[owner] = append(parts[owner], module)
 		case suite.IsBrokerClient(module), slices.ContainsFunc(known, func(c string) bool { return family(c) == family(module) }):
 			clients = append(clients, module)
@@ -60,7 +60,7 @@ func (o *options) changesIn(ctx context.Context, tested []string, parts suite.Pa
 
 // serviceChanges returns the broker clients of the services in dirs, each once. Where services have different
 // versions, the one that changed counts. base is nil if only the head is of interest.
-func (o *options) serviceChanges(ctx context.Context, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
+func serviceChanges(ctx context.Context, own bool, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
 	var all []clientChange
 	for _, dir := range dirs {
 		after, err := head.In(ctx, dir)
@@ -74,7 +74,7 @@ func (o *options) serviceChanges(ctx context.Context, dirs, tested []string, par
 		if after == nil {
 			continue
 		}
-		changes, err := o.changesIn(ctx, tested, parts, before, after)
+		changes, err := changesIn(ctx, own, tested, parts, before, after)
 		if err != nil {
 			return nil, err
 		}
@@ -97,47 +97,42 @@ func indexOf(changes []clientChange, module string) int {
 	return slices.IndexFunc(changes, func(ch clientChange) bool { return ch.module() == module })
 }
 
-// serviceHere returns the clients of the service that the command runs in. It returns nothing outside a module, and
-// where the suite's go.mod is the service's.
-func (o *options) serviceHere(ctx context.Context, s *suite.Suite) ([]build, error) {
+// Deployed has the clients of a service, each followed by its parts.
+type Deployed [][]suite.Client
+
+// ServiceHere returns the clients of the service that the command runs in. It returns nothing outside a module, and
+// where the suite's go.mod is the service's. own says that the suite has the user's cases.
+func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error) {
 	dir, err := new(suite.Suite).Root()
-	if dir == "" || err != nil || !o.own && !s.Builtin() {
+	if dir == "" || err != nil || !own && !s.Builtin() {
 		return nil, err
 	}
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
 	if err != nil || pins.IsBrokerfault(here.Path()) {
 		return nil, err
 	}
-	dirs, err := o.servicesOf(here)
-	if err != nil || o.own && dirs == nil {
+	dirs, err := servicesOf(here, own)
+	if err != nil || own && dirs == nil {
 		return nil, err
 	}
 	if dirs == nil {
 		dirs = []string{dir}
 	}
 	tested := library.Paths()
-	if o.own {
+	if own {
 		s.Untidy = true
 		inSource, _ := s.ClientsInSource(ctx)
 		tested = append(inSource, slices.DeleteFunc(here.Requires(), func(m string) bool {
 			return !suite.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
 		})...)
 	}
-	changes, err := o.serviceChanges(ctx, dirs, tested, nil, nil, here)
-	var builds []build
+	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, here)
+	var builds Deployed
 	for _, ch := range changes {
 		_, known := library.Of(ch.module())
 		if slices.Contains(tested, ch.module()) && (known || !ch.head[0].IsDirectory()) {
-			builds, err = append(builds, ch.head), cmp.Or(err, ch.head.err())
+			builds, err = append(builds, ch.head.clients()), cmp.Or(err, ch.head.err())
 		}
 	}
 	return builds, err
-}
-
-// pinService has the user's own tests built with the versions of their service. Where these cannot be determined,
-// the tests check their versions themselves, and report what to do.
-func (o *options) pinService(ctx context.Context, s *suite.Suite) {
-	if builds, err := o.serviceHere(ctx, s); err == nil {
-		s.Pinned = slices.Concat(builds...).clients()
-	}
 }

@@ -1,9 +1,8 @@
-package main
+package comparison
 
 import (
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
@@ -12,14 +11,15 @@ import (
 
 func TestBrokerUpgradeIsUndecidedForTheSecondPathOfALibrary(t *testing.T) {
 	const current, former = "github.com/IBM/sarama", "github.com/Shopify/sarama"
-	classified := func(broker string, ignored ...string) *scope {
-		sc := &scope{brokers: upgrade.Upgrades{{Broker: broker}}, tested: []string{current, former}}
+	classified := func(broker string, ignored ...string) *Scope {
+		sc := &Scope{tested: []string{current, former}}
+		sc.Brokers, sc.Ignored, sc.Note = upgrade.Upgrades{{Broker: broker}}, ignored, func(string) {}
 		var changes []clientChange
 		for _, module := range sc.tested {
 			b := build{{module, buildlist.Version{Release: "v1.33.0"}}}
 			changes = append(changes, clientChange{b, b})
 		}
-		require.NoError(t, (&compare{ignored: ignored}).classify(&cobra.Command{}, sc, changes, &about{}))
+		require.NoError(t, sc.classify(changes))
 		return sc
 	}
 	both := classified("kafka")

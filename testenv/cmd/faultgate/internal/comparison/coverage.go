@@ -1,4 +1,4 @@
-package main
+package comparison
 
 import (
 	"context"
@@ -7,10 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -25,14 +22,14 @@ type changedModule struct {
 	functions []changedcode.Function
 }
 
-// coverChanges makes the head measure the coverage of the clients' changed functions. After the run, note names those
+// CoverChanges makes the head measure the coverage of the clients' changed functions. After the run, note names those
 // that were not executed. No failure of this changes the decision.
-func coverChanges(c *cobra.Command, s *suite.Suite, plan *comparison.Plan, at *about) (note, remove func()) {
+func (p *Plan) CoverChanges(ctx context.Context) (note, remove func()) {
 	unknown := func(what string, err error) {
-		at.note(c, fmt.Sprintf("it is not known which changed functions of %s the tests execute: %v", what, err))
+		p.note("it is not known which changed functions of %s the tests execute: %v", what, err)
 	}
 	nothing := func() {}
-	if s.MeasuresCoverage() {
+	if p.Suite.MeasuresCoverage() {
 		return nothing, nothing
 	}
 	dir, remove, err := supervisor.TempDir("", "faultgate-")
@@ -42,12 +39,12 @@ func coverChanges(c *cobra.Command, s *suite.Suite, plan *comparison.Plan, at *a
 	}
 	coverage := &suite.Coverage{Dir: dir}
 	var changed []changedModule
-	for _, head := range plan.Head.Clients {
-		functions, err := changedFunctions(c.Context(), plan.Base.Clients, head, dir)
+	for _, head := range p.Head.Clients {
+		functions, err := changedFunctions(ctx, p.Base.Clients, head, dir)
 		if err != nil {
 			unknown(head.Module, err)
 		} else if len(functions) > 0 {
-			changed, plan.Head.Coverage = append(changed, changedModule{head.Module, functions}), coverage
+			changed, p.Head.Coverage = append(changed, changedModule{head.Module, functions}), coverage
 			for _, f := range functions {
 				coverage.Packages = append(coverage.Packages, f.Package())
 			}
@@ -58,7 +55,7 @@ func coverChanges(c *cobra.Command, s *suite.Suite, plan *comparison.Plan, at *a
 			if left, err := changedcode.Unexecuted(m.functions, coverage.Profiles()); err != nil {
 				unknown(m.path, err)
 			} else {
-				at.note(c, m.describe(left))
+				p.note("%s", m.describe(left))
 			}
 		}
 	}, remove

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
+	distributions "github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// newRuntime is replaced by tests whose cases start no broker.
+var newRuntime = auto.New
+
+// fetchBrokers downloads brokers, so that a version that does not exist is reported before any test runs. It returns
+// the version of each, which for an image is known only now.
+func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (versions []string, err error) {
+	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
+	if err != nil {
+		return nil, err
+	}
+	rt, err := newRuntime(c.Context(), auto.Choice{Runtime: in.Runtime, Cache: in.Cache, BaseImage: in.BaseImage})
+	if err != nil {
+		return nil, exitEnvironment(c, err)
+	}
+	for _, b := range brokers {
+		bill, err := distributions.Jars(b.Name, b.Version)
+		if err != nil {
+			return nil, err
+		}
+		made, err := rt.Prepare(c.Context(), bill, func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) })
+		switch {
+		case errors.Is(err, dist.ErrNotThere):
+			return nil, fmt.Errorf("%s %s is not available: %w", b.Name, b.Version, err)
+		case errors.Is(err, dist.ErrImageNeedsContainers):
+			return nil, err
+		case err != nil:
+			return nil, exitEnvironment(c, err)
+		}
+		versions = append(versions, cmp.Or(bill.Version, made.Version))
+	}
+	return versions, nil
+}
+
+// fetchUpgrades downloads both versions of each broker, and has the suite roll its clusters between them.
+func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error {
+	for i, u := range all {
+		// The head is the more likely to be mistyped.
+		versions, err := fetchBrokers(c, s, suite.Broker{Name: u.Broker, Version: u.To}, suite.Broker{Name: u.Broker, Version: u.From})
+		if err == nil {
+			err = all[i].CheckPath(versions[1], versions[0])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	s.Env = append(s.Env, all.Settings()...)
+	return nil
+}
+
+// fetchDefaultBrokers downloads the brokers that the cases name, in the versions of the settings, so that this takes
+// none of a limited time.
+func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases gate.Catalogue) error {
+	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
+	if err != nil {
+		return err
+	}
+	var brokers []suite.Broker
+	for _, b := range in.Brokers() {
+		if slices.ContainsFunc(cases, func(e gate.Entry) bool { return e.Broker == b.Broker || s.Builtin() && suite.BrokerOf(e) == b.Broker }) {
+			brokers = append(brokers, suite.Broker{Name: b.Broker, Version: b.Version})
+		}
+	}
+	if len(brokers) > 0 {
+		_, err = fetchBrokers(c, s, brokers...)
+	}
+	return err
+}

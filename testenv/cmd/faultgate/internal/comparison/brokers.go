@@ -1,0 +1,72 @@
+package comparison
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// upgrades reports whether a client is one of a broker that changes.
+func (sc *Scope) upgrades(module string) bool {
+	return slices.ContainsFunc(sc.Brokers, func(u upgrade.Upgrade) bool { return evidence.SpeaksTo(module, u.Broker) })
+}
+
+// findBrokerClients sets sc.brokerClients, and returns the libraries whose cases have to be listed for the upgrades.
+// The cases about a broker itself lie beside those of its client in brokerfault's own module.
+func (sc *Scope) findBrokerClients() (libraries []string) {
+	for _, u := range sc.Brokers {
+		used := slices.DeleteFunc(pathsOf(slices.Concat(sc.changed, sc.same)), func(m string) bool { return !evidence.SpeaksTo(m, u.Broker) })
+		builtin := library.All[slices.IndexFunc(library.All, func(l library.Library) bool { return l.Broker == u.Broker && l.Package == "" })].Module
+		if len(used) == 0 {
+			used = []string{builtin}
+			sc.Note(fmt.Sprintf("no client of %s that has cases was found in a go.mod, so brokerfault's version of %s is tested", u.Broker, builtin))
+		}
+		sc.brokerClients = append(sc.brokerClients, used...)
+		libraries = append(append(libraries, used...), builtin)
+	}
+	return libraries
+}
+
+// selectCases returns the cases whose verdict a change of clients or brokers can alter. It notes those that it
+// leaves out although they involve a changed client or broker.
+func (sc *Scope) selectCases() gate.Catalogue {
+	var selected gate.Catalogue
+	var ofBroker, pinned []string
+	for _, e := range sc.cases {
+		one := gate.Catalogue{e}
+		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
+		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0
+		byBroker := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0) ||
+			suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
+		switch {
+		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
+		case sc.code, byClient && e.About.Client(), byBroker && e.About.Broker():
+			selected = append(selected, e)
+		case byBroker:
+			pinned = append(pinned, e.Case)
+		case byClient:
+			ofBroker = append(ofBroker, e.Case)
+		}
+	}
+	if ofBroker != nil {
+		sc.Note("not run, because they are about the broker and not the client: " + strings.Join(ofBroker, ", "))
+	}
+	if pinned != nil {
+		sc.Note("not run, because they always start the same broker release: " + strings.Join(pinned, ", "))
+	}
+	for _, u := range sc.Brokers {
+		rolls := slices.ContainsFunc(selected, func(e gate.Entry) bool { return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker })
+		if !rolls {
+			sc.Note(fmt.Sprintf("no running cluster is rolled from %v: %s", u, cmp.Or(u.NotRolled, "no selected case is a suite's claim "+settings.UpgradeClaim)))
+		}
+	}
+	return selected
+}

@@ -1,0 +1,294 @@
+package comparison
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// Options are what the user has asked to compare.
+type Options struct {
+	Suite *suite.Suite
+	// Base is nil if the module is new. Both are nil for an upgrade of brokers outside any module.
+	Base, Head *buildlist.Module
+	// Brokers are those that change.
+	Brokers upgrade.Upgrades
+	// Own runs the user's cases, and OwnCode also compares their source.
+	Own, OwnCode bool
+	// Ignored has the patterns of modules whose changes need no verdict.
+	Ignored []string
+	// Quick, FailFast and Within are those of the [Plan].
+	Quick, FailFast bool
+	Within          time.Duration
+	// List returns the selected cases, preferably those of some clients. SelectsCases says that a pattern selects them.
+	List         func(preferred []string) (gate.Catalogue, error)
+	SelectsCases bool
+	// Note is that of the [Plan].
+	Note func(string)
+}
+
+// Scope is what a comparison has to test.
+type Scope struct {
+	Options
+	// Known is what no test is needed for.
+	Known    gate.Known
+	findings Findings
+	// brokerClients are the libraries whose cases run on the brokers that change. Nil is all libraries.
+	brokerClients []string
+	// changed are the clients that need a verdict, and same those under test that did not change.
+	changed, same []clientChange
+	// untested are the changed clients that cannot get one.
+	untested []gate.Untested
+	// hasIgnored reports whether --ignore accepted a change.
+	hasIgnored bool
+	// code reports whether the source of the user's own cases, or of what they test, changed.
+	code bool
+	// tested are the clients that there are cases for.
+	tested []string
+	// cases is nil until they are listed.
+	cases gate.Catalogue
+}
+
+// Find determines what changed. Most changes touch no client, so brokerfault's cases are built only if they
+// are needed.
+func (sc *Scope) Find(ctx context.Context, headFiles *buildlist.Export) (err error) {
+	s := sc.Suite
+	if sc.Own && sc.Head.Commit != "" {
+		here, err := filepath.Abs(".")
+		if err != nil {
+			return err
+		}
+		if s.Dir, err = headFiles.Dir(ctx, here); err != nil {
+			return err
+		}
+	}
+	var parts suite.Parts
+	sc.tested, parts = s.ClientsInSource(ctx)
+	if sc.Own || sc.tested == nil {
+		if sc.cases, err = sc.List(nil); err != nil {
+			return err
+		}
+		sc.tested = sc.cases.Clients()
+	}
+	changes, err := sc.changes(ctx, parts)
+	if err == nil {
+		err = sc.classify(changes)
+	}
+	if err == nil {
+		err = sc.findKnown(ctx)
+	}
+	if err == nil {
+		err = sc.findHiddenChanges(ctx)
+	}
+	if err == nil && sc.OwnCode {
+		sc.code, err = sc.codeChanged(ctx, headFiles)
+	}
+	if err != nil {
+		return err
+	}
+	return sc.listCases()
+}
+
+// listCases lists those of the changed clients and brokers, unless the decision needs none.
+func (sc *Scope) listCases() (err error) {
+	switch s := sc.Suite; {
+	case sc.cases != nil, sc.IsBlocked():
+	case len(sc.changed)+len(sc.Brokers) > 0:
+		s.Libraries = pathsOf(sc.changed)
+		if s.Builtin() {
+			s.Libraries = slices.Compact(slices.Sorted(slices.Values(append(s.Libraries, sc.findBrokerClients()...))))
+		}
+		s.ListWith = sc.builtAnyway()
+		sc.cases, err = sc.List(nil)
+	case sc.SelectsCases && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
+		_, err = sc.List(pathsOf(sc.same))
+	}
+	return err
+}
+
+// IsBlocked reports whether a retraction ends the comparison before any test.
+func (sc *Scope) IsBlocked() bool { return sc.FailFast && len(sc.Known.Retracted) > 0 }
+
+// IsEmpty reports whether nothing has changed that needs a verdict.
+func (sc *Scope) IsEmpty() bool {
+	return len(sc.changed)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.code
+}
+
+// Unchanged returns the clients under test that both sides have. The error is for sides that have none, and in
+// which no change was ignored.
+func (sc *Scope) Unchanged() (same suite.Set, err error) {
+	for _, ch := range sc.same {
+		same.Clients = append(same.Clients, ch.head.clients()...)
+	}
+	if same.IsZero() && !sc.hasIgnored {
+		err = fmt.Errorf("none of the clients under test in common: %s", strings.Join(sc.tested, ", "))
+	}
+	return same, err
+}
+
+// builtAnyway returns the releases with which the comparison builds all tests in the ordinary way, or nil.
+// Without --within, the head is built for coverage, and the base of --quick only as needed.
+func (sc *Scope) builtAnyway() (clients []suite.Client) {
+	for _, ch := range sc.changed {
+		side := ch.base
+		if sc.Within > 0 {
+			side = ch.head
+		}
+		if sc.Quick && sc.Within == 0 || slices.ContainsFunc(side, func(d dependency) bool { return d.Release == "" }) {
+			return nil
+		}
+		clients = append(clients, side.clients()...)
+	}
+	return clients
+}
+
+// changes returns the broker clients of both sides, in the versions that are deployed.
+func (sc *Scope) changes(ctx context.Context, parts suite.Parts) ([]clientChange, error) {
+	if sc.Head == nil {
+		return nil, nil
+	}
+	dirs, err := servicesOf(sc.Head, sc.Own)
+	if err != nil {
+		return nil, err
+	}
+	if dirs == nil || sc.Base != nil && !sc.Base.InPlace() { // A copy of a go.mod has no service.
+		return changesIn(ctx, sc.Own, sc.tested, parts, sc.Base, sc.Head)
+	}
+	all, err := serviceChanges(ctx, sc.Own, dirs, sc.tested, parts, sc.Base, sc.Head)
+	if err != nil {
+		return nil, err
+	}
+	sc.Note("the client versions are those of the service in " + strings.Join(dirs, " and "))
+	if !sc.Own {
+		return all, nil
+	}
+	ofTests, err := changesIn(ctx, sc.Own, sc.tested, parts, sc.Base, sc.Head)
+	for _, ch := range ofTests {
+		if slices.Contains(sc.tested, ch.module()) && indexOf(all, ch.module()) < 0 {
+			all = append(all, ch)
+		}
+	}
+	return all, err
+}
+
+// classify sorts the clients into those to test, those that cannot be tested, and those that need no verdict.
+func (sc *Scope) classify(changes []clientChange) error {
+	for _, ch := range changes {
+		module := ch.module()
+		_, known := library.Of(module)
+		tested := slices.Contains(sc.tested, module)
+		unknown := cmp.Or(ch.head.err(), ch.base.err())
+		sibling := func(other clientChange) bool { return library.Current(other.module()) == library.Current(module) }
+		switch {
+		case sc.Own && tested && ch.head != nil && ch.head[0].IsDirectory() && (module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)):
+			// The user's own code is compared by its files.
+		case !ch.differs() && sc.upgrades(module) && tested && !sc.Own && sc.ignores(module):
+			sc.Note(module + " is not tested on the new broker: --ignore names it")
+		case !ch.differs() && sc.upgrades(module) && tested && unknown != nil:
+			return unknown
+		case !ch.differs() && tested:
+			sc.same = append(sc.same, ch)
+		case !ch.differs():
+			if sc.upgrades(module) && !sc.Own && ownerOf(module, library.Paths()) == "" {
+				sc.Note(module + " has no cases, so it is not tested on the new broker; compare --own runs your tests of it")
+			}
+		case sc.ignores(module):
+			sc.hasIgnored = true
+			sc.Note(ch.note("--ignore names it"))
+		case ch.head == nil:
+			sc.Note(ch.note("the head does not have it"))
+		case unknown != nil && (tested || known):
+			return unknown
+		case !tested && ownerOf(module, slices.Concat(sc.tested, library.Paths())) != "":
+			sc.Note(ch.note("it is an add-on that the client is not built from"))
+		case !tested && !known && ch.inPlace():
+			sc.Note(ch.note("it is local code; compare --own runs your tests of it"))
+		case !tested:
+			sc.untested = append(sc.untested, ch.untested(sc.noCase(module)))
+		case !sc.Own && slices.ContainsFunc(sc.changed, sibling):
+			sc.untested = append(sc.untested, ch.untested("the library changed under both of its module paths; compare one at a time, with --ignore for the other"))
+		default:
+			sc.changed = append(sc.changed, ch)
+		}
+	}
+	if !sc.Own {
+		sc.setSecondPathsAside()
+	}
+	return nil
+}
+
+// setSecondPathsAside moves a library's second module path to the untested clients of a broker that changes. Its cases
+// are built with one path at a time.
+func (sc *Scope) setSecondPathsAside() {
+	taken := pathsOf(sc.changed)
+	sc.same = slices.DeleteFunc(sc.same, func(ch clientChange) bool {
+		module := ch.module()
+		if !sc.upgrades(module) || !slices.ContainsFunc(taken, func(other string) bool { return library.Current(other) == library.Current(module) }) {
+			taken = append(taken, module)
+			return false
+		}
+		sc.untested = append(sc.untested, ch.untested("the service has the library under both of its module paths; compare one at a time, with --ignore for the other"))
+		return true
+	})
+}
+
+// noCase explains what to do about a changed client that no selected case tests.
+func (sc *Scope) noCase(module string) string {
+	remedy := "write a test of it (docs/conformance.md) and run compare --own"
+	if _, known := library.Of(module); known {
+		remedy = "compare without --own, --case and --packages"
+	}
+	return fmt.Sprintf("no selected case tests it: %s, or accept the change with --ignore %s", remedy, module)
+}
+
+// codeChanged reports whether the source of the user's own cases differs between the sides.
+func (sc *Scope) codeChanged(ctx context.Context, headFiles *buildlist.Export) (bool, error) {
+	switch {
+	case sc.Base == nil:
+		return true, nil
+	case sc.Base.Commit == "" && sc.Base.InPlace() && sc.Base.Dir() != sc.Head.Dir() && sc.Base.Path() == sc.Head.Path():
+		return true, nil // It is another checkout.
+	case sc.Base.Commit == "" && sc.Head.Commit == "":
+		sc.Note("only versions are compared; name a git revision as --base to compare your own code too")
+		return false, nil
+	}
+	files, err := buildlist.ChangedFiles(ctx, sc.Base, sc.Head)
+	if err != nil {
+		return false, err
+	}
+	for i, file := range files {
+		dir, err := headFiles.Dir(ctx, filepath.Dir(file))
+		if err != nil {
+			return false, err
+		}
+		files[i] = filepath.Join(dir, filepath.Base(file))
+	}
+	if files, err = sc.Suite.Inputs(ctx, sc.cases, files); len(files) == 0 {
+		return false, err
+	}
+	names := filepath.Base(files[0])
+	if len(files) > 1 {
+		names += fmt.Sprintf(" and %d more", len(files)-1)
+	}
+	sc.Note("the code under test changed: " + names)
+	return true, nil
+}
+
+// pathsOf returns the module paths of clients.
+func pathsOf(changes []clientChange) []string {
+	var all []string
+	for _, ch := range changes {
+		all = append(all, ch.module())
+	}
+	return all
+}
