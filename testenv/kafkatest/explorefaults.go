@@ -25,13 +25,13 @@ func episodeRequests() []explore.Request {
 		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
 	}}
 	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: changeTopic((*episodeTopic).grow)}
-	move := explore.Fault{Name: "leader-moves", Failover: true, Inject: changeTopic((*episodeTopic).move)}
+	move := explore.Fault{Name: "leaders-move", Failover: true, Inject: changeTopic((*episodeTopic).move)}
 	traffic := []string{"stream", "commit", "append"}
 	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Faults: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
 	former := explore.OnFrames("former-leader", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.FormerLeaders)))
 	former.Failover = true
 	return append(all, stale, fenced,
-		explore.Request{Name: stale.Name, Weights: w(1, 0, 1), Causes: []string{"topic.leader-moves"}, Faults: []explore.Fault{former}},
+		explore.Request{Name: stale.Name, Weights: w(1, 0, 1), Causes: []string{"topic.leaders-move"}, Faults: []explore.Fault{former}},
 		explore.Request{Name: "topic", Weights: w(1, 1, 1), Causes: traffic, Faults: []explore.Fault{grow}},
 		explore.Request{Name: "topic", Weights: w(2, 1, 2), Causes: traffic, Faults: []explore.Fault{move}})
 }

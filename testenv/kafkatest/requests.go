@@ -70,7 +70,7 @@ func requestTable() requests.Table[kmsg.Key] {
 		Weights: w(0, 0, 3), AtStart: true, Causes: []string{"fetch.offset-out-of-range", "join"},
 	}, {
 		Name: "offset-for-leader-epoch", Wire: kmsg.OffsetForLeaderEpoch, Sweep: requests.Phases{c: {sweep.Restart}},
-		Weights: w(0, 0, 1), Causes: []string{"topic.leader-moves", "fetch.fenced-leader-epoch"},
+		Weights: w(0, 0, 1), Causes: []string{"topic.leaders-move", "fetch.fenced-leader-epoch"},
 	}, {
 		Name: "fetch", Wire: kmsg.Fetch, Sweep: requests.Phases{c: {sweep.Start, sweep.Run}},
 		Weights: w(0, 0, 6), Causes: []string{"append"},

@@ -42,9 +42,7 @@ func (r *run) begin(name string, who int, callback bool) *call {
 		name = "the callback of " + name
 	}
 	c.seq = r.history.Append(history.Event{Kind: history.Called, Actor: who, Name: name})
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.pending = append(r.pending, c)
+	r.pending.add(c)
 	return c
 }
 
@@ -54,14 +52,8 @@ func (r *run) complete(c *call, err error) bool {
 	if cost, counts := callTimes[c.name]; counts {
 		r.countTime(cost, c.began)
 	}
-	r.mu.Lock()
-	i := slices.Index(r.pending, c)
-	if i >= 0 {
-		r.pending = slices.Delete(r.pending, i, i+1)
-	}
-	r.mu.Unlock()
-	r.wake()
-	return i >= 0
+	defer r.wake()
+	return r.pending.remove(c)
 }
 
 func text(err error) string {
@@ -134,29 +126,6 @@ func (r *run) callback(name string, who int, then func(*call, error)) (*call, fu
 	}
 }
 
-func (r *run) markOvertaken(calls []*call) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, c := range r.pending {
-		if slices.Contains(calls, c) {
-			c.overtaken.Store(true)
-		}
-	}
-}
-
-// oldestPending returns the call that is most likely to hold up the others, or nil.
-func (r *run) oldestPending() *call {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.pending) == 0 {
-		return nil
-	}
-	if i := slices.IndexFunc(r.pending, func(c *call) bool { return c.name == "Close" }); i >= 0 { // it would have ended the others
-		return r.pending[i]
-	}
-	return r.pending[max(0, slices.IndexFunc(r.pending, func(c *call) bool { return c.callback }))]
-}
-
 // stalled records that the client has made no progress. A call that has been pending all the while is the cause, if
 // there is one.
 func (r *run) stalled(c check.Check, cause string) { r.stalledFor(r.limit(), c, cause) }
@@ -165,7 +134,7 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 	if r.broken() {
 		return
 	}
-	suspect, stacks := r.oldestPending(), stacksOf(r.id)
+	suspect, stacks := r.pending.suspect(), stacksOf(r.id)
 	r.keepStacks(stacks)
 	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", limit)}
 	switch {
@@ -209,59 +178,6 @@ func gist(err error) string {
 func (r *run) surfaced(name string, err error) {
 	if err != nil && !r.setup.Fatal && !errors.As(err, new(*panicking.Client)) {
 		r.fail(failure{check: check.CallsErrorsHidden, cause: fmt.Sprintf("%s fails with %q", name, gist(err))})
-	}
-}
-
-// gate keeps calls apart from Close, for a client that does not allow them together.
-type gate struct {
-	mu sync.Mutex
-	// anytime is [episode.Promises.CloseAnytime].
-	anytime, closing bool
-	calls            sync.WaitGroup
-}
-
-// enter reports whether a call may be made. If so, leave must follow it.
-func (g *gate) enter() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.anytime {
-		return true
-	}
-	if !g.closing {
-		g.calls.Add(1)
-	}
-	return !g.closing
-}
-
-func (g *gate) leave() {
-	if !g.anytime {
-		g.calls.Done()
-	}
-}
-
-// shut reports whether Close may be called, as soon as it may.
-func (g *gate) shut() bool {
-	g.mu.Lock()
-	first := !g.closing
-	g.closing = true
-	g.mu.Unlock()
-	if first {
-		g.calls.Wait()
-	}
-	return first || g.anytime
-}
-
-func (g *gate) isShut() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.closing
-}
-
-// through makes a call if the gate allows it.
-func (g *gate) through(f func()) {
-	if g.enter() {
-		defer g.leave()
-		f()
 	}
 }
 

@@ -308,7 +308,7 @@ func (c *consumerRun) leave(step schedule.Step) {
 			m.cutOff.Store(true)
 			defer m.cutOff.Store(false)
 			c.beginOutage(step, i.Promises)
-			defer c.retirePath(step.Who)
+			defer c.paths.retire(step.Who)
 		}
 		defer c.holdFaults(step.Who, i.Promises)()
 	}

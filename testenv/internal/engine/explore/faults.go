@@ -66,7 +66,7 @@ var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: 
 	onLinks("reset", (*link.Link).Reset, nil),
 	onLinks("closed", (*link.Link).End, nil),
 	onLinks("silent", (*link.Link).Silence, (*link.Link).ForgetSilent),
-	onLinks("refused", func(l *link.Link) int {
+	onLinks("cut", func(l *link.Link) int {
 		defer l.Cut()
 		return l.Open()
 	}, (*link.Link).Restore),

@@ -10,7 +10,8 @@ import (
 
 // checkReleased waits for the goroutines of a closed client to end.
 func (r *run) checkReleased(p episode.Promises) {
-	if r.idle(); !p.Releases || r.firstUse || r.broken() {
+	r.idle()
+	if !p.Releases || r.firstUse || r.broken() {
 		return
 	}
 	var left []stack
@@ -19,7 +20,7 @@ func (r *run) checkReleased(p episode.Promises) {
 	}
 	if r.await(func() bool {
 		left = slices.DeleteFunc(slices.Clone(stacksOf(r.id)), retained)
-		return len(left) == 0 && (len(p.Retains) > 0 || r.openConnections() == 0)
+		return len(left) == 0 && (len(p.Retains) > 0 || r.paths.openConnections() == 0)
 	}) {
 		r.mu.Lock()
 		r.released = len(p.Retains) == 0
@@ -33,18 +34,7 @@ func (r *run) checkReleased(p episode.Promises) {
 	if slices.Sort(origins); len(origins) > 0 {
 		r.keepStacks(left)
 		r.fail(failure{check: check.GoroutinesReleased, cause: "a goroutine of " + origins[0] + " outlives Close", detail: strings.Join(slices.Compact(origins), ", ")})
-	} else if r.openConnections() > 0 {
+	} else if r.paths.openConnections() > 0 {
 		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close"})
 	}
-}
-
-func (r *run) openConnections() (open int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, p := range r.allPaths() {
-		for _, l := range p.allLinks() {
-			open += l.Open()
-		}
-	}
-	return open
 }

@@ -59,13 +59,3 @@ func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 	r.markHit(step)
 	sleep(r.ctx, step.For)
 }
-
-// retirePath gives the next consumer of a member new links. The old ones stay as they are until the episode ends.
-func (r *run) retirePath(who int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if p := r.paths[who]; p != nil && r.ctx.Err() == nil {
-		delete(r.paths, who)
-		r.retired = append(r.retired, p)
-	}
-}

@@ -319,7 +319,7 @@ func (p *producerRun) flush(who int) {
 		earlier := slices.Clone(p.accepted)
 		p.acceptedMu.Unlock()
 		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.gate.isShut() {
-			p.markOvertaken(earlier)
+			p.pending.markOvertaken(earlier)
 		}
 	})
 }

@@ -20,15 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-const (
-	// shortPatience is twice the time within which a client with short timers has to get over a fault.
-	shortPatience = 10 * time.Second
-	// longPatience lets a group with default timers wait out two rebalance timeouts.
-	longPatience = 150 * time.Second
-	// lookPause lets one evaluation of a condition serve a burst of events.
-	lookPause = 3 * time.Millisecond
-)
-
 // limits are those of one episode.
 type limits struct {
 	// until abandons the episode when it ends.
@@ -113,10 +104,10 @@ type run struct {
 	// closing counts, for each path, the calls that its persistent faults have to outlast.
 	closing [schedule.Actors + 1]atomic.Int64
 
-	mu      sync.Mutex
-	paths   map[int]*Path
-	retired []*Path
-	pending []*call
+	paths   pathSet
+	pending pendingCalls
+
+	mu sync.Mutex
 	// chosen has the value of each setting that the client has asked for.
 	chosen  map[string]string
 	costs   costs.Costs
@@ -128,7 +119,7 @@ type run struct {
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
-		changed: make(chan struct{}, 1), paths: map[int]*Path{}, chosen: map[string]string{}, costs: costs.Costs{},
+		changed: make(chan struct{}, 1), paths: pathSet{current: map[int]*Path{}}, chosen: map[string]string{}, costs: costs.Costs{},
 		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions}),
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
@@ -173,8 +164,9 @@ func (r *run) conclude() *outcome {
 	r.mu.Lock()
 	abandoned := r.ctx.Err() != nil
 	r.end()
-	o, paths, chosen, released := r.outcome, r.allPaths(), maps.Clone(r.chosen), r.released
+	o, chosen, released := r.outcome, maps.Clone(r.chosen), r.released
 	r.mu.Unlock()
+	paths := r.paths.all()
 	for _, p := range paths {
 		if released {
 			p.close()
@@ -190,7 +182,8 @@ func (r *run) conclude() *outcome {
 	o.applyBound()
 	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return chosen[s.Name] == "" })
 	r.learned[r.plan.Kind].addEpisode(chosen, o.costs)
-	if o.hit = r.triggers.fired.Load(); o.hit {
+	o.hit = r.triggers.fired.Load()
+	if o.hit {
 		r.hits.Add(1)
 	}
 	if len(o.failures) > 0 {
@@ -224,33 +217,6 @@ func (r *run) choose(setting string, values []string) int {
 	return index
 }
 
-// path returns the path of a member, or with zero that of the producer. It returns nil once the episode is over.
-func (r *run) path(who int) *Path {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.paths[who] != nil || r.ctx.Err() != nil {
-		return r.paths[who]
-	}
-	p, err := r.driver.Connect(&r.log)
-	if !r.must(err) {
-		if p != nil {
-			p.close()
-		}
-		return nil
-	}
-	if r.paths[who] = p; r.plan.Has(unread) {
-		for _, l := range p.allLinks() {
-			r.must(l.ShrinkBuffers())
-		}
-	}
-	return p
-}
-
-// allPaths includes the retired ones. The caller holds mu.
-func (r *run) allPaths() []*Path {
-	return slices.AppendSeq(slices.Clone(r.retired), maps.Values(r.paths))
-}
-
 // fail records a failure, unless one with the same cause has been recorded, or its check is waived.
 func (r *run) fail(f failure) {
 	f.symptom = cmp.Or(f.symptom, f.check.Symptom, evidence.Violation)
@@ -272,91 +238,6 @@ func (r *run) broken() bool {
 	return r.ctx.Err() != nil || r.outcome.unsupported != nil ||
 		slices.ContainsFunc(r.outcome.failures, func(f failure) bool { return f.symptom == evidence.Panic || f.symptom == evidence.Stall })
 }
-
-func (r *run) wake() {
-	select {
-	case r.changed <- struct{}{}:
-	default:
-	}
-}
-
-// advance restarts the clock of a stall. Only what happens a bounded number of times may call it.
-func (r *run) advance() {
-	r.progress.Store(int64(r.now()))
-	advanced.Store(r.id, true)
-	r.wake()
-}
-
-// patienceFor returns the time for which a client may make no progress once its faults have ended.
-func (s *session) patienceFor(plan schedule.Schedule) time.Duration {
-	patience := cmp.Or(s.Patience, shortPatience)
-	if plan.Defaults || slices.Contains(s.Untuned, plan.Kind) {
-		patience = longPatience
-	}
-	return time.Duration(float64(patience) * s.scale)
-}
-
-// limit returns the time for which the client may make no progress in this episode.
-func (r *run) limit() time.Duration {
-	var longest time.Duration // a delayed frame counts as a hit when it arrives, not when it is released
-	for _, step := range r.plan.Steps {
-		longest = max(longest, step.For*time.Duration(max(1, step.Times)), step.At)
-	}
-	return time.Duration(float64(r.patienceFor(r.plan))*cmp.Or(r.patience, 1)) + longest
-}
-
-// await reports whether a condition became true before the client stalled or the episode broke. Only the episode's
-// goroutine calls it.
-func (r *run) await(done func() bool) bool { return r.awaitFor(r.limit(), done) }
-
-func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
-	r.progress.Store(int64(r.now()))
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for !r.broken() {
-		if done() {
-			return true
-		}
-		if r.now()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
-			return false
-		}
-		if r.now()-r.began > lingering {
-			r.idle()
-		}
-		sleep(r.ctx, lookPause)
-		select {
-		case <-r.changed:
-		case <-ticker.C:
-		}
-	}
-	return false
-}
-
-// spawn runs f in the background, as a step that the episode waits for.
-func (r *run) spawn(f func()) {
-	r.steps.Add(1)
-	go func() {
-		defer r.advance()
-		defer r.steps.Add(-1)
-		f()
-	}()
-}
-
-// finish waits for all steps and calls, and reports whether they have completed. Otherwise it records a stall: that
-// of a pending call, or else of the check.
-func (r *run) finish(c check.Check, cause func() string) bool {
-	return r.finishWithin(r.limit(), c, cause)
-}
-
-func (r *run) finishWithin(limit time.Duration, c check.Check, cause func() string) bool {
-	if r.awaitFor(limit, func() bool { return r.steps.Load() == 0 && r.oldestPending() == nil }) {
-		return true
-	}
-	r.stalledFor(limit, c, cause())
-	return false
-}
-
-func because(cause string) func() string { return func() string { return cause } }
 
 // retry calls try, with growing pauses, until it succeeds or ctx ends. It returns the last error.
 func retry(ctx context.Context, try func() error) error {
@@ -399,10 +280,7 @@ func (r *run) waive(reason string, checks ...check.Check) {
 
 // closeRest closes what the client has kept for the end of the episode, and reports whether that has returned.
 func (r *run) closeRest(c check.Check) bool {
-	r.mu.Lock()
-	paths := r.allPaths()
-	r.mu.Unlock()
-	for _, p := range paths {
+	for _, p := range r.paths.all() {
 		if p.CloseRest != nil {
 			r.spawn(func() { _ = r.call("Close", 0, noError(p.CloseRest)) }) // a panic is recorded
 		}

@@ -21,7 +21,7 @@ func TestEachRoundWaitsForItsOwnHitsAndOnlyTheLastOneCloses(t *testing.T) {
 		fails := []Fault{{Name: "fails", Inject: func(_ context.Context, in Injection) error { in.Hit(); return nil }}}
 		s := &session{scale: 1, requests: []Request{{Name: "first", Faults: fails}, {Name: "second", Faults: fails}}}
 		r := s.newRun(plan, limits{until: t.Context()}, func() {})
-		r.history, r.topic, r.paths[0] = history.New(history.Promises{}), &sharedTopic{}, &Path{}
+		r.history, r.topic, r.paths.current[0] = history.New(history.Promises{}), &sharedTopic{}, &Path{}
 		var mu sync.Mutex
 		var seen []string
 		began := time.Now()
@@ -57,7 +57,7 @@ func TestStuckCloseExplainsTheCallbacksThatItOwes(t *testing.T) {
 	r := new(session).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
 	r.history = history.New(history.Promises{})
 	r.begin("SendAsync", 1, true)
-	require.Same(t, r.begin("Close", 0, false), r.oldestPending())
+	require.Same(t, r.begin("Close", 0, false), r.pending.suspect())
 }
 
 func TestPauseAfterALongSeriesOfHitsIsNoStall(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 // find returns the fault of an action.
 func (g generator) find(action string) (Fault, bool) {
-	request, name, _ := strings.Cut(action, ".")
+	request, name, _ := strings.Cut(schedule.CurrentName(action), ".")
 	for _, q := range g.requests {
 		if q.Name != request {
 			continue

@@ -58,6 +58,7 @@ func (f Failure) Pattern() string {
 
 // Explains reports whether a failed check of a schedule is one of the bug's failures.
 func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
+	plan, _ = schedule.Spellings(plan)
 	return slices.ContainsFunc(e.Failures, func(f Failure) bool {
 		cause, sameCheck := failed.Observed, slices.Contains(f.Checks, failed.Check)
 		if f.Crash {

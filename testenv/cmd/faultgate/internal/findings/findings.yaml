@@ -439,7 +439,7 @@
       workaround: >-
         Do not combine `RetryEnable` with `EnableBatchIndexAcknowledgment`.
       episode:
-        schedule: consumer_ack=id_batch-index-acks=true_dead-letters=return_queue=4_timeouts=1m0s_start.warm-up_6ms.leave.a_22ms.close.b_33ms.call-other-consumer.b_33ms.block-handler.a.10ms_33ms.append.x1_93ms.join.c
+        schedule: consumer_ack=id_batch-index-acks=true_dead-letters=return_queue=4_timeouts=1m0s_start.warm-up_6ms.leave.a_22ms.close.b_33ms.block-handler.a.10ms_33ms.append.x1_93ms.join.c
         fails: [v0.21.0]
         failures:
           - checks: [consumer/resumes, consumer/complete]
@@ -753,7 +753,7 @@
         fails: [v1.22.4]
         failures:
           - checks: [topic/no-loss]
-            schedule: '^transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leader-moves)'
+            schedule: '^transactions.*\.(produce\.applied-(not-leader-or-follower|kafka-storage-error)|topic\.leaders-move)'
           - checks: [topic/no-loss]
             schedule: '^transactions.*\.(produce\.(response-|closed-inside|request-delayed)|connections\.).*produce\.(not-|unknown-topic|kafka-storage|stale-leader|message-too-large|corrupt|unknown-server|topic-authorization)'
           - checks: [topic/no-loss]

@@ -1,0 +1,76 @@
+package explore
+
+import (
+	"maps"
+	"slices"
+	"sync"
+)
+
+// pathSet has the paths of an episode, by member. Zero is the producer.
+type pathSet struct {
+	mu      sync.Mutex
+	current map[int]*Path
+	retired []*Path
+}
+
+// of returns a member's path, which connect makes on first use. connect may return nil.
+func (s *pathSet) of(who int, connect func() *Path) *Path {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current[who] != nil {
+		return s.current[who]
+	}
+	p := connect()
+	if p != nil {
+		s.current[who] = p
+	}
+	return p
+}
+
+// retire gives the next consumer of a member new links. The old ones stay as they are until the episode ends.
+func (s *pathSet) retire(who int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.current[who]; p != nil {
+		delete(s.current, who)
+		s.retired = append(s.retired, p)
+	}
+}
+
+// all includes the retired paths.
+func (s *pathSet) all() []*Path {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.AppendSeq(slices.Clone(s.retired), maps.Values(s.current))
+}
+
+func (s *pathSet) openConnections() (open int) {
+	for _, p := range s.all() {
+		for _, l := range p.allLinks() {
+			open += l.Open()
+		}
+	}
+	return open
+}
+
+// path returns the path of a member. It makes none once the episode is over, and then returns nil.
+func (r *run) path(who int) *Path { return r.paths.of(who, r.connect) }
+
+func (r *run) connect() *Path {
+	if r.ctx.Err() != nil {
+		return nil
+	}
+	p, err := r.driver.Connect(&r.log)
+	if !r.must(err) {
+		if p != nil {
+			p.close()
+		}
+		return nil
+	}
+	if r.plan.Has(unread) {
+		for _, l := range p.allLinks() {
+			r.must(l.ShrinkBuffers())
+		}
+	}
+	return p
+}
