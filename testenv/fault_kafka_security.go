@@ -48,10 +48,8 @@ func (k *Kafka) RevokeClientCertificate() Fault {
 			return k.installCertificates(ctx, k.security.ReplaceClientCertificate)
 		},
 		Bites: func(ctx context.Context) error {
-			for range networkThreads {
-				if err := k.eachLogin(ctx, k.security.Login(), func(err error) error { return err }); err != nil {
-					return err
-				}
+			if err := k.onEachThread(ctx, k.security.Login()); err != nil {
+				return err
 			}
 			return k.eachLogin(ctx, former, func(err error) error {
 				if err == nil {
@@ -96,8 +94,13 @@ const networkThreads = 8
 
 // showsCertificates returns an error unless every broker shows clients its present certificate.
 func (k *Kafka) showsCertificates(ctx context.Context) error {
+	return k.onEachThread(ctx, k.security.ShowsCertificate)
+}
+
+// onEachThread requires a handshake to succeed with each network thread of each broker.
+func (k *Kafka) onEachThread(ctx context.Context, try handshake) error {
 	for range networkThreads {
-		if err := k.eachLogin(ctx, k.security.ShowsCertificate, func(err error) error { return err }); err != nil {
+		if err := k.eachLogin(ctx, try, func(err error) error { return err }); err != nil {
 			return err
 		}
 	}

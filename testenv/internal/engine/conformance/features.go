@@ -29,7 +29,9 @@ func FeatureClaim(name, text string) claims.Claim {
 }
 
 // RoundTripClaim is the name of the claim that notes the fields of requests.
-const RoundTripClaim = claims.FeaturePrefix + "round-trip"
+const RoundTripClaim = claims.FeaturePrefix + roundTripName
+
+const roundTripName = "round-trip"
 
 // Features returns the claims without a fault that need only the functions of every client, all with one setup.
 func Features[S any](setup S) []Claim[S] {
@@ -37,7 +39,7 @@ func Features[S any](setup S) []Claim[S] {
 		"a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
 	costs.Last = true
 	return []Claim[S]{{
-		Claim: FeatureClaim("round-trip",
+		Claim: FeatureClaim(roundTripName,
 			"records are stored, consumed and committed; the fields of the requests and the partitions of keys are noted"),
 		Setup: setup, Steps: []Step{roundTrip},
 	}, {

@@ -37,7 +37,9 @@ func TestEachScheduleOfAFindingIsAShortTestWithoutAnAdapter(t *testing.T) {
 	for f, folder := range scheduled(t) {
 		assert.NotEqual(t, Case, folder.Form, f.ID())
 		assert.NotContains(t, folder.source, "episode.Pick", f.ID())
-		assert.LessOrEqual(t, strings.Count(folder.source, "\n"), 100, f.ID())
+		if folder.Form == Program {
+			assert.LessOrEqual(t, strings.Count(folder.source, "\n"), 90, f.ID())
+		}
 	}
 }
 
