@@ -156,6 +156,9 @@ func killBroker(r *run) {
 
 func rejectOutput(r *run) {
 	defer r.noteFailedWrites()
+	if k, isKafka := r.broker.(*kafkaBroker); isKafka && r.names.group != "" {
+		defer k.keepSessions(r.env.Context(), r.names.group)()
+	}
 	if r.callback != nil {
 		rejected := r.inject(r.underLoad(r.forOutage(r.callback.reject("the output responds with 503", true))))
 		r.backsOff(rejected, r.Outage, "requests", func() int { return int(r.callback.requests.Load()) })

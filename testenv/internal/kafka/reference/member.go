@@ -2,6 +2,7 @@ package reference
 
 import (
 	"context"
+	"errors"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -72,6 +73,17 @@ func (m *Member) Sync(ctx context.Context) ([]int32, error) {
 func (m *Member) Heartbeat(ctx context.Context) error {
 	request := &kmsg.HeartbeatRequest{Group: m.Group, MemberID: m.ID, Generation: m.generation}
 	return once(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.HeartbeatResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
+}
+
+// FindGeneration lets it act for another client's member with its ID. No response names the generation, so it
+// sends heartbeats with each in turn, and returns the result of the last one.
+func (m *Member) FindGeneration(ctx context.Context) error {
+	const maxGeneration = 1000
+	for m.generation = 1; ; m.generation++ {
+		if err := m.Heartbeat(ctx); !errors.Is(err, kerr.IllegalGeneration) || m.generation == maxGeneration {
+			return err
+		}
+	}
 }
 
 // Commit commits the offset of a partition.

@@ -1,0 +1,41 @@
+package servicetest
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+)
+
+func TestSilentMemberStaysInItsGroupOnlyWhileItsSessionIsKept(t *testing.T) {
+	tier.Harness(t)
+	env := testenv.New(t, testenv.Case{
+		Name: "servicetest/session", Claim: "a kept session does not expire", Client: testenv.NoClient, NoFault: true,
+	})
+	k := startKafka(env, &spec{}, 1)
+	member := reference.Member{Client: k.reference, Group: "billing", Topic: "orders", Assignor: "range"}
+	for range 3 { // The generation is not the first.
+		require.NoError(t, member.Join(env.Context()))
+	}
+	_, _ = member.Sync(env.Context()) // It has no assignment to read.
+	hasMembers := func(want int) testenv.Probe {
+		return func(ctx context.Context) error {
+			n, err := k.members(ctx, names{group: member.Group})
+			if err == nil && n != want {
+				err = errors.New("the group has another number of members")
+			}
+			return err
+		}
+	}
+	stop := k.keepSessions(env.Context(), member.Group)
+	defer stop()
+	env.Holds("the member outlasts its session timeout of 6 s", 9*time.Second, hasMembers(1))
+	stop()
+	env.Within("the member is expelled", 15*time.Second, hasMembers(0))
+}
