@@ -3,6 +3,8 @@ package testenv
 import (
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
@@ -30,8 +32,14 @@ func (e *Env) attribute(f *failure) {
 		return
 	}
 	// The remaining faults of a suite move leaders, but those of a program hit the program.
-	failover := slices.ContainsFunc(e.faults, func(i *Injected) bool { return i.fault.ofBroker || !i.fault.ofLinks && !e.c.Client.program })
+	movesLeaders := func(i *Injected) bool { return i.fault.ofBroker || !i.fault.ofLinks && !e.c.Client.program }
+	failover := slices.ContainsFunc(e.brokers, (*Broker).hasFollowers) && slices.ContainsFunc(e.faults, movesLeaders)
 	if cause := e.clients.Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover}); cause.Setting != "" && !f.Listed {
 		f.Cause, f.Hint = cause.Setting, cause.Fix
 	}
+}
+
+// hasFollowers reports whether it is a Kafka with several brokers. With one, acks=1 is as good as acks=all.
+func (b *Broker) hasFollowers() bool {
+	return slices.ContainsFunc(b.nodes, func(n runtime.Node) bool { return n.Name() == kafka.NodeName(2) })
 }
