@@ -73,11 +73,32 @@ func printedForms(value string) (forms []string) {
 		for _, quoted := range []string{string(inJSON), strconv.Quote(part), strconv.QuoteToASCII(part)} {
 			forms = append(forms, quoted[1:len(quoted)-1])
 		}
-		forms = append(forms, part, strings.TrimSpace(part), strings.ReplaceAll(part, `\`, `\\`),
-			url.QueryEscape(part), url.PathEscape(part), base64.RawStdEncoding.EncodeToString([]byte(part)))
+		escaped := strings.ReplaceAll(part, `\`, `\\`)
+		forms = append(forms, part, strings.TrimSpace(part), escaped, url.QueryEscape(part), url.PathEscape(part))
+		for _, quote := range []string{`\'`, `''`, `'\''`, `'"'"'`} { // Python, SQL and YAML, and two of shells
+			forms = append(forms, strings.ReplaceAll(part, "'", quote), strings.ReplaceAll(escaped, "'", quote))
+		}
+		forms = append(forms, inBase64(part)...)
 	}
 	slices.Sort(forms)
 	return slices.Compact(forms)
+}
+
+// inBase64 returns the encodings of a value alone, and what they have at any place in a longer text, such as the
+// "user:password" of HTTP's basic authentication. There, the first and last characters depend on the neighbors.
+func inBase64(value string) (forms []string) {
+	const bitsPerByte, bitsPerCharacter, minDistinct = 8, 6, 6
+	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
+		forms = append(forms, encoding.EncodeToString([]byte(value)))
+		for before := range 3 {
+			text := encoding.EncodeToString(append(make([]byte, before), value...))
+			own := text[encoding.EncodedLen(before) : (before+len(value))*bitsPerByte/bitsPerCharacter]
+			if len(own) >= minDistinct {
+				forms = append(forms, own)
+			}
+		}
+	}
+	return forms
 }
 
 // hide replaces each value with ${NAME}.

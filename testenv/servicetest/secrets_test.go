@@ -2,6 +2,7 @@ package servicetest
 
 import (
 	"context"
+	"encoding/base64"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,6 +31,15 @@ func TestLogHasNoValueOfAVariable(t *testing.T) {
 		}
 		assert.Equal(t, want, log.String())
 	}
+}
+
+func TestValueIsHiddenInLongerBase64AndInSingleQuotes(t *testing.T) {
+	const token = "Zq7madeUp111"
+	hidden := newSecrets([]string{"TOKEN=" + token, `ODD=a"b' \c`})
+	for _, user := range []string{"a:", "ab:", "app:"} {
+		assert.Contains(t, hidden.hide(base64.StdEncoding.EncodeToString([]byte(user+token+"\n"))), "${TOKEN}", user)
+	}
+	assert.Equal(t, "'${ODD}' '${ODD}'", hidden.hide(`'a"b\' \\c' 'a"b'"'"' \c'`))
 }
 
 func TestErrorsQuoteNoValueOfAVariable(t *testing.T) {
