@@ -54,6 +54,8 @@ type Env struct {
 	recoveryStart time.Time     // the latest heal, or the injection of a one-shot fault
 	recoveryEvent string        // which of the two: "healing" or "fault"
 	activeFaults  activeFaults
+	bypass        bypass
+	unprepared    bool // no wait had passed when the first fault was injected
 	witness       *witness
 	counted       []counted
 	counts        map[string]int

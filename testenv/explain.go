@@ -69,6 +69,9 @@ func (e *Env) hint(f failure) string {
 	if bad, found := e.listedElsewhere(f); found {
 		return strings.Join(append(hints, fmt.Sprintf("this check is known to fail with %v: %s", bad, bad.Evidence)), "; ")
 	}
+	if e.unprepared && !e.ofSuite && f.AtFault == evidence.Client {
+		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
+	}
 	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
 		hints = append(hints, hinted.Hint)
 	}

@@ -125,6 +125,8 @@ func (e *Env) Inject(f Fault) *Injected {
 	e.trace(wait, "fault", "%s: injecting", f.Name)
 	e.markLogs()
 	e.noteInHistory(history.Injected, f.Name)
+	e.noteConnectedClients()
+	e.unprepared = e.unprepared || len(e.faults) == 0 && !e.judged
 	i := &Injected{env: e, fault: f, healed: f.Heal == nil}
 	// It may be partly applied after an error, so it is healed in any case.
 	e.faults = append(e.faults, i)
@@ -151,9 +153,15 @@ func (e *Env) Inject(f Fault) *Injected {
 	}
 	e.injected, e.judged = e.injected+1, false
 	if i.healed || f.lasting {
-		e.recoveryStart, e.recoveryEvent = time.Now(), "fault"
+		e.startRecovery("fault")
 	}
 	return i
+}
+
+// startRecovery starts the clock of Recovers at an event.
+func (e *Env) startRecovery(event string) {
+	e.recoveryStart, e.recoveryEvent = time.Now(), event
+	e.bypass.dials, _ = e.connectionCounts()
 }
 
 // recordFaults is Inject for faults that are over.
@@ -239,6 +247,6 @@ func (i *Injected) Heal() {
 	}
 	i.healed = true
 	e.noteInHistory(history.Healed, i.fault.Name)
-	e.recoveryStart, e.recoveryEvent = time.Now(), "healing"
+	e.startRecovery("healing")
 	e.sayWait(wait.After(e.recoveryStart.Sub(began)), "heal", "%s: healed", i.fault.Name)
 }

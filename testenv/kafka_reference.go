@@ -13,6 +13,7 @@ import (
 // AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS
 // nor authentication, and no network fault affects them. They may change when a broker restarts.
 func (k *Kafka) AdminAddresses() map[int]string {
+	k.env.bypass.offered.Store(true)
 	all := map[int]string{}
 	for _, id := range k.runningBrokers() {
 		all[id] = k.admin(id)

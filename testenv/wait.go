@@ -215,6 +215,10 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	if e.spentInThen > budget {
 		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.spentInThen.Round(time.Millisecond), thenAdvice)
 	}
+	if e.isBypassed() {
+		e.endUnproven(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
+			"give the client under test Addresses, not AdminAddresses", claim)
+	}
 	e.judged, e.spentInThen = true, 0
 	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
 	e.noteRecovery(claim, took, budget)

@@ -17,16 +17,19 @@ func TestClientSendsAgainAfterItsBrokerWasKilled(t *testing.T) {
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkaorders/broker-killed",
 		Claim:  "the same client sends again after its broker was killed",
+		Broker: "kafka",
 		Client: testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient},
 	})
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	require.NoError(t, kafka.CreateTopic(env.Context(), "orders", 1))
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic("orders"))
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
-	sends := func(ctx context.Context) error {
-		return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr()
+	newSender := func() testenv.Probe {
+		client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic("orders"))
+		require.NoError(t, err)
+		env.CloseAtEnd("a client", client.Close)
+		return func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr() }
 	}
+	sends := newSender()
+	env.Witness("an unused client sends", newSender()) // decides who is at fault after a failure
 
 	env.Within("the client sends before the fault", 10*time.Second, sends)
 	killed := env.Inject(kafka.Kill())

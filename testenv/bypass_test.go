@@ -1,0 +1,30 @@
+package testenv
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestNetworkFaultIsBypassedUnlessAClientUsesTheLinks(t *testing.T) {
+	for name, tt := range map[string]struct{ offered, before, after, want bool }{
+		"no client":                     {offered: true, want: true},
+		"no other address":              {},
+		"a client before the fault":     {offered: true, before: true},
+		"a client only after the fault": {offered: true, after: true},
+	} {
+		e := &Env{faults: []*Injected{{fault: Fault{ofLinks: true}, healed: true}}}
+		b := echoBroker(t, e, "one")
+		e.bypass.offered.Store(tt.offered)
+		if tt.before {
+			connected(t, b, "one")
+		}
+		e.noteConnectedClients()
+		e.startRecovery("healing")
+		if tt.after {
+			connected(t, b, "one")
+		}
+		assert.Equal(t, tt.want, e.isBypassed(), name)
+		assert.NoError(t, b.links["one/client"].Close())
+	}
+}
