@@ -18,7 +18,7 @@ import (
 )
 
 // programs has a file for each library that defines "symbol", "imports", and the body of a constructor for each kind
-// of schedule. The data of a body is a [choices].
+// of schedule. It may add "declarations". Their data is a [choices].
 //
 //go:embed programs/*.tmpl
 var programs embed.FS
@@ -55,7 +55,10 @@ func program(module string, plan schedule.Schedule, checks []string) (string, er
 		return "", nil //nolint:nilerr // The library has no template.
 	}
 	c, parts := newChoices(plan, checks), map[string]string{}
-	for _, name := range []string{"symbol", "imports", string(plan.Kind)} {
+	for _, name := range []string{"symbol", "imports", "declarations", string(plan.Kind)} {
+		if templates.Lookup(name) == nil {
+			continue
+		}
 		var b strings.Builder
 		if err := templates.ExecuteTemplate(&b, name, c); err != nil {
 			return "", err
@@ -68,7 +71,7 @@ func program(module string, plan schedule.Schedule, checks []string) (string, er
 	plan.Settings = nil // They are in the code.
 	suite, constructor := lib.Broker+"test", constructors[plan.Kind]
 	code := fmt.Sprintf(replayTest, strings.Join(plan.Lines()[1:], "\n//\t"), suite, module, parts["symbol"],
-		constructor.field, plan, constructor.signature, parts[string(plan.Kind)])
+		constructor.field, plan, constructor.signature, parts[string(plan.Kind)]) + parts["declarations"]
 	return withImports(code,
 		[]string{"context", "crypto/rand", "errors", "slices", "strconv", "strings", "sync", "testing", "time"},
 		strings.Fields(strings.ReplaceAll(parts["imports"], "MODULE", module)),

@@ -38,7 +38,7 @@ func TestEachScheduleOfAFindingIsAShortTestWithoutAnAdapter(t *testing.T) {
 		assert.NotEqual(t, Case, folder.Form, f.ID())
 		assert.NotContains(t, folder.source, "episode.Pick", f.ID())
 		if folder.Form == Program {
-			assert.LessOrEqual(t, strings.Count(folder.source, "\n"), 90, f.ID())
+			assert.LessOrEqual(t, strings.Count(folder.source, "\n"), 95, f.ID())
 		}
 	}
 }

@@ -291,7 +291,7 @@
       seen: {case: pulsartest/feature-empty-values/pulsar-client-go, with: v0.21.0}
       description: >-
         The consumer takes a message without a payload and without properties for a damaged batch, and acknowledges it
-        unseen. No fault is needed. That hits tombstones from a producer with `DisableBatching`. The claim shows it as
+        unseen. No fault is needed. v0.21.0 excepts a null value, but not an empty one. The claim shows it as
         the warning `records/empty`.
       workaround: >-
         Give each empty message a property.
@@ -443,6 +443,9 @@
         fails: [v0.21.0]
         failures:
           - checks: [consumer/resumes, consumer/complete]
+            schedule: '_batch-index-acks=true.*_dead-letters=return.*_queue=\d'
+          - checks: [goroutines/released]
+            cause: '^a goroutine of internal\.\(\*connection'
             schedule: '_batch-index-acks=true.*_dead-letters=return.*_queue=\d'
 
     - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
