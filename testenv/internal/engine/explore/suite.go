@@ -80,6 +80,8 @@ type explorer struct {
 	client string
 	// patterns has the Fails of each entry of KnownBad.
 	patterns []*regexp.Regexp
+	// knownGood is that of each case.
+	knownGood []testenv.Combination
 }
 
 func (s Suite) explorer(t testing.TB) *explorer {
@@ -140,6 +142,9 @@ func (s Suite) Explore(t *testing.T, named []string) {
 func (s Suite) Replay(t testing.TB, text string) {
 	t.Helper()
 	e := s.explorer(t)
+	if len(s.KnownBad) == 0 { // Otherwise an open bug of the library's claims would excuse the same check here.
+		e.knownGood = []testenv.Combination{{}}
+	}
 	e.replay(t, path.Join(packagename.OfTest(), text, e.client), e.parse(t, text), nil)
 }
 
@@ -157,7 +162,10 @@ func (e *explorer) parse(t testing.TB, text string) schedule.Schedule {
 
 func (e *explorer) newEnv(t testing.TB, name, claim string, known []testenv.Combination) *testenv.Env {
 	t.Helper()
-	return claims.NewEnv(t, testenv.Case{Name: name, Claim: claim, Broker: e.Broker, Client: e.Client.Client, Concurrent: true, KnownBad: known})
+	return claims.NewEnv(t, testenv.Case{
+		Name: name, Claim: claim, Broker: e.Broker, Client: e.Client.Client, Concurrent: true,
+		KnownBad: known, KnownGood: e.knownGood,
+	})
 }
 
 func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {

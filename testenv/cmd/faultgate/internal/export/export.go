@@ -50,6 +50,8 @@ type Folder struct {
 	// client is the module and version to build with, and broker has the name of a product.
 	client                module.Version
 	broker, brokerVersion string
+	// rare says that one run of a Program may pass.
+	rare bool
 	// source is the text of bug_test.go, and faultgate the command that a Case has in its place.
 	source, faultgate string
 }
@@ -88,9 +90,12 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	if len(checks) > 0 {
 		first, _ := check.Find(checks[0]) // Loading has checked the ID.
 		folder.expected = escape.Markdown(first.Text)
-		folder.observed = "`TestBug` fails the check `" + strings.Join(slices.Compact(slices.Sorted(slices.Values(checks))), "` or `") + "`."
+		folder.observed = "`TestBug` fails, and names the check `" + strings.Join(slices.Compact(slices.Sorted(slices.Values(checks))), "` or `") + "`."
 	}
 	folder.rate = "It depends on timing, so the test makes up to 240 attempts, and prints how many have failed."
+	if f.Episode.Rare {
+		folder.rare, folder.rate = true, "It is a rare race, so the command repeats the test up to ten times."
+	}
 	return folder, nil
 }
 

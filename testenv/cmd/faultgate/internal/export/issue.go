@@ -38,6 +38,9 @@ func (f *Folder) command() string {
 	if f.Form == Program && f.brokerVersion != "" {
 		b.WriteString("BROKERFAULT_" + strings.ToUpper(f.broker) + "=" + shellescape.Quote(f.brokerVersion) + " ")
 	}
+	if f.rare {
+		return b.String() + "go test -mod=mod -count=10 -failfast -v"
+	}
 	return b.String() + "go test -mod=mod -count=1 -v"
 }
 

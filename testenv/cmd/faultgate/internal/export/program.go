@@ -12,6 +12,8 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -69,6 +71,9 @@ func program(module string, plan schedule.Schedule, checks []string) (string, er
 		return "", nil
 	}
 	plan.Settings = nil // They are in the code.
+	if slices.Equal(checks, []string{check.CallsErrorsHidden.ID}) {
+		plan.Bound = schedule.Bound{Cost: schedule.Word(checks[0]) + costs.Failures} // A warning alone would pass.
+	}
 	suite, constructor := lib.Broker+"test", constructors[plan.Kind]
 	code := fmt.Sprintf(replayTest, strings.Join(plan.Lines()[1:], "\n//\t"), suite, module, parts["symbol"],
 		constructor.field, plan, constructor.signature, parts[string(plan.Kind)]) + parts["declarations"]

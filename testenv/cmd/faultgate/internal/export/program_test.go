@@ -77,7 +77,7 @@ func TestProgramsFailForTheirFindings(t *testing.T) {
 			t.Parallel()
 			out := runFailing(t, f, strings.NewReplacer())
 			assert.True(t, slices.ContainsFunc(f.Episode.Failures, func(failure findings.Failure) bool {
-				named := func(id string) bool { return strings.Contains(out, id) }
+				named := func(id string) bool { return strings.Contains(out, id) || strings.Contains(out, schedule.Word(id)) }
 				cause := regexp.MustCompile(strings.TrimPrefix(failure.Cause, "^"))
 				return cause.MatchString(out) && (failure.Crash || slices.ContainsFunc(failure.Checks, named))
 			}))

@@ -1131,7 +1131,7 @@
       workaround: >-
         Send the records again after this error.
       episode:
-        schedule: producer_acks=idempotent_client=shared_31ms.stale-metadata.partition-missing.30ms_32ms.produce.not-leader-or-follower.x1
+        schedule: producer_acks=idempotent_start.warm-up_0ms.stale-metadata.partition-missing.400ms_1ms.produce.not-leader-or-follower.x2_5ms.send.a.x8
         fails: [v1.62.0]
         failures:
           - checks: [calls/errors-hidden]
@@ -1248,6 +1248,7 @@
       episode:
         schedule: consumer_watch=true_start.warm-up_500ms.metadata.request-delayed.a.x1.600ms_500ms.metadata.response-truncated.a.x1_hit0ms.append.x3
         fails: [v0.4.51]
+        rare: true
         failures:
           - crash: true
             cause: 'busy loop in kafka-go\.'
