@@ -69,9 +69,6 @@ func (e *Env) hint(f failure) string {
 	if bad, found := e.listedElsewhere(f); found {
 		return strings.Join(append(hints, fmt.Sprintf("this check is known to fail with %v: %s", bad, bad.Evidence)), "; ")
 	}
-	if e.unprepared && !e.ofSuite && f.AtFault == evidence.Client {
-		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
-	}
 	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
 		hints = append(hints, hinted.Hint)
 	}
@@ -81,6 +78,8 @@ func (e *Env) hint(f failure) string {
 	switch {
 	case f.AtFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
+	case f.AtFault == evidence.Client && f.Symptom == Stall && e.unprepared && e.c.Help == "":
+		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
 	case f.AtFault != evidence.Client || e.c.Help == "":
 	case e.c.Client.program:
 		hints = append(hints, "usual causes: "+e.c.Help)
