@@ -11,6 +11,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"golang.org/x/mod/module"
 )
 
 // extractor copies code out of a package, together with the declarations and imports that it uses. Declarations
@@ -89,7 +91,8 @@ func importName(spec *ast.ImportSpec) string {
 	if spec.Name != nil {
 		return spec.Name.Name
 	}
-	return strings.TrimSuffix(path.Base(strings.Trim(spec.Path.Value, `"`)), "-go")
+	withoutVersion, _, _ := module.SplitPathVersion(strings.Trim(spec.Path.Value, `"`))
+	return strings.TrimSuffix(path.Base(withoutVersion), "-go")
 }
 
 // references returns the identifiers in a node, in source order, except selected names and method names.

@@ -52,8 +52,8 @@ type Folder struct {
 	broker, brokerVersion string
 	// rare says that one run of a Program may pass.
 	rare bool
-	// source is the text of bug_test.go, and faultgate the command that a Case has in its place.
-	source, faultgate string
+	// source is the text of bug_test.go.
+	source string
 }
 
 // OfFinding returns the folder of a known bug, with the newest version that has shown it.
@@ -64,12 +64,12 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	p := f.Product()
 	folder := &Folder{
 		Form: Case, Name: directoryName(f.ID()), finding: f, title: f.Title, description: f.Description,
-		versions: strings.TrimSpace(p.Module + " " + f.Fails()), expected: "The case passes, with the verdict `recovered`.",
-		observed: "It fails, with the verdict `not recovered`.", rate: "It fails in every run.",
-		client: module.Version{Path: p.Module, Version: f.LastTested()}, broker: p.Broker, faultgate: f.Command(),
+		versions: strings.TrimSpace(p.Module + " " + f.Fails()), expected: "`TestBug` passes.",
+		observed: "It fails, and prints the claim, the fault and what has happened.", rate: "It is listed to fail in every run.",
+		client: module.Version{Path: p.Module, Version: f.LastTested()}, broker: p.Broker, source: caseSource(f.Command()),
 	}
-	if strings.Contains(folder.faultgate, "-count=") || strings.Contains(folder.faultgate, " explore ") {
-		folder.rate = "It fails in some runs, so the command makes several and counts them."
+	if strings.Contains(f.Command(), "-count=") || strings.Contains(f.Command(), " explore ") {
+		folder.rate = "It fails in some runs, so the test makes several."
 	}
 	if found, err := folder.useStandalone(); found || err != nil {
 		return folder, err
@@ -121,7 +121,7 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 		observed: escape.Markdown(cmp.Or(first.Observed, first.Reason, f.Reason)),
 		rate:     fmt.Sprintf("It failed in %d of %d runs.", f.Failed, f.Runs),
 		client:   module.Version{Path: f.Client, Version: f.ClientVersion}, broker: p.Broker, brokerVersion: f.BrokerVersion,
-		faultgate: findings.CaseCommand(f.Case, f.Client, p.BrokerName(), at),
+		source: caseSource(findings.CaseCommand(f.Case, f.Client, p.BrokerName(), at)),
 	}
 	folder.versions = folder.describeVersions()
 	if first.Fault != "" {
@@ -136,6 +136,7 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 	if !schedule.IsNamed(f.Trial()) {
 		return folder, nil
 	}
+	folder.rate = "It depends on timing. Each run makes up to 240 attempts, and says how many have failed."
 	return folder, folder.useProgram(f.Trial(), []string{first.Check})
 }
 
@@ -143,8 +144,8 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 func explaining(p *findings.Product, f Failure) *findings.Finding {
 	for _, known := range p.Findings {
 		explains := func(failed evidence.FailedCheck) bool { return known.Episode.Explains(failed, f.Trial()) }
-		possible := known.Episode != nil && known.Affects(f.ClientVersion) != findings.Unaffected
-		if possible && schedule.IsNamed(f.Trial()) && slices.ContainsFunc(f.FailedChecks, explains) {
+		affected := known.Episode != nil && known.Affects(f.ClientVersion).Known()
+		if affected && schedule.IsNamed(f.Trial()) && slices.ContainsFunc(f.FailedChecks, explains) {
 			return known
 		}
 	}
@@ -169,8 +170,9 @@ func (f *Folder) useProgram(text string, checks []string) error {
 	if err != nil {
 		return err
 	}
-	if f.source, err = program(f.client.Path, plan, checks); f.source != "" {
-		f.Form = Program
+	source, err := program(f.client.Path, plan, checks)
+	if source != "" {
+		f.Form, f.source = Program, source
 	}
 	return err
 }
@@ -185,10 +187,7 @@ type Origin struct{ Dir, Version string }
 
 // Write creates a directory with the folder's files. It replaces nothing.
 func (f *Folder) Write(dir string, origin Origin) error {
-	files := map[string]string{"go.mod": f.goMod(origin), "README.md": f.issue(origin)}
-	if f.Form != Case {
-		files["bug_test.go"] = f.source
-	}
+	files := map[string]string{"go.mod": f.goMod(origin), "README.md": f.issue(origin), "bug_test.go": f.source}
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}

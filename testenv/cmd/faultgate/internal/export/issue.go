@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -27,7 +28,7 @@ var variables = []struct{ name, value string }{
 // command returns the shell command that runs the test.
 func (f *Folder) command() string {
 	if f.Form == Case {
-		return "go run -mod=mod " + Module + "/testenv/cmd/" + f.faultgate
+		return "go test -mod=mod -count=1 -timeout 30m -v"
 	}
 	var b strings.Builder
 	for _, v := range variables {
@@ -65,7 +66,8 @@ func (f *Folder) issue(origin Origin) string {
 	items := [][2]string{{"Versions", f.versions}, {"Expected", f.expected}, {"Observed", f.observed}, {"Rate", f.rate}}
 	if known := f.finding; known != nil {
 		items = append(items, [][2]string{
-			{"Affected", known.Range()}, {"Workaround", known.Workaround}, {"Related", strings.Join(known.Reports, ", ")},
+			{"Affected", known.Range()}, {"Only with", known.NeedsBroker()}, {"Status", statusOf(known)},
+			{"Workaround", known.Workaround}, {"Related", strings.Join(known.Reports, ", ")},
 		}...)
 	}
 	for _, item := range items {
@@ -75,9 +77,20 @@ func (f *Folder) issue(origin Origin) string {
 	}
 	fmt.Fprintf(&b, "\n## Reproduce\n\n%s\n\n%s\n", f.preparation(origin), escape.CodeBlock("sh", f.command()))
 	if f.finding != nil {
-		fmt.Fprintf(&b, "\nFound by brokerfault as `%s`. The description and the range are model-labelled.\n", f.finding.ID())
+		fmt.Fprintf(&b, "\nFound by [brokerfault](https://%s) as `%s`. The description and the range are model-labelled.\n",
+			Module, f.finding.ID())
 	}
 	return b.String()
+}
+
+func statusOf(f *findings.Finding) string {
+	switch {
+	case f.Fixed != "":
+		return "Fixed in " + f.Fixed + "."
+	case f.Design:
+		return "The behavior is intended."
+	}
+	return "No released fix is known."
 }
 
 // preparation says what the command needs.
@@ -88,7 +101,7 @@ func (f *Folder) preparation(origin Origin) string {
 	}
 	text := "The test starts a real broker, and removes it afterwards. It needs Linux, Go 1.26, and either Docker or Java 17 with Maven.\n"
 	if origin.Dir != "" {
-		text += "`go.mod` takes brokerfault from a clone: on another machine, change the path in its `replace` directive.\n"
+		text += "`go.mod` takes " + Module + " from a clone: on another machine, change the path in its `replace` directive.\n"
 	}
 	return text + "Keep this directory outside other Go modules, and run in it:"
 }

@@ -57,6 +57,9 @@ func TestTestOfEachClientCompilesInAnotherModule(t *testing.T) {
 			_, err = TrialTest{Dir: dir, Trial: test.Trial, Name: test.Name}.Write()
 		}
 		require.NoError(t, err)
+		test.Trial = "producer_1ms.close"
+		_, err = test.Write()
+		require.NoError(t, err)
 	}
 	vet := exec.CommandContext(t.Context(), "go", "vet", "-mod=mod", "./...")
 	vet.Dir, vet.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=")
