@@ -73,6 +73,15 @@ func TestServiceReplayTakesValuesFromTheShell(t *testing.T) {
 	assert.Equal(t, args, inShell(t, line))
 }
 
+func TestServiceReplayNamesItsFileAlthoughAVariableHasThatValue(t *testing.T) {
+	t.Setenv("BROKERFAULT_LIST", "1")
+	t.Chdir(t.TempDir())
+	const file = "broker: kafka\ncommand: /bin/sh {brokers}\nin: a\nout: b\nenv: {PROFILE: staging}\n"
+	require.NoError(t, os.WriteFile("staging.yaml", []byte(file), 0o600))
+	stdout, _ := says(t, gate.ExitNothingRan, "service", "-json", "-f", "staging.yaml")
+	assert.Contains(t, stdout, "-file staging.yaml")
+}
+
 func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	tier.Harness(t)
 	t.Chdir(t.TempDir())

@@ -41,6 +41,8 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []st
 			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "image", "claim", "base", "base-broker", "strict"}, f.Name):
 			case f.Name == "env":
 				words = append(words, "-env", quoteVariable(v))
+			case f.Name == "file": // The shell lacks the file's variables, and the name of a file is no secret.
+				words = append(words, "-file", shellescape.Quote(v))
 			case f.Value.Type() != "bool":
 				words = append(words, "-"+f.Name, quoteWithoutSecrets(v, s.service.Env))
 			case v == "true":
