@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
