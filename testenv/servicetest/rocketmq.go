@@ -70,6 +70,7 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 		if err := r.CreateGroup(ctx, testenv.RocketMQGroup{Name: n.group, Orderly: r.fifo, Backoff: r.backoff}); err != nil {
 			return err
 		}
+		topics[deadLetterQueue(n.group)] = n.outPartitions // It is read before the broker would create it.
 		if r.remoting { // The first heartbeat would create it, and the consumer would find it up to 50 s later.
 			topics["%RETRY%"+n.group] = 1
 		}
@@ -85,6 +86,8 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 	}
 	return nil
 }
+
+func deadLetterQueue(group string) string { return "%DLQ%" + group }
 
 func (r *rocketMQBroker) store(ctx context.Context, topic string, key int, messages [][]byte) error {
 	if r.fifo {

@@ -112,7 +112,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	r.stdout = &collector{prefix: r.prefix}
 	first := r.newInstance()
 	r.output = r.newOutput(first)
-	r.stored, r.deadLetters = r.follow(r.names.inputs, keys), r.follow(r.names.deadLetters, r.names.outPartitions)
+	r.stored, r.deadLetters = r.follow(r.names.inputs, keys), r.follow(r.deadLetterTopics(), r.names.outPartitions)
 	r.feed = r.newFeed(first)
 	// Cleanups run in reverse, so the Env has not reported yet.
 	t.Cleanup(func() {

@@ -118,6 +118,14 @@ func (r *run) chooseNames() {
 	}
 }
 
+// deadLetterTopics includes the one to which RocketMQ itself moves a message that has failed too often.
+func (r *run) deadLetterTopics() []string {
+	if r.Broker != "rocketmq" || r.names.group == "" {
+		return r.names.deadLetters
+	}
+	return append(slices.Clip(r.names.deadLetters), deadLetterQueue(r.names.group))
+}
+
 // follow reads several topics as one. Partition p of topic i is the stream i*keys+p.
 func (r *run) follow(topics []string, partitions int) reader {
 	var readers []reader

@@ -83,7 +83,7 @@ func (r *run) verify() {
 	if r.Filters {
 		r.excuseFiltered(final, asOf)
 	}
-	if r.DeadLetter != "" {
+	if r.DeadLetter != "" || len(final.deadLetters) > 0 {
 		r.env.RecordCount("dead letters", len(final.deadLetters))
 	}
 	output := check.Record(r.history, asOf, final.all())
