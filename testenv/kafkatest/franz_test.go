@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"reflect"
 	"testing"
 	"time"
 
@@ -202,4 +203,20 @@ func findNewTopic(c *kgo.Client, fetches kgo.Fetches, topic string) {
 		c.PurgeTopicsFromClient(topic)
 		c.AddConsumeTopics(topic)
 	}
+}
+
+// newerOption builds an option by reflection, because this package must compile with releases that lack it. An
+// option is a struct with one function that changes the configuration. It does nothing unless the field exists.
+func newerOption(field string, value any) (option kgo.Opt, exists bool) {
+	settable := func(v reflect.Value) reflect.Value { return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() }
+	built := reflect.New(reflect.TypeOf(kgo.ConsumerGroup(""))).Elem()
+	apply := settable(built.Field(0))
+	_, exists = apply.Type().In(0).Elem().FieldByName(field)
+	apply.Set(reflect.MakeFunc(apply.Type(), func(config []reflect.Value) []reflect.Value {
+		if exists {
+			settable(config[0].Elem().FieldByName(field)).Set(reflect.ValueOf(value))
+		}
+		return nil
+	}))
+	return built.Interface().(kgo.Opt), exists
 }
