@@ -71,7 +71,7 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 			return err
 		}
 		topics[deadLetterQueue(n.group)] = n.outPartitions // It is read before the broker would create it.
-		if r.remoting { // The first heartbeat would create it, and the consumer would find it up to 50 s later.
+		if r.remoting {                                    // The first heartbeat would create it, and the consumer would find it up to 50 s later.
 			topics["%RETRY%"+n.group] = 1
 		}
 	}
