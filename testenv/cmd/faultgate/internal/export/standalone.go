@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/tools/txtar"
@@ -37,7 +38,10 @@ type Test struct {
 	source string
 }
 
-func standaloneTests() ([]Test, error) {
+// standaloneTests returns them all. The list of exports asks for each finding.
+var standaloneTests = sync.OnceValues(readTests)
+
+func readTests() ([]Test, error) {
 	names, err := fs.Glob(archives, "tests/*")
 	if err != nil {
 		return nil, err
