@@ -194,7 +194,10 @@ const maxExtrapolation = 4
 func (r *runner) stageOf(s step, result *gate.Comparison) gate.Stage {
 	stage, lacking := gate.Stage{Name: s.name, Required: s.share == 0, Cases: len(s.cases)}, r.lacking(s)
 	for _, e := range s.cases {
-		if !lacking.Named(e.Case) && slices.ContainsFunc(result.Changes, func(ch gate.Change) bool { return ch.Case == e.Case }) {
+		// A sweep that was cut off has results of trials, and none of its own.
+		if slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
+			return ch.Head.SweepCase() == e.Case && (!lacking.Named(e.Case) || ch.Trial() != "" && !e.IsExploration())
+		}) {
 			stage.Ran++
 		}
 		stage.Cut = stage.Cut || e.IsSweep() && !r.completed(e, false)

@@ -93,7 +93,8 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *gate.Repo
 	for _, e := range slices.Repeat(j.cases, max(1, j.times)) {
 		names := []string{e.Case}
 		if e.ClaimID == "sweep" {
-			names = append(names, e.Case+"/run.produce.code-1.once", e.Case+"/run.produce.code-2.once")
+			// A sweep ends after its trials.
+			names = []string{e.Case + "/run.produce.code-1.once", e.Case + "/run.produce.code-2.once", e.Case}
 		}
 		for _, name := range names {
 			cell := m.run(ctx, j, e, name)
@@ -169,8 +170,8 @@ func TestDecisionWithinALimit(t *testing.T) {
 		"nothing ends":               {&machine{takes: takes{"feature-codecs": time.Hour}}, "undecided", "needs about --within 21m"},
 		"another case hangs":         {&machine{takes: takes{"rare-b": time.Hour}}, "allow", "episodes (1); left out: other cases (2)"},
 		"the core takes most of it":  {&machine{takes: takes{"core-a": 4 * time.Minute}}, "allow", "left out: other cases, sweep trials, episodes"},
-		"the sweep is cut":           {&machine{takes: takes{"sweep": time.Minute}}, "allow", "left out: further sweep trials"},
-		"the sweep reaches no trial": {&machine{takes: takes{"sweep": 2 * time.Minute}}, "allow", "left out: sweep trials"},
+		"the sweep is cut":           {&machine{takes: takes{"sweep": time.Minute}}, "allow", "sweep trials (2), episodes (1); left out: further sweep trials"},
+		"the sweep reaches no trial": {&machine{takes: takes{"sweep": 3 * time.Minute}}, "allow", "left out: sweep trials"},
 		"episodes hang":              {&machine{takes: takes{"explore": time.Hour}}, "allow", "left out: episodes"},
 		"a regression in the core":   {&machine{fails: onHead("core-a")}, "block", "left out: other cases, sweep trials, episodes"},
 		"a regression elsewhere":     {&machine{fails: onHead("rare-a")}, "block", "1 regressed"},
