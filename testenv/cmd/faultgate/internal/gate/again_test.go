@@ -49,3 +49,17 @@ func TestFailedAssertionIsToldInItsOwnWords(t *testing.T) {
 	require.Equal(t, "x_test.go:24: \n        \tError:      \tNot equal: 5 and 4", r.Cells[0].Output)
 	require.Equal(t, "go test -run T", r.Cells[0].Replay)
 }
+
+func TestWarningOfAPassedTestKeepsItsReplay(t *testing.T) {
+	for warnings, replay := range map[string]string{`[]`: "", `[{\"check\":\"producer/waits\"}]`: "go test -run T"} {
+		r := collected(
+			`{"Action":"run","Package":"p","Test":"T"}`,
+			`{"Action":"attr","Package":"p","Test":"T","Key":"case","Value":"p/t"}`,
+			`{"Action":"attr","Package":"p","Test":"T","Key":"replay","Value":"go test -run T"}`,
+			`{"Action":"attr","Package":"p","Test":"T","Key":"warnings","Value":"`+warnings+`"}`,
+			`{"Action":"attr","Package":"p","Test":"T","Key":"verdict","Value":"recovered"}`,
+			`{"Action":"pass","Package":"p","Test":"T"}`,
+		)
+		require.Equal(t, replay, r.Cells[0].Replay)
+	}
+}

@@ -63,7 +63,7 @@ type Cell struct {
 	Traits []evidence.Trait `json:"traits,omitempty"`
 	// Details explain the verdict.
 	Details evidence.Details `json:"details,omitzero"`
-	// Replay is the command that runs a failed case again.
+	// Replay is the command that runs a case again that failed or warned.
 	Replay string `json:"replay,omitempty"`
 	// Output is the end of what a failed test has printed, where the reason is an
 	// assertion of its own.

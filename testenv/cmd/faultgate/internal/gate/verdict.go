@@ -147,11 +147,11 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
 	}
 	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // No traits are nil, as in a report that was read.
-	if t.result == failed {
+	if t.result == failed || len(cell.Warnings) > 0 {
 		cell.Replay = t.attrs["replay"]
-		if cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly() {
-			cell.Output = assertion(t.race.before(t.output))
-		}
+	}
+	if t.result == failed && (cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.endedEarly()) {
+		cell.Output = assertion(t.race.before(t.output))
 	}
 	number := func(name, value string) *int64 {
 		n, err := strconv.ParseInt(value, 10, 64)
