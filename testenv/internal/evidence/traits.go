@@ -3,6 +3,9 @@ package evidence
 // TraitsAttr is the test attribute that holds one [Trait] as JSON. A test may set it any number of times.
 const TraitsAttr = "trait"
 
+// ByDefault ends the name of a trait that a client has with its default settings.
+const ByDefault = " by default"
+
 // Trait is a property of a client that is neither right nor wrong, such as a field of its requests or its latency.
 // A comparison reports the traits that differ between two versions for the same case.
 type Trait struct {

@@ -99,7 +99,7 @@ func defaults(s *session) {
 	}
 	for _, t := range traits {
 		if !strings.HasSuffix(t.Name, " version") { // under the name that other claims use, a comparison lists it once
-			t.Name += " by default"
+			t.Name += evidence.ByDefault
 		}
 		s.Report(t)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Difference is something that changes for the user, and is no regression: a trait or a cost of the client.
@@ -30,9 +31,14 @@ func (d Difference) String() string {
 	return text
 }
 
-// addDifference keeps the first difference of each name, however many cases show it.
+// addDifference keeps the first difference of each name, however many cases show it. A changed default
+// stands for the same change with other settings.
 func (c *Comparison) addDifference(ch Change, name, base, head string) {
-	if !c.hasDifference(ch, name) {
+	isSame := func(d Difference) bool {
+		return d.Client == ch.Head.Client && d.Base == base && d.Head == head &&
+			strings.TrimSuffix(d.Name, evidence.ByDefault) == strings.TrimSuffix(name, evidence.ByDefault)
+	}
+	if !c.hasDifference(ch, name) && !slices.ContainsFunc(c.Differences, isSame) {
 		c.Differences = append(c.Differences, Difference{ch.Head.Client, name, base, head, ch.Case})
 	}
 }

@@ -64,6 +64,24 @@ func TestTraitsThatDifferAreChanges(t *testing.T) {
 	}
 }
 
+func TestChangeOfADefaultIsListedOnce(t *testing.T) {
+	for other, changes := range map[string]string{
+		"1": "[acks by default: 1, was -1]",
+		"0": "[acks by default: 1, was -1 acks: 0, was -1]",
+	} {
+		report := func(byDefault, value string) *Report {
+			r := NewReport()
+			ofDefaults := evidence.Trait{Name: "acks" + evidence.ByDefault, Value: byDefault}
+			r.Cells = []Cell{
+				{Case: "p/feature-a", Test: "a", Verdict: evidence.Recovered, Traits: []evidence.Trait{ofDefaults}},
+				{Case: "p/feature-b", Test: "b", Verdict: evidence.Recovered, Traits: []evidence.Trait{{Name: "acks", Value: value}}},
+			}
+			return r
+		}
+		require.Equal(t, changes, fmt.Sprint(Compare("old", "new", report("-1", "-1"), report("1", other)).Differences))
+	}
+}
+
 func TestEveryTraitOfATestIsCollected(t *testing.T) {
 	var c Collector
 	long := strings.Repeat("a b ", 3000) + "c"
