@@ -59,9 +59,8 @@ func (b *Broker) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leav
 		},
 		Blocked: func(other scheduler.Turn) {
 			e.t.Helper()
-			who := fmt.Sprintf("%s, starting for %v", other.Who, time.Since(other.Since).Round(time.Second))
-			e.attr("waits_for", who)
-			e.say("broker", "waits for another test on this machine (%s)", who)
+			e.attr("waits_for", "a cluster to start ("+other.Who+")")
+			e.say("broker", "waits for another test on this machine (%s, starting for %v)", other.Who, time.Since(other.Since).Round(time.Second))
 		},
 		Stalled: func() { e.timeline.Add("broker", "%s is slow to start, so other clusters may start", b.name) },
 	})

@@ -67,7 +67,7 @@ func TestStartKeepsItsTurnWhileItNeedsTheProcessor(t *testing.T) {
 			})
 			require.True(t, checked, d.text())
 			if !lets {
-				require.Regexp(t, `^testenv/turns: first 1\.0, starting for \ds$`, d.attrs["waits_for"])
+				require.Equal(t, "a cluster to start (testenv/turns: first 1.0)", d.attrs["waits_for"])
 			}
 		})
 	}
