@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // errOutOfTime is the cause with which a time limit ends runs.
@@ -60,7 +61,8 @@ func (r *runner) runWithin(ctx context.Context) (err error) {
 	defer cancel()
 	defer func() { r.expired = outOfTime(ctx) }()
 	cutoff := time.Now().Add(scale(r.Within, 1-reserveShare))
-	r.planned = r.steps()
+	r.planned, r.reserveBegins = r.steps(), cutoff
+	defer time.AfterFunc(time.Until(cutoff), r.notify).Stop()
 	for i, s := range r.planned {
 		if s.bothSides {
 			for _, e := range s.cases {
@@ -179,7 +181,11 @@ func (r *runner) account(result *gate.Comparison) {
 	case confirm == 0:
 		return
 	}
-	limit.NeedsMS = ((scale(r.Within, limits) + confirm).Truncate(time.Minute) + time.Minute).Milliseconds()
+	needs := scale(r.Within, limits)
+	if limits == maxExtrapolation {
+		needs = max(needs, usualLimit)
+	}
+	limit.NeedsMS = ((needs + confirm).Truncate(time.Minute) + time.Minute).Milliseconds()
 }
 
 // timedOut reports whether the limit has passed, or has ended any job.
@@ -187,17 +193,25 @@ func (r *runner) timedOut() bool {
 	return r.expired || slices.ContainsFunc(r.started, func(j *job) bool { return j.cut })
 }
 
-// maxExtrapolation bounds the estimate of the time that is needed, in limits. The first results take longest,
-// since clusters have to start.
-const maxExtrapolation = 4
+const (
+	// maxExtrapolation bounds the estimate of the time that is needed, in limits. The first results take longest,
+	// since clusters have to start.
+	maxExtrapolation = 4
+	// usualLimit is the least estimate if there are too few results for one.
+	usualLimit = 5 * time.Minute
+)
 
 func (r *runner) stageOf(s step, result *gate.Comparison) gate.Stage {
 	stage, lacking := gate.Stage{Name: s.name, Required: s.share == 0, Cases: len(s.cases)}, r.lacking(s)
 	for _, e := range s.cases {
+		changes := slices.DeleteFunc(slices.Clone(result.Changes), func(ch gate.Change) bool { return ch.Head.SweepCase() != e.Case })
+		applies := slices.ContainsFunc(changes, func(ch gate.Change) bool { return ch.Head.Verdict != evidence.NotRun })
+		switch {
+		case len(changes) == 0:
+		case !applies && !lacking.Named(e.Case):
+			stage.Cases--
 		// A sweep that was cut off has results of trials, and none of its own.
-		if slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
-			return ch.Head.SweepCase() == e.Case && (!lacking.Named(e.Case) || ch.Trial() != "" && !e.IsExploration())
-		}) {
+		case !lacking.Named(e.Case), changes[0].Trial() != "" && !e.IsExploration():
 			stage.Ran++
 		}
 		stage.Cut = stage.Cut || e.IsSweep() && !r.completed(e, false)

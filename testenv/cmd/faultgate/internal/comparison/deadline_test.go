@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"path"
@@ -36,6 +37,8 @@ type machine struct {
 	listed map[string]string
 	// more are further claims.
 	more []string
+	// within replaces the limit, unless it is zero.
+	within time.Duration
 
 	mu sync.Mutex
 	// runs has "SIDE CLAIM" for each run that has begun.
@@ -59,6 +62,7 @@ func newPlan() *Plan {
 
 func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
 	p := newPlan()
+	p.Within = cmp.Or(m.within, p.Within)
 	for _, claim := range slices.Concat(claims, m.more) {
 		e := gate.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
 		if versions := m.listed[claim]; versions != "" {
@@ -124,6 +128,9 @@ func (m *machine) run(ctx context.Context, j job, e gate.Entry, name string) gat
 		cell.Verdict, cell.Reason = evidence.NotRecovered, "interrupted"
 		return cell
 	}
+	if strings.HasSuffix(e.ClaimID, "-unsupported") {
+		cell.Verdict = evidence.NotRun
+	}
 	// Only the race detector sees a race, and only once in a process.
 	if m.fails != nil && m.fails(e.ClaimID, j.side.Name, n) && (e.ClaimID != raceClaim || j.race && j.times <= 1) {
 		cell.Verdict, cell.FailedChecks = evidence.NotRecovered, []evidence.FailedCheck{{Check: "topic/no-loss", Symptom: evidence.Loss}}
@@ -181,6 +188,13 @@ func TestDecisionWithinALimit(t *testing.T) {
 		"no time to confirm":         {&machine{fails: onHead("rare-a"), takes: takes{"rare-a": 80 * time.Second}}, "undecided", "1 unconfirmed"},
 		"a loss that does not recur": {
 			&machine{fails: func(claim, side string, n int) bool { return onHead("core-a")(claim, side, n) && n == 1 }}, "allow", "1 seen once",
+		},
+		"a limit of seconds": {&machine{within: 20 * time.Second, takes: takes{"feature-codecs": time.Minute}}, "undecided", "needs about --within 6m"},
+		"claims that do not apply": {
+			&machine{more: []string{"core-unsupported", "feature-unsupported"}}, "allow", "features (1), race detector (1), core (2), other cases (3)",
+		},
+		"a failure is confirmed in the reserve although the core is far from done": {
+			&machine{fails: onHead("core-a"), takes: takes{"core-b": time.Hour}, more: strings.Fields("core-c core-d core-e core-f")}, "block", "1 regressed",
 		},
 		"a late failure is confirmed in the reserve": {
 			&machine{fails: onHead("rare-a"), takes: takes{"core-a": 3 * time.Minute, "rare-a": 25 * time.Second}}, "block", "1 regressed",

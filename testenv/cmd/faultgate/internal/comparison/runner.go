@@ -70,6 +70,8 @@ type runner struct {
 	planned          []step
 	hasCore, expired bool
 	costsCompared    int
+	// reserveBegins is when the part of the limit begins that is kept for follow-ups.
+	reserveBegins time.Time
 
 	mu      sync.Mutex
 	started []*job
@@ -115,6 +117,7 @@ const stragglers = 3
 
 // isCrowded reports whether first runs under a time limit still need all CPUs. A follow-up would start further
 // clusters and slow everything down. Later, it finds their clusters idle, and takes all failures in one run.
+// It waits no longer than until the reserve, since a confirmed regression decides without the remaining cases.
 func (r *runner) isCrowded() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +127,7 @@ func (r *runner) isCrowded() bool {
 			pending += len(j.cases) - len(j.report.Cells)
 		}
 	}
-	return r.Within > 0 && !r.FailFast && pending > stragglers*r.width
+	return time.Now().Before(r.reserveBegins) && !r.FailFast && pending > stragglers*r.width
 }
 
 // longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.

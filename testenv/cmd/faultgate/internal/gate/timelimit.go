@@ -20,7 +20,8 @@ type Stage struct {
 	Name string `json:"name"`
 	// Required reports whether a decision takes all of its cases.
 	Required bool `json:"required,omitempty"`
-	// Ran counts those of its Cases that have a result, and Trials their trials or episodes.
+	// Cases leaves out those that turned out not to apply. Ran counts those that have a result, and Trials their
+	// trials or episodes.
 	Cases  int `json:"cases"`
 	Ran    int `json:"ran"`
 	Trials int `json:"trials,omitempty"`
@@ -41,6 +42,7 @@ func (l *TimeLimit) String() string {
 	var ran, left []string
 	for _, s := range l.Stages {
 		switch {
+		case s.Cases == 0:
 		case s.Ran == 0:
 			left = append(left, s.Name)
 		case s.Ran < s.Cases:
