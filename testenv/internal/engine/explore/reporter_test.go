@@ -29,6 +29,14 @@ type recordedTest struct {
 
 func (r *recordedTest) Attr(key, value string) { r.attrs[key] = value }
 func (r *recordedTest) Failed() bool           { return r.failed }
+
+// ArtifactDir puts the evidence where it is without -artifacts.
+func (r *recordedTest) ArtifactDir() string {
+	dir := filepath.Join(os.TempDir(), "artifacts")
+	require.NoError(r.TB, os.MkdirAll(dir, 0o700))
+	return dir
+}
+
 func (r *recordedTest) Fatal(args ...any) {
 	r.failed = true
 	r.Skip(args...)
