@@ -19,7 +19,7 @@ const (
 
 // distorted reports whether a run has no verdict for a reason that a busy machine can cause.
 func (c *Cell) distorted() bool {
-	kinds := []evidence.ReasonKind{overloaded, evidence.HarnessFailed, evidence.FaultFailed, evidence.ProofFailed}
+	kinds := []evidence.ReasonKind{overloaded, evidence.HarnessFailed, evidence.FaultFailed, evidence.ProofFailed, evidence.Asserted}
 	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
 }
 

@@ -31,6 +31,7 @@ func runOfLetter(letter byte) Cell {
 		'b': {Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault},
 		'e': {Verdict: evidence.Environment},
 		'h': {Verdict: evidence.Environment, ReasonKind: evidence.HarnessFailed},
+		'a': {Verdict: evidence.Environment, ReasonKind: evidence.Asserted},
 		'f': {Verdict: evidence.Recovered, Details: took(2_000)},
 		'o': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(37_000)},
 		's': fails(stall),
@@ -79,6 +80,8 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"a loss that recurs once":        {".....", "l.l..", "undecided", "1 environment"},
 		"the harness fails once":         {"..", "h.", "allow", "1 unchanged"},
 		"the harness keeps failing":      {"...", "hhh", "undecided", "1 environment"},
+		"the set-up fails once":          {"..", "a.", "allow", "1 unchanged"},
+		"the set-up keeps failing":       {"...", "aaa", "undecided", "1 environment"},
 		"a loss in an overlong fault":    {"ff", "of", "allow", "1 unchanged"},
 		"the head makes it overlong":     {"fff", "ooo", "block", "1 regressed"},
 		"loss in a repeat":               {".s..", "slll", "block", "1 regressed"},
@@ -205,5 +208,13 @@ func TestInterruptedRepeatsConfirmNothing(t *testing.T) {
 		b := &Report{Cells: []Cell{runOfLetter('.'), runOfLetter('.')}}
 		h := &Report{Cells: []Cell{runOfLetter(letter), runOfLetter('e')}, Interrupted: true}
 		require.Equal(t, "undecided", Compare("old", "new", b, h).Decision())
+	}
+}
+
+func TestOptionalCaseWhoseSetUpKeepsFailingIsNotDroppedAtTheLimit(t *testing.T) {
+	for head, changes := range map[string]int{"hhh": 0, "aaa": 1} {
+		c, _ := settle("...", head)
+		c.EndAtLimit(func(string) bool { return true })
+		require.Len(t, c.Changes, changes, head)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // TimeLimit says what a comparison did with a limited time.
@@ -78,7 +80,9 @@ func (c *Comparison) EndAtLimit(optional func(name string) bool) {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool {
 		listed, _ := splitTrial(ch.Case)
 		onlyWarns := ch.Base == nil && ch.Head.holds() && ch.Head.NeedsBase()
-		return ch.Head == nil || optional(listed) && (onlyWarns || all(ch.HeadRuns.cells, (*Cell).distorted))
+		// An assertion before the fault may also mean that the head does not work at all.
+		excused := all(ch.HeadRuns.cells, func(c *Cell) bool { return c.distorted() && c.ReasonKind != evidence.Asserted })
+		return ch.Head == nil || optional(listed) && (onlyWarns || excused)
 	})
 	for i := range c.Changes {
 		switch ch := &c.Changes[i]; {
