@@ -35,8 +35,12 @@ func TestZombieIsFencedAndItsRecordsNeverShow(t *testing.T) {
 			if err := opens(ctx, zombie, "zombie's"); err != nil {
 				return err
 			}
-			_, _, err := successor.ProducerID(ctx)
-			return err
+			// The coordinator refuses while it aborts the open transaction. Older releases leave the retry to the caller.
+			for {
+				if _, _, err := successor.ProducerID(ctx); !errors.Is(err, kerr.ConcurrentTransactions) {
+					return err
+				}
+			}
 		},
 		// By then the first producer's epoch is no longer valid.
 		Bites: s.inState("worker", "CompleteAbort", "Empty"),
