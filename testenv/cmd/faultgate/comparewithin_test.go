@@ -21,7 +21,7 @@ func TestWithinBlocksAConfirmedRegressionAndEndsATestThatHangs(t *testing.T) {
 	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`, `signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
 	writeFiles(t, map[string]string{"x_test.go": hangs.Replace(healsAtTwo)})
 	out, _ := says(t, gate.ExitEnvironment, "compare", "-within", "3s", "-base", "old.mod")
-	require.Contains(t, out, "3s was too short: a decision needs about --within 1m")
+	require.Contains(t, out, "3s was too short: a decision needs about --within 6m")
 	require.NotContains(t, out, "interrupted")
 }
 
