@@ -100,7 +100,7 @@ func stringLiterals(t *testing.T, pkg string) (literals []string) {
 }
 
 func TestReleasedReportsOpenWhole(t *testing.T) {
-	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json", "run-23e3900.json"} {
+	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json", "run-23e3900.json", "run-76a5e70b.json"} {
 		report, err := gate.Read(releasedDir + name)
 		require.NoError(t, err)
 		assertKeepsFile(t, name, report)
@@ -140,6 +140,20 @@ func TestReleasedHistoryOpensWhole(t *testing.T) {
 	}
 	verdict, _ := says(t, gate.ExitOK, "judge", releasedDir+name)
 	require.Contains(t, verdict, ": recovered;")
+}
+
+func TestReleasedServiceFileOpensWhole(t *testing.T) {
+	text, err := os.ReadFile(releasedDir + "faultgate-76a5e70b.yaml")
+	require.NoError(t, err)
+	got, err := fromFile(string(text))
+	require.NoError(t, err)
+	want, err := fromFile("accept: [{claim: sigkill, check: output/no-loss, reason: offsets are committed automatically until the next release}]",
+		"--broker=kafka=3.9.2", "--in=orders", "--in=refunds", "--out=billed", "--group=billing", `--message={"id":"{id}"}`,
+		"--tls", "--auth=scram-sha-512", "--exactly-once", "--ordered")
+	require.NoError(t, err)
+	want.service.Env = []string{"BROKERS={brokers}", "IN_TOPIC={in}", "OUT_TOPIC={out}", "GROUP={group}"}
+	want.fileCommand = []string{"./service", "-name", "billing relay", "-dir", "{dir}"}
+	assert.Equal(t, want, got)
 }
 
 // assertKeepsFile asserts that every value of a stored file is still there when its decoded form is written again.
