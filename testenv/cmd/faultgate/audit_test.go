@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // auditedModule enters a new offline module with these directives, and further files as pairs of name and text.
@@ -53,36 +53,36 @@ func findingIDs(c audit.Client) (ids []string) {
 func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 	auditedModule(t, "require github.com/twmb/franz-go v1.20.6\nrequire github.com/twmb/franz-go/pkg/kmsg v1.12.0 // indirect")
 	t.Setenv("PATH", "") // no go, git or java
-	clients := auditClients(t, gate.ExitFailed)
+	clients := auditClients(t, results.ExitFailed)
 	require.Len(t, clients, 1)
 	worst, upgrade := clients[0].Findings[0], clients[0].Upgrade
 	assert.Equal(t, findings.Tested, worst.Confidence)
 	assert.Equal(t, "faultgate run -case '^kafkatest/callers-give-up/franz-go$' -client github.com/twmb/franz-go=v1.20.6", worst.Reproduce)
 
-	out, _ := says(t, gate.ExitFailed, "audit", "./...")
+	out, _ := says(t, results.ExitFailed, "audit", "./...")
 	summary, list, _ := strings.Cut(out, "\n!")
 	assert.Contains(t, summary, "go get "+upgrade.Module+"@"+upgrade.Version)
 	assert.Regexp(t, `^ loss +tested +fix v1.20.7 +`+worst.Title, list)
 	assert.Equal(t, 1, strings.Count(out, "go get"))
-	one, _ := says(t, gate.ExitFailed, "audit", "-show", worst.ID)
+	one, _ := says(t, results.ExitFailed, "audit", "-show", worst.ID)
 	for _, want := range []string{worst.Workaround, worst.Reproduce, worst.Affected, "tested;"} {
 		assert.Contains(t, strings.Join(strings.Fields(one), " "), want)
 	}
 	assert.Equal(t, 1, strings.Count(one, "  ID:"))
-	all, _ := says(t, gate.ExitFailed, "audit", "-all")
+	all, _ := says(t, results.ExitFailed, "audit", "-all")
 	assert.Equal(t, len(clients[0].Findings), strings.Count(all, "  ID:"))
 
 	auditedModule(t, "require "+upgrade.Module+" "+upgrade.Version)
-	assert.Nil(t, auditClients(t, gate.ExitOK)[0].Upgrade)
-	auditClients(t, gate.ExitFailed, "-strict")
+	assert.Nil(t, auditClients(t, results.ExitOK)[0].Upgrade)
+	auditClients(t, results.ExitFailed, "-strict")
 }
 
 func TestAuditOfThreeClientsIsShortAndOmitsNoConfirmedBug(t *testing.T) {
 	auditedModule(t, "require (\ngithub.com/twmb/franz-go v1.20.6\ngithub.com/IBM/sarama v1.46.3\ngithub.com/apache/pulsar-client-go v0.18.0\n)")
-	out, _ := says(t, gate.ExitFailed, "audit")
+	out, _ := says(t, results.ExitFailed, "audit")
 	assert.Contains(t, out, "The list is partial")
 	otherLines := strings.Count(out, "\n")
-	for _, c := range auditClients(t, gate.ExitFailed) {
+	for _, c := range auditClients(t, results.ExitFailed) {
 		for _, f := range c.Findings {
 			if f.Reproduced && f.Confidence.Known() {
 				assert.Contains(t, out, f.ID)
@@ -100,15 +100,15 @@ func TestAuditChapterShowsRealOutput(t *testing.T) {
 	example, _, _ = strings.Cut(example, "...\n")
 	command, shown, _ := strings.Cut(example, "\n")
 	auditedModule(t, "require github.com/twmb/franz-go v1.22.3")
-	out, _ := says(t, gate.ExitFailed, strings.Fields(command)...)
+	out, _ := says(t, results.ExitFailed, strings.Fields(command)...)
 	assert.Subset(t, slices.Collect(strings.Lines(out)), slices.Collect(strings.Lines(shown)))
 }
 
 func TestReportedBugsAreListedAndFailOnlyAStrictAudit(t *testing.T) {
 	auditedModule(t, "require github.com/IBM/sarama v1.61.1")
 	reported := 0
-	strict := auditClients(t, gate.ExitFailed, "-strict")[0].Findings
-	for i, f := range auditClients(t, gate.ExitOK)[0].Findings {
+	strict := auditClients(t, results.ExitFailed, "-strict")[0].Findings
+	for i, f := range auditClients(t, results.ExitOK)[0].Findings {
 		if f.Confidence == findings.Reported {
 			reported++
 			assert.True(t, strict[i].Blocking && !f.Reproduced && (f.FixedIn != "" || f.Status == "by-design") && len(f.Reports) > 0, f.ID)
@@ -117,31 +117,31 @@ func TestReportedBugsAreListedAndFailOnlyAStrictAudit(t *testing.T) {
 	assert.Positive(t, reported)
 
 	auditedModule(t, "require github.com/Shopify/sarama v1.31.1")
-	out, _ := says(t, gate.ExitFailed, "audit")
+	out, _ := says(t, results.ExitFailed, "audit")
 	assert.Regexp(t, `reported +fix v1.32.0 +The producer deadlocks`, out)
 }
 
 func TestAuditListsTheBugsOfABroker(t *testing.T) {
 	t.Chdir(t.TempDir()) // an operator needs no module
-	r := auditReport(t, gate.ExitFailed, "-broker", "rocketmq=5.5.0", "-broker", "kafka=3.9.2")
+	r := auditReport(t, results.ExitFailed, "-broker", "rocketmq=5.5.0", "-broker", "kafka=3.9.2")
 	require.Len(t, r.Brokers, 2)
 	rocketMQ := r.Brokers[0]
 	assert.Contains(t, findingIDs(rocketMQ), "rocketmqpop/lost-answer-collides")
 	assert.Contains(t, rocketMQ.Findings[0].Reproduce, "-broker rocketmq=5.5.0")
 	assert.NotContains(t, findingIDs(r.Brokers[1]), "kafkatxn/late-abort")
-	auditReport(t, gate.ExitOK, "-broker", "rocketmq="+rocketMQ.Upgrade.Version)
-	auditReport(t, gate.ExitOK, "-broker", "rocketmq=5.5.0", "-ignore", "rocketmq")
+	auditReport(t, results.ExitOK, "-broker", "rocketmq="+rocketMQ.Upgrade.Version)
+	auditReport(t, results.ExitOK, "-broker", "rocketmq=5.5.0", "-ignore", "rocketmq")
 
-	out, _ := says(t, gate.ExitNothingRan, "audit", "-broker", "kafka=99.0.0")
+	out, _ := says(t, results.ExitNothingRan, "audit", "-broker", "kafka=99.0.0")
 	assert.Contains(t, out, "Not audited")
 }
 
 func TestAuditListsAPairOnlyForItsBrokers(t *testing.T) {
 	const id = "franz-go/api-versions-downgrade"
 	auditedModule(t, "require github.com/twmb/franz-go v1.19.0")
-	assert.Contains(t, findingIDs(auditClients(t, gate.ExitFailed)[0]), id)
-	assert.NotContains(t, findingIDs(auditClients(t, gate.ExitFailed, "-broker", "kafka=4.0.0")[0]), id)
-	out, _ := says(t, gate.ExitFailed, "audit", "-broker", "kafka=3.8.0")
+	assert.Contains(t, findingIDs(auditClients(t, results.ExitFailed)[0]), id)
+	assert.NotContains(t, findingIDs(auditClients(t, results.ExitFailed, "-broker", "kafka=4.0.0")[0]), id)
+	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=3.8.0")
 	assert.Regexp(t, `Bad pair: +github.com/twmb/franz-go v1.19.0`, out)
 	assert.Regexp(t, `With Kafka 3.8.0: .*`+id, out)
 }
@@ -149,18 +149,18 @@ func TestAuditListsAPairOnlyForItsBrokers(t *testing.T) {
 func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 	auditedModule(t, "require github.com/segmentio/kafka-go v0.4.47")
 	for _, args := range [][]string{{}, {"-broker", "kafka=3.9.2"}, {"-broker", "kafka=4.4.0"}} {
-		auditClients(t, gate.ExitOK, args...)
+		auditClients(t, results.ExitOK, args...)
 	}
-	out, _ := says(t, gate.ExitFailed, "audit", "-broker", "kafka=4.0.0")
+	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=4.0.0")
 	assert.Regexp(t, `! stall +tested +fix v0.4.48 With Kafka 4.0.0: A Reader cannot join`, out)
 	auditedModule(t, "require github.com/segmentio/kafka-go v0.4.48")
-	auditClients(t, gate.ExitOK, "-broker", "kafka=4.0.0")
+	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0")
 }
 
 func TestBrokerWithABackportedFixNeedsNoUpgrade(t *testing.T) {
 	t.Chdir(t.TempDir())
-	assert.Equal(t, "3.0.10", auditReport(t, gate.ExitFailed, "-broker", "pulsar=3.0.2").Brokers[0].Findings[0].FixedIn)
-	assert.Nil(t, auditReport(t, gate.ExitOK, "-broker", "pulsar=3.0.10").Brokers[0].Upgrade)
+	assert.Equal(t, "3.0.10", auditReport(t, results.ExitFailed, "-broker", "pulsar=3.0.2").Brokers[0].Findings[0].FixedIn)
+	assert.Nil(t, auditReport(t, results.ExitOK, "-broker", "pulsar=3.0.10").Brokers[0].Upgrade)
 }
 
 func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
@@ -189,7 +189,7 @@ func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
 			assert.Equal(t, c.coverage, clients[0].Coverage)
 			out, _ := says(t, c.code, "audit")
 			assert.Contains(t, out, c.text)
-			auditClients(t, gate.ExitOK, "-strict", "-ignore", clients[0].Module)
+			auditClients(t, results.ExitOK, "-strict", "-ignore", clients[0].Module)
 		})
 	}
 }
@@ -197,25 +197,25 @@ func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
 func TestForkPossiblyHasTheBugsOfItsBase(t *testing.T) {
 	const replace = "\nreplace github.com/IBM/sarama => example.com/fork v0.1.0"
 	auditedModule(t, "require github.com/IBM/sarama v1.60.0"+replace)
-	fork := auditClients(t, gate.ExitNothingRan)[0]
+	fork := auditClients(t, results.ExitNothingRan)[0]
 	require.Contains(t, findingIDs(fork), "kafkaclients/stalled-idempotent-batch")
 	assert.NotContains(t, findingIDs(fork), "kafkaclients/leaderless-refresh")
 	for _, f := range fork.Findings {
 		assert.Equal(t, findings.Possible, f.Confidence, f.ID)
 		assert.Equal(t, f.Reproduced, strings.Contains(f.Reproduce, "sarama=example.com/fork@v0.1.0"), f.ID)
 	}
-	out, _ := says(t, gate.ExitNothingRan, "audit")
+	out, _ := says(t, results.ExitNothingRan, "audit")
 	assert.Regexp(t, `stall +possible fix v1.60.1 .*stalled-idempotent-batch`, out)
 
 	auditedModule(t, "require github.com/IBM/sarama v0.0.0-00010101000000-000000000000"+replace)
-	assert.Empty(t, auditClients(t, gate.ExitNothingRan)[0].Findings)
+	assert.Empty(t, auditClients(t, results.ExitNothingRan)[0].Findings)
 }
 
 func TestAuditPrintsNoCommandThatCannotCompile(t *testing.T) {
 	const old = "require github.com/apache/rocketmq-clients/golang/v5 v5.1.0-rc.1"
 	for _, gomod := range []string{old, old + "\nreplace github.com/apache/rocketmq-clients/golang/v5 => ./fork"} {
 		auditedModule(t, gomod)
-		out, _ := says(t, gate.ExitNothingRan, "audit", "-all")
+		out, _ := says(t, results.ExitNothingRan, "audit", "-all")
 		assert.Contains(t, out, "  ID:")
 		assert.NotContains(t, out, "faultgate run")
 	}
@@ -223,42 +223,42 @@ func TestAuditPrintsNoCommandThatCannotCompile(t *testing.T) {
 
 func TestAuditShowsTransactionalLossToUsersOfKafka4(t *testing.T) {
 	auditedModule(t, "require github.com/twmb/franz-go v1.22.4")
-	client := auditClients(t, gate.ExitOK, "-broker", "kafka=4.4.0")[0]
+	client := auditClients(t, results.ExitOK, "-broker", "kafka=4.4.0")[0]
 	assert.Contains(t, findingIDs(client), "franz-go/sequence-reused-after-abort")
 }
 
 func TestFormerIDStillIgnoresItsBug(t *testing.T) {
 	auditedModule(t, "require github.com/apache/pulsar-client-go v0.21.0")
-	for _, f := range auditClients(t, gate.ExitOK, "-ignore", "pulsar-client-go/cancel-in-full-queue")[0].Findings {
+	for _, f := range auditClients(t, results.ExitOK, "-ignore", "pulsar-client-go/cancel-in-full-queue")[0].Findings {
 		assert.Equal(t, f.ID == "pulsar-client-go/canceled-while-full", f.Ignored, f.ID)
 	}
 }
 
 func TestAuditIgnoresOnlyWhatIsNamed(t *testing.T) {
 	auditedModule(t, "require github.com/IBM/sarama v1.48.0\nrequire example.com/otelsarama v1.0.0 // indirect")
-	auditClients(t, gate.ExitFailed, "-ignore", "kafkaclients/stalled-idempotent-batch")
-	auditClients(t, gate.ExitOK, "-ignore", "kafkaclients/stalled-idempotent-batch,kafkaclients/leaderless-refresh")
-	auditClients(t, gate.ExitNothingRan, "-strict", "-ignore", "github.com/IBM/sarama")
+	auditClients(t, results.ExitFailed, "-ignore", "kafkaclients/stalled-idempotent-batch")
+	auditClients(t, results.ExitOK, "-ignore", "kafkaclients/stalled-idempotent-batch,kafkaclients/leaderless-refresh")
+	auditClients(t, results.ExitNothingRan, "-strict", "-ignore", "github.com/IBM/sarama")
 }
 
 func TestAuditUsesTheVersionOfTheWorkspace(t *testing.T) {
 	auditedModule(t, "require github.com/IBM/sarama v1.47.0", "cmd/main.go", "",
 		"go.work", "go 1.22\nuse .\nuse ./other", "other/go.mod", "module other\nrequire github.com/IBM/sarama v1.60.0")
-	assert.Equal(t, "v1.60.0", auditClients(t, gate.ExitFailed, "cmd")[0].Version)
+	assert.Equal(t, "v1.60.0", auditClients(t, results.ExitFailed, "cmd")[0].Version)
 	t.Setenv("GOWORK", "off")
-	assert.Equal(t, "v1.47.0", auditClients(t, gate.ExitFailed, "-strict", "go.mod")[0].Version)
+	assert.Equal(t, "v1.47.0", auditClients(t, results.ExitFailed, "-strict", "go.mod")[0].Version)
 }
 
 func TestAuditLooksBeyondAnUntidyGoMod(t *testing.T) {
 	auditedModule(t, "require example.com/bus v1.0.0\nreplace example.com/bus => ./bus\nreplace github.com/IBM/sarama => ./fork",
 		"bus/go.mod", "module example.com/bus\nrequire github.com/IBM/sarama v1.60.0", "fork/go.mod", "module github.com/IBM/sarama")
-	assert.DirExists(t, auditClients(t, gate.ExitNothingRan)[0].Replacement)
+	assert.DirExists(t, auditClients(t, results.ExitNothingRan)[0].Replacement)
 
 	auditedModule(t, "require example.com/unavailable v1.0.0")
-	assert.Equal(t, audit.Unresolved, auditClients(t, gate.ExitEnvironment)[0].Coverage)
+	assert.Equal(t, audit.Unresolved, auditClients(t, results.ExitEnvironment)[0].Coverage)
 
 	auditedModule(t, "")
-	assert.Empty(t, auditClients(t, gate.ExitOK))
+	assert.Empty(t, auditClients(t, results.ExitOK))
 }
 
 func TestAuditRejectsInvalidInput(t *testing.T) {
@@ -275,7 +275,7 @@ func TestAuditRejectsInvalidInput(t *testing.T) {
 }
 
 func TestVersionCommandMatchesTheFlag(t *testing.T) {
-	command, _ := says(t, gate.ExitOK, "version")
-	flag, _ := says(t, gate.ExitOK, "-version")
+	command, _ := says(t, results.ExitOK, "version")
+	flag, _ := says(t, results.ExitOK, "-version")
 	assert.Equal(t, flag, command)
 }

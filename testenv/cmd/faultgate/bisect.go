@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -94,7 +94,7 @@ func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 		return verdictOf(only.Run(c.Context(), search.at(version)))
 	}
 	last, first, err := firstChange(c.Context(), releases, b.good, recovers)
-	var refused gate.FlagsRefused
+	var refused results.FlagsRefused
 	if errors.As(err, &refused) {
 		return err
 	}
@@ -103,13 +103,13 @@ func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	result := found{Case: cases[0].Case, Client: search.client, Broker: search.broker, First: releases[first], Last: releases[last], Heals: releases[0] == b.bad,
 		Releases: releases, Untold: releases[last+1 : first]}
-	return b.print(c, shown{result: result, text: result.String()}, gate.ExitOK)
+	return b.print(c, shown{result: result, text: result.String()}, results.ExitOK)
 }
 
 // verdictOf reports whether all tests of a report recovered.
-func verdictOf(r *gate.Report) (bool, error) {
+func verdictOf(r *results.Report) (bool, error) {
 	for _, cell := range r.Cells {
-		if cell.Trial() != "" && cell.Outcome() == gate.LeftOut {
+		if cell.Trial() != "" && cell.Outcome() == results.LeftOut {
 			continue
 		}
 		switch cell.Verdict {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 )
@@ -76,7 +76,7 @@ func (f search) at(version string) suite.Set {
 }
 
 // selectCase returns the one case that --case names. In a service, a search of brokers uses its client's version.
-func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (gate.Catalogue, error) {
+func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (results.Catalogue, error) {
 	r := run{options: b.options}
 	var deployed comparison.Deployed
 	if f.broker != "" {

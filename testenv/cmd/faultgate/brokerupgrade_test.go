@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
@@ -109,16 +110,16 @@ func kindsOf(t *testing.T, code int, args ...string) (map[string]gate.Kind, comp
 
 func TestCompareJudgesAnUpgradeOfTheBroker(t *testing.T) {
 	brokerCases(t)
-	kinds, c := kindsOf(t, gate.ExitFailed, "-base-broker", "kafka=3.9.2", "-broker", "kafka=4.0.0")
+	kinds, c := kindsOf(t, results.ExitFailed, "-base-broker", "kafka=3.9.2", "-broker", "kafka=4.0.0")
 	assert.Equal(t, map[string]gate.Kind{"cases/one": gate.Regressed, "cases/rolling-upgrade": gate.Unchanged, "cases/old": gate.Unchanged}, kinds)
 	assert.Equal(t, "kafka=3.9.2 to 4.0.0", c.Changes[2].Head.BrokerVersions())
 	assert.Contains(t, c.Notes, "not run, because they always start the same broker release: cases/reproduces")
 
-	kinds, c = kindsOf(t, gate.ExitOK, "-base-broker", "kafka=4.0.0", "-broker", "kafka=3.9.2")
+	kinds, c = kindsOf(t, results.ExitOK, "-base-broker", "kafka=4.0.0", "-broker", "kafka=3.9.2")
 	assert.Equal(t, map[string]gate.Kind{"cases/one": gate.Fixed, "cases/old": gate.Unchanged}, kinds)
 	assert.Contains(t, c.Notes, "no running cluster is rolled from kafka 4.0.0 to 3.9.2: Kafka does not start on the metadata of a newer release")
 
-	_, c = kindsOf(t, gate.ExitEnvironment, "-base-broker", "kafka=3.9.2", "-broker", "kafka=4.4.0", "-case", "old")
+	_, c = kindsOf(t, results.ExitEnvironment, "-base-broker", "kafka=3.9.2", "-broker", "kafka=4.4.0", "-case", "old")
 	assert.Equal(t, []gate.Untested{{Module: "kafka", Base: "3.9.2", Head: "4.4.0", Reason: "no selected case has a verdict on 4.4.0"}}, c.Untested)
 
 	_, words := says(t, exitUsage, "compare", "-base-broker", "kafka=3.9.2", "-broker", "kafka=4.9.9")
@@ -128,14 +129,14 @@ func TestCompareJudgesAnUpgradeOfTheBroker(t *testing.T) {
 
 func TestClientBumpLeavesOutCasesAboutARelease(t *testing.T) {
 	brokerCases(t)
-	kinds, c := kindsOf(t, gate.ExitOK, "-base", "old.mod", "-case", "one|reproduces")
+	kinds, c := kindsOf(t, results.ExitOK, "-base", "old.mod", "-case", "one|reproduces")
 	assert.Equal(t, map[string]gate.Kind{"cases/one": gate.Unchanged}, kinds)
 	assert.Contains(t, c.Notes, "not run, because they are about the broker and not the client: cases/reproduces")
 }
 
 func TestBisectFindsTheReleaseOfABroker(t *testing.T) {
 	brokerCases(t)
-	out, _ := says(t, gate.ExitOK, "bisect", "-case", "one", "-broker", "kafka", "-good", "3.9.1", "-bad", "4.0.1")
+	out, _ := says(t, results.ExitOK, "bisect", "-case", "one", "-broker", "kafka", "-good", "3.9.1", "-bad", "4.0.1")
 	assert.Equal(t, "cases/one: kafka 4.0.0 is the first release that breaks it, of 3.9.1, 3.9.2, 4.0.0, 4.0.1; 3.9.2 still recovers\n", out)
 }
 

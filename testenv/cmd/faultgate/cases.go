@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 // catalogue lists the cases that --case selects.
-func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (gate.Catalogue, error) {
+func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (results.Catalogue, error) {
 	cases, err := o.matching(c.Context(), s)
 	if err != nil {
 		return nil, exitUnlisted(c, err)
@@ -22,7 +22,7 @@ func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (gate.Catalogue, e
 }
 
 // cataloguePreferring is catalogue for the cases of some clients. If none of those is selected, it takes any client's.
-func (o *options) cataloguePreferring(c *cobra.Command, s *suite.Suite, clients []string) (gate.Catalogue, error) {
+func (o *options) cataloguePreferring(c *cobra.Command, s *suite.Suite, clients []string) (results.Catalogue, error) {
 	if s.Builtin() && len(clients) > 0 {
 		named := s.Named
 		s.Libraries = clients
@@ -45,7 +45,7 @@ func isNothing(err error) bool {
 	return errors.Is(err, suite.ErrNoCase) || errors.As(err, new(noMatch))
 }
 
-func (o *options) matching(ctx context.Context, s *suite.Suite) (gate.Catalogue, error) {
+func (o *options) matching(ctx context.Context, s *suite.Suite) (results.Catalogue, error) {
 	of := ""
 	if s.Builtin() && len(s.Libraries) > 0 {
 		of = " of " + strings.Join(s.Libraries, ", ")
@@ -65,7 +65,7 @@ func (o *options) matching(ctx context.Context, s *suite.Suite) (gate.Catalogue,
 	if s.Named == "" {
 		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", o.pattern, len(all), of, o.listing())}
 	}
-	if n := len(all.Beginning(s.Named)); n > 0 && !gate.WasName(o.named) {
+	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(o.named) {
 		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", o.pattern, n, of, s.Named, o.listing())}
 	}
 	s.Named = "" // A test may compose the name from parts.
@@ -89,7 +89,7 @@ func exitUnlisted(c *cobra.Command, err error) error {
 }
 
 // covered refuses clients that no case is about.
-func covered(c gate.Catalogue, modules []string) error {
+func covered(c results.Catalogue, modules []string) error {
 	for _, m := range modules {
 		if len(c.Of(m)) == 0 {
 			return fmt.Errorf("no case here is about %s; they are about %v", m, c.Clients())

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -121,7 +122,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	sc := &comparison.Scope{Options: comparison.Options{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
-		List: func(preferred []string) (gate.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
+		List: func(preferred []string) (results.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
 		Note: func(text string) { at.note(c, text) },
 	}}
 	for _, b := range shared {
@@ -208,8 +209,8 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 	}
 	if sc.IsBlocked() {
 		return p.printComparison(c, sc, *at, &gate.Comparison{
-			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{}, Stopped: true,
-		}, gate.NewReport())
+			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{}, Stopped: true,
+		}, results.NewReport())
 	}
 	if sc.IsEmpty() {
 		return p.unchanged(c, sc, *at)
@@ -219,7 +220,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 		return exitEnvironment(c, err)
 	}
 	if p.episodes.Budget == 0 {
-		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), gate.Entry.IsExploration), slices.DeleteFunc(slices.Clone(plan.Added), gate.Entry.IsExploration)
+		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration), slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
 	} else if len(plan.Cases.Explorations())+len(plan.Added.Explorations()) > 0 {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}
@@ -242,7 +243,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 }
 
 // printComparison adds what does not come from the tests to a result, and prints it.
-func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *gate.Report) error {
+func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *results.Report) error {
 	result.Known, result.Strict = sc.Known, p.strict
 	return p.print(c, shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
@@ -261,12 +262,12 @@ func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) er
 	if same.IsZero() {
 		nothing = "allow: --ignore names every client that changed"
 	}
-	none := &gate.Comparison{Base: nameOf(same, p.base), Head: nameOf(same, p.head), Changes: []gate.Change{}, Other: []gate.Failure{}}
+	none := &gate.Comparison{Base: nameOf(same, p.base), Head: nameOf(same, p.head), Changes: []gate.Change{}, Other: []results.Failure{}}
 	return p.print(c, shown{
 		result: compared{"allow", none, at}, text: nothing + "\n", junit: junitOf(none),
 		markdown: func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() },
-		page:     &htmlreport.Page{Title: nothing, Lead: at.lead("no case had to run"), Report: gate.NewReport()},
-	}, gate.ExitOK)
+		page:     &htmlreport.Page{Title: nothing, Lead: at.lead("no case had to run"), Report: results.NewReport()},
+	}, results.ExitOK)
 }
 
 func junitOf(r *gate.Comparison) func(io.Writer) error {

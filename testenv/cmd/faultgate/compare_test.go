@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
@@ -77,8 +78,8 @@ func TestCompareBlocksWhatRegressesAndAllowsWhatHeals(t *testing.T) {
 		kind       gate.Kind
 		junit      string
 	}{
-		{"go.mod", "old.mod", gate.ExitFailed, gate.Regressed, `tests="1" failures="1"`},
-		{"old.mod", "go.mod", gate.ExitOK, gate.Fixed, `tests="1"`},
+		{"go.mod", "old.mod", results.ExitFailed, gate.Regressed, `tests="1" failures="1"`},
+		{"old.mod", "go.mod", results.ExitOK, gate.Fixed, `tests="1"`},
 	} {
 		var out, progress bytes.Buffer
 		code := Main([]string{"compare", "-json", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml", "-base", tt.base, "-head", tt.head}, &out, &progress)
@@ -103,10 +104,10 @@ func TestCompareBlocksWhatRegressesAndAllowsWhatHeals(t *testing.T) {
 
 func TestQuickCompareRunsTheBaseOnlyForWhatFails(t *testing.T) {
 	cases(t)
-	out, words := says(t, gate.ExitFailed, "compare", "-quick", "-base", "go.mod", "-head", "old.mod")
+	out, words := says(t, results.ExitFailed, "compare", "-quick", "-base", "go.mod", "-head", "old.mod")
 	require.Contains(t, out, "1 regressed")
 	require.Contains(t, words, "build and run cases/one with "+clientModule+" v1.2.0")
-	out, words = says(t, gate.ExitOK, "compare", "-quick", "-base", "old.mod")
+	out, words = says(t, results.ExitOK, "compare", "-quick", "-base", "old.mod")
 	require.Contains(t, out, "│ holds  │ cases/one │")
 	require.Contains(t, out, "│ did not run │")
 	require.NotContains(t, words, "v1.1.0\n", "the old version is not even built")
@@ -116,14 +117,14 @@ func TestQuickCompareRunsTheBaseOnlyForWhatFails(t *testing.T) {
 func TestCompareDoesNotLookForTheVendorFolderOfAService(t *testing.T) {
 	cases(t)
 	t.Setenv("GOFLAGS", "-modcacherw -mod=vendor")
-	out, _ := says(t, gate.ExitOK, "compare", "-base", "old.mod")
+	out, _ := says(t, results.ExitOK, "compare", "-base", "old.mod")
 	require.Contains(t, out, "1 fixed")
 }
 
 func TestCompareOfTheSameVersionsRunsNothingAndAllows(t *testing.T) {
 	cases(t)
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitOK, Main([]string{"compare", "-base", "go.mod", "-junit", "out.xml"}, &out, &progress), progress.String())
+	require.Equal(t, results.ExitOK, Main([]string{"compare", "-base", "go.mod", "-junit", "out.xml"}, &out, &progress), progress.String())
 	assert.Contains(t, out.String(), "allow")
 	assert.FileExists(t, "out.xml", "a CI system that looks for it finds no test case in it")
 	assert.NotContains(t, progress.String(), "TestCase")
@@ -136,7 +137,7 @@ func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 	cases(t)
 	const held = "module x\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/client v1.1.0\n"
 	require.NoError(t, os.WriteFile("held.mod", []byte(held), 0o600))
-	out, _ := says(t, gate.ExitOK, "compare", "-json", "-base", "held.mod")
+	out, _ := says(t, results.ExitOK, "compare", "-json", "-base", "held.mod")
 	var c gate.Comparison
 	require.NoError(t, json.Unmarshal([]byte(out), &c))
 	require.Equal(t, gate.Fixed, c.Changes[0].Kind)
@@ -146,9 +147,9 @@ func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile("go.mod", append(text, "\nreplace example.com/client v1.2.0 => example.com/client v1.0.0\n"...), 0o600))
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
-	out, _ = says(t, gate.ExitOK, "run", "-json", "-client", clientModule+"=v1.3.0")
+	out, _ = says(t, results.ExitOK, "run", "-json", "-client", clientModule+"=v1.3.0")
 	require.Contains(t, out, `"client_version": "v1.3.0"`)
-	_, words := says(t, gate.ExitEnvironment, "run", "-client", clientModule+"=v1.9.0")
+	_, words := says(t, results.ExitEnvironment, "run", "-client", clientModule+"=v1.9.0")
 	require.Contains(t, words, "v1.9.0")
 	require.NotContains(t, words, "does not build")
 }
@@ -163,7 +164,7 @@ func TestCompareAllowsNothingThatItCannotResolveOrCompare(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile("out.md", []byte("### allow"), 0o600))
 	var out, words bytes.Buffer
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"compare", "-base", "go.mod", "-head", "unknown.mod", "-json", "-markdown", "out.md", "-junit", "out.xml"}, &out, &words), out.String())
+	require.Equal(t, results.ExitEnvironment, Main([]string{"compare", "-base", "go.mod", "-head", "unknown.mod", "-json", "-markdown", "out.md", "-junit", "out.xml"}, &out, &words), out.String())
 	const reason = "resolve example.com/client v1.99.9 in unknown.mod"
 	require.Contains(t, words.String(), reason)
 	var result compared
@@ -176,7 +177,7 @@ func TestCompareAllowsNothingThatItCannotResolveOrCompare(t *testing.T) {
 		require.Contains(t, string(text), want)
 	}
 	out.Reset()
-	require.Equal(t, gate.ExitNothingRan, Main([]string{"compare", "-base", "go.mod", "-head", "without.mod"}, &out, &words), out.String())
+	require.Equal(t, results.ExitNothingRan, Main([]string{"compare", "-base", "go.mod", "-head", "without.mod"}, &out, &words), out.String())
 	require.Contains(t, words.String(), "have none of the clients under test in common: example.com/client")
 	require.NotContains(t, out.String(), "allow")
 }
@@ -187,7 +188,7 @@ func TestBisectFindsTheReleaseThatHeals(t *testing.T) {
 	var out, progress bytes.Buffer
 	code := Main([]string{"bisect", "-json", "-case", "one", "-client", clientModule, "-bad", "v1.0.0", "-good", "v1.3.0",
 		"-versions", "v1.1.0,v1.2.0"}, &out, &progress)
-	require.Equal(t, gate.ExitOK, code, progress.String()+out.String())
+	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
 	var f found
 	require.NoError(t, json.Unmarshal(out.Bytes(), &f))
 	assert.Equal(t, found{"cases/one", clientModule, "", "v1.2.0", "v1.1.0", true, []string{"v1.0.0", "v1.1.0", "v1.2.0", "v1.3.0"}, nil}, f)
@@ -199,7 +200,7 @@ func TestBisectGoesAroundWhatItCannotRun(t *testing.T) {
 	var out, progress bytes.Buffer
 	code := Main([]string{"bisect", "-case", "one", "-client", clientModule, "-bad", "v1.0.0", "-good", "v1.3.0",
 		"-versions", "v1.1.0,v1.1.1,v1.1.2"}, &out, &progress)
-	require.Equal(t, gate.ExitOK, code, progress.String()+out.String())
+	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
 	assert.Contains(t, out.String(), "v1.3.0 is the first release that fixes it, of v1.0.0, v1.1.0, v1.1.1, v1.1.2, v1.3.0; v1.1.0 still fails")
 	assert.Contains(t, out.String(), "unknown, because they could not be run: v1.1.1, v1.1.2")
 }
@@ -210,7 +211,7 @@ func TestBisectBelievesNeitherEnd(t *testing.T) {
 	var out, progress bytes.Buffer
 	code := Main([]string{"bisect", "-case", "one", "-client", clientModule, "-bad", "v1.3.0", "-good", "v1.2.0",
 		"-versions", "v1.2.0"}, &out, &progress)
-	require.Equal(t, gate.ExitEnvironment, code)
+	require.Equal(t, results.ExitEnvironment, code)
 	assert.Contains(t, progress.String(), "v1.3.0 was given as bad, but the case recovers with it")
 }
 
@@ -218,12 +219,12 @@ func TestControlsRunWhatIsListed(t *testing.T) {
 	cases(t)
 	var out, progress bytes.Buffer
 	t.Setenv("GITHUB_STEP_SUMMARY", "summary.md")
-	require.Equal(t, gate.ExitOK, Main([]string{"controls", "-json", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml"}, &out, &progress), progress.String())
-	var all gate.Controls
+	require.Equal(t, results.ExitOK, Main([]string{"controls", "-json", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml"}, &out, &progress), progress.String())
+	var all results.Controls
 	require.NoError(t, json.Unmarshal(out.Bytes(), &all))
 	require.Len(t, all, 2)
 	for _, c := range all {
-		assert.Equal(t, gate.AsListed, c.Outcome, c)
+		assert.Equal(t, results.AsListed, c.Outcome, c)
 	}
 	for file, want := range map[string]string{
 		"out.md": "| cases/one | client v1.1.0 | failing | as listed |", "summary.md": "### 2 of 2 combinations are as listed",
@@ -243,10 +244,10 @@ func TestControlsThatAnInterruptKeptFromRunningAreNotTold(t *testing.T) {
 	cancel()
 	c := newControls()
 	c.SetContext(ctx)
-	all, report, err := runControls(c, &suite.Suite{}, gate.Catalogue{{Case: "x/one", KnownBad: []gate.Combination{{Client: "v1.0.0"}}}})
+	all, report, err := runControls(c, &suite.Suite{}, results.Catalogue{{Case: "x/one", KnownBad: []results.Combination{{Client: "v1.0.0"}}}})
 	require.NoError(t, err)
 	require.Len(t, all, 1)
-	require.Equal(t, gate.ExitEnvironment, all.ExitCode())
+	require.Equal(t, results.ExitEnvironment, all.ExitCode())
 	require.True(t, report.Interrupted)
 }
 
@@ -254,7 +255,7 @@ func TestControlsNoteWhatTheySawRed(t *testing.T) {
 	cases(t)
 	require.NoError(t, os.WriteFile("record.json", []byte(`[{"case":"cases/other","date":"2026-01-31","commit":"abc"}]`), 0o600))
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, &progress), progress.String())
+	require.Equal(t, results.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, &progress), progress.String())
 	record, err := trackrecord.Read("record.json")
 	require.NoError(t, err)
 	require.Len(t, record, 2)
@@ -275,9 +276,9 @@ func TestControlsNoteWhatTheySawRed(t *testing.T) {
 func TestListNamesTheCases(t *testing.T) {
 	cases(t)
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitOK, Main([]string{"list", "-markdown"}, &out, &progress), progress.String())
+	require.Equal(t, results.ExitOK, Main([]string{"list", "-markdown"}, &out, &progress), progress.String())
 	assert.Contains(t, out.String(), "| cases/one | it comes back | client v1.1.0 | client v1.2.0 |")
-	assert.Equal(t, gate.ExitNothingRan, Main([]string{"list", "-case", "nothing"}, &out, &progress))
+	assert.Equal(t, results.ExitNothingRan, Main([]string{"list", "-case", "nothing"}, &out, &progress))
 	assert.Equal(t, exitUsage, Main([]string{"run", "-client", "example.com/other=v1.0.0"}, &out, &progress))
 	assert.Contains(t, progress.String(), "no case here is about example.com/other")
 }
@@ -287,8 +288,8 @@ func TestRunTakesSeveralVersions(t *testing.T) {
 	cases(t)
 	var out, progress bytes.Buffer
 	code := Main([]string{"run", "-json", "-case", "one", "-client", clientModule + "=v1.1.0,v1.2.0,v9.9.9"}, &out, &progress)
-	require.Equal(t, gate.ExitFailed, code, progress.String())
-	var r gate.Report
+	require.Equal(t, results.ExitFailed, code, progress.String())
+	var r results.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	require.Len(t, r.Cells, 2)
 	assert.EqualValues(t, "not recovered", r.Cells[0].Verdict)
@@ -309,11 +310,11 @@ func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	result := decision(t, gate.ExitEnvironment, "-base", "go.mod", "-head", "moved.mod")
+	result := decision(t, results.ExitEnvironment, "-base", "go.mod", "-head", "moved.mod")
 	require.Len(t, result.Untested, 1)
 	u := result.Untested[0]
 	assert.Equal(t, []string{clientModule + "/v2", clientModule + " v1.2.0", "v2.0.0"}, []string{u.Module, u.Base, u.Head})
-	_, words := says(t, gate.ExitNothingRan, "compare", "-base", "go.mod", "-head", "gone.mod")
+	_, words := says(t, results.ExitNothingRan, "compare", "-base", "go.mod", "-head", "gone.mod")
 	assert.Contains(t, words, "example.com/client is not compared (v1.2.0, none)")
 }
 
@@ -330,15 +331,15 @@ func TestAddedClientIsTestedOnTheHead(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	writeFiles(t, map[string]string{"without.mod": "module x\n\ngo 1.26\n"})
-	require.Equal(t, gate.Holds, decision(t, gate.ExitOK, "-base", "without.mod").Changes[0].Kind)
-	require.Equal(t, gate.Environment, decision(t, gate.ExitEnvironment, "-base", "without.mod", "-head", "old.mod").Changes[0].Kind)
+	require.Equal(t, gate.Holds, decision(t, results.ExitOK, "-base", "without.mod").Changes[0].Kind)
+	require.Equal(t, gate.Environment, decision(t, results.ExitEnvironment, "-base", "without.mod", "-head", "old.mod").Changes[0].Kind)
 }
 
 func TestCaseThatDiffersIsRepeatedOnBothSides(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	t.Setenv("STALL", "1")
-	change := decision(t, gate.ExitFailed, "-base", "go.mod", "-head", "old.mod").Changes[0]
+	change := decision(t, results.ExitFailed, "-base", "go.mod", "-head", "old.mod").Changes[0]
 	require.Greater(t, change.HeadRuns.All, 1)
 	require.Equal(t, change.HeadRuns.All, change.BaseRuns.All)
 }
@@ -347,5 +348,5 @@ func TestChangedClientWhoseCasesAllSkipIsNotAllowed(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	writeFiles(t, map[string]string{"x_test.go": strings.Replace(healsAtTwo, `t.Attr("budget_ms", "30000")`, `t.Skip("no runtime")`, 1)})
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "old.mod").Untested, 1)
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod").Untested, 1)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestCompareNamesTheChangedFunctionsThatNoTestExecuted(t *testing.T) {
@@ -32,9 +32,9 @@ func Close() string { return "unchanged" }
 	})
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "get", clientModule+"@v1.5.0").Run())
 
-	_, words := says(t, gate.ExitOK, "compare", "-base", "old.mod")
+	_, words := says(t, results.ExitOK, "compare", "-base", "old.mod")
 	require.Contains(t, words, "no test executed 3 of the 4 changed functions of example.com/client: client.Flush, unused.Send, unused.Flush")
 	require.NotContains(t, words, "warning")
-	_, words = says(t, gate.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
+	_, words = says(t, results.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
 	require.NotContains(t, words, "changed functions", "the user's own measurement takes precedence")
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -52,11 +52,11 @@ func TestRaceThatOnlyTheHeadHasBlocksIfThereIsACCompiler(t *testing.T) {
 	writeFiles(t, map[string]string{"x_test.go": racesAtOne})
 	upgrade := []string{"compare", "-within", "1h", "-base", "go.mod", "-head", "old.mod"}
 	if new(suite.Suite).CanRace(t.Context()) {
-		out, _ := says(t, gate.ExitFailed, upgrade...)
+		out, _ := says(t, results.ExitFailed, upgrade...)
 		require.Regexp(t, `(?s)regressed: data race: .*pulsarcases.balance \(x_test.go:15\) and .*balance \(x_test.go:15\)`, out)
 	}
 	t.Setenv("CC", "no-such-compiler")
-	out, words := says(t, gate.ExitOK, upgrade...)
+	out, words := says(t, results.ExitOK, upgrade...)
 	require.Contains(t, words, "the race detector did not run: it needs a C compiler")
 	require.Contains(t, out, "what changes for you:\n  - client ID: v1.1.0, was v1.2.0\n")
 }

@@ -8,19 +8,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 func TestWithinBlocksAConfirmedRegressionAndEndsATestThatHangs(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
-	result := decision(t, gate.ExitFailed, "-within", "10m", "-base", "go.mod", "-head", "old.mod")
+	result := decision(t, results.ExitFailed, "-within", "10m", "-base", "go.mod", "-head", "old.mod")
 	require.Equal(t, []int{3, 3}, []int{result.Changes[0].BaseRuns.All, result.Changes[0].HeadRuns.All})
 
 	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`, `signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
 	writeFiles(t, map[string]string{"x_test.go": hangs.Replace(healsAtTwo)})
-	out, _ := says(t, gate.ExitEnvironment, "compare", "-within", "3s", "-base", "old.mod")
+	out, _ := says(t, results.ExitEnvironment, "compare", "-within", "3s", "-base", "old.mod")
 	require.Contains(t, out, "3s was too short: a decision needs about --within 6m")
 	require.NotContains(t, out, "interrupted")
 }
@@ -38,12 +38,12 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	latest := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), clientModule, "@v", "v1.3.0.mod")
 	require.NoError(t, os.WriteFile(latest, []byte("module "+clientModule+"\n\ngo 1.26\n\nretract v1.2.0 // it corrupts offsets\n"), 0o600))
 	const reason = "example.com/client v1.2.0: it corrupts offsets"
-	out, words := says(t, gate.ExitFailed, "compare", "-base", "old.mod")
+	out, words := says(t, results.ExitFailed, "compare", "-base", "old.mod")
 	require.Contains(t, out, reason)
 	require.Contains(t, out, "1 fixed")
 	require.Less(t, strings.Index(words, reason), strings.Index(words, "build and run"))
-	_, words = says(t, gate.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
+	_, words = says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
 	require.NotContains(t, words, "build and run")
 	writeFiles(t, map[string]string{"x_test.go": healsAtTwo + "\nvar _ = client.Missing\n"})
-	require.Len(t, decision(t, gate.ExitFailed, "-base", "old.mod").Retracted, 1)
+	require.Len(t, decision(t, results.ExitFailed, "-base", "old.mod").Retracted, 1)
 }

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
@@ -67,7 +67,7 @@ func newControls() *cobra.Command {
 			if record != "" {
 				if err := trackrecord.Note(record, controls, time.Now(), s.Revision()); err != nil {
 					_ = exitEnvironment(c, err) // it says so
-					n = cmp.Or(n, gate.ExitEnvironment)
+					n = cmp.Or(n, results.ExitEnvironment)
 				}
 			}
 			return o.print(c, shown{
@@ -87,14 +87,14 @@ func newControls() *cobra.Command {
 // group has the controls that one run can check.
 type group struct {
 	set      suite.Set
-	cases    gate.Catalogue
-	controls gate.Controls
+	cases    results.Catalogue
+	controls results.Controls
 	// episodes has the episode of each control if the group replays findings.
 	episodes []*findings.Episode
-	report   *gate.Report
+	report   *results.Report
 }
 
-func (g *group) run(ctx context.Context, s *suite.Suite) *gate.Report {
+func (g *group) run(ctx context.Context, s *suite.Suite) *results.Report {
 	if len(g.episodes) > 0 {
 		var replay suite.Sweep
 		for _, e := range g.episodes {
@@ -109,13 +109,13 @@ func (g *group) run(ctx context.Context, s *suite.Suite) *gate.Report {
 func concurrentGroups() int { return min(runtime.GOMAXPROCS(0)+1, 4) }
 
 // runControls runs and judges the controls of cases and of replays, and returns the combined report of their runs.
-func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue, replays ...*group) (gate.Controls, *gate.Report, error) {
+func runControls(c *cobra.Command, s *suite.Suite, cases results.Catalogue, replays ...*group) (results.Controls, *results.Report, error) {
 	groups := append(grouped(cases), replays...)
 	running, ctx := errgroup.WithContext(c.Context())
 	running.SetLimit(concurrentGroups())
 	for _, g := range groups {
 		running.Go(func() error {
-			g.report = gate.NewReport()
+			g.report = results.NewReport()
 			if g.report.Interrupted = ctx.Err() != nil; !g.report.Interrupted {
 				g.report = g.run(ctx, s)
 			}
@@ -125,7 +125,7 @@ func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue, replays
 	if err := running.Wait(); err != nil {
 		return nil, nil, err
 	}
-	all, reports := gate.Controls{}, gate.NewReport()
+	all, reports := results.Controls{}, results.NewReport()
 	for _, g := range groups {
 		reports.Add(g.report)
 		for i, control := range g.controls {
@@ -141,7 +141,7 @@ func runControls(c *cobra.Command, s *suite.Suite, cases gate.Catalogue, replays
 }
 
 // grouped groups the controls that run with the same versions.
-func grouped(cases gate.Catalogue) []*group {
+func grouped(cases results.Catalogue) []*group {
 	groups := map[string]*group{}
 	var order []*group
 	for _, e := range cases {
@@ -161,7 +161,7 @@ func grouped(cases gate.Catalogue) []*group {
 				if !g.cases.Named(e.Case) {
 					g.cases = append(g.cases, e)
 				}
-				g.controls = append(g.controls, gate.Control{Case: e.Case, At: at, Bad: bad})
+				g.controls = append(g.controls, results.Control{Case: e.Case, At: at, Bad: bad})
 			}
 		}
 	}

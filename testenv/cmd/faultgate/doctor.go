@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/doctor"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func newDoctor() *cobra.Command {
@@ -26,9 +26,9 @@ func newDoctor() *cobra.Command {
 				return exitEnvironment(c, errors.New("interrupted"))
 			}
 			r.Width = terminalWidth(c.OutOrStdout())
-			n := gate.ExitOK
+			n := results.ExitOK
 			if !r.Fit {
-				n = gate.ExitEnvironment
+				n = results.ExitEnvironment
 			}
 			return o.print(c, shown{result: r, text: r.Text()}, n)
 		},

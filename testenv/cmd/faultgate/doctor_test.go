@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/doctor"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestDoctorEndsAsAnEnvironmentThatKeepsARunFromWorking(t *testing.T) {
@@ -17,13 +17,13 @@ func TestDoctorEndsAsAnEnvironmentThatKeepsARunFromWorking(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("DOCKER_HOST", "unix:///nowhere.sock")
 	var out, words bytes.Buffer
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"doctor", "-json"}, &out, &words), words.String())
+	require.Equal(t, results.ExitEnvironment, Main([]string{"doctor", "-json"}, &out, &words), words.String())
 	var r doctor.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	require.False(t, r.Fit)
 
 	out.Reset()
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"doctor"}, &out, &words))
+	require.Equal(t, results.ExitEnvironment, Main([]string{"doctor"}, &out, &words))
 	require.Contains(t, out.String(), "a run could not work")
 	require.Contains(t, out.String(), "runtime: start Docker, or install Java 17")
 }
@@ -32,12 +32,12 @@ func TestRunAndDoctorRefuseADirectoryInTheSameWords(t *testing.T) {
 	t.Setenv("BROKERFAULT_BACKEND", "process")
 	t.Setenv("BROKERFAULT_CACHE", "/a:b")
 	var out, words bytes.Buffer
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"doctor", "-json"}, &out, &words), words.String())
+	require.Equal(t, results.ExitEnvironment, Main([]string{"doctor", "-json"}, &out, &words), words.String())
 	var r doctor.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	i := slices.IndexFunc(r.Checks, func(c doctor.Check) bool { return c.Name == "cache" })
 	require.Contains(t, r.Checks[i].Finding, "splits Java's class path")
 
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"run"}, &out, &words))
+	require.Equal(t, results.ExitEnvironment, Main([]string{"run"}, &out, &words))
 	require.Equal(t, "check this machine\nfind the cases and read the module versions\nfaultgate: environment: "+r.Checks[i].Finding+": "+r.Checks[i].Remedy+"\n", words.String(), "and nothing is built")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -30,7 +30,7 @@ func TestEmptyValueIsRefusedByEveryFlagThatNeedsOne(t *testing.T) {
 		_, words := says(t, exitUsage, args...)
 		assert.Contains(t, words, "faultgate: an argument is empty; ", args)
 	}
-	out, _ := says(t, gate.ExitOK, "__complete", "report", "") // a shell asks so what may come next
+	out, _ := says(t, results.ExitOK, "__complete", "report", "") // a shell asks so what may come next
 	assert.Contains(t, out, ":0\n")
 }
 
@@ -46,7 +46,7 @@ func positional(c *cobra.Command) []string {
 func TestEmptyValueThatMeansTheDefaultIsTaken(t *testing.T) {
 	tier.Harness(t)
 	module(t, recordsItsSettings)
-	out, _ := says(t, gate.ExitOK, "run", "-json", "-case", "one", "-runtime", "", "-profile", "")
+	out, _ := says(t, results.ExitOK, "run", "-json", "-case", "one", "-runtime", "", "-profile", "")
 	assert.Contains(t, out, `"case": "cases/one"`)
 	_, words := says(t, exitUsage, "new", "-issue", "", "-claim", "")
 	assert.Contains(t, words, "--package and --name are both needed")

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 const badSchedule = "producer_buffer=1_1ms.close_1ms.send.a.x3"
@@ -117,14 +118,14 @@ func exploreModule(t *testing.T) {
 
 func TestExploreRunsOnlyExplorationsAndPassesWithoutAFinding(t *testing.T) {
 	exploreModule(t)
-	cells := cellsByName(t, gate.ExitOK, "explore", "-seed", "7")
+	cells := cellsByName(t, results.ExitOK, "explore", "-seed", "7")
 	require.Len(t, cells, 1)
 	require.Equal(t, "45s 7", cells["client"].Reason)
-	says(t, gate.ExitNothingRan, "sweep")
+	says(t, results.ExitNothingRan, "sweep")
 	t.Setenv("BAD", "v1.1.0 v1.2.0")
-	out, _ := says(t, gate.ExitFailed, "explore")
+	out, _ := says(t, results.ExitFailed, "explore")
 	require.Regexp(t, `(?s)`+badSchedule+`.*episodes of cases/explore/client.*: 4711`, out)
-	require.Len(t, cellsByName(t, gate.ExitFailed, "explore", "-trial", badSchedule), 1)
+	require.Len(t, cellsByName(t, results.ExitFailed, "explore", "-trial", badSchedule), 1)
 }
 
 func TestExploreRejectsInvalidFlags(t *testing.T) {
@@ -141,14 +142,14 @@ func TestExploreRejectsInvalidFlags(t *testing.T) {
 func TestCompareBlocksOnAScheduleThatFailsOnlyOnTheHead(t *testing.T) {
 	exploreModule(t)
 	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
-	require.Len(t, decision(t, gate.ExitOK, upgrade...).Changes, 2)
+	require.Len(t, decision(t, results.ExitOK, upgrade...).Changes, 2)
 	t.Setenv("BAD", "v1.1.0 v1.2.0")
-	decision(t, gate.ExitOK, upgrade...)
+	decision(t, results.ExitOK, upgrade...)
 	t.Setenv("BAD", "v1.1.0")
-	blocked := decision(t, gate.ExitFailed, upgrade...).Changes[0]
+	blocked := decision(t, results.ExitFailed, upgrade...).Changes[0]
 	require.Equal(t, "cases/explore/client/"+badSchedule, blocked.Case)
 	require.Equal(t, 9, blocked.BaseRuns.All)
-	require.Len(t, decision(t, gate.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
+	require.Len(t, decision(t, results.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
 }
 
 func TestCostThatOnlyTheHeadExceedsIsAChange(t *testing.T) {
@@ -156,14 +157,14 @@ func TestCostThatOnlyTheHeadExceedsIsAChange(t *testing.T) {
 	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
 	t.Setenv("SUSPECT", "producer_max.close-ms.500")
 	t.Setenv("COSTLY", "v1.1.0")
-	strict := decision(t, gate.ExitFailed, append(upgrade, "-strict")...)
+	strict := decision(t, results.ExitFailed, append(upgrade, "-strict")...)
 	require.Equal(t, gate.Changed, strict.Changes[0].Kind)
 	require.Len(t, strict.Differences, 1)
 	require.Equal(t, "cases/explore/client/producer_by=v1-2-0_by=v1-1-0_max.close-ms.500", strict.Differences[0].Case)
 	t.Setenv("COSTLY", "v1.1.0 v1.2.0")
-	require.Len(t, decision(t, gate.ExitOK, upgrade...).Changes, 2, "a bound that the base exceeds too is no failure")
+	require.Len(t, decision(t, results.ExitOK, upgrade...).Changes, 2, "a bound that the base exceeds too is no failure")
 	t.Setenv("BROKEN", "v1.2.0")
-	_, words := says(t, gate.ExitOK, append([]string{"compare"}, upgrade...)...)
+	_, words := says(t, results.ExitOK, append([]string{"compare"}, upgrade...)...)
 	require.Contains(t, words, "the costs of episodes were not all compared: cases/explore/client did not complete with example.com/client v1.2.0")
 	require.Contains(t, words, "the budget ended before 3 costly episodes of cases/explore/client were replayed with example.com/client v1.2.0")
 }
@@ -174,30 +175,30 @@ func TestCrashedEpisodeIsAScheduleOfItsOwnAndHidesNoOther(t *testing.T) {
 	t.Setenv("CRASH", long)
 	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
 	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
-	decision(t, gate.ExitOK, upgrade...)
+	decision(t, results.ExitOK, upgrade...)
 	t.Setenv("BAD", "v1.1.0 v1.2.0")
-	cells := cellsByName(t, gate.ExitFailed, "explore")
+	cells := cellsByName(t, results.ExitFailed, "explore")
 	require.Contains(t, cells, badSchedule)
 	require.Contains(t, cells[long].Reason, "the client crashed the test process: panic: closed twice")
 	require.Contains(t, cells[long].Replay, long)
 	require.EqualValues(t, 4711, cells["client"].Episodes())
 	t.Setenv("BAD", "")
 	t.Setenv("CRASHES", "v1.1.0")
-	require.Equal(t, "cases/explore/client/"+long, decision(t, gate.ExitFailed, upgrade...).Changes[0].Case)
+	require.Equal(t, "cases/explore/client/"+long, decision(t, results.ExitFailed, upgrade...).Changes[0].Case)
 }
 
 func TestExplorationThatKeepsCrashingEnds(t *testing.T) {
 	exploreModule(t)
 	t.Setenv("CRASH", "producer_1ms.close producer_2ms.close producer_3ms.close producer_4ms.close producer_5ms.close producer_6ms.close")
 	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
-	cells := cellsByName(t, gate.ExitFailed, "explore")
+	cells := cellsByName(t, results.ExitFailed, "explore")
 	require.Len(t, cells, 5)
 	require.Contains(t, cells["client"].Reason, "the client crashed")
 }
 
 func TestNewWritesAScheduleWithTheClientOfThePackagesExploration(t *testing.T) {
 	module(t, "package orders\n\nimport (\n\t\"testing\"\n\n\t\"example.com/kafkatest\"\n)\n\nfunc TestBusExplore(t *testing.T) { kafkatest.Explore(t, bus()) }\n")
-	says(t, gate.ExitOK, "new", "-trial", badSchedule)
+	says(t, results.ExitOK, "new", "-trial", badSchedule)
 	files, err := filepath.Glob("bus_producer_episode_*_test.go")
 	require.NoError(t, err)
 	require.Len(t, files, 1)

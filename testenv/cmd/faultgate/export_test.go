@@ -10,16 +10,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func TestExportWritesAFolderAndReplacesNothing(t *testing.T) {
 	const id, dir = "kafka-go/write-during-close", "kafka-go-write-during-close/"
 	t.Chdir(t.TempDir())
-	list, _ := says(t, gate.ExitOK, "export")
+	list, _ := says(t, results.ExitOK, "export")
 	assert.Contains(t, list, id)
-	says(t, gate.ExitOK, "export", id)
+	says(t, results.ExitOK, "export", id)
 	gomod, err := os.ReadFile(dir + "go.mod")
 	require.NoError(t, err)
 	assert.Contains(t, string(gomod), "require github.com/segmentio/kafka-go v0.4.")
@@ -54,7 +54,7 @@ func TestExportRejectsWhatItCannotWrite(t *testing.T) {
 func TestExportWritesTheSelectedFailureOfAReport(t *testing.T) {
 	report := writeFailures(t, evidence.NotRecovered, "v1.22.3", "v1.22.4")
 	t.Chdir(t.TempDir())
-	says(t, gate.ExitOK, "export", "-case", "v1.22.3", report, "bug")
+	says(t, results.ExitOK, "export", "-case", "v1.22.3", report, "bug")
 	for file, want := range map[string]string{
 		"go.mod":      "=> github.com/twmb/franz-go v1.22.3",
 		"bug_test.go": "kgo.MaxBufferedRecords(2),",
@@ -69,9 +69,9 @@ func TestExportWritesTheSelectedFailureOfAReport(t *testing.T) {
 // writeFailures writes a report of one schedule with some versions of franz-go.
 func writeFailures(t *testing.T, verdict evidence.Verdict, versions ...string) (file string) {
 	t.Helper()
-	report := gate.NewReport()
+	report := results.NewReport()
 	for _, version := range versions {
-		report.Cells = append(report.Cells, gate.Cell{
+		report.Cells = append(report.Cells, results.Cell{
 			Case: "kafkatest/explore/franz-go/producer_buffer=2_1ms.close", Package: export.Module + "/testenv/kafkatest",
 			Client: "github.com/twmb/franz-go", ClientVersion: version, BrokerVersion: "3.9.2", Verdict: verdict,
 			FailedChecks: []evidence.FailedCheck{{Check: "producer/closes", Observed: "Close *hangs*"}},

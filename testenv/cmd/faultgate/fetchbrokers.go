@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	distributions "github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
@@ -69,14 +69,16 @@ func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error
 
 // fetchDefaultBrokers downloads the brokers that the cases name, in the versions of the settings, so that this takes
 // none of a limited time.
-func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases gate.Catalogue) error {
+func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases results.Catalogue) error {
 	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
 	if err != nil {
 		return err
 	}
 	var brokers []suite.Broker
 	for _, b := range in.Brokers() {
-		if slices.ContainsFunc(cases, func(e gate.Entry) bool { return e.Broker == b.Broker || s.Builtin() && suite.BrokerOf(e) == b.Broker }) {
+		if slices.ContainsFunc(cases, func(e results.Entry) bool {
+			return e.Broker == b.Broker || s.Builtin() && suite.BrokerOf(e) == b.Broker
+		}) {
 			brokers = append(brokers, suite.Broker{Name: b.Broker, Version: b.Version})
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -63,10 +63,10 @@ func TestGridMergesWhatItsMachinesReport(t *testing.T) {
 		code      int
 		cells     int
 	}{
-		{"two", shards, gate.ExitOK, m.Include[0].Cells + m.Include[1].Cells},
-		{"one", map[string]string{"shard-1": shards["shard-1"]}, gate.ExitEnvironment, m.Include[0].Cells},
-		{"one that was cut off", map[string]string{"shard-1": shards["shard-1"], "shard-2": cutOff}, gate.ExitEnvironment, m.Include[0].Cells},
-		{"none", nil, gate.ExitEnvironment, 0},
+		{"two", shards, results.ExitOK, m.Include[0].Cells + m.Include[1].Cells},
+		{"one", map[string]string{"shard-1": shards["shard-1"]}, results.ExitEnvironment, m.Include[0].Cells},
+		{"one that was cut off", map[string]string{"shard-1": shards["shard-1"], "shard-2": cutOff}, results.ExitEnvironment, m.Include[0].Cells},
+		{"none", nil, results.ExitEnvironment, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			temp := t.TempDir()
@@ -77,7 +77,7 @@ func TestGridMergesWhatItsMachinesReport(t *testing.T) {
 				assert.Contains(t, got.log, "::error::No machine has left a report")
 				return
 			}
-			r, err := gate.Read(filepath.Join(temp, "report", "report.json"))
+			r, err := results.Read(filepath.Join(temp, "report", "report.json"))
 			require.NoError(t, err)
 			assert.Len(t, r.Cells, tt.cells)
 			assert.Contains(t, got.summary, "cases/one")

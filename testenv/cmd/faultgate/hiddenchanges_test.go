@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -21,14 +21,14 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 
 	writeFiles(t, map[string]string{vendored + "newer/newer.go": "package newer\n", dir + "/other/go.mod": gomod + "v1.1.0\n"})
 	git("add", "-A")
-	result := decision(t, gate.ExitOK, "-base", "main", "-head", dir)
+	result := decision(t, results.ExitOK, "-base", "main", "-head", dir)
 	require.Contains(t, strings.Join(result.Notes, "\n"), "other/go.mod")
 
 	writeFiles(t, map[string]string{vendored + "client.go": "package client // patched\n"})
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 
 	git("reset", "-q", "--hard")
 	t.Setenv("GOWORK", "")
 	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.1.0\n", dir + "/go.work": "go 1.26\n\nuse .\n\nreplace example.com/client => example.com/client v1.2.0\n"})
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -42,9 +42,9 @@ func newJudge() *cobra.Command {
 			}
 			switch {
 			case seen[evidence.NotRecovered]:
-				return exit(gate.ExitFailed)
+				return exit(results.ExitFailed)
 			case seen[evidence.Environment]:
-				return exit(gate.ExitEnvironment)
+				return exit(results.ExitEnvironment)
 			}
 			return nil
 		},

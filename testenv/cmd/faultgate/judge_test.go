@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -38,10 +38,10 @@ func TestSavedHistoryIsJudgedFromItsEvents(t *testing.T) {
 		code int
 		want string
 	}{
-		"recovered":   {whole, gate.ExitOK, `: recovered; 5 of 5 checks judged again`},
-		"lost":        {lossy, gate.ExitFailed, `(?s): not recovered;.*failed: topic/no-loss: .*record 2:.*injected.*sent.*acknowledged.*not stored`},
-		"edited":      {strings.Replace(whole, `,{"o":1,"id":2}`, "", 1), gate.ExitFailed, `changed: topic/no-loss was recorded as check-passed`},
-		"environment": {savedHistory(t, evidence.Environment, first, second), gate.ExitEnvironment, `reason: the broker exited`},
+		"recovered":   {whole, results.ExitOK, `: recovered; 5 of 5 checks judged again`},
+		"lost":        {lossy, results.ExitFailed, `(?s): not recovered;.*failed: topic/no-loss: .*record 2:.*injected.*sent.*acknowledged.*not stored`},
+		"edited":      {strings.Replace(whole, `,{"o":1,"id":2}`, "", 1), results.ExitFailed, `changed: topic/no-loss was recorded as check-passed`},
+		"environment": {savedHistory(t, evidence.Environment, first, second), results.ExitEnvironment, `reason: the broker exited`},
 		"cut short":   {lossy[:strings.LastIndex(lossy, `{"seq"`)], exitUsage, `incomplete`},
 		"no events":   {`{"history_format":1}`, exitUsage, `incomplete`},
 		"a report":    {`{"format":1}`, exitUsage, `not a history`},

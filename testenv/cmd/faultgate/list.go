@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func newList() *cobra.Command {
@@ -32,9 +32,9 @@ func newList() *cobra.Command {
 				return err
 			}
 			if markdown {
-				return o.print(c, shown{result: cases, text: render.CatalogueMarkdown(cases)}, gate.ExitOK)
+				return o.print(c, shown{result: cases, text: render.CatalogueMarkdown(cases)}, results.ExitOK)
 			}
-			return o.print(c, shown{result: cases, text: render.CatalogueText(cases, terminalWidth(c.OutOrStdout()))}, gate.ExitOK)
+			return o.print(c, shown{result: cases, text: render.CatalogueText(cases, terminalWidth(c.OutOrStdout()))}, results.ExitOK)
 		},
 	}
 	o.addCases(c)

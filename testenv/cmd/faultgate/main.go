@@ -24,7 +24,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -73,11 +73,11 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		return int(code)
 	case directory.IsFull(err): // another command line would not help
 		complain(stderr, fmt.Errorf("environment: %w; make room on the disk, or name a file on another one", err))
-		return gate.ExitEnvironment
+		return results.ExitEnvironment
 	}
 	if errors.Is(err, exec.ErrNotFound) {
 		complain(stderr, fmt.Errorf("environment: %w; install it, or add its directory to PATH", err))
-		return gate.ExitEnvironment
+		return results.ExitEnvironment
 	}
 	complain(stderr, err)
 	return exitUsage

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -103,7 +103,7 @@ func module(t *testing.T, test string) {
 
 func TestMistypedCaseOfAPackageIsLookedForThereAlone(t *testing.T) {
 	module(t, fourCases)
-	_, words := says(t, gate.ExitNothingRan, "run", "-case", "cases/nosuch")
+	_, words := says(t, results.ExitNothingRan, "run", "-case", "cases/nosuch")
 	require.Contains(t, words, `--case "cases/nosuch" matches none of the 4 cases that begin with cases/; faultgate list names them`)
 	require.Equal(t, 1, strings.Count(words, "list the cases"), words)
 }
@@ -123,7 +123,7 @@ func TestFlagThatTheTestsDoNotHaveIsAWrongCommandLine(t *testing.T) {
 	require.NoError(t, os.Mkdir("other", 0o755))
 	const takes = "package other\n\nimport (\"flag\"; \"testing\")\n\nvar _ = flag.Bool(\"nonsense\", false, \"\")\n\nfunc TestOther(*testing.T) {}\n"
 	require.NoError(t, os.WriteFile("other/x_test.go", []byte(takes), 0o600))
-	out, _ := says(t, gate.ExitFailed, "run", "--", "-nonsense")
+	out, _ := says(t, results.ExitFailed, "run", "--", "-nonsense")
 	assert.Contains(t, out, "failed: example.com/pulsarcases\n")
 }
 
@@ -153,13 +153,13 @@ func TestPackageBehindTheDashesIsRefusedBeforeAnythingRuns(t *testing.T) {
 func TestMissingGoIsNoWrongCommandLine(t *testing.T) {
 	module(t, recordsItsSettings)
 	t.Setenv("PATH", t.TempDir())
-	_, words := says(t, gate.ExitEnvironment, "run", "-own")
+	_, words := says(t, results.ExitEnvironment, "run", "-own")
 	assert.Contains(t, words, "executable file not found in $PATH; install it, or add its directory to PATH")
 }
 
 func TestVersionIsPrinted(t *testing.T) {
 	for _, flag := range []string{"-version", "--version"} {
-		out, _ := says(t, gate.ExitOK, flag)
+		out, _ := says(t, results.ExitOK, flag)
 		assert.Regexp(t, `^faultgate version \S+\n$`, out)
 	}
 }
@@ -185,8 +185,8 @@ func TestRunPassesItsFlagsOnAndPrintsJSON(t *testing.T) {
 	var out, progress bytes.Buffer
 	code := Main([]string{"run", "-json", "-broker", "pulsar=3.0.2", "-runtime", "process", "-profile", "full",
 		"-artifacts", "kept", "-case", "^cases/one$", "--", "-timeout=1m"}, &out, &progress)
-	require.Equal(t, gate.ExitOK, code, progress.String())
-	var r gate.Report
+	require.Equal(t, results.ExitOK, code, progress.String())
+	var r results.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	require.Len(t, r.Cells, 1)
 	assert.Equal(t, "3.0.2", r.Cells[0].BrokerVersion)
@@ -202,9 +202,9 @@ func TestRunPassesItsFlagsOnAndPrintsJSON(t *testing.T) {
 func TestRunEndsWithTheReportsExitCode(t *testing.T) {
 	module(t, recordsItsSettings)
 	var out, progress bytes.Buffer
-	assert.Equal(t, gate.ExitFailed, Main([]string{"run"}, &out, &progress))
+	assert.Equal(t, results.ExitFailed, Main([]string{"run"}, &out, &progress))
 	assert.Contains(t, out.String(), "failed: example.com/pulsarcases TestOther")
-	assert.Equal(t, gate.ExitNothingRan, Main([]string{"run", "--", "-run", "None"}, &out, &progress))
+	assert.Equal(t, results.ExitNothingRan, Main([]string{"run", "--", "-run", "None"}, &out, &progress))
 }
 
 func TestPackageIsKnownFromTheNameOfACase(t *testing.T) {

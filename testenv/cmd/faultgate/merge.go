@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func newMerge() *cobra.Command {
@@ -25,7 +25,7 @@ func newMerge() *cobra.Command {
 			if err := o.check(files...); err != nil {
 				return err
 			}
-			r, err := gate.Merge(files)
+			r, err := results.Merge(files)
 			if err != nil {
 				return err
 			}

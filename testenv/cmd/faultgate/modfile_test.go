@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -100,8 +100,8 @@ func TestRunTakesAnotherClientAndLeavesTheCheckoutAsItIs(t *testing.T) {
 
 	var out, progress bytes.Buffer
 	code := Main([]string{"run", "-json", "-client", clientModule + "=v1.0.0"}, &out, &progress)
-	require.Equal(t, gate.ExitOK, code, progress.String()+out.String())
-	var r gate.Report
+	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
+	var r results.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	require.Len(t, r.Cells, 1)
 	assert.Equal(t, "v1.0.0", r.Cells[0].ClientVersion)
@@ -113,7 +113,7 @@ func TestRunTakesAnotherClientAndLeavesTheCheckoutAsItIs(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, string(sum), string(left))
 
-	assert.Equal(t, gate.ExitEnvironment, Main([]string{"run", "-client", clientModule + "=v9.9.9"}, &out, &progress))
+	assert.Equal(t, results.ExitEnvironment, Main([]string{"run", "-client", clientModule + "=v9.9.9"}, &out, &progress))
 	assert.Contains(t, progress.String(), "v9.9.9")
 }
 
@@ -126,7 +126,7 @@ func TestReleaseThatLacksAPackageIsNotRunAsANewerOne(t *testing.T) {
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"run", "-client", clientModule + "=v1.0.0"}, &out, &progress), out.String())
+	require.Equal(t, results.ExitEnvironment, Main([]string{"run", "-client", clientModule + "=v1.0.0"}, &out, &progress), out.String())
 	assert.Contains(t, progress.String()+out.String(), "v1.0.0 was asked for, but v1.1.0 is what the go command took")
 	assert.NotContains(t, out.String(), "recovered")
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	module(t, "package orders\n")
-	out, _ := says(t, gate.ExitOK, "new", "-client", "github.com/segmentio/kafka-go", "-package", "./brokertests")
+	out, _ := says(t, results.ExitOK, "new", "-client", "github.com/segmentio/kafka-go", "-package", "./brokertests")
 	assert.Contains(t, out, "TestKafkaGo is in brokertests/kafkago_test.go")
 	assert.Contains(t, out, "\n  go get -t ./brokertests\n  go test -count=1 -timeout 30m -v -run '^TestKafkaGo$' ./brokertests\n")
-	out, _ = says(t, gate.ExitOK, "new", "-client", "sarama", "-name", "orders-bus")
+	out, _ = says(t, results.ExitOK, "new", "-client", "sarama", "-name", "orders-bus")
 	assert.Contains(t, out, "-run '^TestOrdersBus$' .\n")
 	text, err := os.ReadFile("ordersbus_test.go")
 	require.NoError(t, err)
@@ -24,7 +24,7 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	// A package for broker tests is best a module of its own.
 	require.NoError(t, os.Mkdir("apart", 0o755))
 	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.26\n"), 0o600))
-	out, _ = says(t, gate.ExitOK, "new", "-client", "sarama", "-package", "apart")
+	out, _ = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "apart")
 	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  go test ")
 	assert.Contains(t, out, "\n  replace example.com/pulsarcases => ..\n")
 
@@ -46,14 +46,14 @@ func TestNewPinsTheClientOfTheService(t *testing.T) {
 
 	_, words := says(t, exitUsage, "new", "-client", "github.com/IBM/sarama", "-package", "tests")
 	assert.Contains(t, words, "pass --client github.com/Shopify/sarama")
-	_, words = says(t, gate.ExitOK, "new", "-client", "sarama", "-package", "tests")
+	_, words = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "tests")
 	assert.NotContains(t, words, "warning")
 	gomod, err := os.ReadFile("tests/go.mod")
 	require.NoError(t, err)
 	assert.Contains(t, string(gomod), "github.com/Shopify/sarama => github.com/Shopify/sarama v1.38.1")
 	assert.Contains(t, string(gomod), "require example.com/orders v0.0.0")
 
-	_, words = says(t, gate.ExitOK, "new", "-client", "sarama")
+	_, words = says(t, results.ExitOK, "new", "-client", "sarama")
 	assert.Contains(t, words, "warning: example.com/orders contains production code")
 }
 
@@ -68,7 +68,7 @@ func TestNewWritesNoTestIntoAModuleThatTheGoCommandCannotRead(t *testing.T) {
 
 func TestModuleWithoutCasesIsNoFaultOfTheEnvironment(t *testing.T) {
 	module(t, "package orders\n")
-	_, words := says(t, gate.ExitNothingRan, "list", "-own")
+	_, words := says(t, results.ExitNothingRan, "list", "-own")
 	assert.Contains(t, words, "faultgate: there is no case in ./...: a case is a test that begins with testenv.New")
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -162,13 +162,13 @@ func (o *options) testVariables() ([]string, error) {
 // exitEnvironment says what kept a verdict from being reached.
 func exitEnvironment(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
-	return explained{exit(gate.ExitEnvironment), err}
+	return explained{exit(results.ExitEnvironment), err}
 }
 
 // exitNothing says why nothing ran.
 func exitNothing(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), err)
-	return explained{exit(gate.ExitNothingRan), err}
+	return explained{exit(results.ExitNothingRan), err}
 }
 
 // explained is an exit code whose reason was printed.
@@ -206,7 +206,7 @@ func picksTests(flag string) bool {
 func endAtSignal(c *cobra.Command) (done func() bool) {
 	return context.AfterFunc(c.Context(), func() {
 		complain(c.ErrOrStderr(), errors.New("interrupted"))
-		os.Exit(gate.ExitEnvironment)
+		os.Exit(results.ExitEnvironment)
 	})
 }
 
@@ -225,7 +225,7 @@ func arguments(least, most int, what string) cobra.PositionalArgs {
 
 // code is nil for the exit code 0.
 func code(n int) error {
-	if n == gate.ExitOK {
+	if n == results.ExitOK {
 		return nil
 	}
 	return exit(n)

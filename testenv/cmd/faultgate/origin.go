@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -22,7 +22,7 @@ var onlyOutput = []string{"json", "markdown", "html", "junit", "artifacts", "par
 var decisive = []string{"BACKEND", "PULSAR", "KAFKA", "ROCKETMQ", "PROFILE", "SCALE"}
 
 // originOf returns how a report came about, with a command that runs the same once more.
-func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision string) gate.Origin {
+func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision string) results.Origin {
 	words := []string{"go"}
 	if dir := suite.Below(); dir != "" {
 		words = append(words, "-C", dir)
@@ -51,7 +51,7 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 			command = "BROKERFAULT_" + name + "=" + shellescape.Quote(value) + " " + command
 		}
 	}
-	return gate.Origin{
+	return results.Origin{
 		Started: began.UTC().Truncate(time.Second), Command: command, Revision: revision,
 		Machine: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU()),
 	}

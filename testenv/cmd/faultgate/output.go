@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // toStdout is the name by which a flag that takes a file means stdout.
@@ -131,14 +131,14 @@ type shown struct {
 }
 
 // ofReport returns a run's report in every format.
-func ofReport(r *gate.Report) shown {
+func ofReport(r *results.Report) shown {
 	s := withoutText(r)
 	s.text = render.ReportText(r)
 	return s
 }
 
 // withoutText omits the terminal's table, which is costly for a large report.
-func withoutText(r *gate.Report) shown {
+func withoutText(r *results.Report) shown {
 	return shown{
 		result: r, page: &htmlreport.Page{Report: r, Lead: strings.Join(render.Overview(r), ". ")},
 		markdown: func() string { return render.ReportMarkdown(r) },
@@ -151,7 +151,7 @@ func withoutText(r *gate.Report) shown {
 func (o *output) print(c *cobra.Command, s shown, n int) error {
 	if err := o.write(c, s); err != nil {
 		complain(c.ErrOrStderr(), err)
-		return exit(cmp.Or(n, gate.ExitEnvironment))
+		return exit(cmp.Or(n, results.ExitEnvironment))
 	}
 	return code(n)
 }
@@ -193,7 +193,7 @@ func (o *output) write(c *cobra.Command, s shown) error {
 }
 
 func printJSON(w io.Writer, result any) error {
-	if r, is := result.(*gate.Report); is {
+	if r, is := result.(*results.Report); is {
 		return outfile.Buffered(w, r.WriteJSON)
 	}
 	e := json.NewEncoder(w)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -54,8 +54,8 @@ func TestCombinationsRunSideBySideAndAreToldInTheirOrder(t *testing.T) {
 	t.Setenv("MEETING", t.TempDir())
 	var out, progress bytes.Buffer
 	code := Main([]string{"run", "-json", "-parallel", "2", "-broker", "pulsar=3.0.2,2.11.0"}, &out, &progress)
-	require.Equal(t, gate.ExitOK, code, progress.String()+out.String())
-	var r gate.Report
+	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
+	var r results.Report
 	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
 	require.Len(t, r.Cells, 2)
 	assert.Equal(t, "3.0.2", r.Cells[0].BrokerVersion)
@@ -116,7 +116,7 @@ func TestCaseThatIsKnownToFailOnTheHeadRunsFirst(t *testing.T) {
 	cases(t)
 	writeFiles(t, map[string]string{"a_test.go": sweeps})
 	for _, parallel := range []string{"1", "2"} {
-		result := decision(t, gate.ExitFailed, "-fail-fast", "-parallel", parallel, "-base", "go.mod", "-head", "old.mod")
+		result := decision(t, results.ExitFailed, "-fail-fast", "-parallel", parallel, "-base", "go.mod", "-head", "old.mod")
 		require.Len(t, result.Changes, 1)
 		require.Equal(t, "cases/one", result.Changes[0].Case)
 	}
@@ -126,6 +126,6 @@ func TestQuickCompareBeginsWithTheBaseWhileTheHeadGoesOn(t *testing.T) {
 	cases(t)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(waitsForTheBase), 0o600))
 	t.Setenv("MEETING", t.TempDir())
-	out, _ := says(t, gate.ExitFailed, "compare", "-quick", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")
+	out, _ := says(t, results.ExitFailed, "compare", "-quick", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")
 	require.Contains(t, out, "1 regressed, 1 holds")
 }

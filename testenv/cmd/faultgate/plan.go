@@ -10,7 +10,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/shard"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
@@ -125,7 +125,7 @@ func (p *plan) durations(c *cobra.Command) (takes func(string, suite.Set) int64,
 	if p.from == "" {
 		return equal, false, nil
 	}
-	r, err := gate.Read(p.from)
+	r, err := results.Read(p.from)
 	if err != nil {
 		return nil, false, fmt.Errorf("--from: %w", err)
 	}
@@ -178,7 +178,7 @@ func setOf(axes []shard.Axis, versions []string, clients int) suite.Set {
 }
 
 // args are the flags of run that name the shard, as a shell takes them.
-func args(g shard.Grid, cases gate.Catalogue, clients int) string {
+func args(g shard.Grid, cases results.Catalogue, clients int) string {
 	var packages, names []string
 	for _, e := range cases {
 		if slices.Contains(g.Cases, e.Case) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/prefetch"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
@@ -93,9 +93,9 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 	result := prefetch.Result{Items: f.Modules(c.Context(), want)}
 	result.Items = append(result.Items, f.Brokers(c.Context(), want)...)
 	result.Interrupted = c.Context().Err() != nil
-	n := gate.ExitOK
+	n := results.ExitOK
 	if !result.Complete() {
-		n = gate.ExitEnvironment
+		n = results.ExitEnvironment
 	}
 	return p.print(c, shown{result: result, text: result.Text()}, n)
 }

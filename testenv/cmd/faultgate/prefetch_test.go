@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/prefetch"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -64,7 +64,7 @@ func TestPrefetchedRunNeedsNoNetwork(t *testing.T) {
 	cases(t)
 	runs := fakeTools(t)
 	args := []string{"-client", clientModule + "=v1.0.0", "-broker", "pulsar=3.0.2,4.2.4"}
-	items, words := fetched(t, gate.ExitOK, args...)
+	items, words := fetched(t, results.ExitOK, args...)
 	require.Len(t, items, 4)
 	require.Contains(t, items, "go modules and tests of the versions of go.mod")
 	require.Contains(t, items, "go modules and tests of "+clientModule+" v1.0.0")
@@ -75,13 +75,13 @@ func TestPrefetchedRunNeedsNoNetwork(t *testing.T) {
 	require.Contains(t, words, "Maven has copied the jars of pulsar 3.0.2")
 
 	t.Setenv("GOPROXY", "off")
-	_, _ = fetched(t, gate.ExitOK, args...)
+	_, _ = fetched(t, results.ExitOK, args...)
 	require.Equal(t, 2, runs(), "what is there is not asked for again")
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitFailed, Main([]string{"run", "-json", "-client", clientModule + "=v1.0.0"}, &out, &progress), progress.String())
+	require.Equal(t, results.ExitFailed, Main([]string{"run", "-json", "-client", clientModule + "=v1.0.0"}, &out, &progress), progress.String())
 	require.Contains(t, out.String(), `"client_version": "v1.0.0"`)
 
-	items, words = fetched(t, gate.ExitEnvironment, "-client", clientModule+"=v1.3.0", "-broker", "pulsar=3.0.2")
+	items, words = fetched(t, results.ExitEnvironment, "-client", clientModule+"=v1.3.0", "-broker", "pulsar=3.0.2")
 	require.Contains(t, items["go modules and tests of "+clientModule+" v1.3.0"].Error, "go get")
 	require.Contains(t, words, "GOPROXY=off", "the go command's own words")
 }
@@ -95,32 +95,32 @@ func TestPrefetchGetsWhatTheSettingsAndTheCasesName(t *testing.T) {
 	require.NoError(t, os.WriteFile("x_test.go", []byte(listed), 0o600))
 	fakeTools(t)
 	t.Setenv("BROKERFAULT_KAFKA", "4.4.0")
-	items, _ := fetched(t, gate.ExitOK)
+	items, _ := fetched(t, results.ExitOK)
 	for _, broker := range []string{"kafka 4.4.0", "pulsar 3.0.2", "pulsar 4.2.4", "rocketmq 5.5.1"} {
 		require.Contains(t, items, "jars of "+broker)
 	}
 	require.Len(t, items, 5)
-	items, _ = fetched(t, gate.ExitOK, "-all")
+	items, _ = fetched(t, results.ExitOK, "-all")
 	require.Contains(t, items, "go modules and tests of "+clientModule+" v1.1.0")
 	require.Contains(t, items, "go modules and tests of "+clientModule+" v1.2.0")
 	require.Len(t, items, 7)
-	items, _ = fetched(t, gate.ExitOK, "-all", "-broker", "kafka=4.4.0")
+	items, _ = fetched(t, results.ExitOK, "-all", "-broker", "kafka=4.4.0")
 	require.Len(t, items, 4)
 }
 
 func TestPrefetchGoesOnAfterAFailureAndGivesMavensWords(t *testing.T) {
 	cases(t)
 	fakeTools(t)
-	items, _ := fetched(t, gate.ExitEnvironment, "-broker", "pulsar=9.9.9", "-broker", "rocketmq=5.5.1")
+	items, _ := fetched(t, results.ExitEnvironment, "-broker", "pulsar=9.9.9", "-broker", "rocketmq=5.5.1")
 	require.Contains(t, items["jars of pulsar 9.9.9"].Error, "Could not find artifact org.apache.pulsar:pulsar-broker:jar:9.9.9")
 	require.Empty(t, items["jars of rocketmq 5.5.1"].Error)
 
 	var out, progress bytes.Buffer
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=9.9.9"}, &out, &progress))
+	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=9.9.9"}, &out, &progress))
 	require.Contains(t, out.String(), "jars of pulsar 9.9.9: get the jars of pulsar 9.9.9: maven: ")
 	require.Contains(t, out.String(), "1 of 2 are there")
 	require.Equal(t, exitUsage, Main([]string{"prefetch", "-broker", "redis=7"}, &out, &progress))
 	t.Setenv("BROKERFAULT_SCALE", "fast")
-	require.Equal(t, gate.ExitEnvironment, Main([]string{"prefetch"}, &out, &progress))
+	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch"}, &out, &progress))
 	require.Contains(t, progress.String(), "BROKERFAULT_SCALE")
 }

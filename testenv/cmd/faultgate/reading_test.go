@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -21,8 +21,8 @@ import (
 // reportOf is what run -json prints of one case.
 func reportOf(t *testing.T, name string, took int64) string {
 	t.Helper()
-	r := gate.NewReport()
-	r.Cells = append(r.Cells, gate.Cell{Case: name, Package: "p", Test: name, Verdict: "recovered", Result: "pass", ElapsedMS: took})
+	r := results.NewReport()
+	r.Cells = append(r.Cells, results.Cell{Case: name, Package: "p", Test: name, Verdict: "recovered", Result: "pass", ElapsedMS: took})
 	text, err := json.MarshalIndent(r, "", "  ")
 	require.NoError(t, err)
 	return string(text) + "\n"
@@ -45,9 +45,9 @@ func TestReportsAreReadAsRedirectionsLeaveThem(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	out, _ := says(t, gate.ExitOK, "merge", "windows.json", "stderr.json")
+	out, _ := says(t, results.ExitOK, "merge", "windows.json", "stderr.json")
 	require.Equal(t, []string{"cases/one cases/one ", "cases/two cases/two "}, cellsOf(t, out))
-	page, _ := says(t, gate.ExitOK, "report", "-o", "-", ".")
+	page, _ := says(t, results.ExitOK, "report", "-o", "-", ".")
 	require.Contains(t, page, "cases/two")
 	m, _ := planned(t, "-shards", "2", "-case", "/two|/one$", "-from", "stderr.json")
 	require.EqualValues(t, 9000, m.Include[0].ExpectedMS)
@@ -80,7 +80,7 @@ func TestWhatIsNotedWhileControlsRunStays(t *testing.T) {
 	cases(t)
 	const later = `[{"case":"cases/other","date":"2026-01-31","engine":"29"}]`
 	var out strings.Builder
-	require.Equal(t, gate.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, onWrite(func(words string) {
+	require.Equal(t, results.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, onWrite(func(words string) {
 		if strings.Contains(words, "cases/one") {
 			assert.NoError(t, os.WriteFile("record.json", []byte(powershell(t, later)), 0o600))
 		}
@@ -119,7 +119,7 @@ func TestPlain(t *testing.T) { t.Run("\x1b[31m", func(t *testing.T) { t.Fatal("\
 func TestWhatATestSaysIsTextInLogsAndSummaries(t *testing.T) {
 	module(t, saysAnything)
 	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join(t.TempDir(), "summary.md"))
-	out, words := says(t, gate.ExitFailed, "run")
+	out, words := says(t, results.ExitFailed, "run")
 	for _, log := range []string{out, words} {
 		require.NotRegexp(t, `(?m)^\s*::|##\[|\x1b`, log)
 	}

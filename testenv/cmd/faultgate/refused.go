@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // refused writes the files that were asked for where there is no comparison, and returns the error: a file of an earlier
@@ -24,14 +25,14 @@ func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err 
 	case err == nil || errors.As(err, &code): // the result was written
 		return err
 	}
-	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []gate.Failure{{Output: reason.Error()}}}
+	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}}}
 	none.Untested, none.Known = sc.Untested(nil), sc.Known
 	if none.Blocks() { // A retraction needs no test.
-		return p.printComparison(c, sc, at, none, gate.NewReport())
+		return p.printComparison(c, sc, at, none, results.NewReport())
 	}
 	if failure := p.write(c, shown{
 		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),
-		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: gate.NewReport()},
+		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: results.NewReport()},
 	}); failure != nil {
 		complain(c.ErrOrStderr(), failure)
 	}

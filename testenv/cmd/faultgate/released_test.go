@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
@@ -101,11 +101,11 @@ func stringLiterals(t *testing.T, pkg string) (literals []string) {
 
 func TestReleasedReportsOpenWhole(t *testing.T) {
 	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json", "run-23e3900.json", "run-76a5e70b.json"} {
-		report, err := gate.Read(releasedDir + name)
+		report, err := results.Read(releasedDir + name)
 		require.NoError(t, err)
 		assertKeepsFile(t, name, report)
 		for _, format := range []string{"-output", "-markdown"} {
-			page, _ := says(t, gate.ExitOK, "report", format, "-", releasedDir+name)
+			page, _ := says(t, results.ExitOK, "report", format, "-", releasedDir+name)
 			for _, cell := range report.Cells {
 				assert.True(t, strings.Contains(page, cell.Case) || cell.ClaimID != "" && strings.Contains(page, cell.ClaimID), "%s %s lacks %s", format, name, cell.Case)
 			}
@@ -138,7 +138,7 @@ func TestReleasedHistoryOpensWhole(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(written[i]), &got))
 		assertKeepsValue(t, fmt.Sprintf("%s:%d", name, i+1), want, got)
 	}
-	verdict, _ := says(t, gate.ExitOK, "judge", releasedDir+name)
+	verdict, _ := says(t, results.ExitOK, "judge", releasedDir+name)
 	require.Contains(t, verdict, ": recovered;")
 }
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // reportGCPercent keeps the largest report within 3 GB of address space, of which the runtime reserves half.
@@ -60,7 +60,7 @@ func (p *report) make(c *cobra.Command, from string) error {
 	); err != nil {
 		return err
 	}
-	r, err := gate.Read(from)
+	r, err := results.Read(from)
 	if err != nil {
 		return err
 	}

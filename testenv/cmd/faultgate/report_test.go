@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -32,13 +32,13 @@ func TestCase(t *testing.T) {
 
 func TestPageOfARunAndOfItsDocumentShowItsArtifacts(t *testing.T) {
 	module(t, leavesATimeline)
-	out, _ := says(t, gate.ExitFailed, "run", "-json", "-artifacts", "kept", "-html", "kept/run.html", "-junit", "run.xml")
+	out, _ := says(t, results.ExitFailed, "run", "-json", "-artifacts", "kept", "-html", "kept/run.html", "-junit", "run.xml")
 	require.NoError(t, os.WriteFile("kept/run.json", []byte(out), 0o600))
-	_, words := says(t, gate.ExitOK, "report", "-o", "kept/report.html", "kept/run.json")
+	_, words := says(t, results.ExitOK, "report", "-o", "kept/report.html", "kept/run.json")
 	assert.Contains(t, words, "wrote kept/report.html")
 	// The document of a run elsewhere, with its artifacts beside it.
 	require.NoError(t, os.Rename("kept", "downloaded"))
-	page, _ := says(t, gate.ExitOK, "report", "-output=-", "downloaded")
+	page, _ := says(t, results.ExitOK, "report", "-output=-", "downloaded")
 	require.NoError(t, os.WriteFile("stdout.html", []byte(page), 0o600))
 	for _, file := range []string{"downloaded/run.html", "downloaded/report.html", "stdout.html"} {
 		text, err := os.ReadFile(file)
@@ -56,7 +56,7 @@ func TestPageOfARunAndOfItsDocumentShowItsArtifacts(t *testing.T) {
 func TestVerdictOutlivesAFileThatCannotBeWritten(t *testing.T) {
 	module(t, leavesATimeline)
 	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join("none", "summary.md"))
-	_, words := says(t, gate.ExitFailed, "run")
+	_, words := says(t, results.ExitFailed, "run")
 	require.Contains(t, words, "write the job's summary: open "+filepath.Join("none", "summary.md"))
 }
 
@@ -76,7 +76,7 @@ func TestFileThatCannotBeWrittenIsToldBeforeTheRun(t *testing.T) {
 func TestGoModThatDoesNotParseIsTheEnvironmentsFault(t *testing.T) {
 	module(t, leavesATimeline)
 	require.NoError(t, os.WriteFile("go.mod", []byte("modul x\n"), 0o600))
-	out, words := says(t, gate.ExitEnvironment, "run")
+	out, words := says(t, results.ExitEnvironment, "run")
 	require.Contains(t, words, "go.mod:1")
 	require.Contains(t, out, "go test failed before it came to a package")
 }
@@ -86,9 +86,9 @@ func TestMarkdownPageOfARecordedRunSaysWhichClientSurvivesWhat(t *testing.T) {
 	module(t, heldToClaims)
 	t.Setenv("RAN", t.TempDir())
 	t.Setenv("BROKERFAULT_PROFILE", "fast")
-	out, _ := says(t, gate.ExitOK, "run", "-own", "-json", "-case", "leader-killed|all-down", "-broker", "kafka=3.9.2,4.4.0", "--", "-timeout=1m")
+	out, _ := says(t, results.ExitOK, "run", "-own", "-json", "-case", "leader-killed|all-down", "-broker", "kafka=3.9.2,4.4.0", "--", "-timeout=1m")
 	require.NoError(t, os.WriteFile("run.json", []byte(out), 0o600))
-	_, words := says(t, gate.ExitOK, "report", "-markdown", "clients.md", "run.json")
+	_, words := says(t, results.ExitOK, "report", "-markdown", "clients.md", "run.json")
 	assert.Contains(t, words, "wrote clients.md")
 	assert.NoFileExists(t, "report.html")
 	page, err := os.ReadFile("clients.md")
@@ -99,7 +99,7 @@ func TestMarkdownPageOfARecordedRunSaysWhichClientSurvivesWhat(t *testing.T) {
 	} {
 		assert.Contains(t, string(page), want)
 	}
-	says(t, gate.ExitOK, "report", "-markdown", "clients.md", "-o", "clients.html", "run.json")
+	says(t, results.ExitOK, "report", "-markdown", "clients.md", "-o", "clients.html", "run.json")
 	assert.FileExists(t, "clients.html")
 	_, words = says(t, exitUsage, "report", "-markdown", "run.json", "run.json")
 	assert.Contains(t, words, "--markdown")
@@ -108,15 +108,15 @@ func TestMarkdownPageOfARecordedRunSaysWhichClientSurvivesWhat(t *testing.T) {
 func TestDashIsStdoutForEveryFlagOfAFile(t *testing.T) {
 	tier.Harness(t)
 	module(t, leavesATimeline)
-	out, _ := says(t, gate.ExitFailed, "run", "-json")
+	out, _ := says(t, results.ExitFailed, "run", "-json")
 	require.NoError(t, os.WriteFile("run.json", []byte(out), 0o600))
 	for flag, begins := range map[string]string{"-markdown": "| case |", "-html": "<!doctype html>", "-junit": "<?xml "} {
 		for _, args := range [][]string{{"run", flag, "-"}, {"merge", flag, "-", "run.json"}} {
-			out, _ := says(t, gate.ExitFailed, args...)
+			out, _ := says(t, results.ExitFailed, args...)
 			assert.Equal(t, begins, strings.ToLower(out[:min(len(out), len(begins))]), "%v: nothing else is printed", args)
 		}
 	}
-	out, words := says(t, gate.ExitOK, "report", "-markdown", "-", "run.json")
+	out, words := says(t, results.ExitOK, "report", "-markdown", "-", "run.json")
 	assert.Contains(t, out, "| case |")
 	assert.NotContains(t, words, "wrote")
 	for _, args := range [][]string{
@@ -140,10 +140,10 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 		t.Skip("there is no /dev/full here")
 	}
 	module(t, leavesATimeline)
-	out, _ := says(t, gate.ExitFailed, "run", "-json")
+	out, _ := says(t, results.ExitFailed, "run", "-json")
 	require.NoError(t, os.WriteFile("run.json", []byte(out), 0o600))
 	for _, args := range [][]string{{"report", "-o", "/dev/full", "run.json"}, {"report", "-markdown", "/dev/full", "run.json"}} {
-		_, words := says(t, gate.ExitEnvironment, args...)
+		_, words := says(t, results.ExitEnvironment, args...)
 		assert.Regexp(t, "^faultgate: environment: write the page: .*no space left on device; make room on the disk", words)
 	}
 	// What is printed may go to a full disk as well.
@@ -154,6 +154,6 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 		{"report", "-o", "-", "run.json"}, {"plan", "-shards", "2"}, {"list"}, {"new", "-client", "sarama"},
 	} {
 		var words bytes.Buffer
-		assert.Equal(t, gate.ExitEnvironment, Main(args, full, &words), "%v: %s", args, &words)
+		assert.Equal(t, results.ExitEnvironment, Main(args, full, &words), "%v: %s", args, &words)
 	}
 }

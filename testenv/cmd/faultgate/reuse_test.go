@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -27,7 +27,7 @@ func TestVerdictsOfTheBaseAreReusedWhileNothingHasChanged(t *testing.T) {
 	compare := func(more ...string) string {
 		var out, progress bytes.Buffer
 		code := Main(append([]string{"compare", "-base", "old.mod", "-head", "go.mod"}, more...), &out, &progress)
-		require.Equal(t, gate.ExitOK, code, progress.String()+out.String())
+		require.Equal(t, results.ExitOK, code, progress.String()+out.String())
 		require.Contains(t, out.String(), "1 fixed")
 		return progress.String()
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -60,7 +60,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		return fmt.Errorf("--parallel %d: it takes a number from 1 on", r.parallel)
 	}
 	if r.shard != "" {
-		if _, _, err := gate.ParseShard(r.shard); err != nil {
+		if _, _, err := results.ParseShard(r.shard); err != nil {
 			return fmt.Errorf("--shard: %w", err)
 		}
 	}
@@ -115,11 +115,11 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		return fmt.Errorf("--trial: %s", report.Rejection())
 	}
 	report.Shard = r.shard
-	report.Origins = []gate.Origin{originOf(c, goTestFlags, began, s.Revision())}
+	report.Origins = []results.Origin{originOf(c, goTestFlags, began, s.Revision())}
 	all := ofReport(report)
-	if r.sweep != nil && (r.episodes == nil || len(r.sweep.Trials) > 0) && report.ExitCode() == gate.ExitOK && !report.TrialsRan() {
+	if r.sweep != nil && (r.episodes == nil || len(r.sweep.Trials) > 0) && report.ExitCode() == results.ExitOK && !report.TrialsRan() {
 		complain(c.ErrOrStderr(), errors.New("no selected trial reached its fault, so nothing was tested"))
-		return r.print(c, all, gate.ExitNothingRan)
+		return r.print(c, all, results.ExitNothingRan)
 	}
 	return r.print(c, all, report.ExitCode())
 }
@@ -138,7 +138,7 @@ func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (compari
 }
 
 // withService adds to a set the service's versions of the clients that the cases test.
-func withService(set suite.Set, deployed comparison.Deployed, cases gate.Catalogue) suite.Set {
+func withService(set suite.Set, deployed comparison.Deployed, cases results.Catalogue) suite.Set {
 	given := set.Modules()
 	for _, b := range deployed {
 		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
@@ -149,7 +149,7 @@ func withService(set suite.Set, deployed comparison.Deployed, cases gate.Catalog
 }
 
 // noteOtherVersions names the clients for which a run says nothing about the service.
-func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed, cases gate.Catalogue) {
+func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed, cases results.Catalogue) {
 	for _, client := range cases.Clients() {
 		if !slices.Contains(set.Modules(), client) {
 			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
@@ -163,7 +163,7 @@ func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed,
 }
 
 // selected are the cases of the pattern that are about these clients and brokers.
-func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed comparison.Deployed) (gate.Catalogue, error) {
+func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed comparison.Deployed) (results.Catalogue, error) {
 	modules := set.Modules()
 	if err := s.Requires(c.Context(), modules...); err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 			return nil, exitNothing(c, errors.New("no selected test runs episodes: add one that calls Explore of kafkatest, pulsartest or rocketmqtest"))
 		}
 	} else if r.sweep != nil {
-		if cases = slices.DeleteFunc(cases.Sweeps(), gate.Entry.IsExploration); len(cases) == 0 {
+		if cases = slices.DeleteFunc(cases.Sweeps(), results.Entry.IsExploration); len(cases) == 0 {
 			return nil, exitNothing(c, errors.New("no selected test is a sweep: add one that calls Sweep of kafkatest, pulsartest or rocketmqtest"))
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -135,7 +135,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	began := time.Now()
 	report := s.report(c.Context(), head)
-	report.Origins = []gate.Origin{originOf(c, nil, began, version())}
+	report.Origins = []results.Origin{originOf(c, nil, began, version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
 	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
 }
@@ -197,7 +197,7 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 }
 
 // report runs the claims once.
-func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *gate.Report {
+func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *results.Report {
 	claims, fixed, _ := run.Service.Plan() // newRun has checked it
 	note := "test " + run.Service.CaseName()
 	if fixed != "" && len(claims) > 1 {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -45,9 +45,9 @@ func TestServiceReportsTheClaimsOfItsOwnProcess(t *testing.T) {
 	t.Setenv("BROKERFAULT_LIST", "1")
 	t.Setenv("PATH", "")
 	t.Chdir(t.TempDir())
-	stdout, stderr := says(t, gate.ExitNothingRan, "service", "-json", "-broker", "pulsar", "-in", "stdin", "-out", "b", "--", "/bin/sh", "{brokers}")
+	stdout, stderr := says(t, results.ExitNothingRan, "service", "-json", "-broker", "pulsar", "-in", "stdin", "-out", "b", "--", "/bin/sh", "{brokers}")
 	assert.Contains(t, stderr, "one claim at a time because the output topic is fixed")
-	var report gate.Report
+	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
 	assert.Empty(t, report.Environment)
 	var cases []string
@@ -64,8 +64,8 @@ func TestServiceReplayTakesValuesFromTheShell(t *testing.T) {
 	t.Setenv("db_password", password)
 	t.Setenv("PIN", "42")
 	args := []string{"-env", "db.password=" + password, "-env", "PIN=42", "-env", "B={brokers}", "-in", "a", "-out", "b", "--", "/bin/sh", "-p=" + password}
-	stdout, _ := says(t, gate.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
-	var report gate.Report
+	stdout, _ := says(t, results.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
+	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
 	assert.NotContains(t, stdout, "ecret")
 	_, line, _ := strings.Cut(report.Origins[0].Command, "-broker kafka ")
@@ -78,7 +78,7 @@ func TestServiceReplayNamesItsFileAlthoughAVariableHasThatValue(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const file = "broker: kafka\ncommand: /bin/sh {brokers}\nin: a\nout: b\nenv: {PROFILE: staging}\n"
 	require.NoError(t, os.WriteFile("staging.yaml", []byte(file), 0o600))
-	stdout, _ := says(t, gate.ExitNothingRan, "service", "-json", "-f", "staging.yaml")
+	stdout, _ := says(t, results.ExitNothingRan, "service", "-json", "-f", "staging.yaml")
 	assert.Contains(t, stdout, "-file staging.yaml")
 }
 
@@ -86,7 +86,7 @@ func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	tier.Harness(t)
 	t.Chdir(t.TempDir())
 	const script = `printf '\033[31mfirst\033[0m %s\nsecond %s\n' "$PASSWORD" "$URL"; exit 1`
-	stdout, stderr := says(t, gate.ExitEnvironment, "service", "-broker", "kafka", "-in", "a", "-out", "b", "-claim", "sigterm",
+	stdout, stderr := says(t, results.ExitEnvironment, "service", "-broker", "kafka", "-in", "a", "-out", "b", "-claim", "sigterm",
 		"-env", "PASSWORD=hunter2", "-env", "URL=db://app:hunter3@{brokers}",
 		"-markdown", "r.md", "-html", "r.html", "-junit", "r.xml", "-artifacts", "evidence", "--", "sh", "-c", script)
 	assert.NotContains(t, stdout+stderr, "hunter")
@@ -125,7 +125,7 @@ func manualCommand(t *testing.T, flags ...string) []string {
 
 func TestServiceOfTheManualPasses(t *testing.T) {
 	args := manualCommand(t, "-claim", "sigkill,second-instance")
-	stdout, _ := says(t, gate.ExitOK, args...)
+	stdout, _ := says(t, results.ExitOK, args...)
 	assert.Contains(t, stdout, "settings of store.py: isolation level read_uncommitted")
 	assert.Contains(t, stdout, "2 recovered")
 }
@@ -139,7 +139,7 @@ func TestServiceGateBlocksABuildThatCommitsFirst(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile("old.py", program, 0o600))
 	require.NoError(t, os.WriteFile("store.py", []byte(strings.Replace(string(program), "if records:", "if records:\n        consumer.commit()", 1)), 0o600))
-	stdout, _ := says(t, gate.ExitFailed, args...)
+	stdout, _ := says(t, results.ExitFailed, args...)
 	assert.Contains(t, stdout, "regressed")
 	assert.Contains(t, stdout, "replay:      faultgate service -claim sigkill -broker kafka")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -63,13 +64,13 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 	base.Service.Name = head.Service.Name
 
 	const maxRounds = 5
-	before, after := gate.NewReport(), gate.NewReport()
+	before, after := results.NewReport(), results.NewReport()
 	var result *gate.Comparison
 	for range maxRounds {
 		for _, side := range []struct {
 			run  servicerun.Run
 			name string
-			into *gate.Report
+			into *results.Report
 		}{{head, headName, after}, {base, baseName, before}} {
 			side.run.Env = append(slices.Clone(side.run.Env), evidence.KeepGoing+"=1")
 			report := s.report(c.Context(), side.run)

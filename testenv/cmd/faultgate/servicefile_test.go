@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -92,7 +92,7 @@ func TestMistakeInTheServiceFileNamesItsLine(t *testing.T) {
 func TestNewWritesAServiceFileThatRunsFromAnotherDirectory(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
-	says(t, gate.ExitOK, "new")
+	says(t, results.ExitOK, "new")
 	_, stderr := says(t, exitUsage, "new")
 	assert.Contains(t, stderr, "file exists")
 	require.NoError(t, os.WriteFile("service", nil, 0o700))
@@ -100,8 +100,8 @@ func TestNewWritesAServiceFileThatRunsFromAnotherDirectory(t *testing.T) {
 	t.Chdir(filepath.Dir(dir))
 	t.Setenv("BROKERFAULT_LIST", "1")
 	file := filepath.Join(filepath.Base(dir), serviceFileName)
-	stdout, _ := says(t, gate.ExitNothingRan, "service", "-f", file, "-json", "-outage", "3m")
-	var report gate.Report
+	stdout, _ := says(t, results.ExitNothingRan, "service", "-f", file, "-json", "-outage", "3m")
+	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
 	assert.True(t, strings.HasSuffix(report.Origins[0].Command, "faultgate service -file "+file+" -outage 3m0s"), report.Origins[0].Command)
 	assert.Contains(t, stdout, "reset and refused for 3m0s")

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // The tests require a newer client than the service has, as testenv does.
@@ -47,19 +47,19 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	t.Chdir("..")
 	service("v1.1.0")
 	t.Chdir("brokertests")
-	out, words := says(t, gate.ExitFailed, "compare", "-own", "-base", "HEAD")
+	out, words := says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
 	require.Contains(t, out, "block: example.com/client v1.1.0 against example.com/client v1.2.0")
 	require.Regexp(t, "those of the service in .*"+regexp.QuoteMeta(filepath.Dir(workingDirectory(t))), words)
 
-	out, _ = says(t, gate.ExitFailed, "run", "-own", "-json")
+	out, _ = says(t, results.ExitFailed, "run", "-own", "-json")
 	require.Contains(t, out, `"client_version": "v1.1.0"`)
-	says(t, gate.ExitOK, "run", "-own", "-client", "example.com/client=v1.2.0")
+	says(t, results.ExitOK, "run", "-own", "-client", "example.com/client=v1.2.0")
 
 	// The service is upgraded beyond the tests' go.mod, which is not tidy any more.
 	t.Chdir("..")
 	service("v1.3.0")
 	t.Chdir("brokertests")
-	require.Equal(t, clientModule+" v1.3.0", decision(t, gate.ExitOK, "-own", "-base", "HEAD").Head)
+	require.Equal(t, clientModule+" v1.3.0", decision(t, results.ExitOK, "-own", "-base", "HEAD").Head)
 	t.Chdir("..")
 	service("v1.1.0")
 	t.Chdir("brokertests")
@@ -67,7 +67,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	// A program is built with what its own go.mod says.
 	require.NoError(t, os.Mkdir("cmd", 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join("cmd", "main.go"), []byte("package main\n\nfunc main() {}\n"), 0o600))
-	out, _ = says(t, gate.ExitOK, "compare", "-own", "-base", "HEAD")
+	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
 	require.Contains(t, out, "allow: both have the same versions")
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -55,7 +55,7 @@ func says(t *testing.T, code int, args ...string) (stdout, stderr string) {
 
 func planned(t *testing.T, args ...string) (m matrix, stderr string) {
 	t.Helper()
-	out, words := says(t, gate.ExitOK, append([]string{"plan"}, args...)...)
+	out, words := says(t, results.ExitOK, append([]string{"plan"}, args...)...)
 	require.NoError(t, json.Unmarshal([]byte(out), &m), out)
 	return m, words
 }
@@ -70,7 +70,7 @@ func inShell(t *testing.T, args string) []string {
 
 func cellsOf(t *testing.T, document string) []string {
 	t.Helper()
-	var r gate.Report
+	var r results.Report
 	require.NoError(t, json.Unmarshal([]byte(document), &r), document)
 	var all []string
 	for _, c := range r.Cells {
@@ -83,7 +83,7 @@ func cellsOf(t *testing.T, document string) []string {
 func TestShardsRunAndMergedAreTheWholeRun(t *testing.T) {
 	tier.Harness(t)
 	module(t, fourCases)
-	whole, _ := says(t, gate.ExitOK, "run", "-json", "-case", ".", "-broker", "pulsar=3.0.2,4.2.4")
+	whole, _ := says(t, results.ExitOK, "run", "-json", "-case", ".", "-broker", "pulsar=3.0.2,4.2.4")
 	require.Len(t, cellsOf(t, whole), 10)
 	for _, n := range []int{2, 5} {
 		m, words := planned(t, "-shards", fmt.Sprint(n), "-broker", "pulsar=3.0.2,4.2.4")
@@ -92,14 +92,14 @@ func TestShardsRunAndMergedAreTheWholeRun(t *testing.T) {
 		merge := []string{"merge"}
 		for i, in := range m.Include {
 			require.Equal(t, i+1, in.Shard)
-			out, _ := says(t, gate.ExitOK, append([]string{"run", "-json"}, inShell(t, in.Args)...)...)
+			out, _ := says(t, results.ExitOK, append([]string{"run", "-json"}, inShell(t, in.Args)...)...)
 			file := fmt.Sprintf("%d-%d.json", n, i)
 			require.NoError(t, os.WriteFile(file, []byte(out), 0o600))
 			merge = append(merge, file)
 		}
-		merged, _ := says(t, gate.ExitOK, merge...)
+		merged, _ := says(t, results.ExitOK, merge...)
 		require.Equal(t, cellsOf(t, whole), cellsOf(t, merged), "%d shards", n)
-		out, words := says(t, gate.ExitEnvironment, merge[:n]...)
+		out, words := says(t, results.ExitEnvironment, merge[:n]...)
 		for _, said := range []string{out, words} {
 			require.Contains(t, said, fmt.Sprintf("shard %d of %[1]d is missing", n))
 		}
@@ -117,9 +117,9 @@ func TestMoreShardsThanCellsAreAsManyAsCells(t *testing.T) {
 func TestShardsAreBalancedByAnEarlierReport(t *testing.T) {
 	module(t, fourCases)
 	report := func(name string, took map[string]int64) {
-		r := gate.NewReport()
+		r := results.NewReport()
 		for _, c := range []string{"cases/one", "cases/one-more", "cases/two"} {
-			r.Cells = append(r.Cells, gate.Cell{Case: c, Verdict: "recovered", ElapsedMS: took[c]})
+			r.Cells = append(r.Cells, results.Cell{Case: c, Verdict: "recovered", ElapsedMS: took[c]})
 		}
 		text, err := json.Marshal(r)
 		require.NoError(t, err)
@@ -139,17 +139,17 @@ func TestShardsAreBalancedByAnEarlierReport(t *testing.T) {
 
 func TestMergeExitsAsTheWholeAndWritesWhatRunDoes(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for name, cell := range map[string]gate.Cell{
+	for name, cell := range map[string]results.Cell{
 		"1.json": {Case: "a/one", Package: "p", Test: "One", Verdict: "recovered", Result: "pass"},
 		"2.json": {Case: "a/two", Package: "p", Test: "Two", Verdict: "not recovered", Result: "fail", Reason: "<script>"},
 	} {
-		r := gate.NewReport()
-		r.Cells = []gate.Cell{cell}
+		r := results.NewReport()
+		r.Cells = []results.Cell{cell}
 		text, err := json.Marshal(r)
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(name, text, 0o600))
 	}
-	out, _ := says(t, gate.ExitFailed, "merge", "-html", "all.html", "-junit", "all.xml", "-markdown", "all.md", "1.json", "2.json")
+	out, _ := says(t, results.ExitFailed, "merge", "-html", "all.html", "-junit", "all.xml", "-markdown", "all.md", "1.json", "2.json")
 	require.Equal(t, []string{"a/one One ", "a/two Two "}, cellsOf(t, out))
 	for file, want := range map[string]string{"all.html": "&lt;script&gt;", "all.xml": `tests="2" failures="1"`, "all.md": "| a/two |"} {
 		text, err := os.ReadFile(file)
@@ -172,7 +172,7 @@ func TestTestsThatAreSkippedAreNeitherListedNorPlanned(t *testing.T) {
 	tier.Harness(t)
 	module(t, fourCases)
 	skip := []string{"--", "-skip", "^TestOne"}
-	out, _ := says(t, gate.ExitOK, append([]string{"list", "-json"}, skip...)...)
+	out, _ := says(t, results.ExitOK, append([]string{"list", "-json"}, skip...)...)
 	assert.Contains(t, out, "cases/two")
 	assert.NotContains(t, out, "cases/one")
 	m, _ := planned(t, append([]string{"-shards", "1"}, skip...)...)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
@@ -174,7 +174,7 @@ func TestInterruptEndsACommandThatRunsNoTests(t *testing.T) {
 		}()
 		select {
 		case <-ended:
-			require.Equal(t, gate.ExitEnvironment, cmd.ProcessState.ExitCode(), command)
+			require.Equal(t, results.ExitEnvironment, cmd.ProcessState.ExitCode(), command)
 		case <-time.After(10 * time.Second):
 			t.Fatalf("%s goes on after SIGTERM", command)
 		}

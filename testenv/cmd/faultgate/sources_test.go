@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -35,10 +36,10 @@ func TestForksAndDirectoriesAreTested(t *testing.T) {
 		"fork.mod": replaces + "example.com/fork v1.9.0\n", "dir.mod": replaces + "\"./my client\"\n",
 	})
 	dir := filepath.Join(workingDirectory(t), "my client")
-	require.Equal(t, gate.Fixed, decision(t, gate.ExitOK, "-base", "fork.mod").Changes[0].Kind)
-	require.Equal(t, dir, decision(t, gate.ExitFailed, "-base", "go.mod", "-head", "dir.mod").Changes[0].Head.ClientVersion)
+	require.Equal(t, gate.Fixed, decision(t, results.ExitOK, "-base", "fork.mod").Changes[0].Kind)
+	require.Equal(t, dir, decision(t, results.ExitFailed, "-base", "go.mod", "-head", "dir.mod").Changes[0].Head.ClientVersion)
 	for _, source := range []string{"./my client", "example.com/fork@v1.9.0"} {
-		out, _ := says(t, gate.ExitFailed, "run", "-json", "-client", clientModule+"="+source)
+		out, _ := says(t, results.ExitFailed, "run", "-json", "-client", clientModule+"="+source)
 		require.Contains(t, out, `"verdict": "not recovered"`)
 	}
 	for _, source := range []string{"./missing", "example.com/fork@", "@v1.0.0"} {
@@ -55,9 +56,9 @@ func TestChangeInTheRepositoryOfAClientIsTested(t *testing.T) {
 		dir + "/go.mod": "module " + clientModule + "\n\ngo 1.26\n", dir + "/client.go": clientSource("v1.2.0"), dir + "/.gitattributes": "* export-ignore\n",
 	})
 	git := repositoryIn(t, dir)
-	require.Empty(t, decision(t, gate.ExitOK, "-base", "main", "-head", dir).Changes)
+	require.Empty(t, decision(t, results.ExitOK, "-base", "main", "-head", dir).Changes)
 	writeFiles(t, map[string]string{dir + "/client.go": clientSource("v1.1.0")})
-	result := decision(t, gate.ExitFailed, "-base", "main", "-head", dir)
+	result := decision(t, results.ExitFailed, "-base", "main", "-head", dir)
 	require.Contains(t, result.Changes[0].Base.ClientVersion, git("rev-parse", "--short=12", "main"))
 	require.Equal(t, "M client.go", git("status", "--porcelain"))
 }
@@ -71,7 +72,7 @@ func TestDirectoryWhoseBaseIsUnknownIsNotAllowed(t *testing.T) {
 		dir + "/go.mod":    "module x\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => " + client + "\n",
 	})
 	repositoryIn(t, dir)
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 }
 
 func TestChangeOfAWrapperIsTested(t *testing.T) {
@@ -86,17 +87,17 @@ func TestChangeOfAWrapperIsTested(t *testing.T) {
 			git("switch", "-q", "-c", "change")
 			writeFiles(t, map[string]string{"README.md": "text", "other/other.go": "package other\n", "wrapper/unit_test.go": "package wrapper\n"})
 			git("add", "-A")
-			require.Empty(t, decision(t, gate.ExitOK, "-own", "-base", "main").Changes, "the cases are not built from these files")
+			require.Empty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes, "the cases are not built from these files")
 
 			writeFiles(t, map[string]string{"wrapper/wrapper.go": "package wrapper\n\nimport _ \"" + driverModule + "\"\n\nconst Version = \"v1.1.0\"\n"})
-			require.Equal(t, gate.Regressed, decision(t, gate.ExitFailed, "-own", "-base", "main").Changes[0].Kind)
+			require.Equal(t, gate.Regressed, decision(t, results.ExitFailed, "-own", "-base", "main").Changes[0].Kind)
 
 			git("commit", "-qam", "bug")
 			git("switch", "-q", "main")
-			require.Equal(t, gate.Regressed, decision(t, gate.ExitFailed, "-own", "-base", "main", "-head", "change").Changes[0].Kind)
+			require.Equal(t, gate.Regressed, decision(t, results.ExitFailed, "-own", "-base", "main", "-head", "change").Changes[0].Kind)
 
 			writeFiles(t, map[string]string{"y_test.go": strings.NewReplacer("TestCase", "TestNew", "cases/one", "cases/two").Replace(filesOf(t, ".")["x_test.go"])})
-			result := decision(t, gate.ExitOK, "-own", "-base", "main")
+			result := decision(t, results.ExitOK, "-own", "-base", "main")
 			require.Equal(t, []gate.Kind{gate.Unchanged, gate.Holds}, []gate.Kind{result.Changes[0].Kind, result.Changes[1].Kind}, "the base lacks the new case")
 		})
 	}

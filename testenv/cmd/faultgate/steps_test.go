@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -98,8 +99,8 @@ func TestNoCaseThatWasAskedForGoesWithoutAVerdictAndIsAllowed(t *testing.T) {
 	tier.Harness(t)
 	brokenCases(t)
 
-	out, _ := says(t, gate.ExitFailed, "run", "-json", "-case", ".")
-	var r gate.Report
+	out, _ := says(t, results.ExitFailed, "run", "-json", "-case", ".")
+	var r results.Report
 	require.NoError(t, json.Unmarshal([]byte(out), &r))
 	seen := map[string]bool{}
 	for _, c := range r.Cells {
@@ -107,16 +108,16 @@ func TestNoCaseThatWasAskedForGoesWithoutAVerdictAndIsAllowed(t *testing.T) {
 		seen[name] = true
 		assert.NotEqual(t, evidence.Recovered, c.Verdict, c.Case)
 		assert.NotEmpty(t, c.Reason, c.Case)
-		alone := gate.NewReport()
-		alone.Cells = []gate.Cell{c}
-		assert.NotEqual(t, gate.ExitOK, alone.ExitCode(), c.Case)
+		alone := results.NewReport()
+		alone.Cells = []results.Cell{c}
+		assert.NotEqual(t, results.ExitOK, alone.ExitCode(), c.Case)
 	}
 	assert.Len(t, seen, len(broken))
 	for _, said := range []string{"no region", "no docker", "not today", "no token"} {
 		assert.Contains(t, out, said)
 	}
 
-	out, _ = says(t, gate.ExitEnvironment, "compare", "-json", "-base", "old.mod")
+	out, _ = says(t, results.ExitEnvironment, "compare", "-json", "-base", "old.mod")
 	var compared gate.Comparison
 	require.NoError(t, json.Unmarshal([]byte(out), &compared))
 	assert.Len(t, compared.Changes, len(broken))
@@ -126,12 +127,12 @@ func TestNoCaseThatWasAskedForGoesWithoutAVerdictAndIsAllowed(t *testing.T) {
 		}
 	}
 
-	out, _ = says(t, gate.ExitFailed, "controls", "-json")
-	var controls gate.Controls
+	out, _ = says(t, results.ExitFailed, "controls", "-json")
+	var controls results.Controls
 	require.NoError(t, json.Unmarshal([]byte(out), &controls))
 	assert.Len(t, controls, len(broken))
 	for _, c := range controls {
-		assert.NotEqual(t, gate.AsListed, c.Outcome, c.Case)
+		assert.NotEqual(t, results.AsListed, c.Outcome, c.Case)
 	}
 }
 
@@ -146,7 +147,7 @@ func TestEveryCommandEndsWithWhatKeptTheCasesFromBeingListed(t *testing.T) {
 		{"plan", "-shards", "2"}, {"controls"}, {"prefetch", "-runtime", "process", "-broker", "kafka=3.9.2", "-all"},
 		append([]string{"bisect", "-case", "one", "-good", "v1.2.0", "-bad", "v1.1.0"}, client...),
 	} {
-		out, words := says(t, gate.ExitEnvironment, args...)
+		out, words := says(t, results.ExitEnvironment, args...)
 		assert.Contains(t, out+words, "ORDERS_REGION is not set", args)
 		assert.NotContains(t, out, "allow", args)
 	}
@@ -162,7 +163,7 @@ func TestVerdictIsReadBehindOutputWithoutAnEndOfLine(t *testing.T) {
 	require.NotEqual(t, string(text), noisy)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(noisy), 0o600))
 	for _, flags := range [][]string{nil, {"-v"}, {"-test.v"}, {"-v=true", "-args", "x"}} {
-		out, _ := says(t, gate.ExitOK, append([]string{"run", "-json", "-case", "one", "--"}, flags...)...)
+		out, _ := says(t, results.ExitOK, append([]string{"run", "-json", "-case", "one", "--"}, flags...)...)
 		require.Contains(t, out, `"verdict": "recovered"`, flags)
 	}
 }
@@ -172,10 +173,10 @@ func TestFlagsOfGoTestCannotHideARegression(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	compare := []string{"compare", "-base", "go.mod", "-head", "old.mod"}
-	out, _ := says(t, gate.ExitEnvironment, append(compare, "--", "-modfile=go.mod")...)
+	out, _ := says(t, results.ExitEnvironment, append(compare, "--", "-modfile=go.mod")...)
 	require.Contains(t, out, "not with v1.1.0, which was asked for")
 	t.Setenv("GOFLAGS", "-modcacherw -run=None -skip=TestCase")
-	says(t, gate.ExitFailed, compare...)
+	says(t, results.ExitFailed, compare...)
 	_, words := says(t, exitUsage, append(compare, "-markdown", "go.mod")...)
 	require.Contains(t, words, "go.mod is source of a Go module")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -55,8 +55,8 @@ func TestOneClaimOfASuiteRunsAlone(t *testing.T) {
 	module(t, heldToClaims)
 	ran := t.TempDir()
 	t.Setenv("RAN", ran)
-	out, progress := says(t, gate.ExitOK, "run", "-own", "-json", "-case", "^orders/leader-killed/sarama$", "-broker", "kafka=3.9.2")
-	var r gate.Report
+	out, progress := says(t, results.ExitOK, "run", "-own", "-json", "-case", "^orders/leader-killed/sarama$", "-broker", "kafka=3.9.2")
+	var r results.Report
 	require.NoError(t, json.Unmarshal([]byte(out), &r))
 	require.Len(t, r.Cells, 1)
 	assert.Equal(t, "3.9.2", r.Cells[0].BrokerVersion)
@@ -72,14 +72,14 @@ func TestBrokerVersionForACaseOfAnUnknownBrokerSaysWhatToSet(t *testing.T) {
 	// The module of the other tests is named after a broker.
 	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.26\n"), 0o600))
 	t.Setenv("RAN", t.TempDir())
-	_, words := says(t, gate.ExitNothingRan, "run", "-own", "-case", "our-bus", "-broker", "kafka=3.9.2")
+	_, words := says(t, results.ExitNothingRan, "run", "-own", "-case", "our-bus", "-broker", "kafka=3.9.2")
 	const leftOut = "faultgate: left out, for their broker is unknown: orders/all-down/our-bus, orders/leader-killed/our-bus; " +
 		"each runs with --broker once you set Broker of its testenv.Case to kafka, pulsar or rocketmq\n"
 	const none = "faultgate: no case that was picked is about a broker of --broker\n"
 	assert.Contains(t, words, leftOut+none)
-	_, words = says(t, gate.ExitNothingRan, "run", "-own", "-case", "sarama", "-broker", "pulsar=3.0.2")
+	_, words = says(t, results.ExitNothingRan, "run", "-own", "-case", "sarama", "-broker", "pulsar=3.0.2")
 	assert.Contains(t, words, none)
 	assert.NotContains(t, words, "unknown")
-	_, words = says(t, gate.ExitOK, "run", "-own", "-broker", "kafka=3.9.2")
+	_, words = says(t, results.ExitOK, "run", "-own", "-broker", "kafka=3.9.2")
 	assert.Contains(t, words, leftOut)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -116,13 +116,13 @@ func sweepModule(t *testing.T) {
 }
 
 // cellsByName runs a command with v1.1.0, and returns the cells by the last part of their names. Nothing else may fail.
-func cellsByName(t *testing.T, code int, args ...string) map[string]gate.Cell {
+func cellsByName(t *testing.T, code int, args ...string) map[string]results.Cell {
 	t.Helper()
 	out, _ := says(t, code, append(args, "-json", "-client", clientModule+"=v1.1.0")...)
-	var r gate.Report
+	var r results.Report
 	require.NoError(t, json.Unmarshal([]byte(out), &r))
 	require.Empty(t, append(r.Failures, r.Environment...))
-	cells := map[string]gate.Cell{}
+	cells := map[string]results.Cell{}
 	for _, c := range r.Cells {
 		cells[path.Base(c.Case)] = c
 	}
@@ -132,11 +132,11 @@ func cellsByName(t *testing.T, code int, args ...string) map[string]gate.Cell {
 
 func TestSweepRunsTheSelectedTrialsAndNoOtherCase(t *testing.T) {
 	sweepModule(t)
-	cells := cellsByName(t, gate.ExitFailed, "sweep", "-budget", "1m", "-seed", "7")
+	cells := cellsByName(t, results.ExitFailed, "sweep", "-budget", "1m", "-seed", "7")
 	require.Len(t, cells, 5)
 	require.Equal(t, "1m0s 7", cells["client"].Reason)
-	require.Len(t, cellsByName(t, gate.ExitNothingRan, "sweep", "-trial", "run.produce.unreached.once"), 1)
-	_, words := says(t, gate.ExitOK, "sweep", "-trial", badTrial, "--", "-v")
+	require.Len(t, cellsByName(t, results.ExitNothingRan, "sweep", "-trial", "run.produce.unreached.once"), 1)
+	_, words := says(t, results.ExitOK, "sweep", "-trial", badTrial, "--", "-v")
 	require.Contains(t, words, "timeline of "+badTrial)
 	for want, flags := range map[string][]string{
 		"unknown fault": {"-trial", "run.produce.typo.once"}, "invalid trial": {"-trial", "produce"},
@@ -151,7 +151,7 @@ func TestPanicCostsNoOtherCaseItsVerdict(t *testing.T) {
 	sweepModule(t)
 	for bug, blame := range map[string]evidence.Blame{"goroutine": evidence.Client, "timer": evidence.Client, "test": evidence.Unknown} {
 		t.Setenv("BUG", bug)
-		cells := cellsByName(t, gate.ExitFailed, "run", "-artifacts", "kept")
+		cells := cellsByName(t, results.ExitFailed, "run", "-artifacts", "kept")
 		for _, name := range []string{"client", "run.produce.a.once", "run.produce.b.once", "later"} {
 			assert.Equal(t, evidence.Recovered, cells[name].Verdict, "%s: %s", bug, name)
 		}
@@ -166,7 +166,7 @@ func TestPanicCostsNoOtherCaseItsVerdict(t *testing.T) {
 
 func TestCompareSweepsOnlyTheHeadWhileNoTrialFails(t *testing.T) {
 	sweepModule(t)
-	result := decision(t, gate.ExitOK, "-base", "old.mod")
+	result := decision(t, results.ExitOK, "-base", "old.mod")
 	require.Len(t, result.Changes, 6)
 	for _, ch := range result.Changes {
 		assert.Equal(t, ch.Case == "cases/later", ch.Base != nil, ch.Case)
@@ -176,7 +176,7 @@ func TestCompareSweepsOnlyTheHeadWhileNoTrialFails(t *testing.T) {
 func TestFailFastStopsAtAConfirmedTrial(t *testing.T) {
 	sweepModule(t)
 	t.Setenv("HANG", "1")
-	out, words := says(t, gate.ExitFailed, "compare", "-json", "-fail-fast", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")
+	out, words := says(t, results.ExitFailed, "compare", "-json", "-fail-fast", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")
 	require.Equal(t, 1, strings.Count(words, "regression confirmed: cases/sweep/client/"+badTrial))
 	var result compared
 	require.NoError(t, json.Unmarshal([]byte(out), &result))
@@ -189,12 +189,12 @@ func TestNewWritesATrialWithTheClientOfThePackagesSweep(t *testing.T) {
 	module(t, "package orders\n")
 	_, words := says(t, exitUsage, "new", "-trial", badTrial)
 	require.Contains(t, words, "no test calls Sweep")
-	says(t, gate.ExitOK, "new", "-trial", "kafkaclients/sweep/sarama/"+badTrial)
-	says(t, gate.ExitOK, "new", "-client", "sarama", "-name", "orders-bus")
-	says(t, gate.ExitOK, "new", "-client", "kafka-go")
+	says(t, results.ExitOK, "new", "-trial", "kafkaclients/sweep/sarama/"+badTrial)
+	says(t, results.ExitOK, "new", "-client", "sarama", "-name", "orders-bus")
+	says(t, results.ExitOK, "new", "-client", "kafka-go")
 	_, words = says(t, exitUsage, "new", "-trial", badTrial)
 	require.Contains(t, words, "--name with one of kafkago, ordersbus")
-	says(t, gate.ExitOK, "new", "-trial", "orders/sweep/orders-bus/"+badTrial)
+	says(t, results.ExitOK, "new", "-trial", "orders/sweep/orders-bus/"+badTrial)
 	for file, client := range map[string]string{"sarama": "saramaUnderTest()", "ordersbus": "ordersBusUnderTest()"} {
 		text, err := os.ReadFile(file + "_run_produce_bad_once_test.go")
 		require.NoError(t, err)

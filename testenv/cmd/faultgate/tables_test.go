@@ -15,7 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
@@ -67,7 +67,7 @@ func TestCaseTable(t *testing.T) {
 }
 
 // catalogue has all cases of this repository.
-func catalogue(t *testing.T) gate.Catalogue {
+func catalogue(t *testing.T) results.Catalogue {
 	t.Helper()
 	tier.Harness(t)
 	cases, err := listed()
@@ -76,7 +76,7 @@ func catalogue(t *testing.T) gate.Catalogue {
 }
 
 // listed returns the cases, which it lists once for all tests.
-var listed = sync.OnceValues(func() (cases gate.Catalogue, err error) {
+var listed = sync.OnceValues(func() (cases results.Catalogue, err error) {
 	var out, words bytes.Buffer
 	if code := Main([]string{"list", "-json", "-packages", "github.com/brokerfault/brokerfault/..."}, &out, &words); code != 0 {
 		return nil, errors.New(words.String())

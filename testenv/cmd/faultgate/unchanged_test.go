@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -26,7 +26,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 		}
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	out, words := says(t, gate.ExitEnvironment, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml")
+	out, words := says(t, results.ExitEnvironment, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml")
 	files := filesOf(t, ".")
 	for _, result := range []string{out, files["out.md"], files["out.html"], files["out.xml"]} {
 		require.Contains(t, result, other)
@@ -36,7 +36,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	require.NotContains(t, words, "build the tests")
 
 	const ignore = "-ignore=example.com/kafka-*," + added
-	out, words = says(t, gate.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-markdown", "out.md", "-html", "out.html")
+	out, words = says(t, results.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-markdown", "out.md", "-html", "out.html")
 	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client v1.2.0")
 	files = filesOf(t, ".")
 	for _, result := range []string{words, files["out.md"], files["out.html"]} {
@@ -49,17 +49,17 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
 		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.26\n\nrequire "+other+" "+version+"\n"), 0o600))
 	}
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1, "where nothing else is compared")
-	require.Len(t, decision(t, gate.ExitOK, "-base", "only-before.mod", "-head", "only-after.mod", ignore).Notes, 1)
-	require.Len(t, decision(t, gate.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1, "beside a client that passes")
-	_, words = says(t, gate.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1, "where nothing else is compared")
+	require.Len(t, decision(t, results.ExitOK, "-base", "only-before.mod", "-head", "only-after.mod", ignore).Notes, 1)
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1, "beside a client that passes")
+	_, words = says(t, results.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")
 	require.Contains(t, words, "build the tests", "only the cases tell whether one has that name")
 }
 
 func TestUnreadableModFileIsReportedBeforeAnythingIsBuilt(t *testing.T) {
 	cases(t)
 	require.NoError(t, os.WriteFile("missing.mod", []byte("module x\n\ngo 1.26\n\nrequire example.com/client v1.99.0\n"), 0o600))
-	_, words := says(t, gate.ExitEnvironment, "compare", "-base", "go.mod", "-head", "missing.mod")
+	_, words := says(t, results.ExitEnvironment, "compare", "-base", "go.mod", "-head", "missing.mod")
 	require.Contains(t, words, "v1.99.0")
 	require.NotContains(t, words, "build the tests")
 }
@@ -72,10 +72,10 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/fork " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	out, words := says(t, gate.ExitOK, "compare", "-base", "old.mod", "-head", "same.mod")
+	out, words := says(t, results.ExitOK, "compare", "-base", "old.mod", "-head", "same.mod")
 	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client example.com/fork@v1.0.0")
 	require.NotContains(t, words, "build the tests")
-	result := decision(t, gate.ExitEnvironment, "-base", "old.mod", "-head", "new.mod")
+	result := decision(t, results.ExitEnvironment, "-base", "old.mod", "-head", "new.mod")
 	require.Contains(t, result.Untested[0].Reason, "undefined: client.Version", "a fork that changes is built")
 }
 

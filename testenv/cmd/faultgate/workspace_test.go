@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -43,23 +44,23 @@ func TestClientOfAWorkspaceCanBeAnyRelease(t *testing.T) {
 	root := inWorkspace(t, "v1.2.0")
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "test", "-run=^$", ".").Run()) // writes go.work.sum
 	before := filesOf(t, root)
-	out, _ := says(t, gate.ExitOK, "run", "-own", "-json")
+	out, _ := says(t, results.ExitOK, "run", "-own", "-json")
 	require.Contains(t, out, `"client_version": "v1.2.0"`, "the library's requirement counts")
-	out, _ = says(t, gate.ExitFailed, "run", "-own", "-json", "-client", clientModule+"=v1.1.0,v1.3.0")
+	out, _ = says(t, results.ExitFailed, "run", "-own", "-json", "-client", clientModule+"=v1.1.0,v1.3.0")
 	require.Contains(t, out, `"client_version": "v1.1.0"`)
 	require.Contains(t, out, `"client_version": "v1.3.0"`)
-	_, words := says(t, gate.ExitEnvironment, "run", "-own", "-client", clientModule+"=v9.9.9")
+	_, words := says(t, results.ExitEnvironment, "run", "-own", "-client", clientModule+"=v9.9.9")
 	require.Contains(t, words, "v9.9.9")
 
-	out, _ = says(t, gate.ExitOK, "controls", "-own")
+	out, _ = says(t, results.ExitOK, "controls", "-own")
 	require.Contains(t, out, "client v1.1.0 │ failing   │ as listed")
-	out, _ = says(t, gate.ExitOK, "bisect", "-own", "-case", "one", "-client", clientModule, "-bad", "v1.0.0", "-good", "v1.3.0")
+	out, _ = says(t, results.ExitOK, "bisect", "-own", "-case", "one", "-client", clientModule, "-bad", "v1.0.0", "-good", "v1.3.0")
 	require.Contains(t, out, "v1.2.0 is the first release that fixes it")
-	out, _ = says(t, gate.ExitOK, "plan", "-own", "-shards", "1", "-client", clientModule+"=v1.1.0")
+	out, _ = says(t, results.ExitOK, "plan", "-own", "-shards", "1", "-client", clientModule+"=v1.1.0")
 	require.Contains(t, out, clientModule+"=v1.1.0")
 	require.Contains(t, out, `"args":"-own -packages `, "run finds the cases with them")
 	runs := fakeTools(t)
-	_, _ = fetched(t, gate.ExitOK, "-own", "-client", clientModule+"=v1.1.0", "-broker", "pulsar=3.0.2")
+	_, _ = fetched(t, results.ExitOK, "-own", "-client", clientModule+"=v1.1.0", "-broker", "pulsar=3.0.2")
 	require.Equal(t, 1, runs())
 	require.Equal(t, before, filesOf(t, root), "the checkout is only read")
 }
@@ -101,7 +102,7 @@ func TestCompanionOfAnOlderClientIsOlderInAWorkspaceToo(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
 	}
-	out, _ := says(t, gate.ExitOK, "run", "-own", "-json", "-client", clientModule+"=v1.1.0")
+	out, _ := says(t, results.ExitOK, "run", "-own", "-json", "-client", clientModule+"=v1.1.0")
 	require.Contains(t, out, `"client_version": "v1.1.0"`)
 	require.Contains(t, out, `"reason": "v1.0.0"`)
 }
@@ -131,7 +132,7 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	}
 	t.Setenv("GOWORK", filepath.Join(elsewhere, "go.work"))
-	out, _ := says(t, gate.ExitOK, "run", "-json")
+	out, _ := says(t, results.ExitOK, "run", "-json")
 	require.Contains(t, out, `"client_version": "v1.2.0"`)
 
 	// As a module cache below the root of a workspace.
@@ -140,7 +141,7 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 	require.NoError(t, os.Rename(here, filepath.Join(elsewhere, "cache")))
 	t.Chdir(filepath.Join(elsewhere, "cache"))
 	t.Setenv("GOWORK", "")
-	out, _ = says(t, gate.ExitOK, "run", "-json")
+	out, _ = says(t, results.ExitOK, "run", "-json")
 	require.Contains(t, out, `"client_version": "v1.2.0"`)
 }
 
@@ -156,7 +157,7 @@ func TestCompareJudgesWhatTheWorkspaceIsBuiltWith(t *testing.T) {
 	require.NoError(t, os.WriteFile(lib, []byte(strings.Replace(string(text), "v1.2.0", "v1.1.0", 1)), 0o600))
 
 	// Only the library's go.mod differs.
-	out, words := says(t, gate.ExitFailed, "compare", "-own", "-json", "-markdown", "../out.md", "-base", "main")
+	out, words := says(t, results.ExitFailed, "compare", "-own", "-json", "-markdown", "../out.md", "-base", "main")
 	var c gate.Comparison
 	require.NoError(t, json.Unmarshal([]byte(out), &c))
 	require.Equal(t, gate.Regressed, c.Changes[0].Kind)
@@ -200,7 +201,7 @@ func TestCompareLeavesOutWhatCameToTheBranchSince(t *testing.T) {
 	git("commit", "-q", "-a", "-m", "v1.2.0")
 	newest := git("rev-parse", "HEAD")
 	git("switch", "-q", "feature")
-	out, _ := says(t, gate.ExitOK, "compare", "-base", "main")
+	out, _ := says(t, results.ExitOK, "compare", "-base", "main")
 	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client v1.1.0")
-	_, _ = says(t, gate.ExitFailed, "compare", "-base", newest)
+	_, _ = says(t, results.ExitFailed, "compare", "-base", newest)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -53,11 +53,11 @@ func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			wraps(t, of.client, of.wrapper, of.requires)
-			out, _ := says(t, gate.ExitFailed, "compare", "-base", "go.mod", "-head", "old.mod")
+			out, _ := says(t, results.ExitFailed, "compare", "-base", "go.mod", "-head", "old.mod")
 			require.Contains(t, out, "block: "+driverModule+" v1.1.0 against "+driverModule+" v1.2.0")
-			out, _ = says(t, gate.ExitOK, "compare", "-base", "old.mod", "-head", "go.mod")
+			out, _ = says(t, results.ExitOK, "compare", "-base", "old.mod", "-head", "go.mod")
 			require.Contains(t, out, "allow: "+driverModule+" v1.2.0 against "+driverModule+" v1.1.0")
-			out, _ = says(t, gate.ExitOK, "compare", "-base", "go.mod", "-head", "go.mod")
+			out, _ = says(t, results.ExitOK, "compare", "-base", "go.mod", "-head", "go.mod")
 			require.Contains(t, out, "allow: both have the same versions")
 			require.Contains(t, out, driverModule+" v1.2.0")
 		})

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Dependency is a broker client in a module's build.
@@ -169,7 +169,7 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 	}
 	slices.SortStableFunc(c.Findings, worstFirst)
 	// A broker's older line may have every fix as a backport.
-	if p.Recommended != "" && gate.ByVersion(d.Version, p.Recommended) < 0 && (!c.isBroker() || c.count(Finding.fixable) > 0) {
+	if p.Recommended != "" && results.ByVersion(d.Version, p.Recommended) < 0 && (!c.isBroker() || c.count(Finding.fixable) > 0) {
 		c.Upgrade = upgrade
 	}
 	return c
@@ -200,9 +200,9 @@ func (c *Client) coverage() Coverage {
 	switch {
 	case c.Version == "":
 		return Replaced
-	case gate.ByVersion(c.Version, c.OldestTested) < 0:
+	case results.ByVersion(c.Version, c.OldestTested) < 0:
 		return Older
-	case gate.ByVersion(c.Version, c.NewestTested) <= 0:
+	case results.ByVersion(c.Version, c.NewestTested) <= 0:
 		return Covered
 	case c.isBroker() && major(c.Version) != major(c.NewestTested):
 		return NoData // a typo, a vendor's own numbering, or a release that may have dropped old clients
@@ -284,7 +284,7 @@ func (p Policy) exitCode(r *Report) int {
 	unknownBroker, supported := false, false
 	for _, c := range r.results() {
 		if slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Blocking }) {
-			return gate.ExitFailed
+			return results.ExitFailed
 		}
 		has[c.Coverage] = has[c.Coverage] || !c.Ignored
 		unknownBroker = unknownBroker || c.isBroker() && c.Coverage == NoData && !c.Ignored
@@ -294,9 +294,9 @@ func (p Policy) exitCode(r *Report) int {
 	onlyNoData := has[NoData] && !supported
 	switch {
 	case has[Unresolved]:
-		return gate.ExitEnvironment
+		return results.ExitEnvironment
 	case has[Replaced], has[Older], onlyNoData, unknownBroker, p.Strict && (has[NoData] || has[Newer]):
-		return gate.ExitNothingRan
+		return results.ExitNothingRan
 	}
-	return gate.ExitOK
+	return results.ExitOK
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 const (
@@ -61,9 +61,9 @@ func (r *Report) Text(v View) string {
 
 func (r *Report) conclusion() string {
 	switch r.ExitCode {
-	case gate.ExitOK:
+	case results.ExitOK:
 		return "Passed: no blocking bugs. Open, by-design and reported bugs block only with -strict."
-	case gate.ExitFailed:
+	case results.ExitFailed:
 		blocking := 0
 		for _, c := range r.results() {
 			blocking += c.count(func(f Finding) bool { return f.Blocking })

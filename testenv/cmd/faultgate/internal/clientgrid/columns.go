@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
@@ -41,12 +41,12 @@ var Columns = []Column{
 }
 
 // Claims returns a case for each claim of a broker's suite, sorted by claim. Sweeps are left out.
-func Claims(cases gate.Catalogue, broker string) []gate.Entry {
-	claims := map[string]gate.Entry{}
+func Claims(cases results.Catalogue, broker string) []results.Entry {
+	claims := map[string]results.Entry{}
 	for _, e := range cases {
 		if e.Broker == broker && e.ClaimID != "" && !sweep.IsKey(e.ClaimID) && !e.IsFeature() {
 			claims[e.ClaimID] = e
 		}
 	}
-	return slices.SortedFunc(maps.Values(claims), func(a, b gate.Entry) int { return cmp.Compare(a.ClaimID, b.ClaimID) })
+	return slices.SortedFunc(maps.Values(claims), func(a, b results.Entry) int { return cmp.Compare(a.ClaimID, b.ClaimID) })
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // advice is what a user of a client should change. It describes the column best, which is compared with the
@@ -30,7 +30,7 @@ var advices = []advice{
 }
 
 // conclusion returns a row for each client: what to change, what that gains, and what still fails.
-func (r *Record) conclusion(cases gate.Catalogue) string {
+func (r *Record) conclusion(cases results.Catalogue) string {
 	rows := [][]string{{"client", "change", "claims failed", "still fails"}}
 	for _, a := range advices {
 		remaining, run, version := r.failures(a.best, cases)
@@ -46,7 +46,7 @@ func (r *Record) conclusion(cases gate.Catalogue) string {
 }
 
 // failures returns the claims that a column fails, each with its symptoms, how many it ran, and the client's version.
-func (r *Record) failures(column string, cases gate.Catalogue) (failed []string, run int, version string) {
+func (r *Record) failures(column string, cases results.Catalogue) (failed []string, run int, version string) {
 	col := Columns[slices.IndexFunc(Columns, func(c Column) bool { return c.Name == column })]
 	versions := map[string]bool{}
 	for _, claim := range Claims(cases, col.Broker) {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Section returns the conclusion and the grids. Their rows are the claims of the cases, whatever was recorded.
-func (r *Record) Section(cases gate.Catalogue) docgen.Section {
+func (r *Record) Section(cases results.Catalogue) docgen.Section {
 	var b strings.Builder
 	b.WriteString(r.conclusion(cases) + "\n")
 	for _, title := range docgen.BrokerTitles {
@@ -23,7 +23,7 @@ func (r *Record) Section(cases gate.Catalogue) docgen.Section {
 	return docgen.Marked("docs/reference/clients.md", "grid", b.String())
 }
 
-func (r *Record) grid(broker string, claims []gate.Entry) string {
+func (r *Record) grid(broker string, claims []results.Entry) string {
 	rows := [][]string{{"claim"}}
 	for _, claim := range claims {
 		rows = append(rows, []string{claim.ClaimID})
@@ -57,7 +57,7 @@ func (r *Record) grid(broker string, claims []gate.Entry) string {
 }
 
 // current returns a result only if neither the claim nor the column's settings have changed since.
-func (r *Record) current(col Column, claim gate.Entry) Result {
+func (r *Record) current(col Column, claim results.Entry) Result {
 	result := r.Results[col.Name][claim.ClaimID]
 	if result.Claim != claim.Claim || result.Settings != col.Settings {
 		return Result{Outcome: "not recorded"}
@@ -70,7 +70,7 @@ func folded(summary string, rows [][]string) string {
 }
 
 // brokerTable groups the broker's settings by the claims that ran with them.
-func (r *Record) brokerTable(broker string, claims []gate.Entry) string {
+func (r *Record) brokerTable(broker string, claims []results.Entry) string {
 	users, recorded := map[string][]string{}, 0
 	for _, claim := range claims {
 		if config := r.Brokers[broker][claim.ClaimID]; config != "" {

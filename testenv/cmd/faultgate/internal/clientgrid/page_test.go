@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -18,16 +18,16 @@ func TestGridHasTheClaimsOfTheCodeAndSeparatesLateFromNever(t *testing.T) {
 	r := &Record{map[string]map[string]Result{}, map[string]map[string]string{}}
 	for i, late := range []bool{false, true} {
 		for _, id := range []string{"kept", "reworded", "removed"} {
-			require.NoError(t, r.Add(Columns[i], gate.Cell{
+			require.NoError(t, r.Add(Columns[i], results.Cell{
 				ClaimID: id, Claim: "old", Verdict: evidence.NotRecovered, Artifacts: dir,
 				FailedChecks: []evidence.FailedCheck{{Symptom: evidence.Stall, WatchedMS: 90_000, Late: late}},
 			}, ""))
 		}
 	}
-	require.Error(t, r.Add(Columns[2], gate.Cell{ClaimID: "kept", Claim: "old", Verdict: evidence.Environment}, ""))
-	var cases gate.Catalogue
+	require.Error(t, r.Add(Columns[2], results.Cell{ClaimID: "kept", Claim: "old", Verdict: evidence.Environment}, ""))
+	var cases results.Catalogue
 	for id, text := range map[string]string{"kept": "old", "reworded": "new", "added": "new", "sweep": ""} {
-		cases = append(cases, gate.Entry{Broker: "kafka", ClaimID: id, Claim: text})
+		cases = append(cases, results.Entry{Broker: "kafka", ClaimID: id, Claim: text})
 	}
 	page := r.Section(cases).Content
 	for _, want := range []string{

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -63,8 +63,8 @@ func (r *Record) Write(root string) error {
 }
 
 // Add records a run, unless it has no verdict on the client.
-func (r *Record) Add(col Column, c gate.Cell, machine string) error {
-	if c.Outcome() == gate.Untold {
+func (r *Record) Add(col Column, c results.Cell, machine string) error {
+	if c.Outcome() == results.Untold {
 		return fmt.Errorf("%s, %s: no verdict: %s", col.Name, c.ClaimID, c.Reason)
 	}
 	result := Result{Claim: c.Claim, Settings: col.Settings, Client: c.ClientVersion, Outcome: outcome(c)}
@@ -90,7 +90,7 @@ func put[V any](m map[string]map[string]V, outer, inner string, value V) {
 	m[outer][inner] = value
 }
 
-func outcome(c gate.Cell) string {
+func outcome(c results.Cell) string {
 	var words []string
 	if c.RecoveryMS != nil {
 		words = append(words, fmt.Sprintf("%.0f s", math.Ceil(float64(*c.RecoveryMS)/1000)))

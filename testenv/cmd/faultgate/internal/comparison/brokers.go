@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -37,11 +37,11 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 
 // selectCases returns the cases whose verdict a change of clients or brokers can alter. It notes those that it
 // leaves out although they involve a changed client or broker.
-func (sc *Scope) selectCases() gate.Catalogue {
-	var selected gate.Catalogue
+func (sc *Scope) selectCases() results.Catalogue {
+	var selected results.Catalogue
 	var ofBroker, pinned []string
 	for _, e := range sc.cases {
-		one := gate.Catalogue{e}
+		one := results.Catalogue{e}
 		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
 		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0
 		byBroker := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0) ||
@@ -63,7 +63,7 @@ func (sc *Scope) selectCases() gate.Catalogue {
 		sc.Note("not run, because they always start the same broker release: " + strings.Join(pinned, ", "))
 	}
 	for _, u := range sc.Brokers {
-		rolls := slices.ContainsFunc(selected, func(e gate.Entry) bool { return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker })
+		rolls := slices.ContainsFunc(selected, func(e results.Entry) bool { return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker })
 		if !rolls {
 			sc.Note(fmt.Sprintf("no running cluster is rolled from %v: %s", u, cmp.Or(u.NotRolled, "no selected case is a suite's claim "+settings.UpgradeClaim)))
 		}

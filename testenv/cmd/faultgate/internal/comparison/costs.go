@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
@@ -48,7 +48,7 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
 			return nil, err
 		}
-		var cases gate.Catalogue
+		var cases results.Catalogue
 		for _, j := range suspects {
 			cases = append(cases, j.cases...)
 		}
@@ -62,7 +62,7 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 		s.Finished = nil
 		report := s.Run(ctx, side.Set)
 		for _, e := range cases {
-			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c gate.Cell) bool { return c.Case == e.Case && c.Outcome() == gate.Held }) {
+			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Held }) {
 				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
 			}
 		}
@@ -93,7 +93,7 @@ func (r *runner) suspects(dir string) (jobs []job, err error) {
 			trials = append(trials, s.Schedule)
 		}
 		if trials != nil {
-			jobs = append(jobs, job{side: &r.Head, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 		}
 	}
 	return jobs, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -38,15 +39,15 @@ func (r *runner) build(ctx context.Context) bool {
 // step is a tier with its cases.
 type step struct {
 	tier
-	cases gate.Catalogue
+	cases results.Catalogue
 }
 
 func (r *runner) steps() (steps []step) {
 	left := slices.Concat(r.Cases, r.Added)
-	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e gate.Entry) bool { return !e.IsFeature() && r.InCore(e) })
+	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e results.Entry) bool { return !e.IsFeature() && r.InCore(e) })
 	for _, t := range order {
-		s := step{tier: t, cases: slices.DeleteFunc(slices.Clone(left), func(e gate.Entry) bool { return !t.has(r, e) })}
-		left = slices.DeleteFunc(left, func(e gate.Entry) bool { return s.cases.Named(e.Case) })
+		s := step{tier: t, cases: slices.DeleteFunc(slices.Clone(left), func(e results.Entry) bool { return !t.has(r, e) })}
+		left = slices.DeleteFunc(left, func(e results.Entry) bool { return s.cases.Named(e.Case) })
 		if len(s.cases) > 0 {
 			steps = append(steps, s)
 		}
@@ -104,8 +105,8 @@ func scale(d time.Duration, share float64) time.Duration { return time.Duration(
 
 // jobsOf returns the first runs of a step. Zero for until lets them run to the limit.
 func (r *runner) jobsOf(s step, until time.Time) []job {
-	added := slices.DeleteFunc(slices.Clone(s.cases), func(e gate.Entry) bool { return !r.Added.Named(e.Case) })
-	shared := slices.DeleteFunc(slices.Clone(s.cases), func(e gate.Entry) bool { return r.Added.Named(e.Case) })
+	added := slices.DeleteFunc(slices.Clone(s.cases), func(e results.Entry) bool { return !r.Added.Named(e.Case) })
+	shared := slices.DeleteFunc(slices.Clone(s.cases), func(e results.Entry) bool { return r.Added.Named(e.Case) })
 	jobs := []job{{side: &r.Head, cases: shared, until: until}, {side: &r.Head, cases: added, added: true, until: until}}
 	if s.bothSides {
 		jobs = append(jobs, job{side: &r.Base, cases: shared, until: until})
@@ -114,9 +115,9 @@ func (r *runner) jobsOf(s step, until time.Time) []job {
 }
 
 // lacking returns the cases of a step that lack a result of one of their tests.
-func (r *runner) lacking(s step) gate.Catalogue {
+func (r *runner) lacking(s step) results.Catalogue {
 	base, head := r.reports()
-	has := func(report *gate.Report, e gate.Entry) bool {
+	has := func(report *results.Report, e results.Entry) bool {
 		tests := map[string]bool{}
 		for _, c := range report.Cells {
 			if c.Case == e.Case {
@@ -125,13 +126,13 @@ func (r *runner) lacking(s step) gate.Catalogue {
 		}
 		return len(tests) >= len(e.Tests)
 	}
-	return slices.DeleteFunc(slices.Clone(s.cases), func(e gate.Entry) bool {
+	return slices.DeleteFunc(slices.Clone(s.cases), func(e results.Entry) bool {
 		return has(head, e) && (!s.bothSides || has(base, e)) || r.completed(e, s.bothSides)
 	})
 }
 
 // completed reports whether the first runs of a case have ended by themselves.
-func (r *runner) completed(e gate.Entry, bothSides bool) bool {
+func (r *runner) completed(e results.Entry, bothSides bool) bool {
 	on := func(side *Side) bool {
 		return slices.ContainsFunc(r.started, func(j *job) bool { return j.side == side && j.round == 0 && !j.cut && j.cases.Named(e.Case) })
 	}
@@ -140,12 +141,12 @@ func (r *runner) completed(e gate.Entry, bothSides bool) bool {
 
 // cutShort returns the report of a job that ran out of time, from the results that it had until then. A sweep without
 // trials says nothing, and neither does an exploration, whose findings may be missing.
-func cutShort(ended []gate.Cell) *gate.Report {
-	report := gate.NewReport()
+func cutShort(ended []results.Cell) *results.Report {
+	report := results.NewReport()
 	for _, c := range ended {
-		e := gate.Entry{Case: c.Case}
-		hasTrials := slices.ContainsFunc(ended, func(t gate.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == gate.Held })
-		if !e.IsSweep() || c.Outcome() != gate.Held || hasTrials && !e.IsExploration() {
+		e := results.Entry{Case: c.Case}
+		hasTrials := slices.ContainsFunc(ended, func(t results.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held })
+		if !e.IsSweep() || c.Outcome() != results.Held || hasTrials && !e.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}
 	}
@@ -230,7 +231,7 @@ func (r *runner) stageOf(s step, result *gate.Comparison) gate.Stage {
 
 // isSharedBug reports whether a comparison with a time limit takes a failure for one of both sides, without running
 // the base: it is listed, and the case lists nothing for the head alone. An exploration does not say what it lists.
-func (r *runner) isSharedBug(c gate.Cell) bool {
+func (r *runner) isSharedBug(c results.Cell) bool {
 	listed := r.Cases.Among(c.SweepCase())
 	if r.Within == 0 || !c.Accepted() || len(listed) == 0 || listed[0].IsExploration() || r.Base.Code != r.Head.Code {
 		return false
@@ -240,8 +241,8 @@ func (r *runner) isSharedBug(c gate.Cell) bool {
 	for _, ofTrial := range e.KnownTrials {
 		all = append(all, ofTrial...)
 	}
-	return !slices.ContainsFunc(all, func(bad gate.Combination) bool {
-		e.KnownBad = []gate.Combination{bad}
+	return !slices.ContainsFunc(all, func(bad results.Combination) bool {
+		e.KnownBad = []results.Combination{bad}
 		return listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -56,7 +57,7 @@ func newPlan() *Plan {
 	return &Plan{
 		Suite: &suite.Suite{Stderr: io.Discard, Episodes: &suite.Episodes{Budget: time.Hour}}, Within: limit, Parallel: 2,
 		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
-		InCore: func(e gate.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
+		InCore: func(e results.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
 	}
 }
 
@@ -64,9 +65,9 @@ func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration)
 	p := newPlan()
 	p.Within = cmp.Or(m.within, p.Within)
 	for _, claim := range slices.Concat(claims, m.more) {
-		e := gate.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
+		e := results.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
 		if versions := m.listed[claim]; versions != "" {
-			e.KnownBad = []gate.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
+			e.KnownBad = []results.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
 		}
 		p.Cases = append(p.Cases, e)
 	}
@@ -80,7 +81,7 @@ func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration)
 	return r.result(ctx), time.Since(began)
 }
 
-func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *gate.Report {
+func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *results.Report {
 	m.mu.Lock()
 	m.running++
 	m.maxJobs = max(m.maxJobs, m.running)
@@ -93,7 +94,7 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *gate.Repo
 		defer m.mu.Unlock()
 		m.running--
 	}()
-	report := gate.NewReport()
+	report := results.NewReport()
 	for _, e := range slices.Repeat(j.cases, max(1, j.times)) {
 		names := []string{e.Case}
 		if e.ClaimID == "sweep" {
@@ -103,7 +104,7 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *gate.Repo
 		for _, name := range names {
 			cell := m.run(ctx, j, e, name)
 			report.Cells = append(report.Cells, cell)
-			s.Finished(gate.Progress{Cell: &cell})
+			s.Finished(results.Progress{Cell: &cell})
 			if ctx.Err() != nil {
 				report.Interrupted = true
 				return report
@@ -113,14 +114,14 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *gate.Repo
 	return report
 }
 
-func (m *machine) run(ctx context.Context, j job, e gate.Entry, name string) gate.Cell {
+func (m *machine) run(ctx context.Context, j job, e results.Entry, name string) results.Cell {
 	run := j.side.Name + " " + e.ClaimID
 	m.mu.Lock()
 	m.runs = append(m.runs, run)
 	n := m.count(run)
 	m.mu.Unlock()
 	took := max(time.Second, m.takes[e.ClaimID])
-	cell := gate.Cell{Case: name, Test: path.Join(e.Tests[0], name), Client: module, Verdict: evidence.Recovered, ElapsedMS: took.Milliseconds()}
+	cell := results.Cell{Case: name, Test: path.Join(e.Tests[0], name), Client: module, Verdict: evidence.Recovered, ElapsedMS: took.Milliseconds()}
 	select {
 	case <-time.After(took):
 	case <-ctx.Done():
@@ -225,37 +226,37 @@ func TestFailureThatIsListedForBothSidesIsNotRunOnTheBase(t *testing.T) {
 }
 
 func TestCoreHasTheCasesThatCanShowThisUpgrade(t *testing.T) {
-	listed := func(c gate.Combination) []gate.Combination {
+	listed := func(c results.Combination) []results.Combination {
 		c.Client = "v1.1.0"
-		return []gate.Combination{c}
+		return []results.Combination{c}
 	}
 	for name, test := range map[string]struct {
-		entry     gate.Entry
+		entry     results.Entry
 		findings  Findings
 		newBroker bool
 		tier      string
 	}{
-		"bad for the head":             {entry: gate.Entry{KnownBad: listed(gate.Combination{})}, tier: "cases listed as bad"},
-		"sometimes bad for the head":   {entry: gate.Entry{KnownBad: listed(gate.Combination{Sometimes: true})}, tier: "core"},
+		"bad for the head":             {entry: results.Entry{KnownBad: listed(results.Combination{})}, tier: "cases listed as bad"},
+		"sometimes bad for the head":   {entry: results.Entry{KnownBad: listed(results.Combination{Sometimes: true})}, tier: "core"},
 		"a finding that the head adds": {findings: Findings{Added: []string{"p/case"}}, tier: "core"},
 		"a finding of both sides, tested with the head only": {
-			entry: gate.Entry{KnownBad: listed(gate.Combination{})}, findings: Findings{Shared: []string{"p/case"}},
+			entry: results.Entry{KnownBad: listed(results.Combination{})}, findings: Findings{Shared: []string{"p/case"}},
 			tier: "cases of bugs in both versions",
 		},
 		"a stall of both sides": {
-			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall, Sometimes: true})},
+			entry: results.Entry{ClaimID: "core-a", KnownBad: listed(results.Combination{Versions: ">=v1.0.0", Symptom: evidence.Stall, Sometimes: true})},
 			tier:  "cases of bugs in both versions",
 		},
 		"a loss of both sides": {
-			entry: gate.Entry{ClaimID: "core-a", KnownBad: listed(gate.Combination{Versions: ">=v1.0.0", Symptom: evidence.Loss})},
+			entry: results.Entry{ClaimID: "core-a", KnownBad: listed(results.Combination{Versions: ">=v1.0.0", Symptom: evidence.Loss})},
 			tier:  "core",
 		},
-		"a rolling upgrade, for a client": {entry: gate.Entry{ClaimID: settings.UpgradeClaim}, tier: "other cases"},
-		"a rolling upgrade, for a broker": {entry: gate.Entry{ClaimID: settings.UpgradeClaim}, newBroker: true, tier: "core"},
+		"a rolling upgrade, for a client": {entry: results.Entry{ClaimID: settings.UpgradeClaim}, tier: "other cases"},
+		"a rolling upgrade, for a broker": {entry: results.Entry{ClaimID: settings.UpgradeClaim}, newBroker: true, tier: "core"},
 	} {
 		p := newPlan()
 		test.entry.Case, test.entry.Client = "p/case", module
-		p.Cases = gate.Catalogue{test.entry, {Case: "p/core-b/c", ClaimID: "core-b"}}
+		p.Cases = results.Catalogue{test.entry, {Case: "p/core-b/c", ClaimID: "core-b"}}
 		p.Findings = test.findings
 		if test.newBroker {
 			p.Head.Brokers = []suite.Broker{{Name: "kafka", Version: "4.4.0"}}

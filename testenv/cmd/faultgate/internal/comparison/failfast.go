@@ -3,7 +3,7 @@ package comparison
 import (
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // round has the follow-up jobs that run together, each with a report of the results that it has streamed so far.
@@ -14,8 +14,8 @@ type round []job
 func (r *runner) watch(jobs []job) {
 	watched := round(slices.Clone(jobs))
 	for i := range jobs {
-		watched[i].report = gate.NewReport()
-		jobs[i].finished = func(cell gate.Cell) {
+		watched[i].report = results.NewReport()
+		jobs[i].finished = func(cell results.Cell) {
 			r.update(func() {
 				watched[i].report.Cells = append(watched[i].report.Cells, cell)
 				if r.hasAll(watched, cell.Case) {
@@ -58,8 +58,8 @@ func (r *runner) stopIfConfirmed(watched round) {
 	jobs := slices.DeleteFunc(slices.Clone(r.started), func(j *job) bool { return j.round == watched[0].round })
 	for _, j := range watched {
 		cells := j.report.Cells
-		j.report = gate.NewReport()
-		j.report.Cells = slices.DeleteFunc(slices.Clone(cells), func(c gate.Cell) bool { return !r.hasAll(watched, c.Case) })
+		j.report = results.NewReport()
+		j.report.Cells = slices.DeleteFunc(slices.Clone(cells), func(c results.Cell) bool { return !r.hasAll(watched, c.Case) })
 		jobs = append(jobs, &j)
 	}
 	if len(r.judge(r.join(jobs)).Confirmed()) > 0 {

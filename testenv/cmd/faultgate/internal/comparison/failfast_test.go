@@ -5,18 +5,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func TestFailFastStopsOnceOneCaseHasAllItsRepeats(t *testing.T) {
-	passed := func(name string) gate.Cell { return gate.Cell{Case: name, Test: name, Verdict: evidence.Recovered} }
-	failed := func(name string) gate.Cell {
-		return gate.Cell{Case: name, Test: name, Verdict: evidence.NotRecovered, AtFault: evidence.Client}
+	passed := func(name string) results.Cell {
+		return results.Cell{Case: name, Test: name, Verdict: evidence.Recovered}
+	}
+	failed := func(name string) results.Cell {
+		return results.Cell{Case: name, Test: name, Verdict: evidence.NotRecovered, AtFault: evidence.Client}
 	}
 	for name, test := range map[string]struct {
-		lastOnBase gate.Cell
+		lastOnBase results.Cell
 		stops      bool
 	}{
 		"3 of 3 against 0 of 3": {passed("quick"), true},
@@ -25,10 +27,10 @@ func TestFailFastStopsOnceOneCaseHasAllItsRepeats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			stopped := false
 			r := &runner{Plan: &Plan{FailFast: true, Suite: &suite.Suite{}}, stop: func() { stopped = true }}
-			cases := gate.Catalogue{{Case: "quick", Tests: []string{"quick"}}, {Case: "slow", Tests: []string{"slow"}}}
+			cases := results.Catalogue{{Case: "quick", Tests: []string{"quick"}}, {Case: "slow", Tests: []string{"slow"}}}
 			r.started = []*job{
-				{side: &r.Base, report: &gate.Report{Cells: []gate.Cell{passed("quick"), passed("slow")}}},
-				{side: &r.Head, report: &gate.Report{Cells: []gate.Cell{failed("quick"), failed("slow")}}},
+				{side: &r.Base, report: &results.Report{Cells: []results.Cell{passed("quick"), passed("slow")}}},
+				{side: &r.Head, report: &results.Report{Cells: []results.Cell{failed("quick"), failed("slow")}}},
 			}
 			jobs := []job{{side: &r.Base, cases: cases, times: 2, round: 1}, {side: &r.Head, cases: cases, times: 2, round: 1}}
 			r.watch(jobs)

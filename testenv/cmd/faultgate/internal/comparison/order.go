@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -13,7 +13,7 @@ import (
 type tier struct {
 	name string
 	// has selects the cases. A case belongs to the first tier that has it.
-	has func(*runner, gate.Entry) bool
+	has func(*runner, results.Entry) bool
 	// share is the part of the remaining time that an optional tier may take. Zero is a tier that a decision requires.
 	share float64
 	// bothSides runs the base regardless of the head's results.
@@ -23,13 +23,13 @@ type tier struct {
 // order has the tiers that are most likely to show a regression for their CPU time first.
 var order = []tier{
 	{name: "cases listed as bad", has: (*runner).isListedForHead},
-	{name: "features", has: func(r *runner, e gate.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
-	{name: "race detector", has: func(r *runner, e gate.Entry) bool { return r.raced.Named(e.Case) }},
+	{name: "features", has: func(r *runner, e results.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
+	{name: "race detector", has: func(r *runner, e results.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
-	{name: "other cases", has: func(r *runner, e gate.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
-	{name: "sweep trials", has: func(_ *runner, e gate.Entry) bool { return e.IsSweep() && !e.IsExploration() }, share: 0.6},
-	{name: "episodes", has: func(_ *runner, e gate.Entry) bool { return e.IsExploration() }, share: 1},
-	{name: "cases of bugs in both versions", has: func(*runner, gate.Entry) bool { return true }, share: 1},
+	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
+	{name: "sweep trials", has: func(_ *runner, e results.Entry) bool { return e.IsSweep() && !e.IsExploration() }, share: 0.6},
+	{name: "episodes", has: func(_ *runner, e results.Entry) bool { return e.IsExploration() }, share: 1},
+	{name: "cases of bugs in both versions", has: func(*runner, results.Entry) bool { return true }, share: 1},
 }
 
 const (
@@ -44,18 +44,18 @@ const (
 )
 
 // isListedForHead leaves intermittent failures to the core, where they run beside other cases.
-func (r *runner) isListedForHead(e gate.Entry) bool {
+func (r *runner) isListedForHead(e results.Entry) bool {
 	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, r.Head.Set) && r.hasNewBug(e)
 }
 
 // hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
-func (r *runner) hasNewBug(e gate.Entry) bool {
+func (r *runner) hasNewBug(e results.Entry) bool {
 	listed := listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
 	return slices.Contains(r.Findings.Added, e.Case) || listed && !slices.Contains(r.Findings.Shared, e.Case)
 }
 
 // isCore takes all selected cases if none is in the core, so that "allow" rests on something.
-func (r *runner) isCore(e gate.Entry) bool {
+func (r *runner) isCore(e results.Entry) bool {
 	switch {
 	case e.IsSweep():
 		return false
@@ -69,8 +69,8 @@ func (r *runner) isCore(e gate.Entry) bool {
 
 // stallsOnBothSides reports whether a case is known to wait out a deadline with either version. It takes long, and
 // shows little.
-func (r *runner) stallsOnBothSides(e gate.Entry) bool {
-	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool {
+func (r *runner) stallsOnBothSides(e results.Entry) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool {
 		return c.Symptom != "" && c.Symptom != evidence.Stall
 	})
 	listed := listedAsBad(e, r.Head.Set) && listedAsBad(e, r.Base.Set)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -35,7 +36,7 @@ type Plan struct {
 	Suite      *suite.Suite
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
-	Cases, Added gate.Catalogue
+	Cases, Added results.Catalogue
 	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero depends on CPUs and memory.
 	Parallel int
 	// Quick runs on the base only the cases that fail on the head, or are listed to. Sweeps always run that way.
@@ -45,7 +46,7 @@ type Plan struct {
 	// Within limits the time after the tests are built, which is then spent by value. It implies Quick. Zero runs all.
 	Within time.Duration
 	// InCore reports whether a decision within a limit requires a case. Nil requires all but sweeps and episodes.
-	InCore func(gate.Entry) bool
+	InCore func(results.Entry) bool
 	// Findings decide the order within a limit.
 	Findings Findings
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
@@ -59,8 +60,8 @@ type Plan struct {
 }
 
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
-func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) {
-	r := p.newRunner(ctx, func(ctx context.Context, s *suite.Suite, j job) *gate.Report {
+func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, error) {
+	r := p.newRunner(ctx, func(ctx context.Context, s *suite.Suite, j job) *results.Report {
 		if j.side.Cache != nil && j.round == 0 {
 			return j.side.Cache.Run(ctx, s, j.side.Set)
 		}
@@ -74,7 +75,7 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *gate.Report, error) 
 	return r.compare(ctx)
 }
 
-func (p *Plan) newRunner(ctx context.Context, execute func(context.Context, *suite.Suite, job) *gate.Report) *runner {
+func (p *Plan) newRunner(ctx context.Context, execute func(context.Context, *suite.Suite, job) *results.Report) *runner {
 	r := &runner{
 		Plan: p, execute: execute, news: make(chan struct{}, 1),
 		onBase: map[string]bool{}, repeats: map[string]int{}, announced: map[string]bool{},
@@ -87,7 +88,7 @@ func (p *Plan) newRunner(ctx context.Context, execute func(context.Context, *sui
 	return r
 }
 
-func (r *runner) compare(ctx context.Context) (*gate.Comparison, *gate.Report, error) {
+func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report, error) {
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
 	if err := r.runStages(ctx); err != nil {
@@ -141,7 +142,7 @@ func (r *runner) runStages(ctx context.Context) (err error) {
 // Explorations have a stage of their own, since they run only as many episodes as the machine has time for.
 // Of the rest, the sweeps come first, which get the most verdicts out of one broker.
 func (p *Plan) stages() [][]job {
-	var suspects, features, explorations, sweeps, others, failing gate.Catalogue
+	var suspects, features, explorations, sweeps, others, failing results.Catalogue
 	for _, e := range p.Cases {
 		switch {
 		case e.IsExploration():
@@ -184,13 +185,13 @@ func (p *Plan) stages() [][]job {
 
 // isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which
 // an intermittent failure is worth only if the first regression is all that counts.
-func (p *Plan) isSuspect(e gate.Entry) bool {
+func (p *Plan) isSuspect(e results.Entry) bool {
 	return !listedAsBad(e, p.Base.Set) && (alwaysFails(e, p.Head.Set) || p.FailFast && listedAsBad(e, p.Head.Set))
 }
 
 // alwaysFails is listedAsBad without the intermittent failures.
-func alwaysFails(e gate.Entry, set suite.Set) bool {
-	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c gate.Combination) bool { return c.Sometimes })
+func alwaysFails(e results.Entry, set suite.Set) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool { return c.Sometimes })
 	return listedAsBad(e, set)
 }
 
@@ -199,7 +200,7 @@ func alwaysFails(e gate.Entry, set suite.Set) bool {
 func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 	for _, e := range p.Cases {
 		for _, bad := range e.KnownBad {
-			one := gate.Entry{Client: e.Client, KnownBad: []gate.Combination{bad}}
+			one := results.Entry{Client: e.Client, KnownBad: []results.Combination{bad}}
 			intermittent := e.ClaimID != "" && bad.Sometimes && bad.Symptom.Conclusive() && bad.Check != ""
 			if intermittent && p.Base.Code == p.Head.Code && listedAsBad(one, p.Base.Set) && listedAsBad(one, p.Head.Set) {
 				bugs = append(bugs, gate.SharedBug{Client: e.Client, Check: bad.Check})
@@ -210,9 +211,9 @@ func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 }
 
 // listedAsBad reports whether a case is known to fail with the set's version of its client or its broker.
-func listedAsBad(e gate.Entry, set suite.Set) bool {
+func listedAsBad(e results.Entry, set suite.Set) bool {
 	broker := slices.IndexFunc(set.Brokers, func(b suite.Broker) bool { return b.Name == suite.BrokerOf(e) })
-	return slices.ContainsFunc(e.KnownBad, func(at gate.Combination) bool {
+	return slices.ContainsFunc(e.KnownBad, func(at results.Combination) bool {
 		if broker >= 0 && at.Broker != "" {
 			if listed := at.Broker == set.Brokers[broker].Version; !listed || at.Client == "" {
 				return listed

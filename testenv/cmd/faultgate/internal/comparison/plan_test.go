@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -16,9 +16,9 @@ func TestBugIsSharedOnlyIfItIsListedForBothSides(t *testing.T) {
 	side := func(version string) Side {
 		return Side{Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
 	}
-	bad := gate.Combination{Client: "v1.1.0", Versions: ">=v1.0.0 <v1.2.0", Check: "topic/no-loss", Symptom: evidence.Loss, Sometimes: true}
+	bad := results.Combination{Client: "v1.1.0", Versions: ">=v1.0.0 <v1.2.0", Check: "topic/no-loss", Symptom: evidence.Loss, Sometimes: true}
 	for base, want := range map[string]int{"v1.0.0": 1, "v1.2.0": 0} {
-		p := Plan{Base: side(base), Head: side("v1.1.0"), Cases: gate.Catalogue{{Client: module, ClaimID: "outage", KnownBad: []gate.Combination{bad}}}}
+		p := Plan{Base: side(base), Head: side("v1.1.0"), Cases: results.Catalogue{{Client: module, ClaimID: "outage", KnownBad: []results.Combination{bad}}}}
 		require.Len(t, p.sharedBugs(), want, base)
 	}
 }
@@ -28,10 +28,10 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 	side := func(version string) Side {
 		return Side{Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
 	}
-	listed := func(name, versions string, sometimes bool) gate.Entry {
-		return gate.Entry{Case: name, Client: module, KnownBad: []gate.Combination{{Client: "v1.1.0", Versions: versions, Sometimes: sometimes}}}
+	listed := func(name, versions string, sometimes bool) results.Entry {
+		return results.Entry{Case: name, Client: module, KnownBad: []results.Combination{{Client: "v1.1.0", Versions: versions, Sometimes: sometimes}}}
 	}
-	p := &Plan{Base: side("v1.0.0"), Head: side("v1.1.0"), Quick: true, Parallel: 2, Cases: gate.Catalogue{
+	p := &Plan{Base: side("v1.0.0"), Head: side("v1.1.0"), Quick: true, Parallel: 2, Cases: results.Catalogue{
 		{Case: "passes", Client: module}, listed("open", ">=v1.0.0", false), listed("new", ">=v1.1.0", false), listed("flaky", ">=v1.1.0", true),
 	}}
 	on := func(side *Side) (names []string) {
@@ -51,11 +51,11 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 }
 
 func TestExplorationsHaveTheMachineToThemselves(t *testing.T) {
-	exploration := gate.Entry{Case: "kafkatest/explore/franz-go"}
+	exploration := results.Entry{Case: "kafkatest/explore/franz-go"}
 	for _, failFast := range []bool{false, true} {
-		p := &Plan{Parallel: 2, FailFast: failFast, Cases: gate.Catalogue{{Case: "kafkatest/sweep/franz-go"}, exploration, {Case: "kafkatxn/zombie"}}}
+		p := &Plan{Parallel: 2, FailFast: failFast, Cases: results.Catalogue{{Case: "kafkatest/sweep/franz-go"}, exploration, {Case: "kafkatxn/zombie"}}}
 		explores := func(j job) bool { return j.cases.Named(exploration.Case) }
 		stages := slices.DeleteFunc(p.stages(), func(jobs []job) bool { return !slices.ContainsFunc(jobs, explores) })
-		require.Equal(t, [][]job{{{side: &p.Head, cases: gate.Catalogue{exploration}}}}, stages)
+		require.Equal(t, [][]job{{{side: &p.Head, cases: results.Catalogue{exploration}}}}, stages)
 	}
 }

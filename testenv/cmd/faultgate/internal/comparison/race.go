@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
@@ -12,7 +12,7 @@ import (
 const raceClaim = "feature-concurrent-callers"
 
 // raceCases returns one case for each client in pure Go, unless the sides differ only in their brokers.
-func (p *Plan) raceCases(ctx context.Context) (raced gate.Catalogue) {
+func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 	if slices.Equal(p.Base.Clients, p.Head.Clients) && p.Base.Code == p.Head.Code {
 		return nil
 	}
@@ -21,7 +21,7 @@ func (p *Plan) raceCases(ctx context.Context) (raced gate.Catalogue) {
 		return lib.Cgo
 	}
 	for _, e := range p.Cases {
-		taken := slices.ContainsFunc(raced, func(other gate.Entry) bool { return other.Client == e.Client })
+		taken := slices.ContainsFunc(raced, func(other results.Entry) bool { return other.Client == e.Client })
 		if e.ClaimID == raceClaim && !taken && !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
 			raced = append(raced, e)
 		}
@@ -38,12 +38,12 @@ func (p *Plan) raceCases(ctx context.Context) (raced gate.Catalogue) {
 func (r *runner) separateRaces(jobs []job) (separated []job) {
 	for _, j := range jobs {
 		cases := j.cases
-		j.cases = slices.DeleteFunc(slices.Clone(cases), func(e gate.Entry) bool { return r.raced.Named(e.Case) })
+		j.cases = slices.DeleteFunc(slices.Clone(cases), func(e results.Entry) bool { return r.raced.Named(e.Case) })
 		separated = append(separated, j)
 		for _, e := range cases {
 			if r.raced.Named(e.Case) {
 				one := j
-				one.cases, one.race, one.times = gate.Catalogue{e}, true, min(j.times, 1)
+				one.cases, one.race, one.times = results.Catalogue{e}, true, min(j.times, 1)
 				separated = append(separated, slices.Repeat([]job{one}, max(j.times, 1))...)
 			}
 		}

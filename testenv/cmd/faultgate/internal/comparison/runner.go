@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
@@ -23,14 +24,14 @@ const maxOverlapped = 2
 // job is one run of some cases on one side.
 type job struct {
 	side  *Side
-	cases gate.Catalogue
+	cases results.Catalogue
 	sweep suite.Sweep
 	// added means that the base lacks the cases.
 	added bool
 	// round counts the follow-ups, which results call for, from 1. It is zero for a first run.
 	round int
 	// finished, if it is not nil, is called with each result of a follow-up.
-	finished func(gate.Cell)
+	finished func(results.Cell)
 	// times replaces -count, unless it is zero.
 	times int
 	// small means that it needs few brokers, so it starts without waiting for room.
@@ -43,7 +44,7 @@ type job struct {
 	until time.Time
 	cut   bool
 	// report has the results so far, and running is set until there can be no more.
-	report  *gate.Report
+	report  *results.Report
 	running bool
 }
 
@@ -51,12 +52,12 @@ type job struct {
 type runner struct {
 	*Plan
 	// execute runs the tests of a job.
-	execute func(context.Context, *suite.Suite, job) *gate.Report
+	execute func(context.Context, *suite.Suite, job) *results.Report
 	stop    context.CancelFunc
 	// width is how many first runs the CPUs can serve concurrently under a time limit.
 	width int
 	// raced are the cases that run with the race detector.
-	raced gate.Catalogue
+	raced results.Catalogue
 	// news signals results that may need a follow-up.
 	news chan struct{}
 	// suspectDir is where the head's explorations write the costs of their episodes, or empty.
@@ -200,10 +201,10 @@ func (r *runner) announce(result *gate.Comparison) {
 }
 
 // baseRuns returns a job for the cases that failed on the head, unless the base runs them anyway.
-func (r *runner) baseRuns(base, head *gate.Report) []job {
+func (r *runner) baseRuns(base, head *results.Report) []job {
 	var names []string
 	for _, c := range head.Cells {
-		if !c.NeedsBase() || r.onBase[c.Case] || r.isSharedBug(c) || slices.ContainsFunc(base.Cells, func(b gate.Cell) bool { return b.Case == c.Case }) {
+		if !c.NeedsBase() || r.onBase[c.Case] || r.isSharedBug(c) || slices.ContainsFunc(base.Cells, func(b results.Cell) bool { return b.Case == c.Case }) {
 			continue
 		}
 		urgent := r.Quick || r.FailFast && !c.Accepted()
@@ -241,22 +242,22 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	for _, e := range r.Cases.Sweeps() {
 		if key := e.Case + "/*"; r.repeats[e.Case] > 0 && r.repeats[key] < 2 && result.LacksTrials(e.Case) {
 			r.repeats[key]++
-			jobs = append(jobs, job{side: &r.Head, cases: gate.Catalogue{e}, times: 1})
+			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, times: 1})
 		}
 	}
 	return jobs
 }
 
-func (r *runner) trialRepeats(result *gate.Comparison, onHead *gate.Report) []job {
+func (r *runner) trialRepeats(result *gate.Comparison, onHead *results.Report) []job {
 	var jobs []job
 	for _, e := range r.Cases.Sweeps() {
 		base, head := result.TrialRepeats(e.Case)
 		base = slices.DeleteFunc(base, func(trial string) bool {
-			return slices.ContainsFunc(onHead.Cells, func(c gate.Cell) bool { return c.Case == e.Case+"/"+trial && r.isSharedBug(c) })
+			return slices.ContainsFunc(onHead.Cells, func(c results.Cell) bool { return c.Case == e.Case+"/"+trial && r.isSharedBug(c) })
 		})
 		add := func(side *Side, trials []string) {
 			if len(trials) > 0 {
-				jobs = append(jobs, job{side: side, cases: gate.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+				jobs = append(jobs, job{side: side, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 			}
 		}
 		add(&r.Base, base)
@@ -300,12 +301,12 @@ func (r *runner) run(ctx context.Context, j job) bool {
 		return false
 	}
 	s := r.suiteOf(j)
-	j.report, j.running = gate.NewReport(), true
+	j.report, j.running = results.NewReport(), true
 	asked := j
 	r.update(func() { r.started = append(r.started, &j) })
 	streams := j.finished != nil || j.round == 0 && s.Runs() == 1 // With -count, the first runs of a case must not decide.
-	var ended []gate.Cell
-	s.Finished = func(p gate.Progress) {
+	var ended []results.Cell
+	s.Finished = func(p results.Progress) {
 		if outOfTime(ctx) {
 			return // The tests are being interrupted.
 		}
@@ -353,7 +354,7 @@ func (r *runner) suiteOf(j job) *suite.Suite {
 
 // stream records a result of a job that is still running. Each follow-up starts brokers, so trials wait for the
 // end of their sweep, unless the first regression is all that counts.
-func (r *runner) stream(j *job, cell gate.Cell) {
+func (r *runner) stream(j *job, cell results.Cell) {
 	if j.finished != nil {
 		j.finished(cell)
 		return
@@ -376,10 +377,10 @@ func (r *runner) update(change func()) {
 }
 
 // reports joins the results of each side. The caller holds mu while jobs are running.
-func (r *runner) reports() (base, head *gate.Report) { return r.join(r.started) }
+func (r *runner) reports() (base, head *results.Report) { return r.join(r.started) }
 
-func (r *runner) join(jobs []*job) (base, head *gate.Report) {
-	base, head = gate.NewReport(), gate.NewReport()
+func (r *runner) join(jobs []*job) (base, head *results.Report) {
+	base, head = results.NewReport(), results.NewReport()
 	for _, j := range jobs {
 		if j.side == &r.Base {
 			base.Add(j.report)
@@ -397,7 +398,7 @@ func (r *runner) join(jobs []*job) (base, head *gate.Report) {
 	return base, head
 }
 
-func (r *runner) judge(base, head *gate.Report) *gate.Comparison {
+func (r *runner) judge(base, head *results.Report) *gate.Comparison {
 	compare := gate.Compare
 	if r.Quick {
 		compare = gate.CompareFailures

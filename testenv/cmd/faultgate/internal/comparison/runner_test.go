@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -25,11 +25,11 @@ func TestRepeatsOverlapOnlyIfFewCasesDelayTheFirstRegression(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &runner{Plan: &test.plan, repeats: map[string]int{}}
 			r.Suite = &suite.Suite{}
-			base, head := gate.NewReport(), gate.NewReport()
+			base, head := results.NewReport(), results.NewReport()
 			for _, name := range test.failing {
-				r.Cases = append(r.Cases, gate.Entry{Case: name})
-				base.Cells = append(base.Cells, gate.Cell{Case: name, Test: name, Verdict: evidence.Recovered})
-				head.Cells = append(head.Cells, gate.Cell{Case: name, Test: name, Verdict: evidence.NotRecovered, AtFault: evidence.Client})
+				r.Cases = append(r.Cases, results.Entry{Case: name})
+				base.Cells = append(base.Cells, results.Cell{Case: name, Test: name, Verdict: evidence.Recovered})
+				head.Cells = append(head.Cells, results.Cell{Case: name, Test: name, Verdict: evidence.NotRecovered, AtFault: evidence.Client})
 			}
 			counts := map[*Side][]int{}
 			for _, j := range r.caseRepeats(r.judge(base, head)) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -31,7 +32,7 @@ type Options struct {
 	Quick, FailFast bool
 	Within          time.Duration
 	// List returns the selected cases, preferably those of some clients. SelectsCases says that a pattern selects them.
-	List         func(preferred []string) (gate.Catalogue, error)
+	List         func(preferred []string) (results.Catalogue, error)
 	SelectsCases bool
 	// Note is that of the [Plan].
 	Note func(string)
@@ -56,7 +57,7 @@ type Scope struct {
 	// tested are the clients that there are cases for.
 	tested []string
 	// cases is nil until they are listed.
-	cases gate.Catalogue
+	cases results.Catalogue
 }
 
 // Find determines what changed. Most changes touch no client, so brokerfault's cases are built only if they

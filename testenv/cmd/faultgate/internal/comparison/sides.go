@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -41,11 +41,11 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 	}
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
 	t.Cases = sc.selectCases()
-	ofChanged := func(keep func(clientChange) bool) gate.Catalogue {
+	ofChanged := func(keep func(clientChange) bool) results.Catalogue {
 		return t.Cases.Of(pathsOf(slices.DeleteFunc(slices.Clone(sc.changed), func(ch clientChange) bool { return !keep(ch) }))...)
 	}
 	ofNew, ofOld := ofChanged(func(ch clientChange) bool { return ch.base == nil }), ofChanged(func(ch clientChange) bool { return ch.base != nil })
-	onBase := slices.DeleteFunc(slices.Clone(t.Cases), func(e gate.Entry) bool { return ofNew.Named(e.Case) && !ofOld.Named(e.Case) })
+	onBase := slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool { return ofNew.Named(e.Case) && !ofOld.Named(e.Case) })
 	if sc.code {
 		t.Head.Code, onBase = sc.Head.Label(), nil
 		if sc.Base != nil {
@@ -55,17 +55,17 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 			}
 		}
 	}
-	t.Added = slices.DeleteFunc(slices.Clone(t.Cases), func(e gate.Entry) bool {
-		return slices.ContainsFunc(onBase, func(was gate.Entry) bool {
+	t.Added = slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool {
+		return slices.ContainsFunc(onBase, func(was results.Entry) bool {
 			return was.Case == e.Case && was.Package == e.Package && slices.Contains(was.Tests, e.Tests[0])
 		})
 	})
-	t.Cases = slices.DeleteFunc(slices.Clone(t.Cases), func(e gate.Entry) bool { return t.Added.Named(e.Case) })
+	t.Cases = slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool { return t.Added.Named(e.Case) })
 	return t, nil
 }
 
 // listBase has the base run its own source, and returns the cases that it has.
-func (sc *Scope) listBase(ctx context.Context, base *suite.Set, files *buildlist.Export) (gate.Catalogue, error) {
+func (sc *Scope) listBase(ctx context.Context, base *suite.Set, files *buildlist.Export) (results.Catalogue, error) {
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Bug is a bug of a released client that a later release fixes.
@@ -30,7 +30,7 @@ func Bugs() ([]Bug, error) {
 				bugs = append(bugs, bugOf(p, f))
 			}
 		}
-		slices.SortFunc(bugs, func(a, b Bug) int { return gate.ByVersion(a.Bad, b.Bad) })
+		slices.SortFunc(bugs, func(a, b Bug) int { return results.ByVersion(a.Bad, b.Bad) })
 		all = append(all, bugs...)
 	}
 	return all, err

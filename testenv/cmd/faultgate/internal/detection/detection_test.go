@@ -10,6 +10,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -41,15 +42,15 @@ func TestPageHasTheRecordedResults(t *testing.T) {
 }
 
 func TestOnlyClaimsAndSweepsCount(t *testing.T) {
-	cases := gate.Catalogue{{Case: "k/sweep/c"}, {Case: "k/leader-killed/c", ClaimID: "leader-killed"}, {Case: "k/stalled-batch"}, {Case: "k/run.fetch.request-lost.once/c"}}
+	cases := results.Catalogue{{Case: "k/sweep/c"}, {Case: "k/leader-killed/c", ClaimID: "leader-killed"}, {Case: "k/stalled-batch"}, {Case: "k/run.fetch.request-lost.once/c"}}
 	require.Equal(t, cases[:2], general(slices.Clone(cases)))
 }
 
 func TestOnlyAConfirmedNewFailureIsADetection(t *testing.T) {
-	runs := func(v evidence.Verdict, n int) *gate.Report {
-		r := &gate.Report{Cells: slices.Repeat([]gate.Cell{{Case: "k/a", Test: "A", Verdict: v}}, n)}
+	runs := func(v evidence.Verdict, n int) *results.Report {
+		r := &results.Report{Cells: slices.Repeat([]results.Cell{{Case: "k/a", Test: "A", Verdict: v}}, n)}
 		if v != evidence.Environment {
-			r.Cells = append(r.Cells, gate.Cell{Case: "k/b", Test: "B", Verdict: evidence.Recovered})
+			r.Cells = append(r.Cells, results.Cell{Case: "k/b", Test: "B", Verdict: evidence.Recovered})
 		}
 		return r
 	}

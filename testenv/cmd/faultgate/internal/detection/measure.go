@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -50,8 +51,8 @@ func (m *Meter) Measure(ctx context.Context, bug Bug) (*gate.Comparison, error) 
 }
 
 // general returns the sweeps and the claims of the conformance suites.
-func general(cases gate.Catalogue) gate.Catalogue {
-	return slices.DeleteFunc(cases, func(e gate.Entry) bool { return !e.IsSweep() && e.ClaimID == "" })
+func general(cases results.Catalogue) results.Catalogue {
+	return slices.DeleteFunc(cases, func(e results.Entry) bool { return !e.IsSweep() && e.ClaimID == "" })
 }
 
 // Judge returns what a comparison of a bug's versions means for the benchmark.
@@ -59,7 +60,7 @@ func Judge(c *gate.Comparison) Result {
 	if found := c.Confirmed(); len(found) > 0 {
 		return Result{Outcome: Detected, Case: found[0].Case, Detail: found[0].Decisive()}
 	}
-	if c.ExitCode() == gate.ExitOK {
+	if c.ExitCode() == results.ExitOK {
 		return Result{Outcome: Missed, Detail: c.Closing()}
 	}
 	if slices.ContainsFunc(c.Changes, func(ch gate.Change) bool { return ch.Head != nil && ch.Head.Verdict == evidence.Recovered }) {

@@ -5,18 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
 // CasesSection returns the part of docs/reference/cases.md for the cases of one module: "cases" or "clients".
-func CasesSection(name string, cases gate.Catalogue, record trackrecord.Record) Section {
+func CasesSection(name string, cases results.Catalogue, record trackrecord.Record) Section {
 	return Marked("docs/reference/cases.md", name, caseTables(cases, record))
 }
 
 // caseTables returns a heading and a table for each package. A suite's case has a row only if it lists versions,
 // and leaves its text to the table of claims.
-func caseTables(cases gate.Catalogue, record trackrecord.Record) string {
+func caseTables(cases results.Catalogue, record trackrecord.Record) string {
 	rows := map[string][][]string{}
 	for _, e := range cases {
 		_, name, _ := strings.Cut(e.Case, "/") // of a suite's case, claim and client
@@ -53,7 +53,7 @@ func caseTables(cases gate.Catalogue, record trackrecord.Record) string {
 
 // seenRed returns when a listed combination last failed in each runtime: " (open; 2026-12-17
 // process)".
-func seenRed(name string, at gate.Combination, record trackrecord.Record) string {
+func seenRed(name string, at results.Combination, record trackrecord.Record) string {
 	var words, days []string
 	if at.Open != "" {
 		words = append(words, "open")

@@ -5,18 +5,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
 func TestCaseTableShowsTheLatestSightingOfEachRuntime(t *testing.T) {
 	record, err := trackrecord.Read("../../../../testdata/trackrecord_example.json")
 	require.NoError(t, err)
-	bad := []gate.Combination{{Client: "v1.0.0"}, {Broker: "3.0.2", Open: "nowhere", Sometimes: true}, {Client: "v2.0.0", Broker: "3.0.2"}}
-	cases := gate.Catalogue{
-		{Case: "p/a", Claim: "it holds", Package: "example.com/p", KnownBad: bad, KnownGood: []gate.Combination{{Client: "v1.1.0"}}},
+	bad := []results.Combination{{Client: "v1.0.0"}, {Broker: "3.0.2", Open: "nowhere", Sometimes: true}, {Client: "v2.0.0", Broker: "3.0.2"}}
+	cases := results.Catalogue{
+		{Case: "p/a", Claim: "it holds", Package: "example.com/p", KnownBad: bad, KnownGood: []results.Combination{{Client: "v1.1.0"}}},
 		{Case: "q/b", Claim: "so does it", Package: "example.com/q", Issue: "https://github.com/x/y/issues/1"},
-		{Case: "q/c/bus", ClaimID: "c", Claim: "a client does, too", Package: "example.com/q", KnownGood: []gate.Combination{{Client: "v1.1.0"}}},
+		{Case: "q/c/bus", ClaimID: "c", Claim: "a client does, too", Package: "example.com/q", KnownGood: []results.Combination{{Client: "v1.1.0"}}},
 		{Case: "q/c/other", ClaimID: "c", Claim: "a client does, too", Package: "example.com/q"},
 	}
 	require.Equal(t, `

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
@@ -15,7 +15,7 @@ var BrokerTitles = []string{"Kafka", "Pulsar", "RocketMQ"}
 
 // ClaimsSection returns the table of docs/reference/claims.md. A claim has one row, however many clients and
 // brokers it runs with, unless its text differs between the brokers.
-func ClaimsSection(cases gate.Catalogue) Section {
+func ClaimsSection(cases results.Catalogue) Section {
 	type claim struct{ id, text string }
 	brokers := map[claim][]string{}
 	for _, title := range BrokerTitles {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
@@ -89,7 +89,9 @@ func writeFinding(b *strings.Builder, p *findings.Product, f *findings.Finding) 
 }
 
 func reportedTable(reported []*findings.Finding) string {
-	slices.SortStableFunc(reported, func(a, b *findings.Finding) int { return gate.ByVersion(cmp.Or(b.Fixed, "v0"), cmp.Or(a.Fixed, "v0")) })
+	slices.SortStableFunc(reported, func(a, b *findings.Finding) int {
+		return results.ByVersion(cmp.Or(b.Fixed, "v0"), cmp.Or(a.Fixed, "v0"))
+	})
 	rows := [][]string{{"impact", "bug", "affected", "fixed in", "ID"}}
 	for _, f := range reported {
 		rows = append(rows, []string{f.Impact, fmt.Sprintf("[%s](%s)", f.Title, f.Reports[0]), affected(f), cmp.Or(f.Fixed, "no release"), "`" + f.ID() + "`"})

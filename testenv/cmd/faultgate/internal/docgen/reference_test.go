@@ -5,11 +5,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestClaimHasOneRowForAllItsClientsAndBrokers(t *testing.T) {
-	cases := gate.Catalogue{
+	cases := results.Catalogue{
 		{Broker: "pulsar", ClaimID: "killed", Claim: "it resumes"},
 		{Broker: "kafka", ClaimID: "killed", Claim: "it resumes", Subject: "a"},
 		{Broker: "kafka", ClaimID: "killed", Claim: "it resumes", Subject: "b"},

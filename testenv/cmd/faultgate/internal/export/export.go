@@ -18,7 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -81,7 +81,7 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	for _, failure := range f.Episode.Failures {
 		checks = append(checks, failure.Checks...)
 	}
-	folder.client.Version, folder.brokerVersion = slices.MaxFunc(f.Episode.Fails, gate.ByVersion), f.Episode.Broker
+	folder.client.Version, folder.brokerVersion = slices.MaxFunc(f.Episode.Fails, results.ByVersion), f.Episode.Broker
 	if err := folder.useProgram(f.Episode.Schedule, checks); err != nil || folder.Form != Program {
 		return folder, err
 	}
@@ -109,7 +109,7 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 	if module.Check(f.Client, f.ClientVersion) != nil {
 		return nil, fmt.Errorf("%s ran with %q, which is no release that a maintainer can download", f.Case, f.ClientVersion)
 	}
-	at := gate.Combination{Client: f.ClientVersion, Broker: f.BrokerVersion, Sometimes: f.Failed < f.Runs}
+	at := results.Combination{Client: f.ClientVersion, Broker: f.BrokerVersion, Sometimes: f.Failed < f.Runs}
 	first := evidence.FailedCheck{Reason: f.Reason}
 	if len(f.FailedChecks) > 0 {
 		first = f.FailedChecks[0]

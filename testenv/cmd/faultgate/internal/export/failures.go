@@ -7,12 +7,13 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Failure is a case that has failed with one pair of versions. Its cell is the first run that did.
 type Failure struct {
-	gate.Cell
+	results.Cell
 	Failed, Runs int
 }
 
@@ -24,7 +25,7 @@ func Failures(path string) ([]Failure, error) {
 	if file, err := document.Read(path); err == nil && len(file.Documents) == 1 && file.Documents[0].Kind == document.Comparison {
 		return failuresOfHead(file.Documents[0].JSON)
 	}
-	report, err := gate.Read(path)
+	report, err := results.Read(path)
 	if err != nil {
 		return nil, err
 	}

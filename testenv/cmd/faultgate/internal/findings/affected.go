@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Confidence is how certain it is that a version has a bug.
@@ -42,10 +42,10 @@ func (f *Finding) Affects(version string) Confidence {
 	}
 
 	failing := f.failing()
-	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, f.passing())), gate.ByVersion)
-	i, exact := slices.BinarySearchFunc(tested, version, gate.ByVersion)
+	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, f.passing())), results.ByVersion)
+	i, exact := slices.BinarySearchFunc(tested, version, results.ByVersion)
 	fails := func(i int) bool { return i >= 0 && i < len(tested) && slices.Contains(failing, tested[i]) }
-	inRange := slices.ContainsFunc(f.knownBad(), func(c gate.Combination) bool { return c.Versions != "" && c.Covers(version) })
+	inRange := slices.ContainsFunc(f.knownBad(), func(c results.Combination) bool { return c.Versions != "" && c.Covers(version) })
 	switch {
 	case exact && fails(i):
 		return Tested
@@ -96,7 +96,7 @@ func (f *Finding) On(broker string) *Finding {
 		return f
 	}
 	// This broker hides the bug from some client versions, so only the results on it count.
-	elsewhere := func(c gate.Combination) bool { return c.Broker != broker }
+	elsewhere := func(c results.Combination) bool { return c.Broker != broker }
 	on, c := *f, f.cases[0]
 	c.KnownBad, c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere), slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
 	if len(c.KnownBad) == 0 {
@@ -110,7 +110,7 @@ func (f *Finding) On(broker string) *Finding {
 }
 
 // before reports whether a version is older than a bound, which may be empty.
-func before(version, bound string) bool { return bound != "" && gate.ByVersion(version, bound) < 0 }
+func before(version, bound string) bool { return bound != "" && results.ByVersion(version, bound) < 0 }
 
 // line returns "3.0." for 3.0.2.
 func line(version string) string { return version[:strings.LastIndex(version, ".")+1] }
@@ -121,16 +121,16 @@ func (f *Finding) firstFixed() string {
 	if len(failing) == 0 {
 		return ""
 	}
-	last := slices.MaxFunc(failing, gate.ByVersion)
-	for _, v := range slices.SortedFunc(slices.Values(f.passing()), gate.ByVersion) {
-		if !module.IsPseudoVersion(v) && gate.ByVersion(v, last) > 0 {
+	last := slices.MaxFunc(failing, results.ByVersion)
+	for _, v := range slices.SortedFunc(slices.Values(f.passing()), results.ByVersion) {
+		if !module.IsPseudoVersion(v) && results.ByVersion(v, last) > 0 {
 			return v
 		}
 	}
 	return ""
 }
 
-func (f *Finding) knownBad() (all []gate.Combination) {
+func (f *Finding) knownBad() (all []results.Combination) {
 	for _, c := range f.cases {
 		all = append(all, c.KnownBad...)
 	}
@@ -162,12 +162,12 @@ func (f *Finding) passing() (versions []string) {
 // maskedBy reports whether a client that has the bug passes on this broker version. A pass there
 // is no evidence of a fix.
 func (f *Finding) maskedBy(broker string) bool {
-	return broker != "" && f.Reproduced() && slices.ContainsFunc(f.cases[0].KnownGood, func(c gate.Combination) bool {
+	return broker != "" && f.Reproduced() && slices.ContainsFunc(f.cases[0].KnownGood, func(c results.Combination) bool {
 		return c.Broker == broker && (c.Client == "" && f.product.Module != "" || slices.Contains(f.failing(), c.Client))
 	})
 }
 
-func (p *Product) versionIn(c gate.Combination) string {
+func (p *Product) versionIn(c results.Combination) string {
 	if p.Module == "" {
 		return c.Broker
 	}

@@ -8,7 +8,7 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
@@ -42,7 +42,7 @@ func (f *Finding) CommandForFork(module, version, fork, broker string) string {
 		return f.command(f.cases[0], f.cases[0].Client, at)
 	}
 	c, at := f.closest(version)
-	ran := func(listed gate.Combination) bool { return listed.Client == version }
+	ran := func(listed results.Combination) bool { return listed.Client == version }
 	if !f.product.CompilesWith(version) && !slices.ContainsFunc(slices.Concat(c.KnownBad, c.KnownGood), ran) {
 		return ""
 	}
@@ -56,10 +56,10 @@ func (p *Product) CompilesWith(version string) bool {
 	return p.Compiles == "" || versions.Contains(version)
 }
 
-func (f *Finding) closest(version string) (Case, gate.Combination) {
-	for _, matches := range []func(gate.Combination, string) bool{gate.Combination.Tested, gate.Combination.Covers} {
+func (f *Finding) closest(version string) (Case, results.Combination) {
+	for _, matches := range []func(results.Combination, string) bool{results.Combination.Tested, results.Combination.Covers} {
 		for _, c := range f.cases {
-			if i := slices.IndexFunc(c.KnownBad, func(at gate.Combination) bool { return matches(at, version) }); i >= 0 {
+			if i := slices.IndexFunc(c.KnownBad, func(at results.Combination) bool { return matches(at, version) }); i >= 0 {
 				return c, c.KnownBad[i]
 			}
 		}
@@ -67,16 +67,16 @@ func (f *Finding) closest(version string) (Case, gate.Combination) {
 	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, byVersions)
 }
 
-func (f *Finding) command(c Case, module string, at gate.Combination) string {
+func (f *Finding) command(c Case, module string, at results.Combination) string {
 	return CaseCommand(c.Name, module, f.product.BrokerName(), at)
 }
 
 // CaseCommand returns the shell command that runs a case, trial or schedule with versions of a client and a broker.
-func CaseCommand(name, module, broker string, at gate.Combination) string {
+func CaseCommand(name, module, broker string, at results.Combination) string {
 	args := []string{"faultgate", "run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
 		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-trial", path.Base(name)}, false // a replay repeats itself
-	} else if (gate.Entry{Case: name}).IsExploration() {
+	} else if (results.Entry{Case: name}).IsExploration() {
 		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-budget", "5m"}, false
 	}
 	if at.Client != "" {
@@ -91,6 +91,6 @@ func CaseCommand(name, module, broker string, at gate.Combination) string {
 	return shellescape.QuoteCommand(args)
 }
 
-func byVersions(a, b gate.Combination) int {
-	return cmp.Or(gate.ByVersion(a.Client, b.Client), gate.ByVersion(a.Broker, b.Broker))
+func byVersions(a, b results.Combination) int {
+	return cmp.Or(results.ByVersion(a.Client, b.Client), results.ByVersion(a.Broker, b.Broker))
 }

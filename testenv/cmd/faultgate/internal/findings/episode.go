@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
@@ -82,10 +82,10 @@ func (p *Product) Exploration() string {
 func (e *Episode) asCase(p *Product) Case {
 	c := Case{Name: path.Join(p.Exploration(), e.Schedule), Client: p.Module}
 	for _, v := range e.Fails {
-		c.KnownBad = append(c.KnownBad, gate.Combination{Client: v, Broker: e.Broker, Sometimes: e.Rare})
+		c.KnownBad = append(c.KnownBad, results.Combination{Client: v, Broker: e.Broker, Sometimes: e.Rare})
 	}
 	for _, v := range e.Passes {
-		c.KnownGood = append(c.KnownGood, gate.Combination{Client: v, Broker: e.Broker})
+		c.KnownGood = append(c.KnownGood, results.Combination{Client: v, Broker: e.Broker})
 	}
 	return c
 }

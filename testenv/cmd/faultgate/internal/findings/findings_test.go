@@ -10,7 +10,7 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
@@ -104,7 +104,7 @@ func TestDeclaredRangesEndAtTheFix(t *testing.T) {
 			}
 			for _, v := range p.releases {
 				tested := f.LastTested()
-				if tested != "" && gate.ByVersion(v, tested) > 0 && !f.FixedBy(v) {
+				if tested != "" && results.ByVersion(v, tested) > 0 && !f.FixedBy(v) {
 					assert.True(t, f.Affects(v).Known(), "%s: run %s, which is between the last failure and the fix", f.ID(), v)
 				}
 			}
@@ -177,10 +177,10 @@ func FuzzParse(f *testing.F) {
 }
 
 // combinations parses "CLIENT CLIENT/BROKER /BROKER".
-func combinations(text string) (all []gate.Combination) {
+func combinations(text string) (all []results.Combination) {
 	for field := range strings.FieldsSeq(text) {
 		client, broker, _ := strings.Cut(field, "/")
-		all = append(all, gate.Combination{Client: client, Broker: broker})
+		all = append(all, results.Combination{Client: client, Broker: broker})
 	}
 	return all
 }

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
@@ -106,7 +106,7 @@ func (db Database) merge(histories map[string]history) error {
 		}
 		h := histories[p.Name]
 		delete(histories, p.Name)
-		p.releases, p.Findings = slices.SortedFunc(slices.Values(h.Releases), gate.ByVersion), append(p.Findings, h.Findings...)
+		p.releases, p.Findings = slices.SortedFunc(slices.Values(h.Releases), results.ByVersion), append(p.Findings, h.Findings...)
 		if slices.Contains(p.Findings, nil) {
 			return fmt.Errorf("%s has an empty finding", p.Name)
 		}
@@ -145,7 +145,7 @@ func (db Database) link(cases []Case) error {
 				}
 			}
 			if s := f.Seen; s != nil {
-				f.cases = append(f.cases, Case{Name: s.Case, Client: p.Module, KnownBad: []gate.Combination{{Client: s.With, Broker: s.Broker, Sometimes: s.Sometimes}}})
+				f.cases = append(f.cases, Case{Name: s.Case, Client: p.Module, KnownBad: []results.Combination{{Client: s.With, Broker: s.Broker, Sometimes: s.Sometimes}}})
 			}
 			if e := f.Episode; e != nil && len(e.Fails) > 0 {
 				f.cases = append(f.cases, e.asCase(p))

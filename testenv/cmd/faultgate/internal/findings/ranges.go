@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Span is the broker versions from From up to, but not including, Before. An empty bound is no bound.
@@ -60,7 +60,7 @@ func (f *Finding) Range() string {
 
 	var notes []string
 	if f.Reproduced() {
-		oldestRun := slices.MinFunc(append(f.failing(), releases[last]), gate.ByVersion)
+		oldestRun := slices.MinFunc(append(f.failing(), releases[last]), results.ByVersion)
 		read := releases[first] == f.oldestKnown() && before(f.oldestKnown(), oldestRun)
 		if read {
 			notes = append(notes, "before "+oldestRun+" from reading the source")
@@ -115,7 +115,7 @@ func (f *Finding) brokerRange() string {
 	if f.oldestKnown() != "" {
 		known = append(known, f.oldestKnown())
 	}
-	oldest := slices.MinFunc(known, gate.ByVersion)
+	oldest := slices.MinFunc(known, results.ByVersion)
 	text := oldest + " and later"
 	if f.Fixed != "" {
 		text = "from " + oldest + ", before " + strings.Join(append(slices.Clone(f.Backports), f.Fixed), " or ")

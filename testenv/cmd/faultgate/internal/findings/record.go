@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 //go:embed cases.json
@@ -16,16 +16,16 @@ var record []byte
 // Case is the part of a catalogue entry that findings depend on. The JSON names are those of
 // faultgate list.
 type Case struct {
-	Name      string             `json:"case"`
-	Package   string             `json:"package"`
-	Client    string             `json:"client,omitempty"`
-	Issue     string             `json:"issue,omitempty"`
-	KnownBad  []gate.Combination `json:"known_bad,omitempty"`
-	KnownGood []gate.Combination `json:"known_good,omitempty"`
+	Name      string                `json:"case"`
+	Package   string                `json:"package"`
+	Client    string                `json:"client,omitempty"`
+	Issue     string                `json:"issue,omitempty"`
+	KnownBad  []results.Combination `json:"known_bad,omitempty"`
+	KnownGood []results.Combination `json:"known_good,omitempty"`
 }
 
 // Record returns the cases of a catalogue that list any version.
-func Record(catalogue gate.Catalogue) []Case {
+func Record(catalogue results.Catalogue) []Case {
 	var cases []Case
 	for _, e := range catalogue {
 		if len(e.KnownBad)+len(e.KnownGood) > 0 {
@@ -43,9 +43,9 @@ func Recorded() (cases []Case, err error) {
 	return cases, nil
 }
 
-func versionsOnly(all []gate.Combination) (stripped []gate.Combination) {
+func versionsOnly(all []results.Combination) (stripped []results.Combination) {
 	for _, c := range all {
-		stripped = append(stripped, gate.Combination{Client: c.Client, Broker: c.Broker, Versions: c.Versions, Sometimes: c.Sometimes})
+		stripped = append(stripped, results.Combination{Client: c.Client, Broker: c.Broker, Versions: c.Versions, Sometimes: c.Sometimes})
 	}
 	return stripped
 }
@@ -63,7 +63,7 @@ func (p *Product) testedVersions(cases []Case) (versions []string) {
 			}
 		}
 	}
-	slices.SortFunc(versions, gate.ByVersion)
+	slices.SortFunc(versions, results.ByVersion)
 	return slices.Compact(versions)
 }
 

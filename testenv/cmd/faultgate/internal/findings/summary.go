@@ -6,15 +6,15 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Fails lists the versions with which the bug was reproduced: "v1.22.3, v1.22.4 on Kafka 3.9.2, 4.4.0".
 func (f *Finding) Fails() string {
 	all := f.knownBad()
 	// A version that is listed for a particular broker need not be repeated without one.
-	return f.product.summarize(slices.DeleteFunc(slices.Clone(all), func(c gate.Combination) bool {
-		return c.Broker == "" && slices.ContainsFunc(all, func(o gate.Combination) bool { return o.Broker != "" && o.Client == c.Client })
+	return f.product.summarize(slices.DeleteFunc(slices.Clone(all), func(c results.Combination) bool {
+		return c.Broker == "" && slices.ContainsFunc(all, func(o results.Combination) bool { return o.Broker != "" && o.Client == c.Client })
 	}))
 }
 
@@ -32,11 +32,11 @@ func (f *Finding) LastTested() string {
 	if len(releases) == 0 {
 		return ""
 	}
-	return slices.MaxFunc(releases, gate.ByVersion)
+	return slices.MaxFunc(releases, results.ByVersion)
 }
 
 // summarize groups the brokers on which the same clients were tested.
-func (p *Product) summarize(all []gate.Combination) string {
+func (p *Product) summarize(all []results.Combination) string {
 	clientsOn := map[string][]string{}
 	for _, c := range all {
 		clientsOn[c.Broker] = append(clientsOn[c.Broker], c.Client)
@@ -61,5 +61,5 @@ func (p *Product) summarize(all []gate.Combination) string {
 }
 
 func list(versions []string) string {
-	return strings.Join(slices.Compact(slices.SortedFunc(slices.Values(versions), gate.ByVersion)), ", ")
+	return strings.Join(slices.Compact(slices.SortedFunc(slices.Values(versions), results.ByVersion)), ", ")
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -49,8 +51,8 @@ type Change struct {
 	Case string `json:"case"`
 	Test string `json:"test"`
 	// Base and Head are the worst of the test's runs, and nil where it has no verdict.
-	Base *Cell `json:"base"`
-	Head *Cell `json:"head"`
+	Base *results.Cell `json:"base"`
+	Head *results.Cell `json:"head"`
 	// BaseRuns and HeadRuns say how often it ran.
 	BaseRuns Runs `json:"base_runs"`
 	HeadRuns Runs `json:"head_runs"`
@@ -68,7 +70,7 @@ type Comparison struct {
 	Head    string   `json:"head"`
 	Changes []Change `json:"changes"`
 	// Other is what failed under head beside the cases, and kept verdicts from being reached.
-	Other []Failure `json:"other"`
+	Other []results.Failure `json:"other"`
 	// Untested are the changed clients without a verdict. With any, the comparison does not allow.
 	Untested []Untested `json:"untested,omitempty"`
 	// FailingOnBoth counts the changes with FailsOnBoth.
@@ -103,35 +105,36 @@ func (u Untested) String() string {
 	return u.Module + " " + cmp.Or(u.Base, "(none)") + " to " + cmp.Or(u.Head, "(none)")
 }
 
-// CompareFailures is [Compare] with a base that ran only the cases for which [Cell.NeedsBase] holds on head.
+// CompareFailures is [Compare] with a base that ran only the cases for which [results.Cell.NeedsBase] holds on head.
 // The others hold.
-func CompareFailures(base, head string, b, h *Report, shared ...SharedBug) *Comparison {
+func CompareFailures(base, head string, b, h *results.Report, shared ...SharedBug) *Comparison {
 	return compare(base, head, b, h, shared, (*Change).kindWithoutBase)
 }
 
 // kindWithoutBase judges a case that the base runs only if it fails on head.
 func (ch *Change) kindWithoutBase() Kind {
 	switch {
-	case ch.Base == nil && leftOut(ch.Head):
+	case ch.Base == nil && ch.Head.IsLeftOut():
 		return NotRun
-	case ch.Base == nil && ch.Head.holds() && !ch.Head.NeedsBase():
+	case ch.Base == nil && ch.Head.Holds() && !ch.Head.NeedsBase():
 		return Holds
 	}
 	return ch.kind()
 }
 
 // Compare judges head against base. What the two are is said in words.
-func Compare(base, head string, b, h *Report, shared ...SharedBug) *Comparison {
+func Compare(base, head string, b, h *results.Report, shared ...SharedBug) *Comparison {
 	return compare(base, head, b, h, shared, (*Change).kind)
 }
 
-func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Change) Kind) *Comparison {
-	c := &Comparison{Base: base, Head: head, Changes: []Change{}, Other: []Failure{}}
+func compare(base, head string, b, h *results.Report, shared []SharedBug, judge func(*Change) Kind) *Comparison {
+	c := &Comparison{Base: base, Head: head, Changes: []Change{}, Other: []results.Failure{}}
+	type key struct{ pkg, name string }
 	at := map[key]*Change{}
 	var order []*Change
-	put := func(cells []Cell, set func(*Change, *Cell)) {
+	put := func(cells []results.Cell, set func(*Change, *results.Cell)) {
 		for _, cell := range cells {
-			k := key{cell.Package, cell.pairingName()}
+			k := key{cell.Package, cell.PairingName()}
 			if cell.Trial() != "" {
 				k.name = cell.Case // go test numbers the concurrent runs of a trial.
 			}
@@ -142,8 +145,8 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 			set(at[k], &cell)
 		}
 	}
-	put(b.Cells, func(ch *Change, cell *Cell) { ch.BaseRuns.cells = append(ch.BaseRuns.cells, cell) })
-	put(h.Cells, func(ch *Change, cell *Cell) { ch.HeadRuns.cells = append(ch.HeadRuns.cells, cell) })
+	put(b.Cells, func(ch *Change, cell *results.Cell) { ch.BaseRuns.cells = append(ch.BaseRuns.cells, cell) })
+	put(h.Cells, func(ch *Change, cell *results.Cell) { ch.HeadRuns.cells = append(ch.HeadRuns.cells, cell) })
 	for _, ch := range order {
 		ch.discardOverloaded()
 		ch.failBlockingTraits()
@@ -153,7 +156,7 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()
-		case isSweep(ch.Case):
+		case results.IsSweep(ch.Case):
 			ch.Kind = ch.kindWithoutBase()
 		default:
 			ch.Kind = judge(ch)
@@ -163,7 +166,7 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 		}
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
-			ch.Flaky = !ch.FailsOnBoth && !all(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), (*Cell).isUneventful)
+			ch.Flaky = !ch.FailsOnBoth && !seq.All(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), isUneventful)
 		}
 		if ch.FailsOnBoth {
 			c.FailingOnBoth++
@@ -175,40 +178,40 @@ func compare(base, head string, b, h *Report, shared []SharedBug, judge func(*Ch
 	c.listCosts()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
 	for _, ch := range c.Changes {
-		if isSweep(ch.Case) && c.LacksTrials(ch.Case) {
-			c.Other = append(c.Other, Failure{ch.Head.Package, ch.Test, "no trial of " + ch.Case + " reached its fault"})
+		if results.IsSweep(ch.Case) && c.LacksTrials(ch.Case) {
+			c.Other = append(c.Other, results.Failure{Package: ch.Head.Package, Test: ch.Test, Output: "no trial of " + ch.Case + " reached its fault"})
 		}
 	}
 	if b.Interrupted || h.Interrupted {
 		c.interrupted = true
-		c.Other = append(c.Other, Failure{Output: "the comparison was interrupted, so this is not all"})
+		c.Other = append(c.Other, results.Failure{Output: "the comparison was interrupted, so this is not all"})
 	}
 	return c
 }
 
 func (ch *Change) kind() Kind {
 	base, head := ch.Base, ch.Head
-	if leftOut(base) && leftOut(head) {
+	if base.IsLeftOut() && head.IsLeftOut() {
 		return NotRun
 	}
 	switch {
-	case base.holds() && ch.HeadRuns.neverBegan():
+	case base.Holds() && ch.HeadRuns.neverBegan():
 		return Regressed
-	case head.holds() && ch.BaseRuns.neverBegan():
+	case head.Holds() && ch.BaseRuns.neverBegan():
 		return Fixed
-	case leftOut(base) && head.holds():
+	case base.IsLeftOut() && head.Holds():
 		return Holds
-	case leftOut(base) && head != nil && all(ch.HeadRuns.cells, func(c *Cell) bool { return c.holds() || c.Accepted() }):
+	case base.IsLeftOut() && head != nil && seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return c.Holds() || c.Accepted() }):
 		return KnownFailure
 	case ch.heaviest().weight() > tolerated:
 		return ch.kindOfNewFailure()
-	case !reached(base) || !reached(head), ch.failsInOwnCode():
+	case !base.HasVerdict() || !head.HasVerdict(), ch.failsInOwnCode():
 		return Environment
 	case slices.ContainsFunc(ch.Checks, CheckCount.seenOnce):
 		return SeenOnce
-	case base.Fails() && head.holds() && !all(ch.Checks, ch.expectedToVary):
+	case base.Fails() && head.Holds() && !seq.All(ch.Checks, ch.expectedToVary):
 		return Fixed
-	case base.holds() && head.holds() && ch.Slowdown() != nil:
+	case base.Holds() && head.Holds() && ch.Slowdown() != nil:
 		return Slower
 	}
 	return Unchanged
@@ -217,7 +220,7 @@ func (ch *Change) kind() Kind {
 // kindOfNewFailure judges a case in which a failure counts against head.
 func (ch *Change) kindOfNewFailure() Kind {
 	n := ch.heaviest()
-	unknownOnBase := all(ch.BaseRuns.verdicts(), (*Cell).endedEarly) && !n.Symptom.Conclusive()
+	unknownOnBase := seq.All(ch.BaseRuns.verdicts(), (*results.Cell).EndedEarly) && !n.Symptom.Conclusive()
 	switch {
 	case unknownOnBase && ch.headFailsAsListed():
 		return Unchanged
@@ -235,19 +238,19 @@ func (ch *Change) kindOfNewFailure() Kind {
 
 // failsInOwnCode reports whether both sides failed outside any wait, which says nothing about the client.
 func (ch *Change) failsInOwnCode() bool {
-	return all([]*Cell{ch.Base, ch.Head}, func(c *Cell) bool {
+	return seq.All([]*results.Cell{ch.Base, ch.Head}, func(c *results.Cell) bool {
 		return len(c.FailedChecks) == 0 && (c.ReasonKind == evidence.Asserted || c.ReasonKind == evidence.Panicked)
 	})
 }
 
 // expectedToVary reports whether a failure's absence on head is no sign of a fix.
 func (ch *Change) expectedToVary(n CheckCount) bool {
-	return n.sometimes || n.example.Follows != "" || ch.Head.listsSometimes(n.example)
+	return n.sometimes || n.example.Follows != "" || listsSometimes(ch.Head, n.example)
 }
 
 // headFailsAsListed reports whether every failure of head is listed, or a consequence.
 func (ch *Change) headFailsAsListed() bool {
-	return all(ch.Checks, func(n CheckCount) bool {
+	return seq.All(ch.Checks, func(n CheckCount) bool {
 		return n.Head == 0 || n.example.Listed || n.example.Warning || n.example.Follows != ""
 	})
 }
@@ -255,32 +258,12 @@ func (ch *Change) headFailsAsListed() bool {
 // NothingPassed reports whether head never passed and has an unlisted failure in common with base.
 // A broken adapter or machine looks like that, so it is no ground for allowing.
 func (c *Comparison) NothingPassed() bool {
-	return !c.Blocks() && all(c.Changes, func(ch Change) bool { return count(ch.HeadRuns.cells, (*Cell).holds) == 0 }) &&
+	return !c.Blocks() && seq.All(c.Changes, func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }) &&
 		slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() })
 }
 
-// holds reports whether the claim held and the test passed. That a claim holds although it is
-// listed as known-bad fails the test, but not the client.
-func (c *Cell) holds() bool {
-	return c != nil && c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
-}
-
 // isUneventful reports whether a run is no sign of a flaky case.
-func (c *Cell) isUneventful() bool { return c.holds() || leftOut(c) || c.distorted() }
-
-// leftOut reports whether the test has said itself that it cannot run here.
-func leftOut(c *Cell) bool { return c != nil && c.Outcome() == LeftOut }
-
-// NeedsBase reports whether the run may be a regression.
-func (c *Cell) NeedsBase() bool { return c.Fails() || reached(c) && len(c.Warnings) > 0 }
-
-// Fails reports whether the claim did not hold, which takes a verdict.
-func (c *Cell) Fails() bool { return reached(c) && !c.holds() }
-
-// reached reports whether a verdict on the product was reached.
-func reached(c *Cell) bool {
-	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)
-}
+func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsLeftOut() || distorted(c) }
 
 // Stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
 func (c *Comparison) Stop() {
@@ -326,22 +309,22 @@ func (ch Change) Undecided() bool {
 func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
-		return ExitFailed
+		return results.ExitFailed
 	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || c.Limit.Missed(),
 		slices.ContainsFunc(c.Changes, Change.Undecided):
-		return ExitEnvironment
+		return results.ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
-		return ExitNothingRan
+		return results.ExitNothingRan
 	}
-	return ExitOK
+	return results.ExitOK
 }
 
 // Decision is the word for the pull request.
 func (c *Comparison) Decision() string {
 	switch c.ExitCode() {
-	case ExitFailed:
+	case results.ExitFailed:
 		return "block"
-	case ExitOK:
+	case results.ExitOK:
 		return "allow"
 	}
 	return "undecided"

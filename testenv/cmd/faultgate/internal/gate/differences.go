@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
@@ -25,8 +27,8 @@ type Difference struct {
 
 func (d Difference) String() string {
 	text := fmt.Sprintf("%s: %s, was %s", d.Name, d.Head, d.Base)
-	if _, trial := splitTrial(d.Case); trial != "" {
-		text += ", in the episode " + ShortID(trial)
+	if _, trial := results.SplitTrial(d.Case); trial != "" {
+		text += ", in the episode " + results.ShortID(trial)
 	}
 	return text
 }
@@ -69,7 +71,7 @@ func (ch Change) confirmsCost(n CheckCount) bool { return ch.isCost(n) && n.chan
 
 // isOnlyCost reports whether the change is about a cost, and head fails no check in it.
 func (ch Change) isOnlyCost() bool {
-	return ch.boundsCost() && all(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || ch.isCost(n) })
+	return ch.boundsCost() && seq.All(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || ch.isCost(n) })
 }
 
 func (c *Comparison) listCosts() {
@@ -85,14 +87,8 @@ func (c *Comparison) listCosts() {
 	}
 }
 
-// The prefixes of claims without a fault, and of those among them that imitate another release of the broker.
-const (
-	featurePrefix  = "feature-"
-	protocolPrefix = "feature-protocol-"
-)
-
-// IsFeature reports whether the case is a claim without a fault.
-func (e Entry) IsFeature() bool { return strings.HasPrefix(e.ClaimID, featurePrefix) }
+// protocolPrefix begins the claims that imitate another release of the broker.
+const protocolPrefix = "feature-protocol-"
 
 // ExcuseOtherReleases turns the regressions with imitated releases of these brokers into differences.
 // The user has named the release that matters.

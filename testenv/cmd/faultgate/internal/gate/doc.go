@@ -1,9 +1,2 @@
-// Package gate makes verdicts out of a go test -json stream.
-//
-// A test that belongs to the suite reports its case, its versions and its
-// verdict with t.Attr, which the stream carries as "attr" events. Such a test
-// becomes a [Cell]. A test without a case is no cell; if it fails it is listed
-// beside the cells, as is a package that failed without a failed test. What
-// is neither the client's nor the broker's doing (a package that does not
-// build, a run that was cut off) is environment.
+// Package gate has the rules that compare the results of a base and a head. They are pure functions.
 package gate

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -24,7 +26,7 @@ func (c *Comparison) Remarks() []string {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
 	}
 	for _, ch := range c.Changes {
-		for i, cell := range []*Cell{ch.Base, ch.Head} {
+		for i, cell := range []*results.Cell{ch.Base, ch.Head} {
 			if cell == nil || cell.BuiltOn == "" {
 				continue
 			}
@@ -64,13 +66,13 @@ func (ch Change) Reason() string {
 		return "only head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
 	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():
 		return fmt.Sprintf("it fails with both, but not in the same wait of the client: %s; and with base: %s", ch.Head.Reason, ch.Base.Reason)
-	case ch.FailsOnBoth && ch.Head.endedEarly():
+	case ch.FailsOnBoth && ch.Head.EndedEarly():
 		return "the remaining checks did not run: " + ch.Head.Reason
 	case ch.Flaky && len(ch.Checks) == 0:
 		return "one run failed before the fault"
 	}
-	sides := []*Cell{ch.Head, ch.Base}
-	if ch.Kind == Environment && reached(ch.Head) {
+	sides := []*results.Cell{ch.Head, ch.Base}
+	if ch.Kind == Environment && ch.Head.HasVerdict() {
 		slices.Reverse(sides)
 	}
 	for _, c := range sides {
@@ -90,7 +92,7 @@ const nothingPassed = "no case passed with head, so the comparison shows nothing
 func (c *Comparison) Closing() string {
 	var counts []string
 	for _, label := range labels {
-		if n := count(c.Changes, func(ch Change) bool { return ch.Label() == label }); n > 0 {
+		if n := seq.Count(c.Changes, func(ch Change) bool { return ch.Label() == label }); n > 0 {
 			counts = append(counts, fmt.Sprintf("%d %s", n, label))
 		}
 	}
@@ -117,7 +119,7 @@ func (c *Comparison) Closing() string {
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Slower && once(ch) }) {
 		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
-	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.holds() || ch.Head.holds()) }) {
+	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.Holds() || ch.Head.Holds()) }) {
 		parts = append(parts, "one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")

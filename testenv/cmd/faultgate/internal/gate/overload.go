@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -18,14 +20,14 @@ const (
 )
 
 // distorted reports whether a run has no verdict for a reason that a busy machine can cause.
-func (c *Cell) distorted() bool {
+func distorted(c *results.Cell) bool {
 	kinds := []evidence.ReasonKind{overloaded, evidence.HarnessFailed, evidence.FaultFailed, evidence.ProofFailed, evidence.Asserted}
 	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
 }
 
 // needsRetry reports whether a side has only distorted runs, and too few to give up.
 func (r Runs) needsRetry() bool {
-	return r.All > 0 && r.All < confirmations && all(r.cells, (*Cell).distorted)
+	return r.All > 0 && r.All < confirmations && seq.All(r.cells, distorted)
 }
 
 // discardOverloaded takes the verdict from the failed runs with an overlong fault, which were not the scenario that
@@ -33,16 +35,16 @@ func (r Runs) needsRetry() bool {
 func (ch *Change) discardOverloaded() {
 	fastest := map[string]time.Duration{}
 	for _, c := range slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()) {
-		for name, took := range c.faultTimes() {
+		for name, took := range faultTimes(c) {
 			if least, seen := fastest[name]; !seen || took < least {
 				fastest[name] = took
 			}
 		}
 	}
 	for _, side := range []Runs{ch.BaseRuns, ch.HeadRuns} {
-		reasons := map[*Cell]string{}
+		reasons := map[*results.Cell]string{}
 		for _, c := range side.cells {
-			if reason := c.overlongFault(fastest); reason != "" {
+			if reason := overlongFault(c, fastest); reason != "" {
 				reasons[c] = reason
 			}
 		}
@@ -56,7 +58,7 @@ func (ch *Change) discardOverloaded() {
 }
 
 // faultTimes returns the longest span of each fault.
-func (c *Cell) faultTimes() map[string]time.Duration {
+func faultTimes(c *results.Cell) map[string]time.Duration {
 	times := map[string]time.Duration{}
 	for _, f := range c.Details.Faults {
 		times[f.Name] = max(times[f.Name], time.Duration(f.ToMS-f.FromMS)*time.Millisecond)
@@ -65,11 +67,11 @@ func (c *Cell) faultTimes() map[string]time.Duration {
 }
 
 // overlongFault describes the overlong fault of a failed run, or returns "". A stall itself keeps a fault active.
-func (c *Cell) overlongFault(fastest map[string]time.Duration) string {
-	if !c.Fails() || c.has(func(f evidence.FailedCheck) bool { return f.Symptom == evidence.Stall }) {
+func overlongFault(c *results.Cell, fastest map[string]time.Duration) string {
+	if !c.Fails() || c.Has(func(f evidence.FailedCheck) bool { return f.Symptom == evidence.Stall }) {
 		return ""
 	}
-	times := c.faultTimes()
+	times := faultTimes(c)
 	for _, f := range c.Details.Faults {
 		if times[f.Name] > overlongFactor*fastest[f.Name]+overlongSlack {
 			return fmt.Sprintf("the machine was overloaded: the fault %q took %v, and %v in another run",

@@ -9,22 +9,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // runOfLetter returns the run that a letter stands for.
-func runOfLetter(letter byte) Cell {
+func runOfLetter(letter byte) results.Cell {
 	stall := evidence.FailedCheck{Check: "consumer/resumes", Symptom: evidence.Stall, Reason: "no record came"}
 	loss := evidence.FailedCheck{Check: "topic/stored", Symptom: evidence.Loss, Reason: "5 records are lost"}
 	known := stall
 	known.Listed = true
-	fails := func(checks ...evidence.FailedCheck) Cell {
-		return Cell{Verdict: evidence.NotRecovered, Result: failed, FailedChecks: checks, Reason: checks[0].Reason}
+	fails := func(checks ...evidence.FailedCheck) results.Cell {
+		return results.Cell{Verdict: evidence.NotRecovered, Result: "fail", FailedChecks: checks, Reason: checks[0].Reason}
 	}
 	took := func(ms int64) evidence.Details {
 		return evidence.Details{Faults: []evidence.Span{{Name: "the topic is recreated", FromMS: 500, ToMS: 500 + ms}}}
 	}
-	c := map[byte]Cell{
+	c := map[byte]results.Cell{
 		'.': {Verdict: evidence.Recovered},
 		'~': {Verdict: evidence.Recovered, Sometimes: stall.Check},
 		'w': {Verdict: evidence.Recovered, Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}},
@@ -50,7 +51,7 @@ func runOfLetter(letter byte) Cell {
 
 // settle repeats as the gate does, with one letter for each run.
 func settle(base, head string, shared ...SharedBug) (c *Comparison, runs int) {
-	b, h := NewReport(), NewReport()
+	b, h := results.NewReport(), results.NewReport()
 	for ; c == nil || len(c.Unsettled()) > 0; runs++ {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter(base[runs])), append(h.Cells, runOfLetter(head[runs]))
 		c = Compare("old", "new", b, h, shared...)
@@ -126,7 +127,7 @@ func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.
 }
 
 func TestLossThatDoesNotRecurIsShownAndBlocksOnlyIfStrict(t *testing.T) {
-	b, h := NewReport(), NewReport()
+	b, h := results.NewReport(), results.NewReport()
 	for _, letter := range []byte("kLkkk") {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter('k')), append(h.Cells, runOfLetter(letter))
 	}
@@ -158,25 +159,25 @@ func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
 }
 
 func TestStoppedComparisonDoesNotCountAStallWhoseRepeatsWereCutShort(t *testing.T) {
-	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.')}}, &Report{Cells: []Cell{runOfLetter('s')}})
+	c := Compare("old", "new", &results.Report{Cells: []results.Cell{runOfLetter('.')}}, &results.Report{Cells: []results.Cell{runOfLetter('s')}})
 	c.Stop()
 	require.Equal(t, Unconfirmed, c.Changes[0].Kind)
 }
 
 func TestStallIsUnconfirmedIfAnotherRegressionEndsItsRepeats(t *testing.T) {
-	other := func(letter byte) Cell {
+	other := func(letter byte) results.Cell {
 		c := runOfLetter(letter)
 		c.Case, c.Test = "orders/other", "TestOther"
 		return c
 	}
-	c := Compare("old", "new", &Report{Cells: []Cell{runOfLetter('.'), other('.'), other('.'), other('.')}},
-		&Report{Cells: []Cell{runOfLetter('s'), other('l'), other('l'), other('l')}})
+	c := Compare("old", "new", &results.Report{Cells: []results.Cell{runOfLetter('.'), other('.'), other('.'), other('.')}},
+		&results.Report{Cells: []results.Cell{runOfLetter('s'), other('l'), other('l'), other('l')}})
 	require.Equal(t, []Kind{Regressed, Unconfirmed}, []Kind{c.Changes[0].Kind, c.Changes[1].Kind})
 	require.Empty(t, c.Unsettled())
 }
 
 func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
-	b, h := NewReport(), &Report{Cells: []Cell{runOfLetter('b')}}
+	b, h := results.NewReport(), &results.Report{Cells: []results.Cell{runOfLetter('b')}}
 	require.Equal(t, []string{"orders/one"}, CompareFailures("old", "new", b, h).Unsettled())
 	b.Cells, h.Cells = append(b.Cells, runOfLetter('.')), append(h.Cells, runOfLetter('b'))
 	c := CompareFailures("old", "new", b, h)
@@ -185,7 +186,7 @@ func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
 }
 
 func TestUntestedClientIsNeverAllowed(t *testing.T) {
-	for head, want := range map[string]int{".": ExitEnvironment, "lll": ExitFailed} {
+	for head, want := range map[string]int{".": results.ExitEnvironment, "lll": results.ExitFailed} {
 		c, _ := settle("...", head)
 		c.Untested = []Untested{{"sarama", "v1.0.0", "v1.1.0", "too old"}}
 		require.Equal(t, want, c.ExitCode())
@@ -197,16 +198,16 @@ func TestUntestedClientIsNeverAllowed(t *testing.T) {
 }
 
 func TestWarningNeedsABase(t *testing.T) {
-	r, cell := NewReport(), runOfLetter('w')
+	r, cell := results.NewReport(), runOfLetter('w')
 	cell.ClaimID, cell.Subject = "one", "bus"
-	r.Cells = []Cell{cell}
+	r.Cells = []results.Cell{cell}
 	require.Equal(t, []string{"orders/one"}, needingBase(r))
 }
 
 func TestInterruptedRepeatsConfirmNothing(t *testing.T) {
 	for _, letter := range []byte("sl") {
-		b := &Report{Cells: []Cell{runOfLetter('.'), runOfLetter('.')}}
-		h := &Report{Cells: []Cell{runOfLetter(letter), runOfLetter('e')}, Interrupted: true}
+		b := &results.Report{Cells: []results.Cell{runOfLetter('.'), runOfLetter('.')}}
+		h := &results.Report{Cells: []results.Cell{runOfLetter(letter), runOfLetter('e')}, Interrupted: true}
 		require.Equal(t, "undecided", Compare("old", "new", b, h).Decision())
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -78,10 +80,10 @@ func shortDuration(ms int64) string {
 // environment. A case that is optional and was only distorted counts as not run.
 func (c *Comparison) EndAtLimit(optional func(name string) bool) {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool {
-		listed, _ := splitTrial(ch.Case)
-		onlyWarns := ch.Base == nil && ch.Head.holds() && ch.Head.NeedsBase()
+		listed, _ := results.SplitTrial(ch.Case)
+		onlyWarns := ch.Base == nil && ch.Head.Holds() && ch.Head.NeedsBase()
 		// An assertion before the fault may also mean that the head does not work at all.
-		excused := all(ch.HeadRuns.cells, func(c *Cell) bool { return c.distorted() && c.ReasonKind != evidence.Asserted })
+		excused := seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return distorted(c) && c.ReasonKind != evidence.Asserted })
 		return ch.Head == nil || optional(listed) && (onlyWarns || excused)
 	})
 	for i := range c.Changes {
@@ -93,11 +95,6 @@ func (c *Comparison) EndAtLimit(optional func(name string) bool) {
 		}
 	}
 	c.sort()
-}
-
-// ScenarioTime returns how long a run took once it had its cluster.
-func (c Cell) ScenarioTime() time.Duration {
-	return time.Duration(c.ElapsedMS-c.SpentMS["prepare"]-c.SpentMS["queue"]-c.SpentMS["start"]) * time.Millisecond
 }
 
 // TimeToConfirm estimates how long the repeats of the unconfirmed failures take. It is zero if there are none.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -29,7 +30,7 @@ func (r Runs) traits(name string) (found []evidence.Trait) {
 
 // steadyValue returns the value that all have, or "".
 func steadyValue(traits []evidence.Trait) string {
-	if len(traits) == 0 || !all(traits, func(t evidence.Trait) bool { return t.Value == traits[0].Value }) {
+	if len(traits) == 0 || !seq.All(traits, func(t evidence.Trait) bool { return t.Value == traits[0].Value }) {
 		return ""
 	}
 	return traits[0].Value
@@ -60,7 +61,7 @@ type clientTrait struct{ client, name string }
 
 // compareTraits lists the traits that differ, and the cases to repeat for those that may.
 func (c *Comparison) compareTraits() {
-	paired := slices.DeleteFunc(slices.Clone(c.Changes), func(ch Change) bool { return !reached(ch.Base) || !reached(ch.Head) })
+	paired := slices.DeleteFunc(slices.Clone(c.Changes), func(ch Change) bool { return !ch.Base.HasVerdict() || !ch.Head.HasVerdict() })
 	slices.SortStableFunc(paired, func(a, b Change) int { return cmp.Compare(a.Case, b.Case) })
 	onBase, onHead, judged := map[clientTrait]bool{}, map[clientTrait]bool{}, map[clientTrait]bool{}
 	for _, ch := range paired {
@@ -80,7 +81,7 @@ func (c *Comparison) compareTraits() {
 			case len(base) > 0 && len(head) > 0:
 				c.compareTrait(ch, base, head)
 			// A request that only one side sends may be a matter of timing, so one case is repeated for it.
-			case onBase[id] != onHead[id] && !judged[id] && ch.Base.holds() && ch.Head.holds():
+			case onBase[id] != onHead[id] && !judged[id] && ch.Base.Holds() && ch.Head.Holds():
 				judged[id] = true
 				value := steadyValue(slices.Concat(base, head))
 				if len(base) == len(ch.BaseRuns.verdicts()) && value != "" {
@@ -129,8 +130,8 @@ func (c *Comparison) addOnceRepeated(ch Change, name, base, head string) {
 // farAbove reports whether the samples of each high run are far above those of each low one. Comparing run by run
 // accounts for the noise between processes, which is larger than that within one.
 func farAbove(high, low []evidence.Trait) bool {
-	return all(high, func(h evidence.Trait) bool {
-		return all(low, func(l evidence.Trait) bool {
+	return seq.All(high, func(h evidence.Trait) bool {
+		return seq.All(low, func(l evidence.Trait) bool {
 			return len(h.Samples) > 0 && len(l.Samples) > 0 && quartile(h.Samples, 1) > minRatio*quartile(l.Samples, 3)
 		})
 	})

@@ -2,19 +2,19 @@ package gate
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // settleTraits compares two cases with all repeats. The last trait of a side is that of all further runs.
 func settleTraits(base, head []evidence.Trait) (c *Comparison, runs int) {
-	b, h := NewReport(), NewReport()
-	add := func(r *Report, name string, traits []evidence.Trait) {
-		cell := Cell{Case: name, Test: name, Verdict: evidence.Recovered}
+	b, h := results.NewReport(), results.NewReport()
+	add := func(r *results.Report, name string, traits []evidence.Trait) {
+		cell := results.Cell{Case: name, Test: name, Verdict: evidence.Recovered}
 		if t := traits[min(runs, len(traits)-1)]; t.Name != "" {
 			cell.Traits = []evidence.Trait{t}
 		}
@@ -69,10 +69,10 @@ func TestChangeOfADefaultIsListedOnce(t *testing.T) {
 		"1": "[acks by default: 1, was -1]",
 		"0": "[acks by default: 1, was -1 acks: 0, was -1]",
 	} {
-		report := func(byDefault, value string) *Report {
-			r := NewReport()
+		report := func(byDefault, value string) *results.Report {
+			r := results.NewReport()
 			ofDefaults := evidence.Trait{Name: "acks" + evidence.ByDefault, Value: byDefault}
-			r.Cells = []Cell{
+			r.Cells = []results.Cell{
 				{Case: "p/feature-a", Test: "a", Verdict: evidence.Recovered, Traits: []evidence.Trait{ofDefaults}},
 				{Case: "p/feature-b", Test: "b", Verdict: evidence.Recovered, Traits: []evidence.Trait{{Name: "acks", Value: value}}},
 			}
@@ -80,17 +80,6 @@ func TestChangeOfADefaultIsListedOnce(t *testing.T) {
 		}
 		require.Equal(t, changes, fmt.Sprint(Compare("old", "new", report("-1", "-1"), report("1", other)).Differences))
 	}
-}
-
-func TestEveryTraitOfATestIsCollected(t *testing.T) {
-	var c Collector
-	long := strings.Repeat("a b ", 3000) + "c"
-	for _, value := range []string{long, "1"} {
-		evidence.Attrs("T", evidence.TraitsAttr, `{"name":"n","value":"`+value+`"}`, c.test(key{"p", "T"}).setAttr)
-	}
-	cell, bad := c.cell(c.test(key{"p", "T"}))
-	require.Empty(t, bad)
-	require.Equal(t, []evidence.Trait{{Name: "n", Value: long}, {Name: "n", Value: "1"}}, cell.Traits)
 }
 
 func TestProtocolOfAnotherReleaseBlocksUnlessTheBrokerIsNamed(t *testing.T) {

@@ -3,6 +3,9 @@ package gate
 import (
 	"cmp"
 	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // A sweep has hundreds of trials, and a client with a race fails some of them at random. So a trial needs much
@@ -21,8 +24,8 @@ const (
 
 // observed returns the runs that say something about a trial. A client that does not send the request does not
 // fail because of it, so such a run counts.
-func (r Runs) observed() []*Cell {
-	return slices.DeleteFunc(slices.Clone(r.cells), func(c *Cell) bool { return !reached(c) && !leftOut(c) })
+func (r Runs) observed() []*results.Cell {
+	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() && !c.IsLeftOut() })
 }
 
 // judgeTrial sets the checks and the kind of a trial's change.
@@ -34,17 +37,17 @@ func (ch *Change) judgeTrial() {
 	switch n := ch.strongest(); {
 	case len(head) == 0:
 		ch.Kind = Environment
-	case all(head, leftOut):
+	case seq.All(head, (*results.Cell).IsLeftOut):
 		ch.Kind = NotRun
-	case count(head, (*Cell).NeedsBase) == 0:
+	case seq.Count(head, (*results.Cell).NeedsBase) == 0:
 		ch.Kind = Holds
 	case len(base) == 0 && ch.BaseRuns.All >= trialAttempts:
 		ch.Kind = Environment
 	case len(base) == 0:
 		ch.Kind = Unconfirmed
-	case all(base, leftOut) && all(head, func(c *Cell) bool { return !c.Fails() || c.Accepted() }) && (ch.Head.Fails() || ch.Base.absent):
+	case seq.All(base, (*results.Cell).IsLeftOut) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) && (ch.Head.Fails() || ch.Base.IsAbsent()):
 		ch.Kind = KnownFailure
-	case all(base, (*Cell).endedEarly) && !n.Symptom.Conclusive():
+	case seq.All(base, (*results.Cell).EndedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.
 	case slices.ContainsFunc(failures, CheckCount.confirmsTrial):
 		ch.Kind = Regressed
@@ -66,7 +69,7 @@ func (n CheckCount) confirmsTrial() bool {
 }
 
 // worstVerdict returns the worst run that reached its fault, else any run, else nil.
-func worstVerdict(cells []*Cell) *Cell {
+func worstVerdict(cells []*results.Cell) *results.Cell {
 	runs := Runs{cells: cells}
 	if verdicts := runs.verdicts(); len(verdicts) > 0 {
 		runs.cells = verdicts
@@ -103,7 +106,7 @@ func (c *Comparison) TrialRepeats(sweepCase string) (base, head []string) {
 	}
 	var suspects []Change
 	for _, ch := range c.Changes {
-		switch listed, trial := splitTrial(ch.Case); {
+		switch listed, trial := results.SplitTrial(ch.Case); {
 		case listed != sweepCase || trial == "":
 		case len(ch.HeadRuns.observed()) == 0 && ch.HeadRuns.All < trialAttempts:
 			head = append(head, trial)
@@ -118,7 +121,7 @@ func (c *Comparison) TrialRepeats(sweepCase string) (base, head []string) {
 	var both []string
 	for _, ch := range suspects {
 		both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)
-		if len(both) >= roundSize || ch.Head.crashed { // Each crash costs a restart of the broker.
+		if len(both) >= roundSize || ch.Head.Crashed() { // Each crash costs a restart of the broker.
 			break
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -18,17 +19,17 @@ func trialName(i int) string { return fmt.Sprintf("run.produce.code-%d.once", i)
 
 // sweepBoth compares a sweep with all repeats that the gate asks for, and returns how many trials the base ran.
 func sweepBoth(trials int, base, head client) (result *Comparison, baseRuns int) {
-	b, h := NewReport(), NewReport()
-	run := func(r *Report, c client, names ...string) {
+	b, h := results.NewReport(), results.NewReport()
+	run := func(r *results.Report, c client, names ...string) {
 		for _, name := range names {
-			cell := Cell{Case: "k/sweep/c/" + name, Test: fmt.Sprint(name, "#", len(r.Cells)), Verdict: c(name)}
+			cell := results.Cell{Case: "k/sweep/c/" + name, Test: fmt.Sprint(name, "#", len(r.Cells)), Verdict: c(name)}
 			if cell.Fails() {
 				cell.FailedChecks = []evidence.FailedCheck{{Check: "topic/no-loss", Symptom: evidence.Loss}}
 			}
 			r.Cells = append(r.Cells, cell)
 		}
 	}
-	h.Cells = []Cell{{Case: "k/sweep/c", Verdict: evidence.Recovered}}
+	h.Cells = []results.Cell{{Case: "k/sweep/c", Verdict: evidence.Recovered}}
 	for i := range trials {
 		run(h, head, trialName(i))
 	}
@@ -94,10 +95,10 @@ func TestFlakyClientComparedWithItselfIsAllowed(t *testing.T) {
 }
 
 func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
-	runs := func(replays int64, check string) *Report {
-		r := NewReport()
+	runs := func(replays int64, check string) *results.Report {
+		r := results.NewReport()
 		for i := range decisiveRuns {
-			r.Cells = append(r.Cells, Cell{
+			r.Cells = append(r.Cells, results.Cell{
 				Case: "k/explore/c/producer_0ms.close", Test: fmt.Sprint("#", i), Verdict: evidence.NotRecovered,
 				Evidence: map[string]int64{"replays": replays}, FailedChecks: []evidence.FailedCheck{{Check: check, Symptom: evidence.Stall}},
 			})
@@ -116,10 +117,10 @@ func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
 func TestCostIsAChangeAndOnlyAFailedCheckBlocks(t *testing.T) {
 	bounded := evidence.FailedCheck{Check: "costs/bounded", Symptom: evidence.Violation}
 	compare := func(cost string, runs int, checks ...evidence.FailedCheck) *Comparison {
-		b, h := NewReport(), NewReport()
-		b.Cells, h.Cells = []Cell{runOfLetter('.')}, []Cell{runOfLetter('.')}
+		b, h := results.NewReport(), results.NewReport()
+		b.Cells, h.Cells = []results.Cell{runOfLetter('.')}, []results.Cell{runOfLetter('.')}
 		for range runs {
-			cell := Cell{Case: "k/explore/c/producer_max." + cost + ".0", Verdict: evidence.Recovered}
+			cell := results.Cell{Case: "k/explore/c/producer_max." + cost + ".0", Verdict: evidence.Recovered}
 			b.Cells = append(b.Cells, cell)
 			cell.Verdict, cell.FailedChecks = evidence.NotRecovered, checks
 			h.Cells = append(h.Cells, cell)

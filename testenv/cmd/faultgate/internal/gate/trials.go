@@ -2,128 +2,45 @@ package gate
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"path"
-	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
-
-// isSweep reports whether a case is the fault-free run of a sweep, PKG/sweep/CLIENT, or an exploration.
-func isSweep(name string) bool { return hasClaim(name, sweep.Claim) || isExploration(name) }
-
-// isExploration reports whether a case runs random episodes, PKG/explore/CLIENT. It counts as a sweep whose trials are
-// the schedules that have failed, so it may have none.
-func isExploration(name string) bool { return hasClaim(name, sweep.Explore) }
-
-func hasClaim(name, claim string) bool {
-	return strings.Count(name, "/") >= 2 && path.Base(path.Dir(name)) == claim
-}
-
-// IsExploration reports whether the case runs random episodes.
-func (e Entry) IsExploration() bool { return isExploration(e.Case) }
-
-// Explorations returns the cases that run random episodes.
-func (c Catalogue) Explorations() Catalogue { return c.where(Entry.IsExploration) }
-
-// Episodes returns how many random episodes the cell has run.
-func (c Cell) Episodes() (n int64) {
-	for _, kind := range schedule.Kinds {
-		n += c.Evidence[string(kind)+"_episodes"]
-	}
-	return n
-}
-
-// replays returns how often the cell has played its schedule, which it does until that has failed a few times.
-func (c *Cell) replays() int64 { return c.Evidence["replays"] }
-
-// fewestReplays returns the fewest replays of the runs that have a failure, or zero. It leaves out the first run: that of
-// an exploration continues past other failures.
-func fewestReplays(runs []*Cell, fails func(*Cell) bool) (fewest int64) {
-	for _, c := range runs[min(1, len(runs)):] {
-		if n := c.replays(); n > 0 && fails(c) {
-			fewest = min(cmp.Or(fewest, n), n)
-		}
-	}
-	return fewest
-}
-
-// splitTrial returns the listed case that a name belongs to, and the trial if the name is that of one.
-func splitTrial(name string) (listed, trial string) {
-	if sweepCase, _, is := sweep.SplitCase(name); is {
-		return sweepCase, path.Base(name)
-	}
-	return name, ""
-}
-
-// IsSweep reports whether the case stands for a sweep, whose trials are not listed.
-func (e Entry) IsSweep() bool { return isSweep(e.Case) }
-
-// Sweeps returns the cases that stand for sweeps.
-func (c Catalogue) Sweeps() Catalogue { return c.where(Entry.IsSweep) }
-
-// Trial returns the name of the cell's trial, or "" if the cell is not a trial.
-func (c Cell) Trial() string {
-	_, trial := splitTrial(c.Case)
-	return trial
-}
-
-// SweepCase returns the case of a trial's sweep, and the cell's own case otherwise.
-func (c Cell) SweepCase() string {
-	listed, _ := splitTrial(c.Case)
-	return listed
-}
 
 // Trial returns the name of the compared trial, or "" if the change is not about a trial.
 func (ch Change) Trial() string {
-	_, trial := splitTrial(ch.Case)
+	_, trial := results.SplitTrial(ch.Case)
 	return trial
-}
-
-// maxShownSchedule is the length up to which a schedule is its own ID.
-const maxShownSchedule = 48
-
-// ShortID returns the name of a trial for a summary. A long schedule becomes its kind and a hash: "producer-3fa9c1".
-func ShortID(trial string) string {
-	plan, err := schedule.Parse(trial)
-	if err != nil || len(trial) <= maxShownSchedule {
-		return trial
-	}
-	hash := sha256.Sum256([]byte(trial))
-	return fmt.Sprintf("%s-%x", plan.Kind, hash[:3])
 }
 
 // ShortName returns the name of the case, with a [ShortID] if it is a trial.
 func (ch Change) ShortName() string {
-	if listed, trial := splitTrial(ch.Case); trial != "" {
-		return listed + "/" + ShortID(trial)
+	if listed, trial := results.SplitTrial(ch.Case); trial != "" {
+		return listed + "/" + results.ShortID(trial)
 	}
 	return ch.Case
-}
-
-// TrialsRan reports whether any trial reached its fault and has a verdict.
-func (r *Report) TrialsRan() bool {
-	return count(r.Cells, func(c Cell) bool { return reached(&c) && c.Trial() != "" }) > 0
 }
 
 // LacksTrials reports whether a sweep passed a fault-free run on head, and none of its trials has a verdict there.
 func (c *Comparison) LacksTrials(sweepCase string) bool {
 	passed := false
 	for _, ch := range c.Changes {
-		if path.Dir(ch.Case) == sweepCase && reached(ch.Head) {
+		if path.Dir(ch.Case) == sweepCase && ch.Head.HasVerdict() {
 			return false
 		}
-		passed = passed || ch.Case == sweepCase && count(ch.HeadRuns.cells, (*Cell).holds) > 0
+		passed = passed || ch.Case == sweepCase && seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) > 0
 	}
-	return passed && !isExploration(sweepCase)
+	return passed && !results.IsExploration(sweepCase)
 }
 
-// Rejection returns the message of a test that failed before any case started, as a sweep does for an unknown trial.
-func (r *Report) Rejection() string {
-	if len(r.Failures) == 0 || !all(r.Cells, func(c Cell) bool { return c.Result == cutOff }) {
-		return ""
+// fewestReplays returns the fewest replays of the runs that have a failure, or zero. It leaves out the first run: that of
+// an exploration continues past other failures.
+func fewestReplays(runs []*results.Cell, fails func(*results.Cell) bool) (fewest int64) {
+	for _, c := range runs[min(1, len(runs)):] {
+		if n := c.Replays(); n > 0 && fails(c) {
+			fewest = min(cmp.Or(fewest, n), n)
+		}
 	}
-	return firstLine(logged.ReplaceAllString(" "+r.Failures[0].Output, ""))
+	return fewest
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -30,21 +30,21 @@ type Mood struct {
 }
 
 type outcomeMood struct {
-	outcome gate.Outcome
+	outcome results.Outcome
 	Mood
 }
 
 var moods = []outcomeMood{
-	{gate.Failed, Mood{bad, "✗", "failed"}},
-	{gate.Untold, Mood{untold, "!", "environment"}},
-	{gate.FailsAsListed, Mood{listed, "≈", "fails as listed"}},
-	{gate.LeftOut, Mood{none, "–", "not run"}},
-	{gate.Held, Mood{good, "✓", "recovered"}},
+	{results.Failed, Mood{bad, "✗", "failed"}},
+	{results.Untold, Mood{untold, "!", "environment"}},
+	{results.FailsAsListed, Mood{listed, "≈", "fails as listed"}},
+	{results.LeftOut, Mood{none, "–", "not run"}},
+	{results.Held, Mood{good, "✓", "recovered"}},
 }
 
 // cell is a gate's cell with what its artifacts show.
 type cell struct {
-	gate.Cell
+	results.Cell
 	// ID is empty for a trial that is only in the matrix.
 	ID          string
 	Explanation *evidence.Explanation
@@ -88,11 +88,11 @@ type meter struct {
 	Mood  mood
 }
 
-func rankOf(c gate.Cell) int {
+func rankOf(c results.Cell) int {
 	return slices.IndexFunc(moods, func(m outcomeMood) bool { return m.outcome == c.Outcome() })
 }
 
-func versionsOf(c gate.Cell) string {
+func versionsOf(c results.Cell) string {
 	client, broker := strings.TrimSpace(c.ClientName()+" "+c.Version()), strings.TrimSpace(c.Broker+" "+c.BrokerVersions())
 	if client == "" || broker == "" {
 		return client + broker
@@ -100,7 +100,7 @@ func versionsOf(c gate.Cell) string {
 	return client + " on " + broker
 }
 
-func cellOf(c gate.Cell, number int) *cell {
+func cellOf(c results.Cell, number int) *cell {
 	v := &cell{Cell: c, rank: rankOf(c), Versions: versionsOf(c), Recovery: meterOf(c), Times: partsOf(render.SpentBy(c))}
 	v.Mood = moods[v.rank].Mood
 	if !render.IsQuietTrial(c) {
@@ -139,7 +139,7 @@ func (c *cell) claim() string {
 	return ""
 }
 
-func meterOf(c gate.Cell) *meter {
+func meterOf(c results.Cell) *meter {
 	if c.BudgetMS == nil || *c.BudgetMS <= 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -30,7 +31,7 @@ type shade struct{ Name, X, Width string }
 // plotted is a run with the prefix of its title.
 type plotted struct {
 	side string
-	*gate.Cell
+	*results.Cell
 }
 
 func chartOfChange(ch *gate.Change) []panel {

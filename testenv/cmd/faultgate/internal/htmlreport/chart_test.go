@@ -6,12 +6,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestBaseAndHeadArePlottedOnOneScale(t *testing.T) {
 	r := fixture(t)
 	r.Cells[1].Details.EndMS = 19_000
-	c := gate.Compare("old", "new", &gate.Report{Cells: r.Cells[:1]}, &gate.Report{Cells: r.Cells[1:2]})
+	c := gate.Compare("old", "new", &results.Report{Cells: r.Cells[:1]}, &results.Report{Cells: r.Cells[1:2]})
 	chart := viewOf(Page{Report: r, Comparison: c}, ".").Cards[0].Chart
 	require.Len(t, chart, 2)
 	require.Equal(t, curve{"0,100.0 0,100.0 100,50.0 200,50.0 300,0.0 400,0.0 ", 20}, chart[0].Acknowledged)

@@ -6,13 +6,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // claimed is a report of two clients that were held to one claim, of which one did not hold it.
-func claimed() *gate.Report {
-	holds := gate.Cell{
+func claimed() *results.Report {
+	holds := results.Cell{
 		Case: "clients/leader-killed/franz-go", ClaimID: "leader-killed", Claim: "it sends on " + hostile, Subject: "franz-go",
 		Client: "github.com/twmb/franz-go", ClientVersion: "v1.22.3", Broker: "kafka", BrokerVersion: "3.9.2",
 		Verdict: evidence.Recovered, Result: "pass", RecoveryMS: new(int64(2140)), BudgetMS: new(int64(30_000)),
@@ -21,8 +21,8 @@ func claimed() *gate.Report {
 	fails.Case, fails.Subject, fails.Client, fails.ClientVersion = "clients/leader-killed/our-bus", "our-bus "+hostile, "github.com/IBM/sarama", "v1.62.0"
 	fails.Verdict, fails.AtFault, fails.Result, fails.RecoveryMS = evidence.NotRecovered, evidence.Client, "skip", nil
 	fails.Reason, fails.KnownBad, fails.Helps, fails.Reported = "not within 30s", "it asks the old leader "+hostile, "more retries "+hostile, "https://example.com/1"
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{holds, fails}
+	r := results.NewReport()
+	r.Cells = []results.Cell{holds, fails}
 	return r
 }
 

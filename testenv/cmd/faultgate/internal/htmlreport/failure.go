@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // maxFailures is how many failures open the page. The others are among the cases.
@@ -29,7 +29,7 @@ func failuresOf(p Page, cases []section) (cards []failure, more int) {
 		all = render.ChangeFailures(p.Comparison)
 	} else {
 		all = slices.DeleteFunc(render.Failures(p.Report), func(f render.Failure) bool {
-			return f.Cell.Outcome() == gate.LeftOut || f.Cell.Outcome() == gate.Held && len(f.Cell.Warnings) == 0
+			return f.Cell.Outcome() == results.LeftOut || f.Cell.Outcome() == results.Held && len(f.Cell.Warnings) == 0
 		})
 	}
 	for _, f := range all[:min(len(all), maxFailures)] {

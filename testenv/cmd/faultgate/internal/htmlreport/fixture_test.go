@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -51,7 +51,7 @@ func keep(t testing.TB, files map[string]string) string {
 }
 
 // fixture is a report with every outcome.
-func fixture(t testing.TB) *gate.Report {
+func fixture(t testing.TB) *results.Report {
 	t.Helper()
 	record, err := json.Marshal(evidence.Record{Started: time.Now(), Entries: failing()})
 	require.NoError(t, err)
@@ -59,7 +59,7 @@ func fixture(t testing.TB) *gate.Report {
 		"timeline.json": string(record), "timeline.txt": "started\n", "client.log": "reconnecting\n" + hostile + "\n",
 		"broker-pulsar.log": strings.Repeat("a long line ", 100) + "\n12:00 ERROR \x1b[31mred\x1b[0m\n",
 	})
-	base := gate.Cell{
+	base := results.Cell{
 		Case: "pulsarquota/self-heal", Issue: "https://example.com/issues/1", Package: "example.com/pulsarquota", Test: "TestSelfHeal",
 		Client: "github.com/apache/pulsar-client-go", ClientVersion: "v0.21.0", Broker: "pulsar", BrokerVersion: "3.0.2", Runtime: "process",
 		Verdict: evidence.Recovered, Result: "pass", RecoveryMS: new(int64(2140)), BudgetMS: new(int64(30_000)), ElapsedMS: 17_600,
@@ -79,16 +79,16 @@ func fixture(t testing.TB) *gate.Report {
 	left.Case, left.Verdict, left.Result, left.RecoveryMS, left.BudgetMS = "kafkatxn/left-out", evidence.NotRun, "skip", nil, nil
 	left.Client, left.Broker, left.Issue, left.Artifacts = "github.com/twmb/franz-go", "kafka", "javascript:alert(3)", "/nowhere/_artifacts/1"
 	left.SpentMS = nil
-	r := gate.NewReport()
+	r := results.NewReport()
 	r.BuildMS = 61_500
-	r.Cells = []gate.Cell{base, failed, asListed, broken, left}
+	r.Cells = []results.Cell{base, failed, asListed, broken, left}
 	for _, v := range []string{"2.10.6", "2.11.4", "3.3.7", "4.0.10", "4.2.4"} {
 		more := base
 		more.BrokerVersion = v
 		r.Cells = append(r.Cells, more)
 	}
-	r.Failures = []gate.Failure{{Package: "example.com/other", Test: "TestOther", Output: hostile}}
-	r.Environment = []gate.Failure{{Package: "example.com/broken", Output: "undefined: x"}}
+	r.Failures = []results.Failure{{Package: "example.com/other", Test: "TestOther", Output: hostile}}
+	r.Environment = []results.Failure{{Package: "example.com/broken", Output: "undefined: x"}}
 	return r
 }
 

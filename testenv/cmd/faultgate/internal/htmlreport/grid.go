@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // grid has the cases of one broker as rows, and its clients and versions as columns.
@@ -84,8 +84,8 @@ func columnsOf(cells []*cell) (columns []column, columnOf func(*cell) column) {
 		}
 	}
 	slices.SortStableFunc(columns, func(a, b column) int {
-		return cmp.Or(cmp.Compare(a.Client.Name, b.Client.Name), gate.ByVersion(a.Client.Version, b.Client.Version),
-			gate.ByVersion(a.Broker, b.Broker), cmp.Compare(a.Runtime, b.Runtime))
+		return cmp.Or(cmp.Compare(a.Client.Name, b.Client.Name), results.ByVersion(a.Client.Version, b.Client.Version),
+			results.ByVersion(a.Broker, b.Broker), cmp.Compare(a.Runtime, b.Runtime))
 	})
 	return columns, columnOf
 }

@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestGridHasAColumnForEachPairOfVersionsInTheirOrder(t *testing.T) {
 	var cells []*cell
 	for i, v := range [][2]string{{"v0.21.0", "3.10.0"}, {"v0.9.0", "3.9.2"}, {"v0.21.0", "0.8.2.1"}, {"v0.21.0", "3.9.2"}, {"v0.21.0", "3.9.2"}} {
-		cells = append(cells, cellOf(gate.Cell{Case: "a/b", Client: "x/client", Broker: "kafka", ClientVersion: v[0], BrokerVersion: v[1]}, i))
+		cells = append(cells, cellOf(results.Cell{Case: "a/b", Client: "x/client", Broker: "kafka", ClientVersion: v[0], BrokerVersion: v[1]}, i))
 	}
 	all := grids(cells)
 	require.Len(t, all, 1)
@@ -37,7 +37,7 @@ func TestDurationsAreInTheUnitThatFits(t *testing.T) {
 }
 
 func TestSkippedClaimOfAWrapperIsInTheColumnOfItsLibrary(t *testing.T) {
-	skipped := gate.Cell{Case: "a/skipped", Broker: "kafka", ClientVersion: "unversioned", BuiltOn: "sarama v1.60.0"}
+	skipped := results.Cell{Case: "a/skipped", Broker: "kafka", ClientVersion: "unversioned", BuiltOn: "sarama v1.60.0"}
 	ran := skipped
 	ran.Case, ran.BrokerVersion, ran.Runtime = "a/ran", "3.9.2", "process"
 	g := grids([]*cell{cellOf(skipped, 1), cellOf(ran, 2)})[0]

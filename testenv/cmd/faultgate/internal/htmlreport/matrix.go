@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
@@ -37,7 +37,7 @@ type square struct {
 
 func (s *square) add(c *cell) {
 	s.trials = append(s.trials, c)
-	if s.Worst == nil || s.Worst.Outcome() == gate.LeftOut || c.Outcome() != gate.LeftOut && c.rank < s.Worst.rank {
+	if s.Worst == nil || s.Worst.Outcome() == results.LeftOut || c.Outcome() != results.LeftOut && c.rank < s.Worst.rank {
 		s.Worst = c
 	}
 }
@@ -97,7 +97,7 @@ func matrixOf(title string, trials []*cell, room int) matrix {
 		faults[last.Fault], requests[last.Request] = true, true
 		squares[at] = cmp.Or(squares[at], &square{})
 		squares[at].add(c)
-		if c.Outcome() == gate.LeftOut {
+		if c.Outcome() == results.LeftOut {
 			m.NotReached = append(m.NotReached, trial.String()+": "+c.Reason)
 		}
 	}

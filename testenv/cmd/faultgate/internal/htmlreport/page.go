@@ -14,11 +14,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Page is what the page shows.
 type Page struct {
-	Report *gate.Report
+	Report *results.Report
 	// Title and Code, an exit code, are what the page says at its top. An empty title
 	// leaves both to the report.
 	Title string
@@ -72,15 +73,15 @@ type view struct {
 	Made        time.Time
 	Mood        mood
 	Interrupted bool
-	Origins     []gate.Origin
+	Origins     []results.Origin
 	Tiles       []tile
 	Cards       []failure
 	MoreCards   int
 	Sweeps      []matrix
 	Grids       []grid
 	Cases       []section
-	Failures    []gate.Failure
-	Environment []gate.Failure
+	Failures    []results.Failure
+	Environment []results.Failure
 }
 
 // tile is a count of the summary.
@@ -102,10 +103,10 @@ var conclusions = map[int]struct {
 	text string
 	mood mood
 }{
-	gate.ExitOK:          {"No unexpected failures", good},
-	gate.ExitFailed:      {"A test that is not a case failed", bad},
-	gate.ExitEnvironment: {"No verdict: the test environment failed", untold},
-	gate.ExitNothingRan:  {"No case ran", none},
+	results.ExitOK:          {"No unexpected failures", good},
+	results.ExitFailed:      {"A test that is not a case failed", bad},
+	results.ExitEnvironment: {"No verdict: the test environment failed", untold},
+	results.ExitNothingRan:  {"No case ran", none},
 }
 
 func viewOf(p Page, dir string) view {
@@ -118,7 +119,7 @@ func viewOf(p Page, dir string) view {
 		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Made: p.Made, Times: partsOf(render.TotalSpent(r)),
 		Interrupted: r.Interrupted, Origins: r.Origins, Failures: r.Failures, Environment: r.Environment,
 	}
-	counts := map[gate.Outcome]int{}
+	counts := map[results.Outcome]int{}
 	var cells []*cell
 	for i, c := range r.Cells {
 		counts[c.Outcome()]++
@@ -137,7 +138,7 @@ func viewOf(p Page, dir string) view {
 	if p.Comparison != nil {
 		v.addComparison(p.Comparison)
 	}
-	if n := counts[gate.Failed]; v.Title == "" && n > 0 {
+	if n := counts[results.Failed]; v.Title == "" && n > 0 {
 		v.Title = fmt.Sprintf("%d of %s failed", n, size(len(cells), "result"))
 	}
 	v.Title = cmp.Or(v.Title, end.text)

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestWhatTheRunSaidIsShownAsText(t *testing.T) {
@@ -54,14 +54,14 @@ func TestPageTellsVerdictsTimelineEvidenceAndLogs(t *testing.T) {
 
 func TestPageShowsControlCharactersAsPictures(t *testing.T) {
 	var page strings.Builder
-	require.NoError(t, Write(&page, Page{Report: gate.NewReport(), Title: "\x1b[31mred \u202eturned"}))
+	require.NoError(t, Write(&page, Page{Report: results.NewReport(), Title: "\x1b[31mred \u202eturned"}))
 	require.Contains(t, page.String(), "␛[31mred \ufffdturned")
 	require.NotContains(t, page.String(), "\x1b")
 	require.NotContains(t, page.String(), "\u202e")
 }
 
 func TestPageOfAnEmptyReportSaysSo(t *testing.T) {
-	text, _ := rendered(t, Page{Report: gate.NewReport()})
+	text, _ := rendered(t, Page{Report: results.NewReport()})
 	require.Contains(t, text, "No case ran")
 }
 
@@ -100,8 +100,8 @@ func TestHeadingsSkipNoLevel(t *testing.T) {
 
 func TestLinksToArtifactsAreRelativeToThePage(t *testing.T) {
 	dir := keep(t, map[string]string{"a#b?c%2f d.log": "x\n", "e:f.log": "y\n"})
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: dir}}
+	r := results.NewReport()
+	r.Cells = []results.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: dir}}
 	_, elements := rendered(t, Page{Report: r, Dir: filepath.Dir(dir)})
 	var links []string
 	for _, n := range elements {
@@ -127,8 +127,8 @@ func TestArtifactsThatCannotBeReadAreToldAndDoNotStopThePage(t *testing.T) {
 		"odd times":      {map[string]string{"timeline.json": `{"entries":[{"at_ms":-5,"kind":"holds","text":"one","wait":{"name":"x","took_ms":9}},{"at_ms":0,"kind":"within","text":"two","wait":{"name":"x"}}]}`}, "healthy x failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := gate.NewReport()
-			r.Cells = []gate.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: keep(t, tt.files)}}
+			r := results.NewReport()
+			r.Cells = []results.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: keep(t, tt.files)}}
 			text, _ := rendered(t, Page{Report: r})
 			require.Contains(t, text, tt.want)
 		})
@@ -140,8 +140,8 @@ func TestAFolderInPlaceOfALogIsLeftOut(t *testing.T) {
 	for _, name := range []string{"client.log", "timeline.json"} {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, name), 0o755))
 	}
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: dir}}
+	r := results.NewReport()
+	r.Cells = []results.Cell{{Case: "x/y", Verdict: "recovered", Result: "pass", Artifacts: dir}}
 	text, _ := rendered(t, Page{Report: r})
 	require.NotContains(t, text, "client.log")
 	require.Contains(t, text, "not a regular file")
@@ -157,7 +157,7 @@ func TestFailuresGetTheRoomForEvidenceFirst(t *testing.T) {
 
 // BenchmarkReport writes a page of 2,000 results, each with a chart, a timeline and three logs of 300 KB.
 func BenchmarkReport(b *testing.B) {
-	seed, r := fixture(b).Cells, gate.NewReport()
+	seed, r := fixture(b).Cells, results.NewReport()
 	log := strings.Repeat("2026-01-02 03:04:05,678 INFO [ReplicaFetcher replicaId=1, leaderId=2] Truncating partition orders-0 to offset 1234 (kafka.server.ReplicaFetcherThread)\n", 2000)
 	for _, name := range []string{"1.log", "2.log", "3.log"} {
 		require.NoError(b, os.WriteFile(filepath.Join(seed[0].Artifacts, name), []byte(log), 0o600))

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -43,19 +44,19 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
 	}
 
-	var report gate.Report
-	progress := run(gate.ExitFailed, &report, "run")
+	var report results.Report
+	progress := run(results.ExitFailed, &report, "run")
 	require.Equal(t, "v1.60.0", report.Cells[0].ClientVersion)
 	require.Equal(t, 1, strings.Count(progress, "list the cases"), "only sarama's cases are built")
 
 	if os.Getenv("BROKERFAULT_PROFILE") == "full" { // It builds two more versions and starts their brokers.
 		var moved gate.Comparison
-		run(gate.ExitOK, &moved, "compare", "-base", "shopify.mod", "-head", "fixed.mod")
+		run(results.ExitOK, &moved, "compare", "-base", "shopify.mod", "-head", "fixed.mod")
 		require.Equal(t, []string{"v1.38.1", "v1.60.1"}, []string{moved.Changes[0].Base.ClientVersion, moved.Changes[0].Head.ClientVersion})
 	}
 
 	t.Setenv("CGO_ENABLED", "0")
 	var withoutCgo gate.Comparison
-	require.Contains(t, run(gate.ExitEnvironment, &withoutCgo, "compare", "-base", "go.mod", "-head", "confluent.mod"), "needs cgo")
+	require.Contains(t, run(results.ExitEnvironment, &withoutCgo, "compare", "-base", "go.mod", "-head", "confluent.mod"), "needs cgo")
 	require.Len(t, withoutCgo.Untested, 1)
 }

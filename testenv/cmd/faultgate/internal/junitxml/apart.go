@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // ranAs is a case with the versions, runtime and request of its run.
 type ranAs struct{ pkg, name, client, broker, runtime, with string }
 
-func ranAsOf(c gate.Cell) ranAs {
+func ranAsOf(c results.Cell) ranAs {
 	return ranAs{
 		c.Package, c.Case, strings.TrimSpace(c.ClientName() + " " + c.Version()),
 		strings.TrimSpace(c.Broker + " " + c.BrokerVersion), c.Runtime, c.With,
@@ -22,7 +22,7 @@ func ranAsOf(c gate.Cell) ranAs {
 // [franz-go v1.22.3, kafka 4.0.0]". GitLab and Jenkins identify a test by class and name only,
 // and would confuse such tests. The runtime and the requested versions are included if they
 // differ between runs.
-func versionsApart(cells []gate.Cell) map[ranAs]string {
+func versionsApart(cells []results.Cell) map[ranAs]string {
 	type test struct{ pkg, name string }
 	ran := map[test][]ranAs{}
 	for _, c := range cells {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -40,12 +41,12 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	}
 	others := beside(nil, c.Other)
 	for _, r := range c.Retracted {
-		t := other(gate.Failure{Test: r.Module})
+		t := other(results.Failure{Test: r.Module})
 		t.Failure = &junit.Result{Message: legal("retracted: " + r.String()), Type: "retracted"}
 		others.AddTestcase(t)
 	}
 	for _, d := range c.Differences {
-		t := other(gate.Failure{Package: d.Client, Test: d.Name})
+		t := other(results.Failure{Package: d.Client, Test: d.Name})
 		if result := (&junit.Result{Message: legal(render.ChangesHeading + ": " + d.String()), Type: string(gate.Changed)}); c.Strict {
 			t.Failure = result
 		} else {
@@ -54,12 +55,12 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 		others.AddTestcase(t)
 	}
 	for _, u := range c.Untested {
-		t := other(gate.Failure{Test: u.Module})
+		t := other(results.Failure{Test: u.Module})
 		t.Error = &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
 		others.AddTestcase(t)
 	}
 	if c.NothingPassed() || c.Limit.Missed() {
-		t := other(gate.Failure{})
+		t := other(results.Failure{})
 		t.Error = &junit.Result{Message: c.Closing()}
 		others.AddTestcase(t)
 	}
@@ -72,7 +73,7 @@ func change(ch gate.Change, strict bool) junit.Testcase {
 	fmt.Fprintf(&details, "test: %s\nchange: %s\n", ch.Test, ch.Label())
 	for _, side := range []struct {
 		name string
-		cell *gate.Cell
+		cell *results.Cell
 	}{{"base", ch.Base}, {"head", ch.Head}} {
 		if side.cell != nil {
 			t.Classname = side.cell.Package
@@ -103,7 +104,7 @@ func change(ch gate.Change, strict bool) junit.Testcase {
 // elapsed returns how long both runs took together.
 func elapsed(ch gate.Change) int64 {
 	var ms int64
-	for _, c := range []*gate.Cell{ch.Base, ch.Head} {
+	for _, c := range []*results.Cell{ch.Base, ch.Head} {
 		if c != nil {
 			ms += c.ElapsedMS
 		}

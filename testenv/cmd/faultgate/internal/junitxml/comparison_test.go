@@ -7,11 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
-	base, head := gate.NewReport(), gate.NewReport()
+	base, head := results.NewReport(), results.NewReport()
 	for _, of := range []struct {
 		name      string
 		was, is   evidence.Verdict
@@ -31,7 +32,7 @@ func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
 			}
 		}
 	}
-	head.Environment = []gate.Failure{{Package: "q", Output: "undefined: x"}}
+	head.Environment = []results.Failure{{Package: "q", Output: "undefined: x"}}
 	c := gate.Compare("old", "new", base, head)
 	d := readBack(t, func(w io.Writer) error { return WriteComparison(w, c) })
 	require.Equal(t, []int{7, 1, 3, 1}, []int{d.Tests, d.Failures, d.Errors, d.Skipped})
@@ -68,10 +69,10 @@ func TestComparisonOfNothingHasNoTestCase(t *testing.T) {
 }
 
 func TestCombinationThatIsNotAsListedIsAFailure(t *testing.T) {
-	all := gate.Controls{
-		{Case: "x/one", At: gate.Combination{Client: "v0.18.0", Broker: "3.0.2"}, Bad: true, Outcome: gate.AsListed},
-		{Case: "x/one", At: gate.Combination{Client: "v0.21.0"}, Outcome: gate.NotAsListed, Reason: "listed as holding, but: dead"},
-		{Case: "x/two", Outcome: gate.NotTold, Reason: "no engine answers"},
+	all := results.Controls{
+		{Case: "x/one", At: results.Combination{Client: "v0.18.0", Broker: "3.0.2"}, Bad: true, Outcome: results.AsListed},
+		{Case: "x/one", At: results.Combination{Client: "v0.21.0"}, Outcome: results.NotAsListed, Reason: "listed as holding, but: dead"},
+		{Case: "x/two", Outcome: results.NotTold, Reason: "no engine answers"},
 	}
 	d := readBack(t, func(w io.Writer) error { return WriteControls(w, all) })
 	require.Equal(t, []int{3, 1, 1, 0}, []int{d.Tests, d.Failures, d.Errors, d.Skipped})
@@ -94,7 +95,7 @@ func TestUntestedClientIsAnError(t *testing.T) {
 }
 
 func TestLibraryUnderAWrapperIsNamed(t *testing.T) {
-	r := &gate.Report{Cells: []gate.Cell{{Case: "a/b", Verdict: evidence.Recovered, BuiltOn: "sarama v1.60.0"}}}
+	r := &results.Report{Cells: []results.Cell{{Case: "a/b", Verdict: evidence.Recovered, BuiltOn: "sarama v1.60.0"}}}
 	for _, write := range []func(io.Writer) error{
 		func(w io.Writer) error { return Write(w, r) },
 		func(w io.Writer) error { return WriteComparison(w, gate.Compare("old", "new", r, r)) },

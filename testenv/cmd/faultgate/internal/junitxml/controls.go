@@ -6,20 +6,20 @@ import (
 
 	"github.com/jstemmer/go-junit-report/v2/junit"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // WriteControls writes which combinations behaved as listed, with a test case for each
 // combination, whose class is the case.
-func WriteControls(w io.Writer, all gate.Controls) error {
+func WriteControls(w io.Writer, all results.Controls) error {
 	s := junit.Testsuite{Name: "controls"}
 	for _, c := range all {
 		t := junit.Testcase{Name: fmt.Sprintf("%s is listed as %s", c.At, c.Listed()), Classname: c.Case, Time: seconds(0)}
 		result := &junit.Result{Message: c.Outcome + ": " + c.Reason, Type: c.Outcome, Data: legal(c.Reason)}
 		switch c.Outcome {
-		case gate.NotAsListed:
+		case results.NotAsListed:
 			t.Failure = result
-		case gate.NotTold:
+		case results.NotTold:
 			t.Error = result
 		}
 		s.AddTestcase(t)

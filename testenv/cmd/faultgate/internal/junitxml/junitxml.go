@@ -13,12 +13,12 @@ import (
 
 	"github.com/jstemmer/go-junit-report/v2/junit"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Write writes the report.
-func Write(w io.Writer, r *gate.Report) error { return write(w, suites(r)) }
+func Write(w io.Writer, r *results.Report) error { return write(w, suites(r)) }
 
 func write(w io.Writer, all *junit.Testsuites) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
@@ -42,9 +42,9 @@ func together(total int64, suites ...junit.Testsuite) *junit.Testsuites {
 	return all
 }
 
-func suites(r *gate.Report) *junit.Testsuites {
+func suites(r *results.Report) *junit.Testsuites {
 	var names []string
-	cells := map[string][]gate.Cell{}
+	cells := map[string][]results.Cell{}
 	for _, c := range r.Cells {
 		name := suiteName(c)
 		if cells[name] == nil {
@@ -63,7 +63,7 @@ func suites(r *gate.Report) *junit.Testsuites {
 	}
 	others := beside(r.Failures, r.Environment)
 	if r.Interrupted {
-		t := other(gate.Failure{})
+		t := other(results.Failure{})
 		t.Error = &junit.Result{Message: "the run was interrupted, so this is not all"}
 		others.AddTestcase(t)
 	}
@@ -71,7 +71,7 @@ func suites(r *gate.Report) *junit.Testsuites {
 }
 
 // suiteName returns package, client, broker and runtime, and the requested versions.
-func suiteName(c gate.Cell) string {
+func suiteName(c results.Cell) string {
 	var b strings.Builder
 	b.WriteString(path.Base(c.Package))
 	for _, part := range []struct{ before, text, after string }{
@@ -87,7 +87,7 @@ func suiteName(c gate.Cell) string {
 	return b.String()
 }
 
-func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsuite {
+func suite(name string, cells []results.Cell, apart map[ranAs]string) junit.Testsuite {
 	s := junit.Testsuite{Name: name, Package: cells[0].Package}
 	for _, p := range []struct{ name, value string }{
 		{"client", cells[0].Client}, {"client_version", cells[0].ClientVersion}, {"built_on", cells[0].BuiltOn},
@@ -116,19 +116,19 @@ func suite(name string, cells []gate.Cell, apart map[ranAs]string) junit.Testsui
 	return s
 }
 
-func testcase(c gate.Cell) junit.Testcase {
+func testcase(c results.Cell) junit.Testcase {
 	t := junit.Testcase{Name: c.Case, Classname: c.Package, Time: seconds(c.ElapsedMS), SystemOut: &junit.Output{Data: legal(details(c))}}
 	x := render.Explain(c)
 	x.Add("output", c.Excerpt())
 	result := &junit.Result{Message: x.Headline, Type: string(c.Verdict), Data: legal(x.String())}
 	switch c.Outcome() {
-	case gate.Failed:
+	case results.Failed:
 		t.Failure = result
-	case gate.Untold:
+	case results.Untold:
 		t.Error = result
-	case gate.FailsAsListed, gate.LeftOut:
+	case results.FailsAsListed, results.LeftOut:
 		t.Skipped = result
-	case gate.Held:
+	case results.Held:
 		if len(c.Warnings) > 0 {
 			t.SystemOut.Data += result.Data + "\n"
 		}
@@ -137,7 +137,7 @@ func testcase(c gate.Cell) junit.Testcase {
 }
 
 // details returns the information of a cell besides its verdict.
-func details(c gate.Cell) string {
+func details(c results.Cell) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "test: %s\n", c.Test)
 	for _, line := range []struct{ name, value string }{
@@ -163,7 +163,7 @@ func details(c gate.Cell) string {
 }
 
 // verdictOf returns the verdict, and the recovery time if there is one.
-func verdictOf(c gate.Cell) string {
+func verdictOf(c results.Cell) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "verdict: %s\n", render.Verdict(c))
 	if c.RecoveryMS != nil {
@@ -177,7 +177,7 @@ func verdictOf(c gate.Cell) string {
 
 // beside returns the suite of failures outside of cases: failed tests, and problems of the
 // environment that prevented verdicts.
-func beside(failures, environment []gate.Failure) junit.Testsuite {
+func beside(failures, environment []results.Failure) junit.Testsuite {
 	s := junit.Testsuite{Name: "beside the cases", Time: seconds(0)}
 	for _, f := range failures {
 		t := other(f)
@@ -192,7 +192,7 @@ func beside(failures, environment []gate.Failure) junit.Testsuite {
 	return s
 }
 
-func other(f gate.Failure) junit.Testcase {
+func other(f results.Failure) junit.Testcase {
 	return junit.Testcase{Name: cmp.Or(f.Test, f.Package, "faultgate"), Classname: cmp.Or(f.Package, "faultgate"), Time: seconds(0)}
 }
 

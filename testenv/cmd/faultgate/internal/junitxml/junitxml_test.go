@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -45,7 +45,7 @@ type result struct {
 	Text    string `xml:",chardata"`
 }
 
-func read(t *testing.T, r *gate.Report) document {
+func read(t *testing.T, r *results.Report) document {
 	t.Helper()
 	return readBack(t, func(w io.Writer) error { return Write(w, r) })
 }
@@ -60,8 +60,8 @@ func readBack(t *testing.T, write func(io.Writer) error) document {
 	return d
 }
 
-func cell(name string, verdict evidence.Verdict, result, reason string) gate.Cell {
-	return gate.Cell{
+func cell(name string, verdict evidence.Verdict, result, reason string) results.Cell {
+	return results.Cell{
 		Case: name, Package: "example.com/pulsarcases", Test: "Test" + name,
 		Client: "github.com/apache/pulsar-client-go", ClientVersion: "v0.18.0",
 		Broker: "pulsar", BrokerVersion: "3.0.2", Runtime: "process",
@@ -70,8 +70,8 @@ func cell(name string, verdict evidence.Verdict, result, reason string) gate.Cel
 }
 
 func TestVerdictsBecomeFailuresErrorsAndSkips(t *testing.T) {
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{
+	r := results.NewReport()
+	r.Cells = []results.Cell{
 		cell("held", evidence.Recovered, "pass", ""),
 		cell("broke", evidence.NotRecovered, "fail", "it sends: not within 30s"),
 		cell("holds-though-listed", evidence.Recovered, "fail", ""),
@@ -102,13 +102,13 @@ func TestVerdictsBecomeFailuresErrorsAndSkips(t *testing.T) {
 }
 
 func TestSuitesAreTellingApartVersionsAndCarryTheEvidence(t *testing.T) {
-	r := gate.NewReport()
+	r := results.NewReport()
 	old, twin := cell("one", evidence.Recovered, "pass", ""), cell("one", evidence.Recovered, "pass", "")
 	old.BrokerVersion = "2.11.4"
 	old.RecoveryMS, old.BudgetMS = new(int64(2140)), new(int64(30000))
 	old.Evidence = map[string]int64{"sends": 3, "reconnects": 0}
 	twin.Test = "TestTwins/exception"
-	r.Cells = []gate.Cell{old, cell("one", evidence.Recovered, "pass", ""), twin}
+	r.Cells = []results.Cell{old, cell("one", evidence.Recovered, "pass", ""), twin}
 	d := read(t, r)
 	require.Len(t, d.Suites, 2)
 	require.Contains(t, d.Suites[0].Cases[0].SystemOut, "recovery_ms: 2140\nbudget_ms: 30000\nevidence reconnects: 0\nevidence sends: 3\n")
@@ -123,9 +123,9 @@ func TestEachTestHasANameOfItsOwn(t *testing.T) {
 	once := cell("once", evidence.Recovered, "pass", "")
 	container, other, asked := cell("one", evidence.Recovered, "pass", ""), cell("one", evidence.Recovered, "pass", ""), cell("one", evidence.Recovered, "pass", "")
 	container.Runtime, other.ClientVersion, asked.With = "container", "v0.21.0", "pulsar 4.2.4"
-	leftOut := gate.Cell{Case: "one", Package: once.Package, Test: "Testone", Verdict: evidence.NotRun}
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{once, cell("one", evidence.Recovered, "pass", ""), container, other, asked, leftOut}
+	leftOut := results.Cell{Case: "one", Package: once.Package, Test: "Testone", Verdict: evidence.NotRun}
+	r := results.NewReport()
+	r.Cells = []results.Cell{once, cell("one", evidence.Recovered, "pass", ""), container, other, asked, leftOut}
 	var names []string
 	for _, s := range read(t, r).Suites {
 		for _, c := range s.Cases {
@@ -139,9 +139,9 @@ func TestEachTestHasANameOfItsOwn(t *testing.T) {
 }
 
 func TestWhatIsNoCaseIsThereAsWell(t *testing.T) {
-	r := gate.NewReport()
-	r.Failures = []gate.Failure{{Package: "p", Test: "TestOther", Output: "want 1"}}
-	r.Environment = []gate.Failure{{Package: "q", Output: "undefined: x"}}
+	r := results.NewReport()
+	r.Failures = []results.Failure{{Package: "p", Test: "TestOther", Output: "want 1"}}
+	r.Environment = []results.Failure{{Package: "q", Output: "undefined: x"}}
 	r.Interrupted = true
 	d := read(t, r)
 	require.Equal(t, []int{3, 1, 2}, []int{d.Tests, d.Failures, d.Errors})
@@ -150,8 +150,8 @@ func TestWhatIsNoCaseIsThereAsWell(t *testing.T) {
 }
 
 func TestAnyOutputIsLegalXML(t *testing.T) {
-	r := gate.NewReport()
-	r.Cells = []gate.Cell{cell("one", evidence.NotRecovered, "fail", "\x1b[31mred\x1b[0m ]]> <b>&amp; \xff")}
+	r := results.NewReport()
+	r.Cells = []results.Cell{cell("one", evidence.NotRecovered, "fail", "\x1b[31mred\x1b[0m ]]> <b>&amp; \xff")}
 	c := read(t, r).Suites[0].Cases[0]
 	require.Contains(t, c.Failure.Text, "\ufffd[31mred\ufffd[0m ]]> <b>&amp;")
 	require.Contains(t, c.Failure.Message, "]]> <b>&amp;")

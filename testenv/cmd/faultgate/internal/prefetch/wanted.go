@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -31,7 +31,7 @@ func (w *Wanted) AddClients(set []suite.Client) {
 
 // AddListed adds the broker versions, the client versions, or both, that cases list.
 // Tests that name a broker version themselves list it.
-func (w *Wanted) AddListed(cases gate.Catalogue, brokers, clients bool) {
+func (w *Wanted) AddListed(cases results.Catalogue, brokers, clients bool) {
 	for _, e := range cases {
 		for _, at := range slices.Concat(e.KnownBad, e.KnownGood) {
 			set := suite.SetOf(e, at)

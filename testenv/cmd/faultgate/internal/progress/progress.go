@@ -14,8 +14,8 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -105,7 +105,7 @@ func (d *Display) schedule() {
 }
 
 // Report records an event. Every finished test gets a line, except for trials that did not fail.
-func (d *Display) Report(p gate.Progress) {
+func (d *Display) Report(p results.Progress) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	test := p.Package + " " + p.Test
@@ -118,7 +118,7 @@ func (d *Display) Report(p gate.Progress) {
 		d.waits = append(d.waits, wait{test, evidence.OneLine(render.ProgressLine(p))})
 		return
 	case p.Cell != nil:
-		if p.Cell.Outcome() == gate.Failed {
+		if p.Cell.Outcome() == results.Failed {
 			d.failed++
 		}
 		if _, _, isTrial := sweep.SplitCase(p.Cell.Case); !isTrial {

@@ -10,12 +10,12 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-func ended(name, result string, verdict evidence.Verdict) gate.Progress {
-	return gate.Progress{Test: name, Result: result, Elapsed: 1, Cell: &gate.Cell{Case: name, Result: result, Verdict: verdict}}
+func ended(name, result string, verdict evidence.Verdict) results.Progress {
+	return results.Progress{Test: name, Result: result, Elapsed: 1, Cell: &results.Cell{Case: name, Result: result, Verdict: verdict}}
 }
 
 func TestPipeGetsPlainLinesAndNoneForPassingTrials(t *testing.T) {
@@ -23,9 +23,9 @@ func TestPipeGetsPlainLinesAndNoneForPassingTrials(t *testing.T) {
 		var out strings.Builder
 		d := New(&out, func() int { return 0 })
 		end := d.Begin(3)
-		d.Report(gate.Progress{Test: "p/early", Case: "p/early", WaitsFor: "a broker"})
-		d.Report(gate.Progress{Test: "p/late", Case: "p/late", WaitsFor: "a leader"})
-		d.Report(gate.Progress{Trials: 300})
+		d.Report(results.Progress{Test: "p/early", Case: "p/early", WaitsFor: "a broker"})
+		d.Report(results.Progress{Test: "p/late", Case: "p/late", WaitsFor: "a leader"})
+		d.Report(results.Progress{Trials: 300})
 		d.Report(ended("p/early", "fail", evidence.NotRecovered))
 		d.Report(ended("p/sweep/bus/start.fetch.drop.once", "pass", evidence.Recovered))
 		time.Sleep(plainInterval + time.Second)
@@ -45,7 +45,7 @@ func TestStatusFitsTheTerminalAndIsErasedAtTheEnd(t *testing.T) {
 		d := New(&out, func() int { return 40 })
 		end := d.Begin(9)
 		for i := range 9 {
-			d.Report(gate.Progress{Test: strconv.Itoa(i), WaitsFor: "\x1b[2J\n" + strings.Repeat("分区", 50)})
+			d.Report(results.Progress{Test: strconv.Itoa(i), WaitsFor: "\x1b[2J\n" + strings.Repeat("分区", 50)})
 		}
 		time.Sleep(1500 * time.Millisecond)
 		end()

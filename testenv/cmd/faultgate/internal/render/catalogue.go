@@ -7,7 +7,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // narrowest is how few characters a column of sentences can be read in.
@@ -17,16 +17,16 @@ var catalogueHead = []string{"case", "claim", "known-bad", "known-good", "report
 
 // entryRow is for the terminal, or with the functions for Markdown for a page, where the report
 // is a link.
-func entryRow(e gate.Entry, shown, link func(string) string) []string {
+func entryRow(e results.Entry, shown, link func(string) string) []string {
 	return []string{shown(e.Case), shown(e.Claim), shown(joined(e.KnownBad)), shown(joined(e.KnownGood)), link(e.Issue)}
 }
 
-func terminalRow(e gate.Entry) []string { return entryRow(e, escape.Terminal, escape.Terminal) }
+func terminalRow(e results.Entry) []string { return entryRow(e, escape.Terminal, escape.Terminal) }
 
 // CatalogueText is the catalogue for a terminal of so many characters a line; 0 is for no terminal,
 // where a line has no end. A table that would be wider has its cells broken into lines,
 // but for the names of the cases. Where that leaves no room, each case is a paragraph.
-func CatalogueText(c gate.Catalogue, width int) string {
+func CatalogueText(c results.Catalogue, width int) string {
 	t := catalogueTable(c, escape.Terminal, escape.Terminal)
 	if width > 0 {
 		most := columnWidth(c, width)
@@ -44,7 +44,7 @@ func CatalogueText(c gate.Catalogue, width int) string {
 
 // columnWidth is how wide a column beside the first may be, so that the table is not
 // wider than the terminal.
-func columnWidth(c gate.Catalogue, terminal int) int {
+func columnWidth(c results.Catalogue, terminal int) int {
 	natural := make([]int, len(catalogueHead))
 	for i, name := range catalogueHead {
 		natural[i] = text.StringWidth(name)
@@ -71,7 +71,7 @@ func columnWidth(c gate.Catalogue, terminal int) int {
 
 // paragraphs is the catalogue without columns. What is copied from a terminal, a name or
 // an address, is not broken.
-func paragraphs(c gate.Catalogue, width int) string {
+func paragraphs(c results.Catalogue, width int) string {
 	var b strings.Builder
 	for _, e := range c {
 		b.WriteString(line("%s", e.Case))
@@ -94,11 +94,11 @@ func paragraphs(c gate.Catalogue, width int) string {
 }
 
 // CatalogueMarkdown is the catalogue for a page.
-func CatalogueMarkdown(c gate.Catalogue) string {
+func CatalogueMarkdown(c results.Catalogue) string {
 	return catalogueTable(c, escape.Markdown, escape.Link).RenderMarkdown() + "\n"
 }
 
-func catalogueTable(c gate.Catalogue, shown, link func(string) string) table.Writer {
+func catalogueTable(c results.Catalogue, shown, link func(string) string) table.Writer {
 	rows := make([][]string, len(c))
 	for i, e := range c {
 		rows[i] = entryRow(e, shown, link)
@@ -106,7 +106,7 @@ func catalogueTable(c gate.Catalogue, shown, link func(string) string) table.Wri
 	return tableOf(catalogueHead, rows)
 }
 
-func joined(all []gate.Combination) string {
+func joined(all []results.Combination) string {
 	words := make([]string, len(all))
 	for i, c := range all {
 		words[i] = c.String()

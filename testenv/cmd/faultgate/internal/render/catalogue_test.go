@@ -7,15 +7,15 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-func listedCases() gate.Catalogue {
-	return gate.Catalogue{
+func listedCases() results.Catalogue {
+	return results.Catalogue{
 		{
 			Case: "kafkatxn/unconfirmed-commit-same-client", Claim: "a client whose commit was unconfirmed and then aborted commits the next transaction",
-			KnownBad:  []gate.Combination{{Client: "v1.22.3", Broker: "3.5.1", Open: "there"}, {Client: "v1.22.3", Broker: "3.9.2"}},
-			KnownGood: []gate.Combination{{Client: "v1.22.3", Broker: "4.4.0"}}, Issue: "https://github.com/twmb/franz-go/issues/855",
+			KnownBad:  []results.Combination{{Client: "v1.22.3", Broker: "3.5.1", Open: "there"}, {Client: "v1.22.3", Broker: "3.9.2"}},
+			KnownGood: []results.Combination{{Client: "v1.22.3", Broker: "4.4.0"}}, Issue: "https://github.com/twmb/franz-go/issues/855",
 		},
 		{Case: "kafkatxn/zombie", Claim: "a zombie is fenced with a typed error"},
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -23,7 +24,7 @@ type cause struct {
 }
 
 // claimedClient names the client of a claim with its versions.
-func claimedClient(c gate.Cell) string {
+func claimedClient(c results.Cell) string {
 	if c.With != "" && path.Base(c.With) != c.Subject {
 		return c.Subject + " with " + c.With
 	}
@@ -31,8 +32,8 @@ func claimedClient(c gate.Cell) string {
 }
 
 // causeOf returns the cause of a claim's failure, if it explains all of its failed checks.
-func causeOf(c gate.Cell) (found cause) {
-	if c.Outcome() != gate.Failed || !c.Claimed() || IsTrial(c.Case) {
+func causeOf(c results.Cell) (found cause) {
+	if c.Outcome() != results.Failed || !c.Claimed() || IsTrial(c.Case) {
 		return cause{}
 	}
 	for _, f := range c.FailedChecks {
@@ -66,7 +67,7 @@ func groupByCause(all []Failure) (kept []Failure) {
 			c.change = f.Change.Label()
 		}
 		if _, seen := entry[c]; seen && c.what != "" {
-			others[c] = append(others[c], cmp.Or(gate.ShortID(f.Cell.Trial()), f.Cell.ClaimID, f.Cell.Case))
+			others[c] = append(others[c], cmp.Or(results.ShortID(f.Cell.Trial()), f.Cell.ClaimID, f.Cell.Case))
 			continue
 		}
 		entry[c] = len(kept)
@@ -84,7 +85,7 @@ func groupByCause(all []Failure) (kept []Failure) {
 }
 
 // causeLines returns a line for each cause, the most frequent first.
-func causeLines(r *gate.Report) (lines []string) {
+func causeLines(r *results.Report) (lines []string) {
 	var causes []cause
 	claims := map[cause][]string{}
 	for _, cell := range r.Cells {
@@ -105,7 +106,7 @@ func causeLines(r *gate.Report) (lines []string) {
 }
 
 // settingLines returns a line for each client of the claims, with the settings that its requests have shown.
-func settingLines(r *gate.Report) (lines []string) {
+func settingLines(r *results.Report) (lines []string) {
 	seen := map[string]map[string][]string{}
 	for _, c := range r.Cells {
 		for name, values := range c.Details.Settings {
@@ -128,7 +129,7 @@ func settingLines(r *gate.Report) (lines []string) {
 }
 
 // restarts returns how often each service has exited by itself, by claim.
-func restarts(r *gate.Report) (lines []string) {
+func restarts(r *results.Report) (lines []string) {
 	counts := map[string][]string{}
 	for _, c := range r.Cells {
 		if n := c.Evidence["restarts"]; n > 0 && c.Claimed() && c.Verdict != evidence.Environment {
@@ -142,6 +143,6 @@ func restarts(r *gate.Report) (lines []string) {
 }
 
 // Overview returns the lines that begin a summary: causes, settings and restarts.
-func Overview(r *gate.Report) []string {
+func Overview(r *results.Report) []string {
 	return slices.Concat(causeLines(r), settingLines(r), restarts(r))
 }

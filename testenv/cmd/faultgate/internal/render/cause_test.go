@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -14,9 +14,9 @@ func TestFailuresWithOneCauseAreOneFinding(t *testing.T) {
 	acks := evidence.FailedCheck{Check: "topic/no-loss", Symptom: evidence.Loss, Cause: "acks=1", Hint: "set acks=all"}
 	stall := evidence.FailedCheck{Check: "consumer/resumes", Symptom: evidence.Stall}
 	hang := evidence.FailedCheck{Check: "service/exits", Symptom: evidence.Stall}
-	r := gate.NewReport()
+	r := results.NewReport()
 	add := func(subject, claim string, checks ...evidence.FailedCheck) {
-		r.Cells = append(r.Cells, gate.Cell{
+		r.Cells = append(r.Cells, results.Cell{
 			Case: "tests/" + claim + "/" + subject, ClaimID: claim, Subject: subject, Verdict: evidence.NotRecovered, Result: "fail", FailedChecks: checks,
 			Details: evidence.Details{Settings: map[string]string{"acks": "1"}},
 		})

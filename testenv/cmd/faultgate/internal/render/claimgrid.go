@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -23,7 +23,7 @@ type Subject struct{ Name, Module, Version string }
 
 // String is "sarama v1.62.0", or "our-bus (sarama v1.62.0)" for a wrapper.
 func (s Subject) String() string {
-	library := gate.Cell{Client: s.Module}.ClientName()
+	library := results.Cell{Client: s.Module}.ClientName()
 	if library == "" || library == s.Name {
 		return version(s.Name, s.Version)
 	}
@@ -42,16 +42,16 @@ type ClaimRow struct {
 // Title is "kafka 3.9.2".
 func (g ClaimGrid) Title() string { return version(g.Broker, g.BrokerVersion) }
 
-func inGrid(c gate.Cell) bool { return c.Claimed() && !IsTrial(c.Case) }
+func inGrid(c results.Cell) bool { return c.Claimed() && !IsTrial(c.Case) }
 
 // MaxGridSize bounds the rows times the columns of grids. Larger results are only listed.
 const MaxGridSize = 500_000
 
-func subjectOf(c gate.Cell) Subject { return Subject{c.Subject, c.Client, c.Version()} }
+func subjectOf(c results.Cell) Subject { return Subject{c.Subject, c.Client, c.Version()} }
 
 // ClaimGrids returns a grid for each version of a broker. A cell without a broker version, as of a
 // claim that does not apply to a client, is in all grids of its broker.
-func ClaimGrids(r *gate.Report) []ClaimGrid {
+func ClaimGrids(r *results.Report) []ClaimGrid {
 	type brokerVersion struct{ broker, version string }
 	cells, hasVersion := map[brokerVersion][]int{}, map[string]bool{}
 	claims, subjects := map[string]bool{}, map[Subject]bool{}
@@ -79,14 +79,14 @@ func ClaimGrids(r *gate.Report) []ClaimGrid {
 		grids = append(grids, claimGrid(r, of.broker, of.version, own))
 	}
 	slices.SortFunc(grids, func(a, b ClaimGrid) int {
-		return cmp.Or(strings.Compare(a.Broker, b.Broker), gate.ByVersion(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.BrokerVersion, b.BrokerVersion))
+		return cmp.Or(strings.Compare(a.Broker, b.Broker), results.ByVersion(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.BrokerVersion, b.BrokerVersion))
 	})
 	return grids
 }
 
 // thatRan leaves out what did not run if another cell did: a claim may need containers, and have run
 // in these as well.
-func thatRan(cells []gate.Cell, some []int) []int {
+func thatRan(cells []results.Cell, some []int) []int {
 	notRun := func(n int) bool { return cells[n].Verdict == evidence.NotRun }
 	if slices.ContainsFunc(some, func(n int) bool { return !notRun(n) }) {
 		return slices.DeleteFunc(some, notRun)
@@ -95,7 +95,7 @@ func thatRan(cells []gate.Cell, some []int) []int {
 }
 
 // claimGrid returns the grid of some cells, given by their indexes in the report's order.
-func claimGrid(r *gate.Report, broker, brokerVersion string, own []int) ClaimGrid {
+func claimGrid(r *results.Report, broker, brokerVersion string, own []int) ClaimGrid {
 	g := ClaimGrid{Broker: broker, BrokerVersion: brokerVersion}
 	versionless := func(s Subject) Subject { return Subject{Name: s.Name, Module: s.Module} }
 
@@ -116,7 +116,7 @@ func claimGrid(r *gate.Report, broker, brokerVersion string, own []int) ClaimGri
 		}
 	}
 	slices.SortFunc(g.Clients, func(a, b Subject) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), gate.ByVersion(a.Version, b.Version), strings.Compare(a.Version, b.Version))
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), results.ByVersion(a.Version, b.Version), strings.Compare(a.Version, b.Version))
 	})
 	columns := map[Subject][]int{}
 	for i, s := range g.Clients {

@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // claimed is a cell of a suite of claims.
-func claimed(id, subject, version, broker string) gate.Cell {
-	return gate.Cell{
+func claimed(id, subject, version, broker string) results.Cell {
+	return results.Cell{
 		Case: "clients/" + id + "/" + subject, ClaimID: id, Claim: "the client survives " + id, Subject: subject,
 		Client: "example.com/" + subject, ClientVersion: version, Broker: "kafka", BrokerVersion: broker,
 		Verdict: evidence.Recovered, Result: passed, RecoveryMS: new(int64(5300)), BudgetMS: new(int64(30_000)),
@@ -22,10 +22,10 @@ func claimed(id, subject, version, broker string) gate.Cell {
 }
 
 func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
-	r := gate.NewReport()
+	r := results.NewReport()
 	notRun := claimed("transactions", "kafka-go", "v0.4.51", "")
 	notRun.Verdict, notRun.RecoveryMS, notRun.BudgetMS = evidence.NotRun, nil, nil
-	r.Cells = []gate.Cell{
+	r.Cells = []results.Cell{
 		{Case: "kafkatxn/hanging", Broker: "kafka", BrokerVersion: "3.9.2"}, // of no suite
 		claimed("leader-killed", "sarama", "v1.62.0", "3.9.2"),
 		claimed("leader-killed", "sarama", "v1.9.0", "3.9.2"),
@@ -55,8 +55,8 @@ func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
 	require.Empty(t, ClaimGrids(r))
 
 	// A test that did not run reported neither version.
-	absent := gate.Cell{Case: "clients/bad-name/sarama", ClaimID: "bad-name", Subject: "sarama", Client: "example.com/sarama", Broker: "kafka", Verdict: evidence.Environment}
-	r.Cells = []gate.Cell{absent, claimed("leader-killed", "sarama", "v1.62.0", "3.9.2")}
+	absent := results.Cell{Case: "clients/bad-name/sarama", ClaimID: "bad-name", Subject: "sarama", Client: "example.com/sarama", Broker: "kafka", Verdict: evidence.Environment}
+	r.Cells = []results.Cell{absent, claimed("leader-killed", "sarama", "v1.62.0", "3.9.2")}
 	require.Equal(t, []ClaimGrid{{"kafka", "3.9.2", []Subject{sarama}, []ClaimRow{
 		{"bad-name", "", [][]int{{0}}}, {"leader-killed", "the client survives leader-killed", [][]int{{1}}},
 	}}}, ClaimGrids(r))
@@ -70,16 +70,16 @@ func TestMarkdownOfClaimsLeadsFromAFailureToItsWorkaround(t *testing.T) {
 	hangs.Helps, hangs.Reported = "list the addresses in another order", "https://example.com/issues/1"
 	notRun := claimed("transactions", "kafka-go", "v0.4.51", "3.9.2")
 	notRun.Verdict, notRun.RecoveryMS, notRun.BudgetMS, notRun.Reason, notRun.Result = evidence.NotRun, nil, nil, "kafka-go has no transactions", skipped
-	r := gate.NewReport()
+	r := results.NewReport()
 	wrapped := claimed("coordinator-hangs", "our-bus", "v1.22.3", "3.9.2")
 	wrapped.Client, wrapped.RecoveryMS = "example.com/franz-go", new(int64(47))
-	r.Cells = []gate.Cell{hangs, claimed("coordinator-hangs", "franz-go", "v1.22.3", "3.9.2"), notRun, wrapped}
-	own := gate.Origin{
+	r.Cells = []results.Cell{hangs, claimed("coordinator-hangs", "franz-go", "v1.22.3", "3.9.2"), notRun, wrapped}
+	own := results.Origin{
 		Started: time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC), Command: "go tool faultgate run -own", Machine: "linux/amd64, 2 processors", Revision: "0123456789ab",
 	}
 	later := own
 	later.Started, later.Command = own.Started.Add(time.Hour), "go tool faultgate run"
-	r.Origins = []gate.Origin{own, later}
+	r.Origins = []results.Origin{own, later}
 	page := MarkdownPage(r)
 	for _, want := range []string{
 		"# Which clients survive what\n",
@@ -108,7 +108,7 @@ func TestMarkdownOfClaimsLeadsFromAFailureToItsWorkaround(t *testing.T) {
 		assert.Contains(t, MarkdownPage(r), want)
 	}
 
-	r.Cells = append(r.Cells, gate.Cell{Case: "kafkatxn/one", Verdict: evidence.Recovered})
+	r.Cells = append(r.Cells, results.Cell{Case: "kafkatxn/one", Verdict: evidence.Recovered})
 	assert.Contains(t, ReportMarkdown(r), "| case |")
 	assert.Contains(t, ReportMarkdown(r), "| kafkatxn/one |")
 	assert.NotContains(t, ReportMarkdown(r), "# Which", "a summary has other titles above it")
@@ -118,7 +118,7 @@ func TestMarkdownOfClaimsLeadsFromAFailureToItsWorkaround(t *testing.T) {
 func BenchmarkClaimPage(b *testing.B) {
 	for _, claims := range []int{1_000, 10_000} {
 		b.Run(fmt.Sprintf("claims=%d", claims), func(b *testing.B) {
-			r := gate.NewReport()
+			r := results.NewReport()
 			for i := range claims {
 				for _, client := range []string{"franz-go", "kafka-go", "sarama"} {
 					r.Cells = append(r.Cells, claimed(fmt.Sprintf("claim-%d", i), client, "v1.0.0", "3.9.2"))

@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // MarkdownPage returns Markdown as a page of its own, with a title, and with the commands that the
 // report comes from.
-func MarkdownPage(r *gate.Report) string {
+func MarkdownPage(r *results.Report) string {
 	var b strings.Builder
-	if slices.ContainsFunc(r.Cells, gate.Cell.Claimed) {
+	if slices.ContainsFunc(r.Cells, results.Cell.Claimed) {
 		b.WriteString("# Which clients survive what\n\n" +
 			"Each client is held to the same claims on real brokers: a fault is injected, and the client must recover without help.\n" +
 			"✓ shows the recovery time and its budget. ✗ shows what happened and who is responsible, and links to the details.\n\n")
@@ -38,7 +38,7 @@ func MarkdownPage(r *gate.Report) string {
 }
 
 // claimsMarkdown returns the claim grids, each with what did not hold, or nothing.
-func claimsMarkdown(r *gate.Report) string {
+func claimsMarkdown(r *results.Report) string {
 	var b strings.Builder
 	for _, g := range ClaimGrids(r) {
 		head := []string{"claim"}
@@ -77,7 +77,7 @@ func (g ClaimGrid) texts() string {
 }
 
 // inClaimGrid returns a cell's verdict as Markdown, with a link to the section of a failure.
-func inClaimGrid(c gate.Cell, section string) string {
+func inClaimGrid(c results.Cell, section string) string {
 	switch {
 	case c.Verdict == evidence.NotRun:
 		return "– not run"
@@ -94,7 +94,7 @@ func inClaimGrid(c gate.Cell, section string) string {
 }
 
 // flakyLink says of a claim that held that it does not always, with a link to the section on that.
-func flakyLink(c gate.Cell, section string) string {
+func flakyLink(c results.Cell, section string) string {
 	if c.Sometimes == "" {
 		return ""
 	}
@@ -102,7 +102,7 @@ func flakyLink(c gate.Cell, section string) string {
 }
 
 // survived reports whether the claim held, also where it was listed as one that does not.
-func survived(c gate.Cell) bool {
+func survived(c results.Cell) bool {
 	return c.Verdict == evidence.Recovered && (!c.TestFailed() || c.ReasonKind == evidence.HoldsThoughListed)
 }
 
@@ -112,7 +112,7 @@ func (g ClaimGrid) failure(claim ClaimRow, client int) string {
 }
 
 // failures returns a section for each claim that a client did not hold, or does not always.
-func failures(r *gate.Report, g ClaimGrid) string {
+func failures(r *results.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {
@@ -131,13 +131,13 @@ func failures(r *gate.Report, g ClaimGrid) string {
 }
 
 // account returns the explanation of a run.
-func account(c gate.Cell) string {
+func account(c results.Cell) string {
 	x := Explain(c)
 	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Excerpt())
 }
 
 // notRun lists the claims that did not run, with the reasons.
-func notRun(r *gate.Report, g ClaimGrid) string {
+func notRun(r *results.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -108,7 +109,7 @@ func comparisonTable(c *gate.Comparison, shown func(string) string) table.Writer
 	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
 }
 
-func withRecovery(c gate.Cell, r evidence.Recovery) *gate.Cell {
+func withRecovery(c results.Cell, r evidence.Recovery) *results.Cell {
 	c.RecoveryMS, c.BudgetMS = &r.MS, &r.BudgetMS
 	return &c
 }
@@ -117,7 +118,7 @@ func brokerOf(ch gate.Change) string {
 	if b, h := ch.Base, ch.Head; b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
 		return version(h.Broker, b.BrokerVersions()+", "+h.BrokerVersions())
 	}
-	for _, c := range []*gate.Cell{ch.Head, ch.Base} {
+	for _, c := range []*results.Cell{ch.Head, ch.Base} {
 		if c != nil {
 			return version(c.Broker, c.BrokerVersions())
 		}
@@ -125,7 +126,7 @@ func brokerOf(ch gate.Change) string {
 	return ""
 }
 
-func verdictOf(c *gate.Cell, runs gate.Runs) string {
+func verdictOf(c *results.Cell, runs gate.Runs) string {
 	if c == nil {
 		return "did not run"
 	}

@@ -9,17 +9,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // An upgrade is allowed although a claim fails, so the output has to say why it does.
 func TestClaimThatFailsWithBothIsExplainedUnlessItIsListed(t *testing.T) {
-	fails := gate.Cell{Case: "orders/late", Verdict: evidence.NotRecovered, Result: failed, ReasonKind: evidence.WaitFailed, FailedWait: "it sends", Reason: "it sends: not within 5s"}
-	both := gate.NewReport()
-	both.Cells = []gate.Cell{fails, {Case: "orders/other", Test: "Other", Verdict: evidence.Recovered}}
+	fails := results.Cell{Case: "orders/late", Verdict: evidence.NotRecovered, Result: failed, ReasonKind: evidence.WaitFailed, FailedWait: "it sends", Reason: "it sends: not within 5s"}
+	both := results.NewReport()
+	both.Cells = []results.Cell{fails, {Case: "orders/other", Test: "Other", Verdict: evidence.Recovered}}
 	c := gate.Compare("base", "head", both, both)
 	const why = "orders/late: failing on both sides: the remaining checks did not run: it sends: not within 5s\n"
-	require.Equal(t, gate.ExitOK, c.ExitCode())
+	require.Equal(t, results.ExitOK, c.ExitCode())
 	require.Contains(t, ComparisonText(c), why)
 	require.Contains(t, ComparisonMarkdown(c), why)
 
@@ -28,10 +29,10 @@ func TestClaimThatFailsWithBothIsExplainedUnlessItIsListed(t *testing.T) {
 }
 
 func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
-	b, h := gate.NewReport(), gate.NewReport()
+	b, h := results.NewReport(), results.NewReport()
 	b.Interrupted = true
-	b.Cells = []gate.Cell{{Case: "orders/one", Verdict: evidence.Environment, Reason: "the test did not end"}}
-	h.Cells = []gate.Cell{{Case: "orders/one", Verdict: evidence.NotRecovered, Result: skipped, Reason: "it stays silent"}}
+	b.Cells = []results.Cell{{Case: "orders/one", Verdict: evidence.Environment, Reason: "the test did not end"}}
+	h.Cells = []results.Cell{{Case: "orders/one", Verdict: evidence.NotRecovered, Result: skipped, Reason: "it stays silent"}}
 	for _, text := range []string{ComparisonText(gate.CompareFailures("old", "new", b, h)), ComparisonMarkdown(gate.CompareFailures("old", "new", b, h))} {
 		require.Contains(t, text, "orders/one: environment: the test did not end\n")
 		require.NotContains(t, text, "silent")
@@ -42,11 +43,11 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 
 // upgrade returns a comparison of 100 cases, in the first of which the head loses data in some of five runs.
 func upgrade(failing, runs int) *gate.Comparison {
-	b, h := gate.NewReport(), gate.NewReport()
+	b, h := results.NewReport(), results.NewReport()
 	for i := range 100 {
 		for run := range 5 {
 			name := fmt.Sprintf("p/claim-%02d/bus", i)
-			c := gate.Cell{Case: name, Test: name, Verdict: evidence.Recovered, Traits: []evidence.Trait{{Name: "Produce acks", Value: "-1"}}}
+			c := results.Cell{Case: name, Test: name, Verdict: evidence.Recovered, Traits: []evidence.Trait{{Name: "Produce acks", Value: "-1"}}}
 			b.Cells = append(b.Cells, c)
 			c.Traits = []evidence.Trait{{Name: "Produce acks", Value: "1"}}
 			if i < failing && run < runs {

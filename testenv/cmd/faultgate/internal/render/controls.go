@@ -6,16 +6,16 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // ControlsText is a table for a terminal, with the reasons of what is not as listed below it.
-func ControlsText(all gate.Controls) string {
+func ControlsText(all results.Controls) string {
 	return forTerminal(controlsTable(all, escape.Terminal)) + "\n" + controlReasons(all, line)
 }
 
 // ControlsMarkdown is the same for a page.
-func ControlsMarkdown(all gate.Controls) string {
+func ControlsMarkdown(all results.Controls) string {
 	text := "### " + all.Title() + "\n\n" + controlsTable(all, escape.Markdown).RenderMarkdown() + "\n"
 	if reasons := controlReasons(all, item); reasons != "" {
 		text += "\n" + reasons
@@ -23,7 +23,7 @@ func ControlsMarkdown(all gate.Controls) string {
 	return text
 }
 
-func controlsTable(all gate.Controls, shown func(string) string) table.Writer {
+func controlsTable(all results.Controls, shown func(string) string) table.Writer {
 	rows := make([][]string, len(all))
 	for i, c := range all {
 		rows[i] = each(shown, c.Case, c.At.String(), c.Listed(), c.Outcome)
@@ -32,10 +32,10 @@ func controlsTable(all gate.Controls, shown func(string) string) table.Writer {
 }
 
 // controlReasons returns a line or an item for each control that is not as listed.
-func controlReasons(all gate.Controls, written func(format string, args ...any) string) string {
+func controlReasons(all results.Controls, written func(format string, args ...any) string) string {
 	var b strings.Builder
 	for _, c := range all {
-		if c.Outcome != gate.AsListed {
+		if c.Outcome != results.AsListed {
 			b.WriteString(written("%s at %s: %s: %s", c.Case, c.At, c.Outcome, c.Reason))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -18,11 +19,11 @@ type Failure struct {
 	Name string
 	evidence.Explanation
 	// Cell is the run that is explained. Change is nil outside a comparison.
-	Cell   *gate.Cell
+	Cell   *results.Cell
 	Change *gate.Change
 }
 
-func resultOf(c gate.Cell) evidence.Result {
+func resultOf(c results.Cell) evidence.Result {
 	r := evidence.Result{
 		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay,
 		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(),
@@ -35,17 +36,17 @@ func resultOf(c gate.Cell) evidence.Result {
 }
 
 // Explain returns the explanation of a run.
-func Explain(c gate.Cell) evidence.Explanation { return resultOf(c).Explain() }
+func Explain(c results.Cell) evidence.Explanation { return resultOf(c).Explain() }
 
 // NeedsExplanation reports whether there is more to say about a run than its verdict.
-func NeedsExplanation(c gate.Cell) bool {
+func NeedsExplanation(c results.Cell) bool {
 	return c.Reason != "" || c.KnownBad != "" || c.TestFailed() || len(c.FailedChecks)+len(c.Warnings) > 0
 }
 
 // ExplainChange explains the failure that decides a change, and counts the failed checks of both sides.
 func ExplainChange(ch gate.Change) Failure {
 	reason := ch.Reason()
-	f := Failure{Name: ch.ShortName() + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &gate.Cell{Case: ch.Case})}
+	f := Failure{Name: ch.ShortName() + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &results.Cell{Case: ch.Case})}
 	if ch.Base != nil && ch.Base.Reason == reason && f.Cell.Reason != reason {
 		f.Cell = ch.Base
 	}
@@ -74,10 +75,10 @@ func ExplainChange(ch gate.Change) Failure {
 }
 
 // outcomes are in the order in which a reader needs them.
-var outcomes = []gate.Outcome{gate.Failed, gate.Untold, gate.FailsAsListed, gate.Held, gate.LeftOut}
+var outcomes = []results.Outcome{results.Failed, results.Untold, results.FailsAsListed, results.Held, results.LeftOut}
 
 // Failures returns the runs that need an explanation, the worst first. Trials with one cause share an entry.
-func Failures(r *gate.Report) []Failure {
+func Failures(r *results.Report) []Failure {
 	with, varies := map[string]string{}, map[string]bool{}
 	for _, c := range r.Cells {
 		if earlier, seen := with[c.Case]; seen && earlier != c.With {

@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // streamed returns the report of one case with these attributes. With output, its process crashes.
-func streamed(t *testing.T, attrs map[string]string, output ...string) *gate.Report {
+func streamed(t *testing.T, attrs map[string]string, output ...string) *results.Report {
 	t.Helper()
 	type event struct{ Action, Package, Test, Key, Value, Output string }
-	var c gate.Collector
+	var c results.Collector
 	emit := func(e event) {
 		e.Package = "p"
 		require.NoError(t, json.NewEncoder(&c).Encode(e))
@@ -51,7 +52,7 @@ func TestCrashIsExplainedLikeOtherFailures(t *testing.T) {
 }
 
 func TestSlowerComparesTheSameWait(t *testing.T) {
-	run := func(took, budget, recoveries string) *gate.Report {
+	run := func(took, budget, recoveries string) *results.Report {
 		return streamed(t, map[string]string{"case": "p/c", "verdict": "recovered", "recovery_ms": took, "budget_ms": budget, "recoveries": recoveries})
 	}
 	const waits = `{"it sends":{"ms":700,"budget_ms":2000},"it reads":{"ms":9000,"budget_ms":45000}}`
@@ -71,10 +72,10 @@ func TestConfirmedRegressionHasTheLabelledForm(t *testing.T) {
 func TestRegressionIsNotExplainedByTheKnownBugOfAnotherCheck(t *testing.T) {
 	old := evidence.FailedCheck{Check: "topic/atomic", Symptom: evidence.Loss, Reason: "it splits", Listed: true}
 	added := evidence.FailedCheck{Check: "topic/no-loss", Symptom: evidence.Loss, Reason: "it loses", Listed: true}
-	run := func(checks ...evidence.FailedCheck) *gate.Report {
-		return &gate.Report{Cells: []gate.Cell{{Case: "p/c", Verdict: evidence.NotRecovered, Reason: checks[0].Reason, KnownBad: "because " + checks[0].Reason, FailedChecks: checks}}}
+	run := func(checks ...evidence.FailedCheck) *results.Report {
+		return &results.Report{Cells: []results.Cell{{Case: "p/c", Verdict: evidence.NotRecovered, Reason: checks[0].Reason, KnownBad: "because " + checks[0].Reason, FailedChecks: checks}}}
 	}
-	explain := func(head *gate.Report) string {
+	explain := func(head *results.Report) string {
 		return ExplainChange(gate.Compare("a", "b", run(old), head).Changes[0]).String()
 	}
 	assert.Contains(t, explain(run(added, old)), "because it loses")

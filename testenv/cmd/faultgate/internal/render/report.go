@@ -9,12 +9,12 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // ReportText returns the verdict table, the failures and a summary, for a terminal.
-func ReportText(r *gate.Report) string {
+func ReportText(r *results.Report) string {
 	var b strings.Builder
 	if t := reportTable(r, escape.Terminal); t.Length() > 0 {
 		b.WriteString(forTerminal(t) + "\n\n")
@@ -35,7 +35,7 @@ func ReportText(r *gate.Report) string {
 }
 
 // ReportMarkdown returns the claim grids, a table of the other cases, their failures and a summary.
-func ReportMarkdown(r *gate.Report) string {
+func ReportMarkdown(r *results.Report) string {
 	var b strings.Builder
 	for _, text := range Overview(r) {
 		b.WriteString(escape.Markdown(text) + "\n\n")
@@ -61,8 +61,8 @@ func ReportMarkdown(r *gate.Report) string {
 	return b.String() + summary(r) + "\n"
 }
 
-func reportTable(r *gate.Report, shown func(string) string) table.Writer {
-	sweepOf := func(c gate.Cell) string {
+func reportTable(r *results.Report, shown func(string) string) table.Writer {
+	sweepOf := func(c results.Cell) string {
 		return strings.Join([]string{c.SweepCase(), c.With, c.Version(), c.BrokerVersion, c.Runtime}, "\n")
 	}
 	trials := trialTotals{}
@@ -83,7 +83,7 @@ func reportTable(r *gate.Report, shown func(string) string) table.Writer {
 	return tableOf([]string{"case", "client", "broker", "runtime", "verdict", "recovery of budget"}, rows)
 }
 
-func list(title string, all []gate.Failure) string {
+func list(title string, all []results.Failure) string {
 	var b strings.Builder
 	for _, f := range all {
 		b.WriteString(line("%s", heading(f, title)))
@@ -93,12 +93,12 @@ func list(title string, all []gate.Failure) string {
 }
 
 // heading returns the title with the test or the package that the failure is of, if there is one.
-func heading(f gate.Failure, title string) string {
+func heading(f results.Failure, title string) string {
 	return strings.TrimSuffix(title+": "+strings.TrimSpace(f.Package+" "+f.Test), ": ")
 }
 
 // summary counts the verdicts, in a line.
-func summary(r *gate.Report) string {
+func summary(r *results.Report) string {
 	counts := map[evidence.Verdict]int{}
 	var symptoms []string
 	for _, c := range r.Cells {

@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 const passed, failed, skipped = "pass", "fail", "skip"
 
 // collect reads recorded streams; those under testdata are of real go test -json runs.
-func collect(t *testing.T, names ...string) *gate.Collector {
+func collect(t *testing.T, names ...string) *results.Collector {
 	t.Helper()
-	var c gate.Collector
+	var c results.Collector
 	for _, name := range names {
 		b, err := os.ReadFile(filepath.Join("../gate/testdata", name+".jsonl"))
 		require.NoError(t, err)
@@ -32,8 +33,8 @@ func collect(t *testing.T, names ...string) *gate.Collector {
 	return &c
 }
 
-func collected(lines ...string) *gate.Report {
-	var c gate.Collector
+func collected(lines ...string) *results.Report {
+	var c results.Collector
 	for _, line := range lines {
 		_, _ = c.Write([]byte(line + "\n"))
 	}
@@ -41,11 +42,11 @@ func collected(lines ...string) *gate.Report {
 }
 
 func TestReasonsOfOneCaseSayWithWhichVersions(t *testing.T) {
-	r := gate.NewReport()
+	r := results.NewReport()
 	for _, with := range []string{"a/b v1.0.0", "a/b v1.1.0"} {
-		r.Cells = append(r.Cells, gate.Cell{Case: "x/y", With: with, Verdict: evidence.NotRecovered, Reason: "it hangs"})
+		r.Cells = append(r.Cells, results.Cell{Case: "x/y", With: with, Verdict: evidence.NotRecovered, Reason: "it hangs"})
 	}
-	r.Cells = append(r.Cells, gate.Cell{Case: "x/z", With: "a/b v1.1.0", Verdict: evidence.NotRecovered, Reason: "it hangs"})
+	r.Cells = append(r.Cells, results.Cell{Case: "x/z", With: "a/b v1.1.0", Verdict: evidence.NotRecovered, Reason: "it hangs"})
 	out := ReportText(r)
 	for _, want := range []string{"x/y with a/b v1.0.0: not recovered: it hangs\n", "x/y with a/b v1.1.0: not recovered: it hangs\n", "x/z: not recovered: it hangs\n"} {
 		assert.Contains(t, out, want)
@@ -53,7 +54,7 @@ func TestReasonsOfOneCaseSayWithWhichVersions(t *testing.T) {
 }
 
 func TestReportTellsWhyACaseFailsThatRecovers(t *testing.T) {
-	r := &gate.Report{Cells: []gate.Cell{{Case: "x/y", Result: failed, Verdict: evidence.Recovered, Reason: "it is listed as known-bad"}}}
+	r := &results.Report{Cells: []results.Cell{{Case: "x/y", Result: failed, Verdict: evidence.Recovered, Reason: "it is listed as known-bad"}}}
 	out := ReportText(r)
 	assert.Contains(t, out, "recovered, but failed")
 	assert.Contains(t, out, "x/y: recovered: it is listed as known-bad")
@@ -72,7 +73,7 @@ func TestTableShowsVersionsVerdictAndTimes(t *testing.T) {
 func TestProgressHasALineForEachFinishedTest(t *testing.T) {
 	var lines []string
 	c := collect(t)
-	c.Finished = func(p gate.Progress) { lines = append(lines, ProgressLine(p)) }
+	c.Finished = func(p results.Progress) { lines = append(lines, ProgressLine(p)) }
 	b, err := os.ReadFile("../gate/testdata/bad.jsonl")
 	require.NoError(t, err)
 	_, _ = c.Write(b)
@@ -101,7 +102,7 @@ func TestReportsNameFailedChecksAndTheLibraryUnderAWrapper(t *testing.T) {
 }
 
 func TestWarningIsShown(t *testing.T) {
-	r := &gate.Report{Cells: []gate.Cell{{Case: "orders/one", ClaimID: "one", Subject: "bus", Verdict: evidence.Recovered,
+	r := &results.Report{Cells: []results.Cell{{Case: "orders/one", ClaimID: "one", Subject: "bus", Verdict: evidence.Recovered,
 		Warnings: []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Reason: "it hangs", Warning: true}}}}}
 	require.Contains(t, ReportText(r), "hang on close (warning)")
 	require.Contains(t, ReportMarkdown(r), "producer/closes")

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // phases are the parts of a test's time, in their order, and what people call them.
@@ -25,7 +25,7 @@ type Spent struct {
 }
 
 // SpentBy says where the time of the cell's test went; nothing if the test does not say.
-func SpentBy(c gate.Cell) []Spent {
+func SpentBy(c results.Cell) []Spent {
 	if len(c.SpentMS) == 0 {
 		return nil
 	}
@@ -34,7 +34,7 @@ func SpentBy(c gate.Cell) []Spent {
 
 // TotalSpent says where the time of all cells went, summed up over tests that ran side by side,
 // and how long they took to build; nothing if no cell says.
-func TotalSpent(r *gate.Report) []Spent {
+func TotalSpent(r *results.Report) []Spent {
 	sums := map[string]int64{}
 	for _, c := range r.Cells {
 		for name, ms := range c.SpentMS {
@@ -56,7 +56,7 @@ func parts(of map[string]int64) []Spent {
 }
 
 // spentLine returns the noticeable parts of [TotalSpent] in a line, or "".
-func spentLine(r *gate.Report) string {
+func spentLine(r *results.Report) string {
 	var words []string
 	for _, s := range TotalSpent(r) {
 		if s.MS >= 50 {

@@ -5,14 +5,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestReportSaysWhereTheTimeWent(t *testing.T) {
-	r := gate.NewReport()
+	r := results.NewReport()
 	require.Empty(t, spentLine(r))
 	r.BuildMS = 1500
-	r.Cells = []gate.Cell{
+	r.Cells = []results.Cell{
 		{SpentMS: map[string]int64{"start": 2000, "recovery": 300}},
 		{SpentMS: map[string]int64{"start": 1000, "scenario": 4000}},
 	}

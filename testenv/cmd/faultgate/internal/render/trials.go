@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 )
 
@@ -18,17 +19,17 @@ func IsTrial(name string) bool {
 }
 
 // IsQuietTrial reports whether a run is a trial that reports only count: it passed or was not reached.
-func IsQuietTrial(c gate.Cell) bool {
-	return (c.Outcome() == gate.Held && len(c.Warnings) == 0 || c.Outcome() == gate.LeftOut) && IsTrial(c.Case)
+func IsQuietTrial(c results.Cell) bool {
+	return (c.Outcome() == results.Held && len(c.Warnings) == 0 || c.Outcome() == results.LeftOut) && IsTrial(c.Case)
 }
 
 // SweepName returns the sweep of a trial with its versions.
-func SweepName(c gate.Cell) string {
+func SweepName(c results.Cell) string {
 	name, _, _ := sweep.SplitCase(c.Case)
 	return sweepName(name, c)
 }
 
-func sweepName(name string, c gate.Cell) string {
+func sweepName(name string, c results.Cell) string {
 	for _, part := range []string{clientOf(c), version(c.Broker, c.BrokerVersion)} {
 		if part != "" {
 			name += ", " + part
@@ -41,7 +42,7 @@ func sweepName(name string, c gate.Cell) string {
 func groupTrials(all []Failure) []Failure {
 	type scope struct {
 		sweep, with string
-		outcome     gate.Outcome
+		outcome     results.Outcome
 		label       gate.Kind
 	}
 	type member struct {
@@ -86,7 +87,7 @@ func trialNames(trials []sweep.Failure) string {
 	const maxNames = 3
 	var names []string
 	for _, f := range trials[:min(len(trials), maxNames)] {
-		names = append(names, gate.ShortID(f.Trial.String()))
+		names = append(names, results.ShortID(f.Trial.String()))
 	}
 	text := strings.Join(names, ", ")
 	if more := len(trials) - maxNames; more > 0 {
@@ -96,7 +97,7 @@ func trialNames(trials []sweep.Failure) string {
 }
 
 // sweepCounts returns a line for each sweep of a report.
-func sweepCounts(r *gate.Report) []string {
+func sweepCounts(r *results.Report) []string {
 	words := map[string][]string{}
 	var episodes []string
 	for _, c := range r.Cells {
@@ -133,32 +134,32 @@ func tally(words []string, separator string) string {
 }
 
 // IsPassedBaseline reports whether a run is the first of a sweep, and passed. That implies nothing about the trials.
-func IsPassedBaseline(c gate.Cell) bool {
-	return c.Outcome() == gate.Held && gate.Entry{Case: c.Case}.IsSweep()
+func IsPassedBaseline(c results.Cell) bool {
+	return c.Outcome() == results.Held && results.Entry{Case: c.Case}.IsSweep()
 }
 
 // trialTotals counts the outcomes of trials, by sweep.
-type trialTotals map[string]map[gate.Outcome]int
+type trialTotals map[string]map[results.Outcome]int
 
 // add counts a run if it is a trial.
-func (t trialTotals) add(name string, c *gate.Cell) {
+func (t trialTotals) add(name string, c *results.Cell) {
 	if c == nil || !IsTrial(c.Case) {
 		return
 	}
 	if t[name] == nil {
-		t[name] = map[gate.Outcome]int{}
+		t[name] = map[results.Outcome]int{}
 	}
 	t[name][c.Outcome()]++
 }
 
 // verdict returns the worst outcome of a sweep's trials, or "" if no trial ran or the baseline did not pass.
-func (t trialTotals) verdict(name string, baseline *gate.Cell) string {
+func (t trialTotals) verdict(name string, baseline *results.Cell) string {
 	n := t[name]
-	total := n[gate.Failed] + n[gate.Untold] + n[gate.FailsAsListed] + n[gate.Held]
+	total := n[results.Failed] + n[results.Untold] + n[results.FailsAsListed] + n[results.Held]
 	if total == 0 || baseline != nil && !IsPassedBaseline(*baseline) {
 		return ""
 	}
-	worst := outcomes[slices.IndexFunc(outcomes, func(o gate.Outcome) bool { return n[o] > 0 })]
-	words := map[gate.Outcome]string{gate.Untold: "have no verdict", gate.FailsAsListed: "failed as listed"}
+	worst := outcomes[slices.IndexFunc(outcomes, func(o results.Outcome) bool { return n[o] > 0 })]
+	words := map[results.Outcome]string{results.Untold: "have no verdict", results.FailsAsListed: "failed as listed"}
 	return fmt.Sprintf("%d of %d trials %s", n[worst], total, cmp.Or(words[worst], string(worst)))
 }

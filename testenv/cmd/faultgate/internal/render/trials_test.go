@@ -8,15 +8,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // swept returns 300 trials, of which one is not reached. If broken, 20 others stall and one loses data.
-func swept(broken bool) *gate.Report {
-	r := gate.NewReport()
+func swept(broken bool) *results.Report {
+	r := results.NewReport()
 	for i := range 300 {
 		name := fmt.Sprintf("p/sweep/bus/run.request-%d.code-%02d.once", i/20, i%20)
-		c := gate.Cell{Case: name, Test: name, ClaimID: "sweep", Subject: "bus", Verdict: evidence.Recovered, Result: passed}
+		c := results.Cell{Case: name, Test: name, ClaimID: "sweep", Subject: "bus", Verdict: evidence.Recovered, Result: passed}
 		if i == 299 {
 			c.Verdict, c.Result, c.Reason = evidence.NotRun, skipped, "not reached"
 		}
@@ -54,13 +55,13 @@ func TestFitWrapsTextButNotCommands(t *testing.T) {
 func TestLossIsNotShownAsATimeout(t *testing.T) {
 	c := swept(true).Cells[20]
 	c.Case, c.BudgetMS = "p/one", new(int64(15_000))
-	require.NotRegexp(t, "15s|not recovered", ReportText(&gate.Report{Cells: []gate.Cell{c}})+ProgressLine(gate.Progress{Cell: &c}))
+	require.NotRegexp(t, "15s|not recovered", ReportText(&results.Report{Cells: []results.Cell{c}})+ProgressLine(results.Progress{Cell: &c}))
 }
 
 func TestRowOfASweepShowsItsTrials(t *testing.T) {
 	good, bad := swept(false), swept(true)
-	for _, r := range []*gate.Report{good, bad} {
-		r.Cells = append(r.Cells, gate.Cell{Case: "p/sweep/bus", Verdict: evidence.Recovered, Result: passed})
+	for _, r := range []*results.Report{good, bad} {
+		r.Cells = append(r.Cells, results.Cell{Case: "p/sweep/bus", Verdict: evidence.Recovered, Result: passed})
 	}
 	require.Regexp(t, `p/sweep/bus .* 21 of 299 trials failed`, ReportText(bad))
 	require.Regexp(t, `p/sweep/bus .* 299 of 299 trials recovered`, ReportMarkdown(good))

@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Verdict returns what happened, who is responsible, and whether it was expected.
-func Verdict(c gate.Cell) string {
+func Verdict(c results.Cell) string {
 	s := resultOf(c).What()
 	if c.AtFault != "" {
 		s += fmt.Sprintf(" (%s)", c.AtFault)
 	}
 	switch {
-	case IsPassedBaseline(c) && gate.Entry{Case: c.Case}.IsExploration():
+	case IsPassedBaseline(c) && results.Entry{Case: c.Case}.IsExploration():
 		s = "explored"
 	case IsPassedBaseline(c):
 		s += " (baseline only)"
@@ -37,12 +37,12 @@ func Verdict(c gate.Cell) string {
 }
 
 // MissedBudget reports whether a run failed for lack of time. The budget is irrelevant to other failures.
-func MissedBudget(c gate.Cell) bool {
+func MissedBudget(c results.Cell) bool {
 	f, found := resultOf(c).Decisive()
 	return c.BudgetMS != nil && c.Verdict == evidence.NotRecovered && (!found || f.Symptom == evidence.Stall)
 }
 
-func recovery(c gate.Cell) string {
+func recovery(c results.Cell) string {
 	took, budget := "-", "-"
 	if c.RecoveryMS != nil {
 		took = milliseconds(*c.RecoveryMS)
@@ -56,13 +56,13 @@ func recovery(c gate.Cell) string {
 	return took + " of " + budget
 }
 
-func clientOf(c gate.Cell) string { return version(c.ClientName(), c.Version()) }
+func clientOf(c results.Cell) string { return version(c.ClientName(), c.Version()) }
 
 func version(name, version string) string { return strings.TrimSpace(name + " " + version) }
 
 // ProgressLine is one line: the result, the time, and what it was: a case with its versions and
 // verdict, or a test.
-func ProgressLine(p gate.Progress) string {
+func ProgressLine(p results.Progress) string {
 	if p.WaitsFor != "" {
 		if _, trial, is := sweep.SplitCase(p.Case); is {
 			p.Case = trial.String() // The whole name would fill the line.

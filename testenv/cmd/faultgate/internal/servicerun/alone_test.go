@@ -5,12 +5,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-func cell(claim string, verdict evidence.Verdict, symptoms ...evidence.Symptom) gate.Cell {
-	c := gate.Cell{Case: claim, ClaimID: claim, Verdict: verdict}
+func cell(claim string, verdict evidence.Verdict, symptoms ...evidence.Symptom) results.Cell {
+	c := results.Cell{Case: claim, ClaimID: claim, Verdict: verdict}
 	for _, s := range symptoms {
 		c.FailedChecks = append(c.FailedChecks, evidence.FailedCheck{Symptom: s})
 	}
@@ -18,17 +18,17 @@ func cell(claim string, verdict evidence.Verdict, symptoms ...evidence.Symptom) 
 }
 
 func TestOnlyAVerdictAloneReplacesAStall(t *testing.T) {
-	stalled := func(claim string) gate.Cell { return cell(claim, evidence.NotRecovered, evidence.Stall) }
-	report := &gate.Report{Cells: []gate.Cell{
+	stalled := func(claim string) results.Cell { return cell(claim, evidence.NotRecovered, evidence.Stall) }
+	report := &results.Report{Cells: []results.Cell{
 		cell("holds", evidence.Recovered), cell("loses", evidence.NotRecovered, evidence.Stall, evidence.Loss),
 		stalled("starved"), stalled("stuck"), stalled("interrupted"), cell("slow", evidence.Environment),
 	}}
 	assert.Equal(t, []string{"starved", "stuck", "interrupted", "slow"}, Doubtful(report))
-	assert.Empty(t, Doubtful(&gate.Report{Cells: []gate.Cell{stalled("alone")}}))
+	assert.Empty(t, Doubtful(&results.Report{Cells: []results.Cell{stalled("alone")}}))
 
-	held := replace(report, &gate.Report{Cells: []gate.Cell{
+	held := replace(report, &results.Report{Cells: []results.Cell{
 		cell("starved", evidence.Recovered), stalled("stuck"), cell("interrupted", evidence.Environment), cell("slow", evidence.Recovered),
 	}})
 	assert.Equal(t, []string{"starved", "slow"}, held)
-	assert.Equal(t, []gate.Cell{stalled("stuck"), stalled("interrupted")}, report.Cells[3:5])
+	assert.Equal(t, []results.Cell{stalled("stuck"), stalled("interrupted")}, report.Cells[3:5])
 }

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
@@ -54,12 +54,12 @@ type Run struct {
 	// Artifacts is the directory for the evidence, or empty.
 	Artifacts string
 	// Finished gets the progress.
-	Finished func(gate.Progress)
+	Finished func(results.Progress)
 }
 
 // Report runs the claims. What keeps them from running is in the report, as environment.
-func (r Run) Report(ctx context.Context) *gate.Report {
-	out := gate.Collector{Finished: r.Finished}
+func (r Run) Report(ctx context.Context) *results.Report {
+	out := results.Collector{Finished: r.Finished}
 	events := &converter{out: json.NewEncoder(&out), logs: map[string]string{}}
 	err := r.run(ctx, events)
 	report := out.Report(ctx.Err() != nil)
@@ -69,7 +69,7 @@ func (r Run) Report(ctx context.Context) *gate.Report {
 		}
 	}
 	if err != nil && ctx.Err() == nil {
-		report.Environment = append(report.Environment, gate.Failure{Output: "run the claims: " + err.Error()})
+		report.Environment = append(report.Environment, results.Failure{Output: "run the claims: " + err.Error()})
 	}
 	return report
 }

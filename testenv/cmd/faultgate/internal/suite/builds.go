@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
@@ -124,9 +124,9 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 }
 
 // Build builds the tests of some cases with a set, and runs none. The report has what went wrong.
-func (s *Suite) Build(ctx context.Context, cases gate.Catalogue, set Set) *gate.Report {
+func (s *Suite) Build(ctx context.Context, cases results.Catalogue, set Set) *results.Report {
 	if len(cases) == 0 {
-		return gate.NewReport()
+		return results.NewReport()
 	}
 	one := s.WithEnv("BROKERFAULT_LIST=1").Among(cases)
 	one.Flags, one.Artifacts, one.Finished, one.Begin = withFlags(s.Flags, "-run=^$"), "", nil, nil

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // ErrNoCase is the error of List where no test is a case.
@@ -20,8 +20,8 @@ var ErrNoCase = errors.New("there is no case")
 // List returns the catalogue of the cases. It runs the tests with BROKERFAULT_LIST=1, in
 // which no broker is started, and with -short, for the other tests of their packages. An
 // error says that a case may be missing in it.
-func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
-	var all gate.Catalogue
+func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
+	var all results.Catalogue
 	if err := s.eachModule(ctx, func(one *Suite, embedded string) error {
 		one.ListWith = slices.DeleteFunc(slices.Clone(s.ListWith), func(c Client) bool {
 			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
@@ -32,7 +32,7 @@ func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
 	}); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(all, func(a, b gate.Entry) int { return strings.Compare(a.Case, b.Case) })
+	slices.SortFunc(all, func(a, b results.Entry) int { return strings.Compare(a.Case, b.Case) })
 	s.listed = all
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%w in %s: a case is a test that begins with testenv.New", ErrNoCase, strings.Join(s.Packages, " "))
@@ -41,7 +41,7 @@ func (s *Suite) List(ctx context.Context) (gate.Catalogue, error) {
 }
 
 // ListIn returns the cases of another copy of the suite's source, which may lack some packages.
-func (s *Suite) ListIn(ctx context.Context, set Set) (gate.Catalogue, error) {
+func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, error) {
 	other := s.in(set)
 	other.Pin(set.Clients)
 	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
@@ -56,7 +56,7 @@ func (s *Suite) ListIn(ctx context.Context, set Set) (gate.Catalogue, error) {
 }
 
 // listModule lists the cases of one module. A label names them in place of their packages.
-func (s *Suite) listModule(ctx context.Context, label string) (gate.Catalogue, error) {
+func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue, error) {
 	src, err := s.read(ctx)
 	if err != nil {
 		src = nil // the run reports what is wrong
@@ -89,7 +89,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (gate.Catalogue, e
 		}
 		r.AddNew(rest)
 	}
-	c, err := gate.NewCatalogue(r)
+	c, err := results.NewCatalogue(r)
 	if err != nil {
 		return nil, fmt.Errorf("list the cases: %w", err)
 	}
@@ -106,13 +106,13 @@ func (s *Suite) listModule(ctx context.Context, label string) (gate.Catalogue, e
 }
 
 // listing runs tests that only name their cases, and refuses a report that may lack one.
-func (s *Suite) listing(ctx context.Context, src *source, packages []string, flags ...string) (*gate.Report, error) {
+func (s *Suite) listing(ctx context.Context, src *source, packages []string, flags ...string) (*results.Report, error) {
 	one := *s
 	one.Env = append(slices.Clone(s.Env), "BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
 	one.Packages, one.Flags, one.Artifacts = packages, slices.Concat(listsAll, picked(s.Flags, "skip", "tags"), flags), ""
 	one.lists = true
 	began, seen := time.Now(), map[string]bool{}
-	one.Finished = func(p gate.Progress) {
+	one.Finished = func(p results.Progress) {
 		if !seen[p.Package] {
 			seen[p.Package] = true
 			_, _ = fmt.Fprintf(s.Stderr, "list %6.1fs %s\n", time.Since(began).Seconds(), p.Package)
@@ -168,7 +168,7 @@ func picked(flags []string, names ...string) []string {
 }
 
 // Only narrows the suite down to the tests of these cases, and its reports to their cells.
-func (s *Suite) Only(c gate.Catalogue) *Suite {
+func (s *Suite) Only(c results.Catalogue) *Suite {
 	one := *s
 	one.only = c
 	cases := map[string]int{}
@@ -190,7 +190,7 @@ func (s *Suite) Only(c gate.Catalogue) *Suite {
 }
 
 // Among is Only for a run whose -run flag selects some of the cases' tests, so that the others are not missed.
-func (s *Suite) Among(c gate.Catalogue) *Suite {
+func (s *Suite) Among(c results.Catalogue) *Suite {
 	one := s.Only(c)
 	one.partial = true
 	return one
@@ -199,7 +199,7 @@ func (s *Suite) Among(c gate.Catalogue) *Suite {
 // pattern returns what -run takes for a test of a case: the test with all of its subtests, unless
 // some of them are other cases. Then it is the subtest that no other case is in, but not one below
 // that: what is below may be named after a version, and have another name in the next run.
-func (s *Suite) pattern(e gate.Entry, test string) string {
+func (s *Suite) pattern(e results.Entry, test string) string {
 	names := strings.Split(test, "/")
 	faultFree := e.IsSweep() && s.sweep.FaultFree
 	if e.IsSweep() && !faultFree {
@@ -216,8 +216,8 @@ func (s *Suite) pattern(e gate.Entry, test string) string {
 }
 
 // hasOthers reports whether a test of the case's package has subtests that are other cases.
-func (s *Suite) hasOthers(e gate.Entry, test string) bool {
-	return slices.ContainsFunc(s.listed, func(other gate.Entry) bool {
+func (s *Suite) hasOthers(e results.Entry, test string) bool {
+	return slices.ContainsFunc(s.listed, func(other results.Entry) bool {
 		return other.Case != e.Case && other.Package == e.Package && slices.ContainsFunc(other.Tests, func(t string) bool {
 			return strings.HasPrefix(t, test+"/")
 		})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -168,45 +168,45 @@ func TestListingThatMayLackACaseIsRefusedWithWhatThePackagesSaid(t *testing.T) {
 }
 
 func TestListedBrokerVersionsNeedABroker(t *testing.T) {
-	at := []gate.Combination{{Broker: "4.0.1"}}
-	require.NoError(t, CheckListed(gate.Catalogue{
+	at := []results.Combination{{Broker: "4.0.1"}}
+	require.NoError(t, CheckListed(results.Catalogue{
 		{Case: "a", Package: "example.com/shop/pulsarfaults", KnownBad: at},
-		{Case: "b", Package: "example.com/shop/orders", KnownBad: []gate.Combination{{Client: "v1.0.0"}}},
+		{Case: "b", Package: "example.com/shop/orders", KnownBad: []results.Combination{{Client: "v1.0.0"}}},
 		{Case: "c", Package: "example.com/shop/orders", Broker: "kafka", KnownBad: at},
 	}))
-	require.EqualError(t, CheckListed(gate.Catalogue{{Case: "d", Package: "example.com/shop/orders", KnownGood: at}}),
+	require.EqualError(t, CheckListed(results.Catalogue{{Case: "d", Package: "example.com/shop/orders", KnownGood: at}}),
 		`d lists versions of its broker, but not which broker that is: set Broker of its testenv.Case to kafka, pulsar or rocketmq`)
 }
 
 func TestBrokerOfACaseIsTheOneItNames(t *testing.T) {
-	at := gate.Combination{Broker: "3.9.2"}
-	for want, e := range map[string]gate.Entry{
+	at := results.Combination{Broker: "3.9.2"}
+	for want, e := range map[string]results.Entry{
 		"kafka":  {Package: "example.com/shop/orders", Broker: "kafka"},
 		"pulsar": {Package: "example.com/shop/pulsarfaults"},
 		// A case about both is run with versions of the one it names.
 		"rocketmq": {Package: "example.com/shop/pulsarfaults", Broker: "rocketmq"},
 	} {
 		require.Equal(t, []Broker{{want, "3.9.2"}}, SetOf(e, at).Brokers)
-		about, unknown := About(gate.Catalogue{e}, []Broker{{want, "3.9.2"}})
+		about, unknown := About(results.Catalogue{e}, []Broker{{want, "3.9.2"}})
 		require.Len(t, about, 1)
 		require.Empty(t, unknown)
-		about, _ = About(gate.Catalogue{e}, []Broker{{"other", "3.9.2"}})
+		about, _ = About(results.Catalogue{e}, []Broker{{"other", "3.9.2"}})
 		require.Empty(t, about)
 	}
 }
 
 func TestSubtestRunsAloneWhereOtherCasesAreBesideIt(t *testing.T) {
-	claim := func(name, test string) gate.Entry {
-		return gate.Entry{Case: name, Package: "example.com/orders", Tests: []string{test}}
+	claim := func(name, test string) results.Entry {
+		return results.Entry{Case: name, Package: "example.com/orders", Tests: []string{test}}
 	}
 	versions := claim("orders/versions", "TestAll/versions/on_3.0.2")
 	versions.Tests = append(versions.Tests, "TestAll/versions/on_4.0.0")
 	elsewhere := claim("billing/one", "TestAlone/one")
 	elsewhere.Package = "example.com/billing"
-	s := Suite{listed: gate.Catalogue{
+	s := Suite{listed: results.Catalogue{
 		claim("orders/a", "TestAll/a"), claim("orders/b", "TestAll/b.c"), claim("orders/alone", "TestAlone/only"), versions, elsewhere,
 	}}
-	for want, cases := range map[string]gate.Catalogue{
+	for want, cases := range map[string]results.Catalogue{
 		"-run=^TestAll$/^a$":             s.listed[:1],
 		"-run=^TestAll$/^b\\.c$":         s.listed[1:2],
 		"-run=^TestAll$/^a$|^TestAlone$": {s.listed[0], s.listed[2]},

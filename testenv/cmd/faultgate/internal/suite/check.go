@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Requires refuses modules that are not in the build list of the cases' module, before
@@ -106,7 +106,7 @@ func checkPattern(flags []string) error {
 // would end the flags: it is refused.
 func (s *Suite) CheckFlags(ctx context.Context) error {
 	if reason := s.refused(ctx, s.Flags...); reason != "" {
-		return gate.FlagsRefused(reason)
+		return results.FlagsRefused(reason)
 	}
 	for i, arg := range s.Flags {
 		isFlag := strings.HasPrefix(arg, "-")

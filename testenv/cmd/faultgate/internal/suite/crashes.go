@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -28,7 +28,7 @@ func labeledTracebacks() string {
 
 // rerunCrashed runs the tests that a crash left without a result. If the crash does not name its test, as on the
 // goroutine of a timer, each rerun withholds half of the suspects.
-func (s *Suite) rerunCrashed(ctx context.Context, out *gate.Collector, test func(pkg, skip string) error) error {
+func (s *Suite) rerunCrashed(ctx context.Context, out *results.Collector, test func(pkg, skip string) error) error {
 	for _, pkg := range slices.Sorted(maps.Keys(out.Crashed())) {
 		var withheld []string
 		for n := 0; ctx.Err() == nil; n++ {
@@ -80,7 +80,7 @@ func (s *Suite) skipping(tests []string) string {
 var skipFlag = regexp.MustCompile(`^--?(test\.)?skip=`)
 
 // keepCrash does what a crashed case could not: it names the replay command, and keeps the log and the stack.
-func (s *Suite) keepCrash(cell *gate.Cell, set Set) error {
+func (s *Suite) keepCrash(cell *results.Cell, set Set) error {
 	given := slices.DeleteFunc(slices.Clone(s.Env), func(variable string) bool {
 		return strings.HasPrefix(variable, costs.In+"=") || strings.HasPrefix(variable, costs.Out+"=")
 	})

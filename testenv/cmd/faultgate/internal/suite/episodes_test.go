@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestTimeoutCoversTheReplaysOfCostlyEpisodes(t *testing.T) {
-	s := &Suite{Episodes: &Episodes{Budget: time.Hour}, only: gate.Catalogue{{Case: "kafkatest/explore/franz-go"}}}
+	s := &Suite{Episodes: &Episodes{Budget: time.Hour}, only: results.Catalogue{{Case: "kafkatest/explore/franz-go"}}}
 	require.Equal(t, []string{"-timeout=4h0m0s"}, packageLimit("", s.budgets()))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -35,9 +35,9 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/cases\n\ngo 1.26\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "x_test.go"), []byte(oneEndsOneHangs), 0o600))
 	ctx, cancel := context.WithCancel(t.Context())
-	var out gate.Collector
+	var out results.Collector
 	// TestB begins right after; whether it has recorded its case is not known.
-	out.Finished = func(gate.Progress) { cancel() }
+	out.Finished = func(results.Progress) { cancel() }
 	_, err := (&Suite{Dir: dir, Stderr: io.Discard}).goTest(ctx, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out)
 	require.NoError(t, err)
 	r := out.Report(true)
@@ -46,7 +46,7 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	for _, c := range r.Cells[1:] {
 		assert.Equal(t, evidence.Environment, c.Verdict)
 	}
-	assert.Equal(t, gate.ExitEnvironment, r.ExitCode())
+	assert.Equal(t, results.ExitEnvironment, r.ExitCode())
 	assert.Contains(t, render.ReportText(r), "interrupted")
 }
 
@@ -59,9 +59,9 @@ func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	var lines []string
 	// The upgrade changes the clients of two brokers, and the wrapper is one of Kafka.
 	set := Set{Clients: []Client{{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"}}}
-	tell := set.namingBuiltOn(func(p gate.Progress) { lines = append(lines, render.ProgressLine(p)) })
+	tell := set.namingBuiltOn(func(p results.Progress) { lines = append(lines, render.ProgressLine(p)) })
 	for _, client := range []string{"github.com/orders/bus", "github.com/IBM/sarama"} {
-		tell(gate.Progress{Result: "pass", Cell: &gate.Cell{Case: "bus/restart", Client: client, ClientVersion: "v1.0.0", Broker: "kafka", Verdict: evidence.Recovered}})
+		tell(results.Progress{Result: "pass", Cell: &results.Cell{Case: "bus/restart", Client: client, ClientVersion: "v1.0.0", Broker: "kafka", Verdict: evidence.Recovered}})
 	}
 	assert.Equal(t, []string{
 		"pass    0.0s bus/restart, bus v1.0.0, sarama v1.61.1, kafka: recovered",

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -64,8 +64,8 @@ func (s *Suite) WithFewTrials() *Suite {
 
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.
 // No run starts after an interrupt.
-func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *gate.Report {
-	reports := make([]*gate.Report, len(sets))
+func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
+	reports := make([]*results.Report, len(sets))
 	var g errgroup.Group
 	g.SetLimit(limit)
 	for i, set := range sets {
@@ -77,9 +77,9 @@ func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *gate.Report {
 		})
 	}
 	_ = g.Wait()
-	all := gate.NewReport()
+	all := results.NewReport()
 	for _, r := range reports {
-		all.Add(cmp.Or(r, &gate.Report{Interrupted: true}))
+		all.Add(cmp.Or(r, &results.Report{Interrupted: true}))
 	}
 	return all
 }

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Inputs returns those of the files, given by absolute paths, that can change what the cases do: the Go files that
 // their tests are built from, and data files in the same modules, which the code may embed or read. Module files
 // are not among them, because versions are compared separately.
-func (s *Suite) Inputs(ctx context.Context, cases gate.Catalogue, files []string) ([]string, error) {
+func (s *Suite) Inputs(ctx context.Context, cases results.Catalogue, files []string) ([]string, error) {
 	one := s.Only(cases)
 	src, err := one.read(ctx)
 	if err != nil {

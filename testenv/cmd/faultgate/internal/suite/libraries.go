@@ -13,7 +13,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -155,12 +155,12 @@ func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err err
 }
 
 // runModules runs the suite's cases in each module that has some.
-func (s *Suite) runModules(ctx context.Context, set Set) *gate.Report {
+func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 	if !s.builtin || s.only == nil {
 		return s.runModule(ctx, set)
 	}
-	all := gate.NewReport()
-	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e gate.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
+	all := results.NewReport()
+	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e results.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
 		all.Add(s.Only(inRoot).runModule(ctx, set.where(func(c Client) bool { return !s.embeds(c.Module) })))
 	}
 	for _, module := range s.only.Clients() {
@@ -176,7 +176,7 @@ func (s *Suite) runModules(ctx context.Context, set Set) *gate.Report {
 			all.Add(one.runModule(ctx, own))
 			return nil
 		}); err != nil {
-			all.Environment = append(all.Environment, gate.Failure{Output: err.Error()})
+			all.Environment = append(all.Environment, results.Failure{Output: err.Error()})
 		}
 	}
 	return all

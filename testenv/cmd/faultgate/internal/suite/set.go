@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -103,7 +103,7 @@ func split(given string) (name string, versions []string, err error) {
 
 // BrokerOf returns the broker that a case is about: the one that it names, else the one that the
 // name of its package begins with, else none.
-func BrokerOf(e gate.Entry) string {
+func BrokerOf(e results.Entry) string {
 	if e.Broker != "" {
 		return e.Broker
 	}
@@ -119,9 +119,9 @@ func BrokerOf(e gate.Entry) string {
 const NameBroker = "set Broker of its testenv.Case to kafka, pulsar or rocketmq"
 
 // CheckListed refuses a case that lists versions of an unknown broker.
-func CheckListed(c gate.Catalogue) error {
+func CheckListed(c results.Catalogue) error {
 	for _, e := range c {
-		names := func(at gate.Combination) bool { return at.Broker != "" }
+		names := func(at results.Combination) bool { return at.Broker != "" }
 		if BrokerOf(e) == "" && slices.ContainsFunc(slices.Concat(e.KnownBad, e.KnownGood), names) {
 			return fmt.Errorf("%s lists versions of its broker, but not which broker that is: %s", e.Case, NameBroker)
 		}
@@ -130,7 +130,7 @@ func CheckListed(c gate.Catalogue) error {
 }
 
 // SetOf is the set that runs a case at a combination.
-func SetOf(e gate.Entry, at gate.Combination) Set {
+func SetOf(e results.Entry, at results.Combination) Set {
 	var s Set
 	if at.Client != "" {
 		s.Clients = []Client{{Module: e.Client, Version: at.Client}}
@@ -142,7 +142,7 @@ func SetOf(e gate.Entry, at gate.Combination) Set {
 }
 
 // name gives a cell the versions that its test could not report: directories, and all if it did not run.
-func (s Set) name(cell *gate.Cell) {
+func (s Set) name(cell *results.Cell) {
 	for _, c := range s.Clients {
 		if c.isDirectory() && c.Module == cell.Client && !semver.IsValid(cell.ClientVersion) {
 			cell.ClientVersion = c.shown()
@@ -157,7 +157,7 @@ func (s Set) name(cell *gate.Cell) {
 		}
 	}
 	for _, b := range s.Brokers {
-		if cell.BrokerVersion == "" && b.Name == BrokerOf(gate.Entry{Package: cell.Package, Broker: cell.Broker}) {
+		if cell.BrokerVersion == "" && b.Name == BrokerOf(results.Entry{Package: cell.Package, Broker: cell.Broker}) {
 			cell.Broker, cell.BrokerVersion = b.Name, b.Version
 		}
 	}
@@ -165,7 +165,7 @@ func (s Set) name(cell *gate.Cell) {
 
 // verify takes the verdict from a cell that ran with another release of its client than was asked
 // for, as a flag of go test can bring about.
-func (s Set) verify(cell *gate.Cell) {
+func (s Set) verify(cell *results.Cell) {
 	for _, c := range s.Clients {
 		got := cell.ClientVersion
 		exact := c.isDirectory() || semver.Canonical(c.Version)+semver.Build(c.Version) == c.Version
@@ -179,7 +179,7 @@ func (s Set) verify(cell *gate.Cell) {
 
 // About returns the cases that are about one of these brokers, or all if none is given, and the
 // names of those whose broker is unknown.
-func About(c gate.Catalogue, brokers []Broker) (about gate.Catalogue, unknown []string) {
+func About(c results.Catalogue, brokers []Broker) (about results.Catalogue, unknown []string) {
 	if len(brokers) == 0 {
 		return c, nil
 	}

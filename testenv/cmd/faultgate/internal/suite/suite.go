@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -42,7 +42,7 @@ type Suite struct {
 	Stderr io.Writer
 	// Finished, if it is not nil, is called for each test that ends, by several goroutines at once where tests
 	// run in several processes.
-	Finished func(gate.Progress)
+	Finished func(results.Progress)
 	// Begin, if it is not nil, is called before each run with its number of cases, or 0 if that is unknown.
 	Begin func(cases int) (end func())
 	// SuitesOnly lets List skip brokerfault's scenario packages.
@@ -62,9 +62,9 @@ type Suite struct {
 	Episodes *Episodes
 
 	// listed are the cases that List found.
-	listed gate.Catalogue
+	listed results.Catalogue
 	// only are the cases whose cells a report keeps; nil keeps all.
-	only gate.Catalogue
+	only results.Catalogue
 	// partial reports whether cases of only may be left out.
 	partial bool
 	// lists reports whether the tests only name their cases.
@@ -132,10 +132,10 @@ func (s Set) String() string {
 }
 
 // Run runs the tests once. What keeps them from running is in the report, as environment.
-func (s *Suite) Run(ctx context.Context, set Set) *gate.Report {
+func (s *Suite) Run(ctx context.Context, set Set) *results.Report {
 	one := s.in(set)
 	if s.Finished != nil && !set.IsZero() {
-		one.Finished = func(p gate.Progress) {
+		one.Finished = func(p results.Progress) {
 			if p.Cell != nil {
 				p.Cell.With = set.String()
 			}
@@ -175,7 +175,7 @@ func (s *Suite) WithEnv(env ...string) *Suite {
 }
 
 // runModule runs the tests of one module.
-func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
+func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 	set.Clients = s.withPinned(set.Clients)
 	s.announce(set)
 	if s.Begin != nil {
@@ -188,11 +188,11 @@ func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 		report.Expect(s.listed)
 	}
 	if report == nil {
-		report = gate.NewReport()
+		report = results.NewReport()
 		report.Interrupted = ctx.Err() != nil
 	}
 	if err != nil {
-		report.Environment = append(report.Environment, gate.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
+		report.Environment = append(report.Environment, results.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
 	}
 	if s.only != nil {
 		report.Keep(s.only)
@@ -202,7 +202,7 @@ func (s *Suite) runModule(ctx context.Context, set Set) *gate.Report {
 		set.verify(&report.Cells[i])
 		if report.Cells[i].Crashed() {
 			if err := s.keepCrash(&report.Cells[i], set); err != nil {
-				report.Environment = append(report.Environment, gate.Failure{Output: err.Error()})
+				report.Environment = append(report.Environment, results.Failure{Output: err.Error()})
 			}
 		}
 	}
@@ -228,7 +228,7 @@ func (s *Suite) announce(set Set) {
 	_, _ = fmt.Fprintf(s.Stderr, "%s %s with %s\n", action, what, set)
 }
 
-func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
+func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 	clients, done, err := s.withKeptClients(ctx, set.Clients)
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	out := gate.Collector{Finished: set.namingBuiltOn(s.Finished)}
+	out := results.Collector{Finished: set.namingBuiltOn(s.Finished)}
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
@@ -281,11 +281,11 @@ func (s *Suite) run(ctx context.Context, set Set) (*gate.Report, error) {
 
 // namingBuiltOn returns finished with Progress.BuiltOn filled in for wrappers. A wrapper can have the same version on
 // both sides of a comparison; the versions of the clients below it then tell the sides apart.
-func (s Set) namingBuiltOn(finished func(gate.Progress)) func(gate.Progress) {
+func (s Set) namingBuiltOn(finished func(results.Progress)) func(results.Progress) {
 	if finished == nil {
 		return nil
 	}
-	return func(p gate.Progress) {
+	return func(p results.Progress) {
 		if p.Cell != nil {
 			s.name(p.Cell)
 			s.verify(p.Cell)

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -31,7 +31,7 @@ type Verdicts struct {
 var errUnnamed = errors.New("its source has changes that are not committed")
 
 // Run returns the stored report of a run, or runs the suite and stores the report.
-func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *gate.Report {
+func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *results.Report {
 	report, at, err := v.find(s, set)
 	if report != nil && err == nil {
 		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are those of %s (--reuse)\n", set, at.Format(time.DateTime))
@@ -47,7 +47,7 @@ func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *gate.Report {
 }
 
 // find returns the report of an earlier run with this set and when it was made, or nil if there is none.
-func (v Verdicts) find(s *Suite, set Set) (*gate.Report, time.Time, error) {
+func (v Verdicts) find(s *Suite, set Set) (*results.Report, time.Time, error) {
 	path, err := v.file(s, set)
 	if err != nil {
 		return nil, time.Time{}, err
@@ -59,17 +59,17 @@ func (v Verdicts) find(s *Suite, set Set) (*gate.Report, time.Time, error) {
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	report, err := gate.Read(path)
+	report, err := results.Read(path)
 	return report, info.ModTime(), err
 }
 
 // keep stores a report for later runs, unless a case has no verdict in it.
-func (v Verdicts) keep(s *Suite, set Set, report *gate.Report) error {
-	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != gate.ExitOK && code != gate.ExitFailed {
+func (v Verdicts) keep(s *Suite, set Set, report *results.Report) error {
+	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
 	for _, c := range report.Cells {
-		if c.Outcome() == gate.Untold {
+		if c.Outcome() == results.Untold {
 			return nil
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Read reads a record. A missing file is an empty record.
@@ -66,7 +66,7 @@ func recordOf(f document.File) (Record, error) {
 
 // Note adds the combinations that failed in these controls on this day. It reads the file again,
 // because another run may have written to it since this one began.
-func Note(path string, controls gate.Controls, day time.Time, commit string) error {
+func Note(path string, controls results.Controls, day time.Time, commit string) error {
 	return locked(path, func() error {
 		r, err := Read(path)
 		if err != nil {

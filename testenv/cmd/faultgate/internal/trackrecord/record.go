@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // Sighting is a failure of a known-bad combination.
@@ -66,7 +66,7 @@ type Record []Sighting
 // Sightings of other places stay, and so does a later one of the same place. A sighting with
 // fields of a later version stays beside the new one, because those fields describe only that
 // sighting.
-func (r Record) With(controls gate.Controls, day time.Time, commit string) Record {
+func (r Record) With(controls results.Controls, day time.Time, commit string) Record {
 	all := slices.Clone(r)
 	for _, c := range controls {
 		if c.Seen == nil {

@@ -6,22 +6,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func day(n int) time.Time { return time.Date(2026, 3, n, 23, 30, 0, 0, time.UTC) }
 
 // judged returns the controls of a case with this verdict for these versions.
-func judged(bad bool, client, runtime string, verdict evidence.Verdict, reason string) gate.Controls {
-	c := gate.Control{Case: "pulsarquota/one", At: gate.Combination{Client: client}, Bad: bad}
-	r := gate.NewReport()
-	r.Cells = append(r.Cells, gate.Cell{
+func judged(bad bool, client, runtime string, verdict evidence.Verdict, reason string) results.Controls {
+	c := results.Control{Case: "pulsarquota/one", At: results.Combination{Client: client}, Bad: bad}
+	r := results.NewReport()
+	r.Cells = append(r.Cells, results.Cell{
 		Case: "pulsarquota/one", Client: "example.com/client", ClientVersion: client, Broker: "pulsar", BrokerVersion: "3.0.2",
 		Runtime: runtime, Verdict: verdict, Reason: reason,
 	})
 	c.Judge(r)
-	return gate.Controls{c}
+	return results.Controls{c}
 }
 
 func sighting(client, runtime, date, commit, symptom string) Sighting {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
@@ -33,7 +33,7 @@ func checkKafka(from, to string) (string, error) {
 	switch {
 	case kafka.HasZooKeeper(from) && !dist.Before(to, 4): // KIP-833
 		return "", fmt.Errorf("%w: Kafka 4 needs a KRaft cluster of 3.3 or newer; compare with 3.9 first, and then 3.9 with %s", ErrUnsupported, to)
-	case gate.ByVersion(line(to), line(from)) < 0:
+	case results.ByVersion(line(to), line(from)) < 0:
 		return "Kafka does not start on the metadata of a newer release", nil
 	case kafka.HasZooKeeper(from) != kafka.HasZooKeeper(to):
 		return "tests use ZooKeeper before 3.3 and KRaft from then on, and do not migrate", nil

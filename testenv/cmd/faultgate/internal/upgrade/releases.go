@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 )
 
@@ -31,10 +31,10 @@ func Releases(broker, good, bad string, given []string) ([]string, error) {
 			return nil, fmt.Errorf("%q is an image, and images have no order: bisect takes versions", version)
 		}
 	}
-	if gate.ByVersion(good, bad) == 0 {
+	if results.ByVersion(good, bad) == 0 {
 		return nil, fmt.Errorf("--good %s and --bad %s are the same release: what changed is looked for between two", good, bad)
 	}
-	outside := func(version string) bool { return gate.ByVersion(version, good)*gate.ByVersion(version, bad) > 0 }
+	outside := func(version string) bool { return results.ByVersion(version, good)*results.ByVersion(version, bad) > 0 }
 	if i := slices.IndexFunc(given, outside); i >= 0 {
 		return nil, fmt.Errorf("--versions %s is not between --good %s and --bad %s", given[i], good, bad)
 	}
@@ -42,7 +42,7 @@ func Releases(broker, good, bad string, given []string) ([]string, error) {
 		given = slices.DeleteFunc(known(broker), outside)
 	}
 	all := append([]string{good, bad}, given...)
-	slices.SortFunc(all, gate.ByVersion)
+	slices.SortFunc(all, results.ByVersion)
 	return slices.Compact(all), nil
 }
 

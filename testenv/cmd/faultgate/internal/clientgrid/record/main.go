@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -69,7 +69,7 @@ func record(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func list(ctx context.Context) (gate.Catalogue, error) {
+func list(ctx context.Context) (results.Catalogue, error) {
 	var tests []string
 	for _, col := range clientgrid.Columns {
 		tests = append(tests, col.Test)
@@ -78,11 +78,11 @@ func list(ctx context.Context) (gate.Catalogue, error) {
 	if err != nil {
 		return nil, err
 	}
-	return gate.NewCatalogue(report)
+	return results.NewCatalogue(report)
 }
 
 // run records one column, in a separate process: some settings are variables of the test's package.
-func run(ctx context.Context, cases gate.Catalogue, col clientgrid.Column, claims []string) error {
+func run(ctx context.Context, cases results.Catalogue, col clientgrid.Column, claims []string) error {
 	log.Printf("%s: %s", col.Name, strings.Join(claims, ", "))
 	artifacts, err := os.MkdirTemp("", "brokerfault-grid-")
 	if err != nil {
@@ -104,7 +104,7 @@ func run(ctx context.Context, cases gate.Catalogue, col clientgrid.Column, claim
 	}
 	var errs []error
 	for _, c := range report.Cells {
-		log.Print(render.ProgressLine(gate.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
+		log.Print(render.ProgressLine(results.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
 		if shown := c; c.Fails() {
 			shown.Replay, shown.Artifacts = "", "" // The command lacks the build tag, and the directory is temporary.
 			log.Print(render.Explain(shown))
@@ -117,8 +117,8 @@ func run(ctx context.Context, cases gate.Catalogue, col clientgrid.Column, claim
 func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }
 
 // goTest returns an error only if there are no usable results: failed claims are expected.
-func goTest(ctx context.Context, dir string, env []string, args ...string) (*gate.Report, error) {
-	var out gate.Collector
+func goTest(ctx context.Context, dir string, env []string, args ...string) (*results.Report, error) {
+	var out results.Collector
 	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), env...), &out, os.Stderr
 	err := cmd.Run()

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
@@ -100,7 +100,7 @@ func writeFindings(db findings.Database) error {
 	return errors.Join(errs...)
 }
 
-func list(ctx context.Context, dir string) (cases gate.Catalogue, err error) {
+func list(ctx context.Context, dir string) (cases results.Catalogue, err error) {
 	cmd := exec.CommandContext(ctx, "go", "tool", "faultgate", "list", "-own", "-json")
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	out, err := cmd.Output()

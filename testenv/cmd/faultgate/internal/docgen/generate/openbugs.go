@@ -5,16 +5,16 @@ import (
 	"path"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 // openBugs returns the open failures of each library's main adapter. The other adapters show settings
 // that a wrapper can change.
-func openBugs(cases gate.Catalogue) (bugs []openbugs.Bug) {
+func openBugs(cases results.Catalogue) (bugs []openbugs.Bug) {
 	for _, e := range cases {
-		listed, subject := map[string][]gate.Combination{e.ClaimID: e.KnownBad}, e.Subject
+		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, e.Subject
 		if e.IsSweep() {
 			listed, subject = e.KnownTrials, path.Base(e.Case)
 		}

@@ -12,14 +12,14 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func main() {
 	db, err := findings.Load()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(gate.ExitEnvironment)
+		os.Exit(results.ExitEnvironment)
 	}
 	os.Exit(report(os.Stdout, db, published))
 }
@@ -32,12 +32,12 @@ func report(w io.Writer, db findings.Database, versions func(module string) ([]s
 		all, err := versions(p.Module)
 		result := "covered up to " + p.Reviewed()
 		if missing := p.Uncovered(all); len(missing) > 0 {
-			result, code = "not covered: "+strings.Join(missing, " "), gate.ExitFailed
+			result, code = "not covered: "+strings.Join(missing, " "), results.ExitFailed
 		}
 		if err != nil {
 			result += "; newer releases unknown: " + err.Error()
-			if code == gate.ExitOK {
-				code = gate.ExitEnvironment
+			if code == results.ExitOK {
+				code = results.ExitEnvironment
 			}
 		}
 		_, _ = fmt.Fprintf(w, "%-20s%s\n", p.Name, result)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestNewAndBackportedReleasesAreListed(t *testing.T) {
@@ -22,9 +22,9 @@ func TestNewAndBackportedReleasesAreListed(t *testing.T) {
 		code      int
 		want      string
 	}{
-		{"v0.1.0 v1.20.7 v1.20.99 v1.22.4 v1.99.0-rc.1 v1.99.0", nil, gate.ExitFailed, "not covered: v1.20.99 v1.99.0\n"},
-		{"v1.22.4", nil, gate.ExitOK, "covered up to v1."},
-		{"", errors.New("offline"), gate.ExitEnvironment, "unknown: offline"},
+		{"v0.1.0 v1.20.7 v1.20.99 v1.22.4 v1.99.0-rc.1 v1.99.0", nil, results.ExitFailed, "not covered: v1.20.99 v1.99.0\n"},
+		{"v1.22.4", nil, results.ExitOK, "covered up to v1."},
+		{"", errors.New("offline"), results.ExitEnvironment, "unknown: offline"},
 	} {
 		var out strings.Builder
 		assert.Equal(t, c.code, report(&out, franz, func(string) ([]string, error) { return strings.Fields(c.published), c.err }))

@@ -1,0 +1,45 @@
+package results
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// TestsBroker reports whether a case can find a bug of the broker that clients of any library would meet.
+func (e Entry) TestsBroker() bool {
+	return e.Client == "" || e.About == evidence.AboutBroker || e.ClaimID == "" && !e.IsSweep() &&
+		slices.ContainsFunc(e.KnownBad, func(bad Combination) bool { return bad.Broker != "" && bad.Client == "" })
+}
+
+// BrokerVersions returns the broker's version, or after a restart with another one both: "3.9.2 to 4.0.0".
+// A proxy's version follows in parentheses.
+func (c Cell) BrokerVersions() string {
+	text := c.BrokerVersion
+	if c.BrokerUpgradedTo != "" && c.BrokerUpgradedTo != c.BrokerVersion {
+		text += " to " + c.BrokerUpgradedTo
+	}
+	if c.ProxyVersion != "" {
+		text += " (proxy " + c.ProxyVersion + ")"
+	}
+	return text
+}
+
+// PairAcross makes a comparison ignore a broker version in the names of subtests, so that "TestA/on_3.9.2" is
+// compared with "TestA/on_4.0.0". For an image the version is empty, and go test calls an empty name "#00".
+func (r *Report) PairAcross(version string) {
+	for i, c := range r.Cells {
+		if test, subtest, found := strings.Cut(c.PairingName(), "/"); found {
+			r.Cells[i].pairedAs = test + "/" + strings.TrimPrefix(strings.ReplaceAll(subtest, version, ""), "#00")
+		}
+	}
+}
+
+// PairingName returns the name by which the test is paired with that of the other side.
+func (c Cell) PairingName() string {
+	if c.pairedAs != "" {
+		return c.pairedAs
+	}
+	return c.Test
+}

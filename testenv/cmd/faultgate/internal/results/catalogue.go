@@ -1,0 +1,157 @@
+package results
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// Entry is a case of the catalogue.
+type Entry struct {
+	Case    string   `json:"case"`
+	Claim   string   `json:"claim"`
+	Issue   string   `json:"issue"`
+	Package string   `json:"package"`
+	Tests   []string `json:"tests"`
+	Client  string   `json:"client"`
+	// BuiltOn are the client modules below it, where it is a wrapper.
+	BuiltOn []string `json:"built_on,omitempty"`
+	// Broker is the one that the case names; empty leaves it to the package's name.
+	Broker string `json:"broker,omitempty"`
+	// About is empty if the verdict depends on both client and broker.
+	About evidence.About `json:"about,omitempty"`
+	// ClaimID and Subject are those of a Cell.
+	ClaimID   string        `json:"claim_id,omitempty"`
+	Subject   string        `json:"subject,omitempty"`
+	KnownBad  []Combination `json:"known_bad"`
+	KnownGood []Combination `json:"known_good"`
+	// KnownTrials has the known failures of a sweep, by the name or pattern of their trials.
+	KnownTrials map[string][]Combination `json:"known_trials,omitempty"`
+}
+
+// Catalogue is the cases there are, sorted by name.
+type Catalogue []Entry
+
+// NewCatalogue reads it from the report of a listing run.
+func NewCatalogue(r *Report) (Catalogue, error) {
+	byName := map[string]*Entry{}
+	for _, cell := range r.Cells {
+		l := cell.listing
+		e := byName[cell.Case]
+		if e == nil {
+			e = &Entry{Case: cell.Case, Claim: cell.Claim, Issue: cell.Issue, Package: cell.Package, Client: cell.Client, Broker: cell.Broker, ClaimID: cell.ClaimID, Subject: cell.Subject}
+			e.About, byName[cell.Case] = l.about, e
+			for _, list := range []struct {
+				text string
+				into any
+			}{{l.knownBad, &e.KnownBad}, {l.knownGood, &e.KnownGood}, {l.knownTrials, &e.KnownTrials}} {
+				if list.text == "" {
+					continue
+				}
+				if err := json.Unmarshal([]byte(list.text), list.into); err != nil {
+					return nil, fmt.Errorf("read the combinations of %s: %w", cell.Case, err)
+				}
+			}
+		}
+		if e.Package != cell.Package {
+			return nil, fmt.Errorf("the case %s is in %s and in %s: a name stands for one", cell.Case, e.Package, cell.Package)
+		}
+		e.Tests = append(e.Tests, cell.Test)
+	}
+	var all Catalogue
+	for _, e := range byName {
+		all = append(all, *e)
+	}
+	slices.SortFunc(all, func(a, b Entry) int { return strings.Compare(a.Case, b.Case) })
+	return all, nil
+}
+
+// Matching are the cases whose name, or former name, contains a match of the pattern.
+func (c Catalogue) Matching(pattern *regexp.Regexp) Catalogue {
+	return c.where(func(e Entry) bool { return pattern.MatchString(e.Case) || wasNamed(e.Case, pattern) })
+}
+
+// Beginning are the cases whose names begin with a text.
+func (c Catalogue) Beginning(text string) Catalogue {
+	return c.where(func(e Entry) bool { return strings.HasPrefix(e.Case, text) })
+}
+
+// Of returns the cases of these modules: of clients, of wrappers around them, and of the clients that they carry.
+func (c Catalogue) Of(modules ...string) Catalogue {
+	return c.where(func(e Entry) bool {
+		return slices.ContainsFunc(append([]string{e.Client}, e.BuiltOn...), func(client string) bool {
+			lib, _ := library.Of(client)
+			return slices.ContainsFunc(modules, func(m string) bool { return m == client || slices.Contains(lib.Carriers, m) })
+		})
+	})
+}
+
+// Among returns the cases with these names.
+func (c Catalogue) Among(names ...string) Catalogue {
+	return c.where(func(e Entry) bool { return slices.Contains(names, e.Case) })
+}
+
+func (c Catalogue) where(is func(Entry) bool) Catalogue {
+	var some Catalogue
+	for _, e := range c {
+		if is(e) {
+			some = append(some, e)
+		}
+	}
+	return some
+}
+
+// Clients are the modules under test and those that they are built on, sorted.
+func (c Catalogue) Clients() []string {
+	var all []string
+	for _, e := range c {
+		if e.Client != "" {
+			all = append(append(all, e.Client), e.BuiltOn...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// Named reports whether there is a case of this name.
+func (c Catalogue) Named(name string) bool {
+	return slices.ContainsFunc(c, func(e Entry) bool { return e.Case == name })
+}
+
+// Keep drops the cells of other cases from a report.
+func (r *Report) Keep(c Catalogue) {
+	r.Cells = slices.DeleteFunc(r.Cells, func(cell Cell) bool { return !c.Named(cell.SweepCase()) })
+}
+
+// AddNew adds the cells of tests that this report has none of.
+func (r *Report) AddNew(other *Report) {
+	has := map[key]bool{}
+	for _, c := range r.Cells {
+		has[key{c.Package, c.Test}] = true
+	}
+	for _, c := range other.Cells {
+		if !has[key{c.Package, c.Test}] {
+			r.Cells = append(r.Cells, c)
+		}
+	}
+}
+
+// Add puts another report behind this one.
+func (r *Report) Add(other *Report) {
+	r.Cells = append(r.Cells, other.Cells...)
+	r.Origins = append(r.Origins, other.Origins...)
+	r.Failures = append(r.Failures, other.Failures...)
+	r.Environment = append(r.Environment, other.Environment...)
+	r.BuildMS += other.BuildMS
+	r.Interrupted = r.Interrupted || other.Interrupted
+	r.flagsRefused = cmp.Or(r.flagsRefused, other.flagsRefused)
+}
+
+// IsFeature reports whether the case is a claim without a fault.
+func (e Entry) IsFeature() bool { return strings.HasPrefix(e.ClaimID, "feature-") }

@@ -1,0 +1,66 @@
+package results
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// HasVerdict reports whether a verdict on the product was reached.
+func (c *Cell) HasVerdict() bool {
+	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)
+}
+
+// Holds reports whether the claim held and the test passed. That a claim holds although it is
+// listed as known-bad fails the test, but not the client.
+func (c *Cell) Holds() bool {
+	return c != nil && c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
+}
+
+// Fails reports whether the claim did not hold, which takes a verdict.
+func (c *Cell) Fails() bool { return c.HasVerdict() && !c.Holds() }
+
+// IsLeftOut reports whether the test has said itself that it cannot run here.
+func (c *Cell) IsLeftOut() bool { return c != nil && c.Outcome() == LeftOut }
+
+// NeedsBase reports whether the run may be a regression.
+func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.Warnings) > 0 }
+
+// Checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
+// an older version, it derives one from the verdict.
+func (c *Cell) Checks() []evidence.FailedCheck {
+	if len(c.FailedChecks) > 0 || !c.Fails() {
+		return slices.Concat(c.FailedChecks, c.Warnings)
+	}
+	f := evidence.FailedCheck{
+		Check: cmp.Or(evidence.CheckID(c.FailedWait), evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
+		Listed: c.Accepted() || c.KnownBad != "",
+	}
+	if c.ReasonKind == evidence.Panicked || c.ReasonKind == evidence.NoVerdict {
+		f.Symptom = evidence.Panic
+	}
+	return append([]evidence.FailedCheck{f}, c.Warnings...)
+}
+
+// CheckLabels lists the recorded failed checks and warnings in one line.
+func (c Cell) CheckLabels() string {
+	var labels []string
+	for _, f := range slices.Concat(c.FailedChecks, c.Warnings) {
+		if !slices.Contains(labels, f.Label()) {
+			labels = append(labels, f.Label())
+		}
+	}
+	return strings.Join(labels, ", ")
+}
+
+// Has reports whether one of the run's failed checks or warnings satisfies is.
+func (c *Cell) Has(is func(evidence.FailedCheck) bool) bool {
+	return slices.ContainsFunc(c.Checks(), is)
+}
+
+// EndedEarly reports whether a failure kept the run from its remaining checks.
+func (c *Cell) EndedEarly() bool {
+	return c.Fails() && len(c.FailedChecks) == 0 || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
+}

@@ -1,0 +1,269 @@
+package results
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// The results that go test gives a test, and the one of a test that it gives none.
+const (
+	passed  = "pass"
+	failed  = "fail"
+	skipped = "skip"
+	cutOff  = "cut off"
+)
+
+// tailLines is how much of a failed test's output is kept.
+const tailLines = 40
+
+type key struct{ pkg, name string }
+
+// test is a test, or with an empty name in its key a package.
+type test struct {
+	key
+	result      string
+	elapsed     float64
+	attrs       map[string]string
+	traits      []string // the values of the attribute, which is the only one that may repeat
+	artifacts   string
+	output      []string
+	died        string
+	refused     string // the line before the usage that package flag prints
+	ended       bool   // a package's tests came to their end: its binary printed PASS or FAIL
+	failedBuild string
+	paused      bool
+	announced   bool // Finished has its result
+	race        firstRace
+	// crash is the crash that a test caused. For a package it is what may be the report of one.
+	crash *crash
+	// lastFailed is a package's latest test to fail, not counting its parents.
+	lastFailed *test
+}
+
+// Collector takes a go test -json stream. The zero value is ready. Write and
+// Report must not be called at the same time.
+type Collector struct {
+	// Finished, if set, is called for each test that ends, each package that does not
+	// build, and each test that waits for other starts.
+	Finished func(Progress)
+	// Echo, if set, receives the output of the tests.
+	Echo func(line string)
+
+	began  time.Time     // the zero value until the first Begin
+	built  time.Duration // from there to the first test
+	rest   []byte
+	tests  map[key]*test
+	order  []*test
+	builds map[string][]string
+	stray  []string
+
+	crashes []*crash
+}
+
+// Silent reports whether there was nothing in the stream.
+func (c *Collector) Silent() bool {
+	return len(c.order) == 0 && len(c.stray) == 0 && len(c.builds) == 0
+}
+
+// Begin says that go test starts now; until a first test runs, it compiles.
+func (c *Collector) Begin() { c.began = time.Now() }
+
+// BuildTime returns the time from Begin until the first test ran.
+func (c *Collector) BuildTime() time.Duration { return c.built }
+
+// Progress is news of a test: its end, or one of the events below.
+type Progress struct {
+	Package, Test, Result string
+	Elapsed               float64
+	// WaitsFor is set if the test is still running. Case is then the name of its case, if it has one.
+	WaitsFor, Case string
+	// Trials is set if the test is a sweep that is about to run this many more trials.
+	Trials int
+	// Cell is nil if the test is no case.
+	Cell *Cell
+	// BuiltOn has the versions of the clients that a wrapper is built on: "sarama v1.61.1".
+	BuiltOn string
+}
+
+// Write takes any piece of the stream; it never fails.
+func (c *Collector) Write(p []byte) (int, error) {
+	c.rest = append(c.rest, p...)
+	for {
+		line, rest, found := bytes.Cut(c.rest, []byte("\n"))
+		if !found {
+			return len(p), nil
+		}
+		c.line(line)
+		c.rest = rest
+	}
+}
+
+func (c *Collector) line(line []byte) {
+	var e event
+	if len(bytes.TrimSpace(line)) == 0 {
+		return
+	}
+	if err := json.Unmarshal(line, &e); err != nil || e.Action == "" {
+		c.stray = append(c.stray, string(line))
+		return
+	}
+	if e.Package == "" {
+		if e.Action == "build-output" {
+			if c.builds == nil {
+				c.builds = map[string][]string{}
+			}
+			c.builds[e.ImportPath] = append(c.builds[e.ImportPath], strings.TrimRight(e.Output, "\n"))
+		}
+		return
+	}
+	c.event(c.test(key{e.Package, e.Test}), e)
+}
+
+func (c *Collector) test(k key) *test {
+	if t, is := c.tests[k]; is {
+		return t
+	}
+	if c.tests == nil {
+		c.tests = map[key]*test{}
+	}
+	t := &test{key: k, attrs: map[string]string{}}
+	c.tests[k] = t
+	c.order = append(c.order, t)
+	return t
+}
+
+// again begins a new run of a test that has ended.
+func (c *Collector) again(k key) {
+	delete(c.tests, k)
+	c.test(k)
+}
+
+func (c *Collector) event(t *test, e event) {
+	switch e.Action {
+	case "run":
+		if t.result != "" { // -count: it is run again
+			c.again(t.key)
+		}
+		if c.built == 0 && !c.began.IsZero() {
+			c.built = time.Since(c.began)
+		}
+	case "attr":
+		t.setAttr(e.Key, e.Value)
+		if e.Key == "waits_for" && c.Finished != nil {
+			c.Finished(Progress{Package: t.pkg, Test: t.name, Case: t.attrs["case"], WaitsFor: e.Value})
+		}
+		if e.Key == "trials" && c.Finished != nil {
+			if n, _ := strconv.Atoi(e.Value); n > 0 {
+				c.Finished(Progress{Package: t.pkg, Test: t.name, Trials: n})
+			}
+		}
+	case "artifacts":
+		t.artifacts = e.Path
+	case "output":
+		line := strings.TrimRight(e.Output, "\n")
+		if c.Echo != nil && !strings.HasPrefix(line, "=== ATTR") {
+			c.Echo(line)
+		}
+		c.watch(t, line, strings.HasSuffix(e.Output, "\n"))
+		t.say(line)
+		c.finishEarly(t, line)
+	case "pause", "cont":
+		t.paused = e.Action == "pause"
+	case passed, failed, skipped:
+		t.result, t.elapsed, t.failedBuild = e.Action, e.Elapsed, e.FailedBuild
+		if t.failedBuild == "" && t.name == "" {
+			c.attribute(t)
+			return
+		}
+		if p := c.tests[key{pkg: t.pkg}]; p != nil && t.result == failed && (t.attrs["case"] != "" || !c.failedBelow(t.key)) {
+			p.lastFailed = t
+		}
+		c.finish(t)
+	}
+}
+
+func (t *test) setAttr(key, value string) {
+	switch of, part, continues := evidence.Continues(key, value); {
+	case key == evidence.TraitsAttr:
+		t.traits = append(t.traits, value)
+	case !continues:
+		t.attrs[key] = value
+	case of == evidence.TraitsAttr && len(t.traits) > 0:
+		t.traits[len(t.traits)-1] += part
+	default:
+		t.attrs[of] += part
+	}
+}
+
+var resultLine = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
+
+// finishEarly announces a case at the line with its result. test2json holds the event back until the package
+// prints something else, which can take minutes.
+func (c *Collector) finishEarly(t *test, line string) {
+	if m := resultLine.FindStringSubmatch(line); m != nil && m[2] == t.name && t.attrs["case"] != "" && t.attrs["verdict"] != "" {
+		ended := *t
+		ended.result = strings.ToLower(m[1])
+		ended.elapsed, _ = strconv.ParseFloat(m[3], 64)
+		c.finish(&ended)
+		t.announced = true
+	}
+}
+
+func (c *Collector) finish(t *test) {
+	if c.Finished == nil || t.announced || c.isAroundCases(t) {
+		return
+	}
+	p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}
+	if t.attrs["case"] != "" {
+		cell, _ := c.cell(t)
+		p.Cell = &cell
+	}
+	c.Finished(p)
+}
+
+// isAroundCases reports whether all that a test has to report are cases among its subtests.
+func (c *Collector) isAroundCases(t *test) bool {
+	return t.attrs["case"] == "" && c.below(t.key, func(sub *test) bool { return sub.attrs["case"] != "" }) &&
+		(t.result != failed || c.failedBelow(t.key))
+}
+
+func (t *test) say(line string) {
+	if strings.HasPrefix(line, "=== ") {
+		return
+	}
+	t.race.read(line)
+	// The first line about the process's end is the cause; a stack follows.
+	if t.died == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
+		t.died = line
+	}
+	if t.name == "" && (line == "PASS" || line == "FAIL") {
+		t.ended = true
+	}
+	if t.name == "" && strings.HasPrefix(line, "Usage of ") && len(t.output) > 0 {
+		t.refused = t.output[len(t.output)-1]
+	}
+	if t.output = append(t.output, line); len(t.output) > tailLines {
+		t.output = slices.Delete(t.output, 0, 1)
+	}
+}
+
+// tail is the last output of the test, after its first data race, and the line that says how it died if that is not part of it.
+func (t *test) tail() string {
+	lines := t.output
+	if t.died != "" && !slices.Contains(lines, t.died) {
+		lines = append([]string{t.died, "..."}, lines...)
+	}
+	return strings.TrimSpace(strings.Join(t.race.before(lines), "\n"))
+}
+
+// BuildFailed reports whether a package did not compile.
+func (c *Collector) BuildFailed() bool {
+	return slices.ContainsFunc(c.order, func(t *test) bool { return t.failedBuild != "" })
+}

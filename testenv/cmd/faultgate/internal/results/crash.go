@@ -1,0 +1,184 @@
+package results
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// maxCrashLines holds the longest stack that the runtime prints for one goroutine.
+const maxCrashLines = 300
+
+// maxHeaderBytes holds the labels of a goroutine, among which a schedule can occur twice.
+const maxHeaderBytes = 16 << 10
+
+// crash is the end of a package's test process by a panic or a fatal error.
+type crash struct {
+	traceback
+	pkg string
+	// partial says that the last line is the beginning of a goroutine's header. go test splits long lines.
+	partial bool
+	// suspects are the tests that may have caused it. A single one is the culprit.
+	suspects []*test
+	// printedUnder is the test to which go test assigned the report, and before its output until then.
+	printedUnder *test
+	before       []string
+}
+
+// watch collects what may be the report of a crash. go test assigns it to whichever test logged last.
+func (c *Collector) watch(t *test, line string, complete bool) {
+	p := c.tests[key{pkg: t.pkg}]
+	if p == nil {
+		return
+	}
+	if crashLine.MatchString(line) {
+		p.crash = &crash{pkg: t.pkg, printedUnder: t, before: slices.Clone(t.output)}
+	}
+	if cr := p.crash; cr != nil && len(cr.lines) < maxCrashLines {
+		if last := len(cr.lines) - 1; cr.partial {
+			line, cr.lines = cr.lines[last]+line, cr.lines[:last]
+		}
+		cr.lines, cr.partial = append(cr.lines, line), !complete && strings.HasPrefix(line, "goroutine ") && len(line) < maxHeaderBytes
+	}
+}
+
+// attribute looks for the test that crashed a package's process, and fails it.
+func (c *Collector) attribute(p *test) {
+	cr := p.crash
+	if cr == nil || p.ended || p.result != failed || outsideCause.MatchString(cr.lines[0]) {
+		return
+	}
+	cr.traceback = parseTraceback(cr.lines)
+	if cr.suspects = c.suspects(p); len(cr.suspects) == 0 {
+		return
+	}
+	c.crashes = append(c.crashes, cr)
+	if len(cr.suspects) == 1 {
+		cr.printedUnder.output, cr.printedUnder.died = cr.before, ""
+		t := c.episodeOf(cr.suspects[0], cr.schedule)
+		cr.suspects[0] = t
+		reported := t.result == failed
+		t.crash, t.died, t.result, t.output = cr, cr.lines[0], failed, slices.Concat(t.output, cr.lines)
+		if !reported {
+			c.finish(t)
+		}
+	}
+}
+
+func (c *Collector) suspects(p *test) []*test {
+	if t := c.tests[key{p.pkg, p.crash.test}]; t != nil && t != p {
+		return []*test{t}
+	}
+	if p.crash.onTestGoroutine && p.lastFailed != nil && strings.Contains(p.crash.lines[0], "[recovered") {
+		return []*test{p.lastFailed} // Package testing reports the test before it lets the panic through.
+	}
+	return slices.DeleteFunc(slices.Clone(c.order), func(t *test) bool {
+		return t.pkg != p.pkg || t == p || t.result != "" || t.paused || c.inUnfinishedCase(t) || t.attrs["case"] == "" && c.unfinishedBelow(t.key)
+	})
+}
+
+// inUnfinishedCase reports whether a test is one of the steps of a case without a result.
+func (c *Collector) inUnfinishedCase(t *test) bool {
+	for name := path.Dir(t.name); name != "." && name != "/" && t.attrs["case"] == ""; name = path.Dir(name) {
+		if above := c.tests[key{t.pkg, name}]; above != nil && above.attrs["case"] != "" && above.result == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// judge gives the culprit its verdict.
+func (cr *crash) judge(cell *Cell, output string) {
+	cell.Output, cell.RecoveryMS, cell.crashed = output, nil, true
+	cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.NotRecovered, evidence.Unknown, evidence.Panicked
+	what := strings.TrimSuffix(cr.lines[0]+" at "+cr.site(), " at ")
+	switch {
+	case cr.inHarness():
+		cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
+		cell.Reason = "a bug in testenv crashed the test process: " + what
+	case cr.inClient(cell):
+		cell.AtFault, cell.Reason = evidence.Client, "the client crashed the test process: "+what
+		cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{
+			Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Reason: cell.Reason, Fault: cell.Details.FaultNames(),
+			Responsible: "the client: the stack below shows whether the library or the code around it panicked",
+		})
+	default:
+		cell.Reason = "the test process crashed: " + what
+	}
+}
+
+// Crashed reports whether the case crashed its process, so that it could not write its evidence.
+func (c Cell) Crashed() bool { return c.crashed }
+
+// Excerpt returns the part of Output that explains the failure: for a crash, the stack without the log before it.
+func (c Cell) Excerpt() string {
+	if c.ReasonKind != evidence.Panicked {
+		return c.Output
+	}
+	lines := strings.Split(c.Output, "\n")
+	return strings.Join(lines[max(0, slices.IndexFunc(lines, crashLine.MatchString)):], "\n")
+}
+
+// unattributed returns the crashes whose culprit no rerun found, one for each site.
+func (c *Collector) unattributed() []Failure {
+	var found []Failure
+	for i, cr := range c.crashes {
+		same := func(other *crash) bool { return other.pkg == cr.pkg && other.site() == cr.site() }
+		if len(cr.suspects) > 1 && !slices.ContainsFunc(c.crashes[i+1:], same) {
+			found = append(found, Failure{Package: cr.pkg, Output: strings.Join(cr.lines, "\n") + "\nrunning: " + strings.Join(namesOf(cr.suspects), ", ")})
+		}
+	}
+	return found
+}
+
+func namesOf(tests []*test) []string {
+	names := make([]string, len(tests))
+	for i, t := range tests {
+		names[i] = t.name
+	}
+	return names
+}
+
+// Crashed returns the packages whose latest run a test crashed, each with the tests that may have done so.
+func (c *Collector) Crashed() map[string][]string {
+	suspects := map[string][]string{}
+	for _, p := range c.order {
+		if p.name == "" && p.crash != nil && len(p.crash.suspects) > 0 {
+			suspects[p.pkg] = namesOf(p.crash.suspects)
+		}
+	}
+	return suspects
+}
+
+// Rewind prepares for the stream of another run of a package: it forgets the tests that have to run again, and
+// returns those to skip. withheld are the tests that the latest run skipped although they have no result, and runs
+// is the value of -count.
+func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []string) {
+	open := slices.Concat(withheld, c.Crashed()[pkg])
+	incomplete := func(t *test) bool {
+		return t == nil || t.result == "" || t.attrs["case"] == "" && slices.ContainsFunc(open, func(name string) bool { return strings.HasPrefix(name, t.name+"/") })
+	}
+	forgotten, results := map[*test]bool{}, map[string]int{}
+	for _, t := range c.order {
+		if t.pkg != pkg {
+			continue
+		}
+		t.died = ""
+		switch {
+		case t.name != "" && t.crash != nil:
+			results[t.name] += runs
+		case t.name == "", incomplete(t), c.inUnfinishedCase(t),
+			IsSweep(t.attrs["case"]) && incomplete(c.tests[key{pkg, path.Dir(t.name)}]): // Its trials derive from it.
+			forgotten[t] = true
+		default:
+			results[t.name]++
+		}
+	}
+	c.order = slices.DeleteFunc(c.order, func(t *test) bool { return forgotten[t] })
+	maps.DeleteFunc(c.tests, func(_ key, t *test) bool { return forgotten[t] })
+	maps.DeleteFunc(results, func(_ string, n int) bool { return n < runs })
+	return slices.Sorted(maps.Keys(results))
+}

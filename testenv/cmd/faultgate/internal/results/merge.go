@@ -1,0 +1,111 @@
+package results
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// run is what is run once in a grid: a test with one set of versions on one runtime.
+type run struct{ pkg, test, with, client, broker, runtime string }
+
+func runOf(c Cell) run {
+	return run{c.Package, c.Test, c.With, c.Version(), c.BrokerVersion, c.Runtime}
+}
+
+func (r run) String() string {
+	s := r.pkg + " " + r.test
+	for _, word := range []struct{ name, value string }{
+		{"client", r.client}, {"broker", r.broker}, {"runtime", r.runtime}, {"asked for", r.with},
+	} {
+		if word.value != "" {
+			s += ", " + word.name + " " + word.value
+		}
+	}
+	return s
+}
+
+// Merge joins the reports of shards. It refuses those that have the same cell: one file
+// given twice, or shards of different plans.
+func Merge(files []string) (*Report, error) {
+	var all []source
+	var q quota
+	for _, file := range files {
+		some, err := readFile(file, &q)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return join(all)
+}
+
+// source is a report and the file that it was read from, with the line if that has several.
+type source struct {
+	file string
+	line int
+	*Report
+}
+
+func join(sources []source) (*Report, error) {
+	all := NewReport()
+	from := map[run]string{}
+	var errs []error
+	for _, r := range sources {
+		for _, c := range r.Cells {
+			// What was not run before it had a runtime may be in the report of each runtime.
+			if c.Verdict == evidence.NotRun && c.Runtime == "" {
+				continue
+			}
+			if other, is := from[runOf(c)]; is {
+				errs = append(errs, fmt.Errorf("%s and %s both have the cell %s (%s)", other, r.file, c.Case, runOf(c)))
+				break
+			}
+		}
+		for _, c := range r.Cells {
+			from[runOf(c)] = r.file
+		}
+		all.Add(r.Report)
+	}
+	if len(errs) > 0 {
+		return nil, fmt.Errorf("%w; give each shard's report of one plan once", errors.Join(errs...))
+	}
+	all.Environment = append(all.Environment, missingShards(sources)...)
+	slices.SortStableFunc(all.Cells, func(a, b Cell) int {
+		return cmp.Or(strings.Compare(a.Case, b.Case), strings.Compare(a.With, b.With))
+	})
+	return all, nil
+}
+
+// ParseShard reads "2/4": the second of four.
+func ParseShard(text string) (number, of int, err error) {
+	first, last, _ := strings.Cut(text, "/")
+	number, errNumber := strconv.Atoi(first)
+	of, errOf := strconv.Atoi(last)
+	if errNumber != nil || errOf != nil || number < 1 || number > of {
+		return 0, 0, fmt.Errorf("%q is not a shard; a shard is its number and how many there are, such as 2/4", text)
+	}
+	return number, of, nil
+}
+
+// missingShards are those of a plan that no report is of: their cases have no verdict.
+func missingShards(sources []source) []Failure {
+	seen, all := map[int]bool{}, 0
+	for _, s := range sources {
+		if number, of, err := ParseShard(s.Shard); err == nil {
+			seen[number], all = true, max(all, of)
+		}
+	}
+	var missing []Failure
+	for n := 1; n <= all; n++ {
+		if !seen[n] {
+			missing = append(missing, Failure{Output: fmt.Sprintf("shard %d of %d is missing: its cases have no verdict", n, all)})
+		}
+	}
+	return missing
+}

@@ -1,0 +1,149 @@
+package results
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// These are the check that a report of the race detector fails, and the kind of that reason.
+const (
+	raceCheck                     = "client/no-data-race"
+	dataRace  evidence.ReasonKind = "data-race"
+)
+
+// firstRace has the two accesses of the race detector's first report. They name the code at fault, and come
+// too early to be among a test's last lines.
+type firstRace struct {
+	lines    []string
+	complete bool
+	// failed reports whether package testing has failed the test for a race, whichever test printed it.
+	failed bool
+}
+
+func (r *firstRace) read(line string) {
+	switch {
+	case strings.HasSuffix(line, ": race detected during execution of test"):
+		r.failed = true
+	case r.complete, len(r.lines) == 0 && line != "WARNING: DATA RACE":
+	case strings.HasPrefix(line, "Goroutine "), len(r.lines) == 2*tailLines:
+		r.complete = true
+	default:
+		r.lines = append(r.lines, line)
+	}
+}
+
+// before returns the accesses, if there was a race, followed by a test's last lines.
+func (r *firstRace) before(last []string) []string {
+	if !r.complete {
+		return last
+	}
+	return slices.Concat(r.lines, []string{"..."}, last)
+}
+
+// raceOf returns the race that has failed a test, or nil. go test assigns a report to whichever test logged last.
+func (c *Collector) raceOf(t *test) *firstRace {
+	if !t.race.failed {
+		return nil
+	}
+	if t.race.complete {
+		return &t.race
+	}
+	for _, other := range slices.Backward(c.order) {
+		if other.pkg == t.pkg && other.race.complete {
+			return &other.race
+		}
+	}
+	return nil
+}
+
+// access is one side of a race, at its innermost frame outside the standard library.
+type access struct{ kind, function, position string }
+
+func (a access) String() string {
+	return fmt.Sprintf("%s in %s (%s)", a.kind, path.Base(a.function), a.position)
+}
+
+func (a access) inStandardLibrary() bool {
+	host, _, found := strings.Cut(a.function, "/")
+	return !found || !strings.Contains(host, ".")
+}
+
+func (a access) inHarness() bool {
+	return strings.HasPrefix(a.function, "github.com/brokerfault/brokerfault/testenv")
+}
+
+var (
+	accessLine   = regexp.MustCompile(`(?i)^(?:previous )?((?:atomic )?(?:read|write)) at 0x`)
+	positionLine = regexp.MustCompile(`^\s+(\S.*:\d+)(?: \+0x[0-9a-f]+)?$`)
+)
+
+func (r *firstRace) accesses() (found []access) {
+	for i, line := range r.lines {
+		if m := accessLine.FindStringSubmatch(line); m != nil {
+			found = append(found, access{kind: strings.ToLower(m[1]), function: "an unknown function", position: "no stack"})
+		}
+		if m := positionLine.FindStringSubmatch(line); m != nil && len(found) > 0 && found[len(found)-1].inStandardLibrary() {
+			a := &found[len(found)-1]
+			a.function, a.position = strings.TrimSuffix(strings.TrimSpace(r.lines[i-1]), "()"), path.Base(m[1])
+		}
+	}
+	return found
+}
+
+// excerptFrames is how much of each stack a report shows, so that a race fits a screen.
+const excerptFrames = 3
+
+// excerpt returns the innermost frames of both accesses. A frame has two lines.
+func (r *firstRace) excerpt() string {
+	var lines []string
+	for i, line := range r.lines {
+		if accessLine.MatchString(line) {
+			stack := r.lines[i:min(i+1+2*excerptFrames, len(r.lines))]
+			if end := slices.Index(stack, ""); end >= 0 {
+				stack = stack[:end]
+			}
+			lines = append(lines, stack...)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// judge names the race in the cell of a test that it has failed.
+func (r *firstRace) judge(cell *Cell) {
+	accesses := r.accesses()
+	var places []string
+	for _, a := range accesses {
+		places = append(places, a.String())
+	}
+	observed := cmp.Or(strings.Join(places, " and "), "see the output")
+	cell.Output = r.excerpt()
+	if strings.Contains(cell.Replay, "go test -run") {
+		cell.Replay = strings.Replace(cell.Replay, "go test -run", "go test -race -run", 1)
+	} else if cell.Replay != "" {
+		cell.Replay += " -- -race"
+	}
+	if len(accesses) > 0 && seq.All(accesses, access.inHarness) {
+		if len(cell.FailedChecks) == 0 {
+			cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
+			cell.Reason = "a data race in testenv: " + observed
+		}
+		return
+	}
+	if cell.ReasonKind == evidence.Asserted { // That assertion is the race.
+		cell.FailedChecks = slices.DeleteFunc(cell.FailedChecks, func(f evidence.FailedCheck) bool {
+			return f.Check == evidence.ScenarioCheck
+		})
+	}
+	cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.NotRecovered, evidence.Client, dataRace
+	cell.Reason, cell.RecoveryMS = "data race: "+observed, nil
+	cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{
+		Check: raceCheck, Symptom: evidence.Violation, Reason: cell.Reason, Observed: observed,
+	})
+}

@@ -1,0 +1,172 @@
+package results
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Read reads what faultgate run -json has written to a file, to stdin ("-"), or to the files below a
+// directory. Artifacts that are not where they were, but below the file's directory,
+// as after a download, are found there.
+func Read(path string) (*Report, error) {
+	var q quota
+	if !isDir(path) {
+		some, err := readFile(path, &q)
+		if err != nil {
+			return nil, err
+		}
+		if len(some) == 1 {
+			return some[0].Report, nil // in its own order
+		}
+		return join(some)
+	}
+	var all []source
+	err := filepath.WalkDir(path, func(file string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && d.Name() == "_artifacts":
+			return filepath.SkipDir
+		case d.Type().IsRegular() && filepath.Ext(file) == ".json":
+			some, err := readFile(file, &q)
+			if errors.Is(err, errNoReport) { // other programs' JSON may lie there as well
+				return nil
+			}
+			all = append(all, some...)
+			return err
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("look for reports: %w", err)
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no report is in %s: it takes the .json files that faultgate run -json prints", path)
+	}
+	return join(all)
+}
+
+// errNoReport is of a file that holds something else.
+var errNoReport = errors.New("give what faultgate run -json has printed")
+
+// readFile reads the reports of a file: several, where their output was appended to it.
+func readFile(path string, q *quota) ([]source, error) {
+	f, err := document.Read(path)
+	var missing *fs.PathError
+	if errors.As(err, &missing) {
+		return nil, fmt.Errorf("read a report: %w", err)
+	}
+	var reports []source
+	switch {
+	case errors.Is(err, document.ErrEmpty):
+		err = fmt.Errorf("%w; was the run stopped before it printed? Run it again", err)
+	case err == nil:
+		reports, err = reportsOf(f, q)
+	}
+	if errors.Is(err, document.ErrTooLarge) {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a report of faultgate run -json: %w", path, err)
+	}
+	here, err := filepath.Abs(filepath.Dir(path))
+	if err != nil {
+		return nil, fmt.Errorf("read a report: %w", err)
+	}
+	for i, r := range reports {
+		reports[i].file = path
+		if len(reports) > 1 {
+			reports[i].file = fmt.Sprintf("%s:%d", path, r.line)
+		}
+		for j := range r.Cells {
+			r.Cells[j].Artifacts = moved(r.Cells[j].Artifacts, here)
+		}
+	}
+	return reports, nil
+}
+
+// reportsOf refuses a file where something of faultgate's would be left out: a comparison
+// beside the report, half a report behind a whole one.
+func reportsOf(f document.File, q *quota) ([]source, error) {
+	var reports []source
+	var other *document.Document
+	for _, d := range f.Documents {
+		switch {
+		case errors.Is(d.Err, document.ErrCut):
+			return nil, fmt.Errorf("%w, after line %d; was the run stopped while it wrote, or the disk full? Copy it again, or run it again", d.Err, d.Line+bytes.Count(bytes.TrimSpace(d.JSON), []byte("\n")))
+		case d.Err != nil:
+			return nil, fmt.Errorf("%w; copy it again as run has printed it, in UTF-8", d.Err)
+		case d.Kind == document.Report:
+			r, err := parse(d.JSON, q)
+			if err != nil {
+				return nil, err
+			}
+			reports = append(reports, source{line: d.Line, Report: r})
+		case other == nil || other.Kind == "":
+			other = &d
+		}
+	}
+	switch {
+	case other != nil && other.Kind != "" && other.Kind != document.Stream && len(reports) > 0:
+		return nil, fmt.Errorf("%s is in it as well, in line %d; put them into separate files", other.Kind, other.Line)
+	case len(reports) > 0:
+		return reports, nil
+	case other == nil:
+		return nil, fmt.Errorf("there is no JSON in it; run prints a table without -json; %w", errNoReport)
+	case other.Kind == "":
+		return nil, fmt.Errorf("its JSON has no cells; %w", errNoReport)
+	}
+	return nil, fmt.Errorf("it is %s; %w", other.Kind, errNoReport)
+}
+
+// parse refuses verdicts that it does not know: none may count as good for that.
+func parse(text []byte, q *quota) (*Report, error) {
+	cells, err := q.take(text)
+	if err != nil {
+		return nil, err
+	}
+	r := NewReport()
+	r.Cells = make([]Cell, 0, cells)
+	if err := json.Unmarshal(text, r); err != nil {
+		return nil, err
+	}
+	for i, c := range r.Cells {
+		switch c.Verdict {
+		case evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun:
+		default:
+			return nil, fmt.Errorf("cell %d, %q, has the verdict %q, which this version does not know", i+1, c.Case, c.Verdict)
+		}
+	}
+	return r, nil
+}
+
+// moved is where a directory is now: as named, or at the longest end of its path that
+// is below here, or as named if it is nowhere.
+func moved(dir, here string) string {
+	if dir == "" || isDir(dir) {
+		return dir
+	}
+	parts := strings.Split(filepath.ToSlash(filepath.Clean(dir)), "/")
+	for i := range parts {
+		if tail := filepath.Join(parts[i:]...); tail != "" && filepath.IsLocal(tail) {
+			if at := filepath.Join(here, tail); isDir(at) {
+				return at
+			}
+		}
+	}
+	return dir
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}

@@ -1,0 +1,249 @@
+package results
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	// evidencePrefix begins the attributes that carry counts.
+	evidencePrefix = "evidence."
+	// spentPrefix begins the attributes that say where the time went.
+	spentPrefix = "spent_ms."
+)
+
+// Report is what the stream said so far. Interrupted says that the run was
+// told to stop, so that what failed then proves nothing.
+func (c *Collector) Report(interrupted bool) *Report {
+	r := NewReport()
+	r.Interrupted = interrupted
+	r.BuildMS = c.built.Milliseconds()
+	r.flagsRefused = c.flagsRefused()
+	for _, t := range c.order {
+		switch {
+		case t.attrs["case"] != "":
+			cell, bad := c.cell(t)
+			r.Cells = append(r.Cells, cell)
+			r.Environment = append(r.Environment, bad...)
+		case t.name == "":
+			c.packageEnd(r, t)
+		case t.crash != nil, t.result == failed && !c.failedBelow(t.key):
+			r.Failures = append(r.Failures, Failure{t.pkg, t.name, t.tail()})
+		case t.result == "" && !c.unfinishedBelow(t.key) && !c.below(t.key, func(sub *test) bool { return sub.crash != nil }):
+			r.Environment = append(r.Environment, Failure{t.pkg, t.name, t.tail()})
+		case t.result == skipped:
+			r.unlisted = append(r.unlisted, Failure{t.pkg, t.name, t.tail()})
+		}
+	}
+	r.Failures = append(r.Failures, c.unattributed()...)
+	if len(c.stray) > 0 && len(c.order) == 0 {
+		r.Environment = append(r.Environment, Failure{Output: strings.Join(c.stray, "\n")})
+	}
+	slices.SortStableFunc(r.Cells, func(a, b Cell) int { return cmp.Compare(a.Case, b.Case) })
+	return r
+}
+
+// packageEnd judges a package's own failure: one that no test accounts for.
+func (c *Collector) packageEnd(r *Report, p *test) {
+	if p.result == failed && p.failedBuild == "" && !p.ended {
+		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: c.lastWords(p)})
+	}
+	switch {
+	case p.failedBuild != "":
+		words := strings.Join(c.builds[p.failedBuild], "\n")
+		r.Environment = append(r.Environment, Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())})
+	// Where a test ends the process with exit code 0, go test gives the package's result to it.
+	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
+		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: "its test binary ended before the end of its tests: " + c.lastWords(p)})
+		r.Environment = append(r.Environment, r.cutShort[len(r.cutShort)-1])
+	case p.result != failed:
+	case slices.ContainsFunc(c.order, func(t *test) bool {
+		return t.pkg == p.pkg && t != p && (t.result == failed || t.result == "")
+	}):
+	case !p.ended && p.refused == "" || strings.HasPrefix(p.died, "signal: ") || r.Interrupted:
+		r.Environment = append(r.Environment, Failure{Package: p.pkg, Output: p.tail()})
+	default:
+		r.Failures = append(r.Failures, Failure{Package: p.pkg, Output: p.tail()})
+	}
+}
+
+// lastWords are what the process of a package printed at its end, which may stand below the
+// test that ended it.
+func (c *Collector) lastWords(p *test) string {
+	for _, t := range c.order {
+		if t.pkg == p.pkg && t != p && (t.died != "" || t.result == "") && t.tail() != "" {
+			return t.tail()
+		}
+	}
+	return p.tail()
+}
+
+func (c *Collector) failedBelow(k key) bool {
+	return c.below(k, func(t *test) bool { return t.result == failed })
+}
+
+func (c *Collector) unfinishedBelow(k key) bool {
+	return c.below(k, func(t *test) bool { return t.result == "" })
+}
+
+func (c *Collector) below(k key, is func(*test) bool) bool {
+	return slices.ContainsFunc(c.order, func(t *test) bool {
+		return t.pkg == k.pkg && strings.HasPrefix(t.name, k.name+"/") && is(t)
+	})
+}
+
+// diedOf is the line that says why the test's process ended early. A panic
+// is printed below one test of the package, which need not be the one that
+// was running alone.
+func (c *Collector) diedOf(t *test) string {
+	if t.died != "" {
+		return t.died
+	}
+	for _, other := range c.order {
+		if other.pkg == t.pkg && other.died != "" {
+			return other.died
+		}
+	}
+	return ""
+}
+
+// cell makes a cell of a test with a case, and says which attributes it could not read.
+func (c *Collector) cell(t *test) (Cell, []Failure) {
+	cell := Cell{
+		Case: t.attrs["case"], Issue: t.attrs["issue"], Package: t.pkg, Test: t.name,
+		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"], BuiltOn: t.attrs["built_on"],
+		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
+		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),
+		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"],
+		ReasonKind: reasonKind(t.attrs), FailedWait: t.attrs["failed_wait"],
+		Evidence: map[string]int64{}, SpentMS: map[string]int64{}, Artifacts: t.artifacts,
+		ElapsedMS: int64(math.Round(t.elapsed * 1000)), Result: cmp.Or(t.result, cutOff),
+		Claim: t.attrs["claim"], ClaimID: t.attrs["claim_id"], Subject: t.attrs["subject"],
+		Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
+		listing:          listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"], evidence.About(t.attrs["about"])},
+		BrokerUpgradedTo: t.attrs["broker_upgraded_to"], ProxyVersion: t.attrs["proxy_version"],
+	}
+	var bad []Failure
+	decode := func(name string, into any) {
+		if v := t.attrs[name]; v != "" {
+			if err := json.Unmarshal([]byte(v), into); err != nil {
+				bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", name, err)})
+			}
+		}
+	}
+	decode("failed_checks", &cell.FailedChecks)
+	decode("warnings", &cell.Warnings)
+	decode("recoveries", &cell.Recoveries)
+	decode("details", &cell.Details)
+	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
+	}
+	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // No traits are nil, as in a report that was read.
+	if t.result == failed || len(cell.Warnings) > 0 {
+		cell.Replay = t.attrs["replay"]
+	}
+	if t.result == failed && (cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.EndedEarly()) {
+		cell.Output = assertion(t.race.before(t.output))
+	}
+	number := func(name, value string) *int64 {
+		n, err := strconv.ParseInt(value, 10, 64)
+		if err != nil {
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute %s is %q, which is not an integer", name, value)})
+			return nil
+		}
+		return &n
+	}
+	if v := t.attrs["recovery_ms"]; v != "" {
+		cell.RecoveryMS = number("recovery_ms", v)
+	}
+	if v := t.attrs["budget_ms"]; v != "" {
+		cell.BudgetMS = number("budget_ms", v)
+	}
+	for k, v := range t.attrs {
+		if name, is := strings.CutPrefix(k, evidencePrefix); is {
+			if n := number(k, v); n != nil {
+				cell.Evidence[name] = *n
+			}
+		}
+		if name, is := strings.CutPrefix(k, spentPrefix); is {
+			if n := number(k, v); n != nil {
+				cell.SpentMS[name] = *n
+			}
+		}
+	}
+	switch cell.Verdict {
+	case evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun:
+	case "":
+		c.without(&cell, t)
+	default:
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
+		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
+	}
+	if race := c.raceOf(t); race != nil {
+		race.judge(&cell)
+	}
+	if t.crash != nil {
+		cell.Details.FaultsAtCrash = t.attrs["faults"]
+		t.crash.judge(&cell, t.tail())
+	}
+	return cell, bad
+}
+
+// reasonKind is what the test reports, or what the words of a testenv mean that did not report it.
+func reasonKind(attrs map[string]string) evidence.ReasonKind {
+	kind, reason := evidence.ReasonKind(attrs["reason_kind"]), attrs["reason"]
+	switch {
+	case kind != "":
+	case reason == "an assertion of the test failed", reason == "an assertion failed before any fault was injected":
+		return evidence.Asserted
+	case strings.HasPrefix(reason, "the test panicked at "):
+		return evidence.Panicked
+	}
+	return kind
+}
+
+// logged begins a line that a test has logged; timelineLine is one of the test environment.
+var logged = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
+
+var timelineLine = regexp.MustCompile(`^\s+\S+\.go:\d+: ( *\d+\.\d+s  |.* \[check \S+\]$)`)
+
+// assertion is what of a test's output is its own words, and not the timeline.
+func assertion(output []string) string {
+	var own []string
+	ours := false
+	for _, line := range output {
+		if logged.MatchString(line) {
+			ours = timelineLine.MatchString(line)
+		}
+		if !ours && !strings.HasPrefix(strings.TrimSpace(line), "--- FAIL") {
+			own = append(own, line)
+		}
+	}
+	return strings.TrimSpace(strings.Join(own, "\n"))
+}
+
+// without gives a verdict to a case that recorded none.
+func (c *Collector) without(cell *Cell, t *test) {
+	cell.ReasonKind = evidence.NoVerdict
+	switch {
+	case t.result == skipped:
+		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.NotRun, evidence.Skipped, "the test was skipped"
+	case t.result == passed:
+		cell.Verdict, cell.Reason = evidence.Environment, "the test passed without a verdict"
+	case t.result == "":
+		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+cmp.Or(c.diedOf(t), "the stream ended")
+	case t.result == failed && strings.HasPrefix(t.died, "panic: test timed out"):
+		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+t.died
+	default:
+		cell.Verdict, cell.AtFault = evidence.NotRecovered, evidence.Unknown
+		cell.Reason = "the test failed without a verdict"
+	}
+}
