@@ -28,8 +28,8 @@ import (
 //go:embed sources.txtar
 var archive string
 
-// directory returns the archived files of a directory, by base name.
-func directory(dir string) map[string][]byte {
+// Directory returns the archived files of a directory below testenv, by base name.
+func Directory(dir string) map[string][]byte {
 	files := map[string][]byte{}
 	for _, f := range txtar.Parse([]byte(archive)).Files {
 		if path.Dir(f.Name) == dir {
@@ -44,7 +44,7 @@ func directory(dir string) map[string][]byte {
 func sources(dir string, lib library.Library, module string) (map[string][]byte, error) {
 	quoted := regexp.MustCompile(`"` + regexp.QuoteMeta(lib.Module) + `(["/])`)
 	files := map[string][]byte{}
-	for name, text := range directory(dir) {
+	for name, text := range Directory(dir) {
 		imported, err := importedLibraries(name, text)
 		if err != nil {
 			return nil, err

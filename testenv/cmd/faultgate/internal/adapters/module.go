@@ -28,7 +28,7 @@ func Files(module string) (map[string][]byte, error) {
 	if lib.Package == "" {
 		return nil, fmt.Errorf("testenv/clients has no cases for %q", module)
 	}
-	files := directory(nested)
+	files := Directory(nested)
 	tests, err := sources(path.Join(nested, lib.Package), lib, module)
 	if err != nil {
 		return nil, err

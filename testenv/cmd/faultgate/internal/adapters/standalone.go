@@ -1,11 +1,14 @@
 package adapters
 
 import (
+	"bytes"
 	"fmt"
 	"go/ast"
 	"go/format"
+	"path"
 	"reflect"
 	"strings"
+	"text/template"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -53,61 +56,114 @@ type Standalone struct {
 	Reserved []string
 }
 
-// The parts of a file take package, imports, test, suite, library, adapter, declarations, the adapter's function,
-// and the trial.
-const (
-	fileHeader = `package %[1]s
+// standaloneFile takes a [standaloneParts].
+var standaloneFile = template.Must(template.New("").Parse(`package {{.Package}}
 
 import (
-%[2]s
+{{.Imports}}
 )
-`
-	suiteTests = `
-// %[3]s runs every claim of %[4]s.
-func %[3]s(t *testing.T) {
-	%[4]s.Test(t, %[8]s())
+{{if .Replays}}
+// {{.Test}} replays one episode as a standalone case.
+func {{.Test}}(t *testing.T) {
+	{{.Suite}}.Replay(t, {{.Function}}(), {{printf "%q" .Trial}})
+}
+{{else if .Trial}}
+// {{.Test}} runs one trial of the sweep as a standalone case.
+func {{.Test}}(t *testing.T) {
+	{{.Suite}}.Trial(t, {{.Function}}(), {{printf "%q" .Trial}})
+}
+{{else}}
+// {{.Test}} runs every claim of {{.Suite}}.
+func {{.Test}}(t *testing.T) {
+	{{.Suite}}.Test(t, {{.Function}}())
 }
 
-// %[3]sSweep fails every request of the client in every way that a broker can.
-func %[3]sSweep(t *testing.T) {
-	%[4]s.Sweep(t, %[8]s())
+// {{.Test}}Sweep fails every request of the client in every way that a broker can.
+func {{.Test}}Sweep(t *testing.T) {
+	{{.Suite}}.Sweep(t, {{.Function}}())
 }
-`
-	trialTest = `
-// %[3]s runs one trial of the sweep as a standalone case.
-func %[3]s(t *testing.T) {
-	%[4]s.Trial(t, %[8]s(), %[9]q)
-}
-`
-	replayTest = `
-// %[3]s replays one episode as a standalone case.
-func %[3]s(t *testing.T) {
-	%[4]s.Replay(t, %[8]s(), %[9]q)
-}
-`
-	adapterCode = `
-// %[8]s adapts %[5]s to %[4]s. To test your own wrapper, call it here,
+{{end}}
+// {{.Function}} adapts {{.Library}} to {{.Suite}}. To test your own wrapper, call it here,
 // with the settings of your service.
-func %[8]s() %[4]s.Client {
-	return %[6]s
+func {{.Function}}() {{.Suite}}.Client {
+	return {{.Adapter}}
 }
 
-%[7]s
-`
-)
+{{.Declarations}}
+`))
+
+type standaloneParts struct {
+	Standalone
+	// Replays reports whether Trial is the schedule of an episode.
+	Replays bool
+	// Suite is the name under which the suite is imported. Function returns Adapter, which needs Declarations.
+	Library, Suite, Imports, Function, Adapter, Declarations string
+}
 
 // Source returns the text of the file.
 func (s Standalone) Source() ([]byte, error) {
+	parts := standaloneParts{Standalone: s, Replays: schedule.IsNamed(s.Trial)}
+	found, err := s.find(parts.Replays)
+	if err != nil {
+		return nil, err
+	}
+	e := found.extractor
+	if s.Trial != "" && !parts.Replays {
+		parts.Adapter = withoutKnownBugs(e, found.literal, s.Trial)
+	} else {
+		parts.Adapter = e.extract(found.literal)
+	}
+	if s.Name != "" {
+		parts.Adapter = strings.Replace(parts.Adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
+	}
+	e.use("testing")
+	parts.Library, parts.Suite, parts.Function = found.library, e.use(found.suite), e.newName("UnderTest")
+	parts.Imports, parts.Declarations = e.importBlock(), e.declarations()
+
+	var b bytes.Buffer
+	if err := standaloneFile.Execute(&b, parts); err != nil {
+		return nil, fmt.Errorf("write the test of %s: %w", found.library, err)
+	}
+	text, err := format.Source(b.Bytes())
+	if err != nil {
+		return nil, fmt.Errorf("format the test of %s: %w", found.library, err)
+	}
+	return text, nil
+}
+
+// Paths returns the files of a library's adapter for claims or for episodes, by their paths in the repository.
+func Paths(module string, episodes bool) ([]string, error) {
+	found, err := Standalone{Module: module}.find(episodes)
+	if err != nil {
+		return nil, err
+	}
+	found.extractor.extract(found.literal)
+	var paths []string
+	for _, name := range found.extractor.order {
+		if imported, _ := importedLibraries(name, found.extractor.files[name]); len(imported) > 0 { // It was parsed before.
+			paths = append(paths, path.Join("testenv", found.dir, name))
+		}
+	}
+	return paths, nil
+}
+
+// adapterSource is the literal of an adapter, with an extractor for its package.
+type adapterSource struct {
+	library, suite, dir string
+	literal             *ast.CompositeLit
+	extractor           *extractor
+}
+
+// find returns the library's adapter for claims, or the one for episodes.
+func (s Standalone) find(episodes bool) (*adapterSource, error) {
 	lib, ok := library.Of(s.Module)
 	if !ok {
 		return nil, fmt.Errorf("there is no adapter for %q", s.Module)
 	}
 	name, suite := evidence.LibraryName(lib.Module), lib.Broker+"test"
-	at, tests := locations[name], suiteTests
-	if schedule.IsNamed(s.Trial) {
-		at.declaration, tests = at.episodes, replayTest
-	} else if s.Trial != "" {
-		tests = trialTest
+	at := locations[name]
+	if episodes {
+		at.declaration = at.episodes
 	}
 	files, err := sources(at.dir, lib, s.Module)
 	if err != nil {
@@ -118,26 +174,11 @@ func (s Standalone) Source() ([]byte, error) {
 		return nil, err
 	}
 	e.reserved = s.Reserved
-	literal := e.literal(at.declaration, suite+".Client")
-	if literal == nil {
+	literal, found := e.literal(at.declaration, suite+".Client").(*ast.CompositeLit)
+	if !found {
 		return nil, fmt.Errorf("%s in testenv/%s has no literal of %s.Client", at.declaration, at.dir, suite)
 	}
-	var adapter string
-	if tests == trialTest {
-		adapter = withoutKnownBugs(e, literal.(*ast.CompositeLit), s.Trial)
-	} else {
-		adapter = e.extract(literal)
-	}
-	if s.Name != "" {
-		adapter = strings.Replace(adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
-	}
-	e.use("testing")
-	text, err := format.Source(fmt.Appendf(nil, fileHeader+tests+adapterCode,
-		s.Package, e.importBlock(), s.Test, e.use(suite), name, adapter, e.declarations(), e.newName("UnderTest"), s.Trial))
-	if err != nil {
-		return nil, fmt.Errorf("format the test of %s: %w", name, err)
-	}
-	return text, nil
+	return &adapterSource{library: name, suite: suite, dir: at.dir, literal: literal, extractor: e}, nil
 }
 
 // withoutKnownBugs returns an adapter that excuses no failure of a trial, so that the test fails for as long as the

@@ -23,7 +23,12 @@ const starterPrefix = "ordersBus"
 var starterName = regexp.MustCompile(`\t+Name: +"orders-bus",\n`)
 
 // starterFile takes package, imports, test, suite, the client's function and the declarations.
-const starterFile = fileHeader + `
+const starterFile = `package %[1]s
+
+import (
+%[2]s
+)
+
 func %[3]s(t *testing.T) { %[4]s.Test(t, %[5]s()) }
 func %[3]sSweep(t *testing.T) { %[4]s.Sweep(t, %[5]s()) }
 

@@ -1,49 +1,143 @@
 package export
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"text/template"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// caseTest takes the shell command of a run with JSON output. That command passes if a bug is listed as open.
-const caseTest = `package bug
+// caseTest takes a [caseRun]. The test reads the verdicts, because faultgate's exit code is 0 for a bug that is listed
+// as open, and 1 for a listed version that passes.
+var caseTest = template.Must(template.New("").Parse(`package bug
 
 import (
 	"encoding/json"
 	"os"
 	"os/exec"
+{{- if .Signature}}
+	"regexp"
+{{- end}}
+{{- if .Client}}
+	"strings"
+{{- end}}
 	"testing"
+{{- if .Client}}
+
+	_ "{{.Package}}" // keeps the client in go.mod
+{{- end}}
 )
-
-const command = %q
-
-// TestBug runs a case of brokerfault, and fails with the bug.
+{{if .Signature}}
+// signature tells this bug from other failures of the random calls.
+var signature = regexp.MustCompile({{printf "%q" .Signature}})
+{{end}}
+// TestBug runs a case of brokerfault, and fails with the bug. README.md links to the case's source.
 func TestBug(t *testing.T) {
-	run := exec.CommandContext(t.Context(), "sh", "-c", command)
+	run := exec.CommandContext(t.Context(), "go", "run", "-mod=mod", "` + Module + `/testenv/cmd/faultgate",
+		"{{.Command}}", "-json", {{if .Client}}"-client", client(t), {{end}}{{range $i, $a := .Arguments}}{{if $i}}, {{end}}{{printf "%q" $a}}{{end}})
 	run.Stderr = os.Stderr
 	out, exit := run.Output()
 	var report struct {
 		Cells []struct {
 			Verdict, Claim, Reason string
-			Checks                 []struct{ Fault string } ` + "`json:\"failed_checks\"`" + `
+			Checks                 []struct{ Fault, Observed string } ` + "`json:\"failed_checks\"`" + `
 		}
 	}
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatal("not the bug; the case did not run: ", exit)
 	}
+	verdicts := map[string]int{}
 	for _, c := range report.Cells {
-		if c.Verdict == "not recovered" {
-			t.Errorf("\nexpected: %%s\nfault:    %%v\nobserved: %%s", c.Claim, c.Checks, c.Reason)
+		verdicts[c.Verdict]++
+		if c.Verdict != "not recovered" {
+			continue
 		}
+		fault, observed := "", c.Reason
+		if len(c.Checks) > 0 && c.Checks[0].Observed != "" {
+			fault, observed = c.Checks[0].Fault, c.Checks[0].Observed
+		}
+{{- if .Signature}}
+		if !signature.MatchString(observed) {
+			t.Log("another failure: ", observed)
+			continue
+		}
+{{- end}}
+		t.Errorf("\nexpected: %s\nfault:    %s\nobserved: %s", c.Claim, fault, observed)
 	}
-	if exit != nil && !t.Failed() {
+	if !t.Failed() && (verdicts["recovered"] == 0 || verdicts["environment"] > 0) {
 		t.Fatal("not the bug; the case has no verdict: ", exit)
 	}
 }
-`
+{{- if .Client}}
 
-// caseSource returns the test that runs a command of faultgate.
-func caseSource(command string) string {
-	words := strings.SplitN(command, " ", 3) // faultgate, its subcommand, and the flags
-	return fmt.Sprintf(caseTest, "go run -mod=mod "+Module+"/testenv/cmd/faultgate "+words[1]+" -json "+words[2])
+// client returns the version, fork or directory that go.mod selects.
+func client(t *testing.T) string {
+	const source = "{{"{{.Path}}={{with .Replace}}{{if .Version}}{{.Path}}@{{.Version}}{{else}}{{.Dir}}{{end}}{{else}}{{or .Version .Dir}}{{end}}"}}"
+	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", source, "{{.Client}}")
+	list.Stderr = os.Stderr
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal("not the bug; read the client's version: ", err)
+	}
+	return strings.TrimSpace(string(out))
+}
+{{- end}}
+`))
+
+// caseRun is a run of faultgate that shows a bug.
+type caseRun struct {
+	// Command is "run" or "explore". Its Arguments do not name the client.
+	Command   string
+	Arguments []string
+	// Client is the module whose version go.mod selects. It is empty if the case has no client under test.
+	Client string
+	// Signature is a regular expression for what the run observes of the bug. Empty is any failure.
+	Signature string
+}
+
+// mainPackages has the directory of the client's package, for the libraries that do not have it at their root.
+var mainPackages = map[string]string{"franz-go": "/pkg/kgo", "pulsar-client-go": "/pulsar", "confluent-kafka-go": "/kafka"}
+
+// Package returns the import path of the client.
+func (r caseRun) Package() string {
+	return r.Client + mainPackages[evidence.LibraryName(library.Current(r.Client))]
+}
+
+// brokerUnderTest returns the failing version if the bug is the broker's, so that the test has a version to change.
+func (f *Folder) brokerUnderTest() string {
+	if f.finding == nil || f.finding.Product().Module != "" {
+		return ""
+	}
+	return f.finding.LastTested()
+}
+
+// useCase makes the folder's test run a case with the client of go.mod.
+func (f *Folder) useCase(c findings.Case, at results.Combination) error {
+	f.Form, f.shownBy, f.brokerVersion = Case, c, at.Broker
+	f.client.Path, f.client.Version = c.Client, at.Client
+	at.Client, at.Broker = "", cmp.Or(at.Broker, f.brokerUnderTest())
+	words := findings.CaseArguments(c.Name, "", strings.ToLower(f.broker), at)
+	run := caseRun{Command: words[0], Arguments: words[1:]}
+	if f.client.Version != "" {
+		run.Client = c.Client
+	}
+	if slices.Contains(words, "-budget") && f.finding != nil && f.finding.Episode != nil {
+		var causes []string
+		for _, failure := range f.finding.Episode.Failures {
+			causes = append(causes, cmp.Or(failure.Cause, "."))
+		}
+		run.Signature = strings.Join(causes, "|")
+	}
+	var b strings.Builder
+	if err := caseTest.Execute(&b, run); err != nil {
+		return fmt.Errorf("write the test of %s: %w", c.Name, err)
+	}
+	f.source = b.String()
+	return nil
 }

@@ -10,11 +10,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -22,6 +26,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 
 // Module is the path of brokerfault's module.
@@ -44,59 +49,105 @@ type Folder struct {
 	Name string
 
 	finding                  *findings.Finding // nil for a failure that is not listed
-	title, description       string
-	versions                 string
+	title, fault             string
 	expected, observed, rate string
-	// client is the module and version to build with, and broker has the name of a product.
-	client                module.Version
+	// stack is plain text that shows where the client panics or loops, or empty.
+	stack string
+	// failure is a sentence about how the test fails with the bug.
+	failure string
+	// client is the module and version to build with. Its version is empty if a broker's bug needs no client.
+	client module.Version
+	// broker has the name of a product.
 	broker, brokerVersion string
+	// shownBy is the case that the form Case runs.
+	shownBy findings.Case
 	// rare says that one run of a Program may pass.
 	rare bool
 	// source is the text of bug_test.go.
 	source string
 }
 
+const (
+	caseFailure = "With the bug, `TestBug` fails and prints what the client did."
+	loopFailure = "Nothing can stop the loop, so brokerfault ends the test with a panic that shows the loop's stack."
+)
+
 // OfFinding returns the folder of a known bug, with the newest version that has shown it.
 func OfFinding(f *findings.Finding) (*Folder, error) {
 	if !f.Reproduced() {
 		return nil, fmt.Errorf("%s was not reproduced, so it has no test; it is reported at %s", f.ID(), f.Reports[0])
 	}
-	p := f.Product()
+	c, at := f.Reproduction()
 	folder := &Folder{
-		Form: Case, Name: directoryName(f.ID()), finding: f, title: f.Title, description: f.Description,
-		versions: strings.TrimSpace(p.Module + " " + f.Fails()), expected: "`TestBug` passes.",
-		observed: "It fails, and prints the claim, the fault and what has happened.", rate: "It is listed to fail in every run.",
-		client: module.Version{Path: p.Module, Version: f.LastTested()}, broker: p.Broker, source: caseSource(f.Command()),
+		Name: directoryName(f.ID()), finding: f, title: f.Title, broker: f.Product().Broker,
+		expected: expectation(f, c), observed: f.Description, failure: caseFailure, rate: "It is listed to fail in every run.",
 	}
-	if strings.Contains(f.Command(), "-count=") || strings.Contains(f.Command(), " explore ") {
+	if err := folder.useCase(c, at); err != nil {
+		return nil, err
+	}
+	if at.Sometimes || strings.Contains(f.Command(), " explore ") {
 		folder.rate = "It fails in some runs, so the test makes several."
 	}
 	if found, err := folder.useStandalone(); found || err != nil {
+		folder.client.Version = f.LastTested()
 		return folder, err
 	}
 	if f.Episode == nil || f.Episode.Schedule == "" {
 		return folder, nil
 	}
-	var checks []string
-	for _, failure := range f.Episode.Failures {
-		checks = append(checks, failure.Checks...)
-	}
-	folder.client.Version, folder.brokerVersion = slices.MaxFunc(f.Episode.Fails, results.ByVersion), f.Episode.Broker
+	checks := checksOf(f.Episode)
 	if err := folder.useProgram(f.Episode.Schedule, checks); err != nil || folder.Form != Program {
 		return folder, err
 	}
-	folder.versions = folder.describeVersions()
-	folder.expected, folder.observed = "The process keeps running.", "`TestBug` crashes."
-	if len(checks) > 0 {
-		first, _ := check.Find(checks[0]) // Loading has checked the ID.
-		folder.expected = escape.Markdown(first.Text)
-		folder.observed = "`TestBug` fails, and names the check `" + strings.Join(slices.Compact(slices.Sorted(slices.Values(checks))), "` or `") + "`."
+	folder.client.Version, folder.brokerVersion = slices.MaxFunc(f.Episode.Fails, results.ByVersion), f.Episode.Broker
+	folder.stack = f.Episode.Stack
+	folder.expected = cmp.Or(expectation(f, findings.Case{}), folder.expected)
+	switch {
+	case len(checks) > 0:
+		folder.failure = "With the bug, `TestBug` fails and names the check `" + strings.Join(slices.Compact(slices.Sorted(slices.Values(checks))), "` or `") + "`."
+	case strings.Contains(f.Episode.Failures[0].Cause, panicking.BusyLoop):
+		folder.failure = loopFailure
 	}
 	folder.rate = "It depends on timing, so the test makes up to 240 attempts, and prints how many have failed."
 	if f.Episode.Rare {
 		folder.rare, folder.rate = true, "It is a rare race, so the command repeats the test up to ten times."
 	}
 	return folder, nil
+}
+
+func checksOf(e *findings.Episode) (checks []string) {
+	for _, failure := range e.Failures {
+		checks = append(checks, failure.Checks...)
+	}
+	return checks
+}
+
+// expectation returns what a correct client does: the claim of the case, or else the rule of the check that fails.
+func expectation(f *findings.Finding, c findings.Case) string {
+	if c.Claim != "" {
+		return sentence(c.Claim)
+	}
+	var checks []string
+	if f.Episode != nil {
+		if f.Episode.Expected != "" {
+			return f.Episode.Expected
+		}
+		checks = checksOf(f.Episode)
+	}
+	if f.Seen != nil && f.Seen.Check != "" && (f.Seen.Case == c.Name || len(checks) == 0) {
+		checks = []string{f.Seen.Check}
+	}
+	if len(checks) == 0 {
+		return ""
+	}
+	first, _ := check.Find(checks[0]) // Tests of the findings check the IDs.
+	return escape.Markdown(first.Text)
+}
+
+// sentence returns a claim as a sentence in Markdown.
+func sentence(claim string) string {
+	first, size := utf8.DecodeRuneInString(claim)
+	return escape.Markdown(string(unicode.ToUpper(first)) + claim[size:] + ".")
 }
 
 // OfFailure returns the folder of a failure in a report. It names the finding that explains the failure, if one does.
@@ -109,26 +160,26 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 	if module.Check(f.Client, f.ClientVersion) != nil {
 		return nil, fmt.Errorf("%s ran with %q, which is no release that a maintainer can download", f.Case, f.ClientVersion)
 	}
-	at := results.Combination{Client: f.ClientVersion, Broker: f.BrokerVersion, Sometimes: f.Failed < f.Runs}
 	first := evidence.FailedCheck{Reason: f.Reason}
 	if len(f.FailedChecks) > 0 {
 		first = f.FailedChecks[0]
 	}
 	folder := &Folder{
-		Form: Case, Name: directoryName(f.ShortName()), finding: explaining(p, f),
+		Name: directoryName(f.ShortName()), finding: explaining(p, f), broker: p.Broker,
 		title:    escape.Markdown(p.Name + " fails " + f.ShortName()),
+		fault:    escape.Markdown(first.Fault),
 		expected: escape.Markdown(cmp.Or(first.Expected, first.Claim, f.Claim)),
 		observed: escape.Markdown(cmp.Or(first.Observed, first.Reason, f.Reason)),
+		failure:  caseFailure,
 		rate:     fmt.Sprintf("It failed in %d of %d runs.", f.Failed, f.Runs),
-		client:   module.Version{Path: f.Client, Version: f.ClientVersion}, broker: p.Broker, brokerVersion: f.BrokerVersion,
-		source: caseSource(findings.CaseCommand(f.Case, f.Client, p.BrokerName(), at)),
 	}
-	folder.versions = folder.describeVersions()
-	if first.Fault != "" {
-		folder.description = "The fault: " + escape.Markdown(first.Fault)
+	folder.describeLoop(f)
+	at := results.Combination{Client: f.ClientVersion, Broker: f.BrokerVersion, Sometimes: f.Failed < f.Runs}
+	if err := folder.useCase(findings.Case{Name: f.Case, Package: f.Package, Client: f.Client}, at); err != nil {
+		return nil, err
 	}
 	if known := folder.finding; known != nil {
-		folder.title, folder.description = known.Title, known.Description
+		folder.title, folder.observed = known.Title, known.Description
 		if found, err := folder.useStandalone(); found || err != nil {
 			return folder, err
 		}
@@ -138,6 +189,25 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 	}
 	folder.rate = "It depends on timing. Each run makes up to 240 attempts, and says how many have failed."
 	return folder, folder.useProgram(f.Trial(), []string{first.Check})
+}
+
+var (
+	loopingFunction = regexp.MustCompile(panicking.BusyLoop + ` (\S+)`)
+	// profileFrame matches a frame of a goroutine profile, with its function, file name and line.
+	profileFrame = regexp.MustCompile(`(?m)^\s*#\s+0x\w+\s+(\S+)\+0x\w+\s+\S*/(\S+:\d+)$`)
+)
+
+// describeLoop replaces the panic with which brokerfault ends a busy loop by what the client did.
+func (f *Folder) describeLoop(failure Failure) {
+	loop := loopingFunction.FindStringSubmatch(failure.Reason)
+	if loop == nil {
+		return
+	}
+	f.expected, f.failure = "The client's goroutines make progress or wait.", loopFailure
+	f.observed = "A goroutine of the client loops in " + escape.Markdown(loop[1]) + " and keeps a CPU busy."
+	for _, frame := range profileFrame.FindAllStringSubmatch(failure.Output, -1) {
+		f.stack += frame[1] + "\n\t" + frame[2] + "\n"
+	}
 }
 
 // explaining returns the finding of an episode's failure, or nil.
@@ -160,8 +230,8 @@ func (f *Folder) useStandalone() (found bool, err error) {
 	}
 	t := tests[i]
 	f.Form, f.source, f.brokerVersion = Standalone, t.source, t.Broker
-	f.versions, f.expected, f.rate = f.describeVersions(), t.Expected, t.Rate
-	f.observed = "`TestBug` fails with `" + t.Observed + "`."
+	f.expected, f.rate = t.Expected, t.Rate
+	f.failure = "With the bug, `TestBug` fails with `" + t.Observed + "`."
 	return true, nil
 }
 
@@ -182,8 +252,25 @@ func directoryName(id string) string {
 	return strings.Trim(schedule.Word(id), "-")
 }
 
-// Origin is the copy of brokerfault that a folder uses: a directory, or else a published version.
-type Origin struct{ Dir, Version string }
+// Origin is the copy of brokerfault that a folder uses.
+type Origin struct {
+	// Dir has its source.
+	Dir string
+	// Version is the published version, or empty for a clone.
+	Version string
+}
+
+// mayRaise reports whether brokerfault may require a newer version of a client, which Go would then select.
+func (o Origin) mayRaise(client module.Version) bool {
+	text, err := os.ReadFile(filepath.Join(o.Dir, "go.mod"))
+	if err != nil {
+		return true
+	}
+	gomod, err := modfile.ParseLax("go.mod", text, nil)
+	return err != nil || slices.ContainsFunc(gomod.Require, func(r *modfile.Require) bool {
+		return r.Mod.Path == client.Path && semver.Compare(r.Mod.Version, client.Version) > 0
+	})
+}
 
 // Write creates a directory with the folder's files. It replaces nothing.
 func (f *Folder) Write(dir string, origin Origin) error {
@@ -204,11 +291,18 @@ func (f *Folder) goMod(origin Origin) string {
 		return fmt.Sprintf("module bug\n\ngo 1.24\n\nrequire %s %s\n", f.client.Path, f.client.Version)
 	}
 	text := fmt.Sprintf("module bug\n\ngo 1.26\n\nrequire %s %s\n", Module, cmp.Or(origin.Version, "v0.0.0"))
-	if origin.Dir != "" {
+	if origin.Version == "" {
 		text += fmt.Sprintf("\nreplace %s => %s\n", Module, modfile.AutoQuote(origin.Dir))
 	}
-	if f.Form == Program { // brokerfault may require a newer version.
-		text += fmt.Sprintf("\nrequire %[1]s %[2]s\n\nreplace %[1]s => %[1]s %[2]s\n", f.client.Path, f.client.Version)
+	if f.Form == Case {
+		text += "\ntool " + Module + "/testenv/cmd/faultgate\n"
+	}
+	if f.client.Version == "" {
+		return text
+	}
+	text += fmt.Sprintf("\nrequire %s %s\n", f.client.Path, f.client.Version)
+	if origin.mayRaise(f.client) {
+		text += fmt.Sprintf("\n// brokerfault requires a newer version.\nreplace %[1]s => %[1]s %[2]s\n", f.client.Path, f.client.Version)
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
+	"golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -53,6 +54,9 @@ func (f *Folder) describeVersions() string {
 			broker = cmp.Or(broker, b.Version)
 		}
 	}
+	if f.client.Version == "" {
+		return escape.Markdown(f.broker + " " + broker)
+	}
 	return escape.Markdown(fmt.Sprintf("%s %s on %s %s", f.client.Path, f.client.Version, f.broker, broker))
 }
 
@@ -60,10 +64,7 @@ func (f *Folder) describeVersions() string {
 func (f *Folder) issue(origin Origin) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", f.title)
-	if f.description != "" {
-		b.WriteString(f.description + "\n\n")
-	}
-	items := [][2]string{{"Versions", f.versions}, {"Expected", f.expected}, {"Observed", f.observed}, {"Rate", f.rate}}
+	items := [][2]string{{"Versions", f.describeVersions()}, {"Fault", f.fault}, {"Expected", f.expected}, {"Observed", f.observed}, {"Rate", f.rate}}
 	if known := f.finding; known != nil {
 		items = append(items, [][2]string{
 			{"Affected", known.Range()}, {"Only with", known.NeedsBroker()}, {"Status", statusOf(known)},
@@ -75,12 +76,42 @@ func (f *Folder) issue(origin Origin) string {
 			fmt.Fprintf(&b, "- **%s:** %s\n", item[0], item[1])
 		}
 	}
+	if f.stack != "" {
+		fmt.Fprintf(&b, "\nThe stack:\n\n%s\n", escape.CodeBlock("text", strings.TrimSpace(f.stack)))
+	}
 	fmt.Fprintf(&b, "\n## Reproduce\n\n%s\n\n%s\n", f.preparation(origin), escape.CodeBlock("sh", f.command()))
+	fmt.Fprintf(&b, "\n%s\n%s\n\n## Try a fix\n\n%s\n", f.failure, f.calls(origin), f.fixing())
 	if f.finding != nil {
 		fmt.Fprintf(&b, "\nFound by [brokerfault](https://%s) as `%s`. The description and the range are model-labelled.\n",
 			Module, f.finding.ID())
 	}
 	return b.String()
+}
+
+// calls says where the client's calls are.
+func (f *Folder) calls(origin Origin) string {
+	if f.Form != Case {
+		return "The client's settings and calls are in [bug_test.go](bug_test.go)."
+	}
+	revision := cmp.Or(origin.Version, "main")
+	if commit, err := module.PseudoVersionRev(origin.Version); err == nil {
+		revision = commit
+	}
+	var links []string
+	for _, file := range f.callFiles(origin) {
+		links = append(links, fmt.Sprintf("[%s](https://%s/blob/%s/%s)", escape.Markdown(file), Module, revision, file))
+	}
+	return "The client's settings and calls are in " + strings.Join(links, ", ") + "."
+}
+
+// fixing says how to run the test with a fix.
+func (f *Folder) fixing() string {
+	if f.finding != nil && f.finding.Product().Module == "" {
+		return "The bug is in the broker. In `bug_test.go`, replace the version after `-broker` with a release or a Docker image that has your fix.\n" +
+			"Then run the test again."
+	}
+	return "The test uses the client that `go.mod` selects. Point `go.mod` at your working tree, and run the test again:\n\n" +
+		escape.CodeBlock("sh", "go mod edit -replace "+f.client.Path+"=/path/to/your/clone")
 }
 
 func statusOf(f *findings.Finding) string {
@@ -100,7 +131,7 @@ func (f *Folder) preparation(origin Origin) string {
 			fmt.Sprintf(containers[f.broker], f.brokerVersion))
 	}
 	text := "The test starts a real broker, and removes it afterwards. It needs Linux, Go 1.26, and either Docker or Java 17 with Maven.\n"
-	if origin.Dir != "" {
+	if origin.Version == "" {
 		text += "`go.mod` takes " + Module + " from a clone: on another machine, change the path in its `replace` directive.\n"
 	}
 	return text + "Keep this directory outside other Go modules, and run in it:"

@@ -19,9 +19,13 @@ func (f *Finding) Command() string {
 	if !f.Reproduced() {
 		return ""
 	}
-	c := f.cases[0]
-	at := slices.MaxFunc(c.KnownBad, byVersions)
+	c, at := f.Reproduction()
 	return f.command(c, c.Client, at)
+}
+
+// Reproduction returns the first case of a reproduced bug, and the newest versions with which it fails.
+func (f *Finding) Reproduction() (Case, results.Combination) {
+	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, byVersions)
 }
 
 // CommandFor returns the shell command that tests a version of the finding's product for the bug, with the case
@@ -64,7 +68,7 @@ func (f *Finding) closest(version string) (Case, results.Combination) {
 			}
 		}
 	}
-	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, byVersions)
+	return f.Reproduction()
 }
 
 func (f *Finding) command(c Case, module string, at results.Combination) string {
@@ -73,11 +77,16 @@ func (f *Finding) command(c Case, module string, at results.Combination) string 
 
 // CaseCommand returns the shell command that runs a case, trial or schedule with versions of a client and a broker.
 func CaseCommand(name, module, broker string, at results.Combination) string {
-	args := []string{"faultgate", "run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
+	return "faultgate " + shellescape.QuoteCommand(CaseArguments(name, module, broker, at))
+}
+
+// CaseArguments returns the arguments of faultgate in [CaseCommand].
+func CaseArguments(name, module, broker string, at results.Combination) []string {
+	args := []string{"run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
-		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-trial", path.Base(name)}, false // a replay repeats itself
+		args, at.Sometimes = []string{sweep.Explore, "-trial", path.Base(name)}, false // a replay repeats itself
 	} else if (results.Entry{Case: name}).IsExploration() {
-		args, at.Sometimes = []string{"faultgate", sweep.Explore, "-budget", "5m"}, false
+		args, at.Sometimes = []string{sweep.Explore, "-budget", "5m"}, false
 	}
 	if at.Client != "" {
 		args = append(args, "-client", module+"="+at.Client)
@@ -88,7 +97,7 @@ func CaseCommand(name, module, broker string, at results.Combination) string {
 	if at.Sometimes {
 		args = append(args, "--", "-count=5")
 	}
-	return shellescape.QuoteCommand(args)
+	return args
 }
 
 func byVersions(a, b results.Combination) int {

@@ -29,6 +29,8 @@ type Episode struct {
 	Rare bool
 	// Failures are what the bug explains. Keep them narrow: while the bug is unfixed, they fail no exploration.
 	Failures []Failure
+	// Expected is a sentence, and Stack an excerpt from a real run. An export needs both for a crash, which has no check.
+	Expected, Stack string
 }
 
 // Failure describes failures of episodes.

@@ -1249,6 +1249,18 @@
         schedule: consumer_watch=true_start.warm-up_500ms.metadata.request-delayed.a.x1.600ms_500ms.metadata.response-truncated.a.x1_hit0ms.append.x3
         fails: [v0.4.51]
         rare: true
+        expected: The waiting calls return an error, and the reader rejoins its group.
+        stack: |
+          github.com/segmentio/kafka-go.(*connDeadline).setConnReadDeadline
+          	conn.go:1537
+          github.com/segmentio/kafka-go.(*Conn).waitResponse
+          	conn.go:1396
+          github.com/segmentio/kafka-go.(*Conn).do
+          	conn.go:1353
+          github.com/segmentio/kafka-go.(*Conn).writeOperation
+          	conn.go:1332
+          github.com/segmentio/kafka-go.(*Conn).heartbeat
+          	conn.go:348
         failures:
           - crash: true
             cause: 'busy loop in kafka-go\.'

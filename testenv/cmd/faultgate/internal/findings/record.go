@@ -17,6 +17,7 @@ var record []byte
 // faultgate list.
 type Case struct {
 	Name      string                `json:"case"`
+	Claim     string                `json:"claim,omitempty"`
 	Package   string                `json:"package"`
 	Client    string                `json:"client,omitempty"`
 	Issue     string                `json:"issue,omitempty"`
@@ -29,7 +30,10 @@ func Record(catalogue results.Catalogue) []Case {
 	var cases []Case
 	for _, e := range catalogue {
 		if len(e.KnownBad)+len(e.KnownGood) > 0 {
-			cases = append(cases, Case{e.Case, e.Package, e.Client, e.Issue, versionsOnly(e.KnownBad), versionsOnly(e.KnownGood)})
+			if len(e.KnownBad) == 0 {
+				e.Claim = "" // Only the export of a bug needs it.
+			}
+			cases = append(cases, Case{e.Case, e.Claim, e.Package, e.Client, e.Issue, versionsOnly(e.KnownBad), versionsOnly(e.KnownGood)})
 		}
 	}
 	return cases

@@ -1,0 +1,84 @@
+package export
+
+import (
+	"go/format"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+)
+
+// clone is the repository's directory.
+var clone = Origin{Dir: "../../../../.."}
+
+func TestEachExportDescribesTheClientAndHowToTryAFix(t *testing.T) {
+	_, db := load(t)
+	for _, p := range db {
+		for _, f := range p.Findings {
+			if !f.Reproduced() {
+				continue
+			}
+			t.Run(f.ID(), func(t *testing.T) {
+				folder, err := OfFinding(f)
+				require.NoError(t, err)
+				assert.NotEmpty(t, folder.expected)
+				assert.NotEmpty(t, folder.observed)
+				assert.NotContains(t, folder.expected+folder.observed, "TestBug")
+				formatted, err := format.Source([]byte(folder.source))
+				require.NoError(t, err)
+				assert.Equal(t, string(formatted), folder.source)
+
+				gomod := folder.goMod(clone)
+				_, err = modfile.Parse("go.mod", []byte(gomod), nil)
+				require.NoError(t, err)
+				if p.Module == "" {
+					assert.Contains(t, folder.source, `"-broker"`)
+				} else {
+					assert.Contains(t, gomod, "require "+folder.client.Path+" "+folder.client.Version)
+					assert.NotContains(t, folder.source, folder.client.Version, "only go.mod selects the version")
+					assert.Contains(t, folder.issue(clone), "go mod edit -replace "+folder.client.Path+"=")
+				}
+				if folder.Form == Case {
+					files := folder.callFiles(clone)
+					require.NotEmpty(t, files)
+					for _, file := range files {
+						assert.FileExists(t, filepath.Join(clone.Dir, file))
+					}
+				}
+			})
+		}
+	}
+}
+
+// A replace directive would make go get ineffective.
+func TestClientIsPinnedOnlyIfBrokerfaultRequiresANewerOne(t *testing.T) {
+	_, db := load(t)
+	for id, pinned := range map[string]bool{"pulsarquota/self-heal": true, "kafkaclients/leaderless-group": false} {
+		folder, err := OfFinding(db.Finding(id))
+		require.NoError(t, err)
+		assert.Equal(t, pinned, strings.Contains(folder.goMod(clone), "replace "+folder.client.Path), id)
+	}
+}
+
+func TestBusyLoopIsDescribedAsALoopWithItsStack(t *testing.T) {
+	_, db := load(t)
+	listed, err := OfFinding(db.Finding("kafka-go/wait-response-loop"))
+	require.NoError(t, err)
+	reported, err := OfFailure(db, Failure{Failed: 1, Runs: 1, Cell: results.Cell{
+		Case: "kafkaclients/explore/kafka-go/consumer_1ms.close", Package: Module + "/testenv/clients/kafkaclients",
+		Client: "github.com/segmentio/kafka-go", ClientVersion: "v0.4.51",
+		Reason: "panic: busy loop in kafka-go.(*Conn).waitResponse",
+		Output: "#\t0x6b1a04\tgithub.com/segmentio/kafka-go.(*Conn).waitResponse+0x1a4\t/mod/kafka-go@v0.4.51/conn.go:1387\n",
+	}})
+	require.NoError(t, err)
+	for _, folder := range []*Folder{listed, reported} {
+		assert.Contains(t, folder.observed, "loop")
+		assert.NotContains(t, folder.observed, "panic")
+		assert.Regexp(t, `\(\*Conn\)\.waitResponse\n\tconn\.go:\d+`, folder.issue(clone))
+	}
+}
