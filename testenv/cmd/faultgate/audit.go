@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"regexp"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	gomodule "golang.org/x/mod/module"
 
@@ -39,15 +41,17 @@ func newAudit() *cobra.Command {
 	var a auditCommand
 	c := &cobra.Command{
 		Use:   "audit [flags] [DIR]",
-		Short: "list the known bugs of the client versions in go.mod and of your brokers, without starting a broker",
-		Long:  auditHelp,
-		Args:  arguments(0, 1, "at most one module directory or go.mod"),
-		RunE:  a.run,
+		Short: "list the known bugs of your client and broker versions, without starting a broker",
+		Example: `  faultgate audit
+  faultgate audit -broker kafka=3.9.2 -show loss`,
+		Long: auditHelp,
+		Args: arguments(0, 1, "at most one module directory or go.mod"),
+		RunE: a.run,
 	}
 	a.addJSON(c)
 	f := c.Flags()
 	f.StringArrayVar(&a.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION")
-	f.StringArrayVar(&a.view.Show, "show", nil, "show the details of the bugs whose ID, title, impact or client contains this text")
+	f.StringArrayVar(&a.view.Show, "show", nil, "show the details of the bugs whose ID, case, title, impact or client contains this text")
 	f.BoolVar(&a.view.All, "all", false, "show the details of every bug")
 	f.BoolVar(&a.policy.Strict, "strict", false, "fail on every bug, also reported and possible ones, and on whatever the data does not cover")
 	f.StringSliceVar(&a.policy.Ignore, "ignore", nil, "bug IDs, module paths and brokers that do not fail the audit")
@@ -79,6 +83,8 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	switch m, err := audit.Open(path); {
 	case errors.Is(err, audit.ErrNoModule) && len(args) == 0 && len(brokers) > 0:
 		_, _ = fmt.Fprintln(c.ErrOrStderr(), "audit only the brokers: there is no go.mod here")
+	case errors.Is(err, fs.ErrNotExist) && namesFinding(db, path):
+		return fmt.Errorf("there is no directory %q; did you mean -show %s?", path, shellescape.Quote(path))
 	case err != nil:
 		return err
 	default:
@@ -91,6 +97,11 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	r := audit.Run(db, dependencies, brokers, a.policy)
 	r.Module, r.Faultgate, a.view.Width = module, version(), terminalWidth(c.OutOrStdout())
 	return a.print(c, shown{result: r, text: r.Text(a.view)}, r.ExitCode)
+}
+
+func namesFinding(db findings.Database, text string) bool {
+	_, err := db.Lookup(text)
+	return err == nil || errors.As(err, new(*findings.AmbiguousError))
 }
 
 // brokerReleases returns the versions of --broker by the broker's name.

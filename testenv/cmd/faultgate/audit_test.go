@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -60,9 +61,10 @@ func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 	assert.Equal(t, "faultgate run -case '^kafkatest/callers-give-up/franz-go$' -client github.com/twmb/franz-go=v1.20.6", worst.Reproduce)
 
 	out, _ := says(t, results.ExitFailed, "audit", "./...")
-	summary, list, _ := strings.Cut(out, "\n!")
+	summary, list, _ := strings.Cut(out, "\nBLOCKS")
 	assert.Contains(t, summary, "go get "+upgrade.Module+"@"+upgrade.Version)
-	assert.Regexp(t, `^ loss +tested +fix v1.20.7 +`+worst.Title, list)
+	assert.Regexp(t, `^ +loss +tested +v1.20.7 +`+worst.Title, list)
+	assert.Regexp(t, `\nresult +impact +confidence +fix +bug \(ID\)$`, summary)
 	assert.Equal(t, 1, strings.Count(out, "go get"))
 	one, _ := says(t, results.ExitFailed, "audit", "-show", worst.ID)
 	for _, want := range []string{worst.Workaround, worst.Reproduce, worst.Affected, "tested;"} {
@@ -81,7 +83,8 @@ func TestAuditOfThreeClientsIsShortAndOmitsNoConfirmedBug(t *testing.T) {
 	auditedModule(t, "require (\ngithub.com/twmb/franz-go v1.20.6\ngithub.com/IBM/sarama v1.46.3\ngithub.com/apache/pulsar-client-go v0.18.0\n)")
 	out, _ := says(t, results.ExitFailed, "audit")
 	assert.Contains(t, out, "The list is partial")
-	otherLines := strings.Count(out, "\n")
+	assertFits(t, out)
+	otherLines := len(regexp.MustCompile(`(?m)^ {0,2}\S`).FindAllString(out, -1)) // without the continuations of rows
 	for _, c := range auditClients(t, results.ExitFailed) {
 		for _, f := range c.Findings {
 			if f.Reproduced && f.Confidence.Known() {
@@ -118,7 +121,7 @@ func TestReportedBugsAreListedAndFailOnlyAStrictAudit(t *testing.T) {
 
 	auditedModule(t, "require github.com/Shopify/sarama v1.31.1")
 	out, _ := says(t, results.ExitFailed, "audit")
-	assert.Regexp(t, `reported +fix v1.32.0 +The producer deadlocks`, out)
+	assert.Regexp(t, `reported +v1.32.0 +The producer deadlocks`, out)
 }
 
 func TestAuditListsTheBugsOfABroker(t *testing.T) {
@@ -142,8 +145,8 @@ func TestAuditListsAPairOnlyForItsBrokers(t *testing.T) {
 	assert.Contains(t, findingIDs(auditClients(t, results.ExitFailed)[0]), id)
 	assert.NotContains(t, findingIDs(auditClients(t, results.ExitFailed, "-broker", "kafka=4.0.0")[0]), id)
 	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=3.8.0")
-	assert.Regexp(t, `Bad pair: +github.com/twmb/franz-go v1.19.0`, out)
-	assert.Regexp(t, `With Kafka 3.8.0: .*`+id, out)
+	assert.Regexp(t, `Kafka 3.8.0: .* in the broker itself.*\n(  .*\n)*  Client bugs: +github.com/twmb/franz-go v1.19.0`, out)
+	assert.Regexp(t, `With Kafka 3.8.0: .*\n.*`+id, out)
 }
 
 func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
@@ -152,7 +155,7 @@ func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 		auditClients(t, results.ExitOK, args...)
 	}
 	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=4.0.0")
-	assert.Regexp(t, `! stall +tested +fix v0.4.48 With Kafka 4.0.0: A Reader cannot join`, out)
+	assert.Regexp(t, `BLOCKS +stall +tested +v0.4.48 +With Kafka 4.0.0: A Reader cannot join`, out)
 	auditedModule(t, "require github.com/segmentio/kafka-go v0.4.48")
 	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0")
 }
@@ -205,7 +208,7 @@ func TestForkPossiblyHasTheBugsOfItsBase(t *testing.T) {
 		assert.Equal(t, f.Reproduced, strings.Contains(f.Reproduce, "sarama=example.com/fork@v0.1.0"), f.ID)
 	}
 	out, _ := says(t, results.ExitNothingRan, "audit")
-	assert.Regexp(t, `stall +possible fix v1.60.1 .*stalled-idempotent-batch`, out)
+	assert.Regexp(t, `stall +possible +v1.60.1 .*\n.*stalled-idempotent-batch`, out)
 
 	auditedModule(t, "require github.com/IBM/sarama v0.0.0-00010101000000-000000000000"+replace)
 	assert.Empty(t, auditClients(t, results.ExitNothingRan)[0].Findings)

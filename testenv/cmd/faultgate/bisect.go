@@ -22,10 +22,11 @@ type bisect struct {
 func newBisect() *cobra.Command {
 	var b bisect
 	c := &cobra.Command{
-		Use:   "bisect --case CASE (--client MODULE | --broker NAME) --good V --bad V [flags] [-- go test flags]",
-		Short: "find the first release of a client or broker that breaks or fixes a case",
-		Args:  noArguments,
-		RunE:  b.run,
+		Use:     "bisect --case CASE (--client MODULE | --broker NAME) --good V --bad V [flags] [-- go test flags]",
+		Short:   "find the first release of a client or broker that breaks or fixes a case",
+		Example: `  faultgate bisect -case 'self-heal$' -client github.com/apache/pulsar-client-go -bad v0.18.0 -good v0.21.0`,
+		Args:    noArguments,
+		RunE:    b.run,
 	}
 	b.add(c)
 	f := c.Flags()

@@ -48,6 +48,8 @@ func newCompare() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "compare [--base go.mod] [--base-broker kafka=V --broker kafka=V] [flags] [-- go test flags]",
 		Short: "test an upgrade of clients or brokers, and allow or block",
+		Example: `  faultgate compare -within 5m -base origin/main
+  faultgate compare -within 5m -base-broker kafka=3.9.2 -broker kafka=4.0.0`,
 		Long: "compare takes the versions of the clients under test that two go.mod files, or the go.mod of two git\n" +
 			"revisions, are built with, in their workspace if they are in one. It runs the cases of those that differ\n" +
 			"on both sides, and reports what changed.\n" +

@@ -24,9 +24,10 @@ func newControls() *cobra.Command {
 	var o options
 	var record string
 	c := &cobra.Command{
-		Use:   "controls [flags] [-- go test flags]",
-		Short: "verify that each case and each finding's schedule fails with its known-bad versions and passes with its known-good ones",
-		Args:  noArguments,
+		Use:     "controls [flags] [-- go test flags]",
+		Short:   "verify that each case fails with its known-bad versions and passes with its known-good ones",
+		Example: `  faultgate controls -case '^pulsarquota/'`,
+		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			// Check now whether the record can be read and written, not after an hour of runs.
 			if record == toStdout {

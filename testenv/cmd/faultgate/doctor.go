@@ -13,8 +13,9 @@ import (
 func newDoctor() *cobra.Command {
 	var o options
 	c := &cobra.Command{
-		Use:   "doctor",
-		Short: "check that this machine can run the cases",
+		Use:     "doctor",
+		Short:   "check that this machine can run the cases",
+		Example: `  faultgate doctor`,
 		Long: "doctor checks the container engine, Java, Maven, memory, cache, ports, images, sessions and settings, and writes and\n" +
 			"executes a file in the directories that a run works in. It leaves nothing behind. It exits with 0 if a run\n" +
 			"could work and 3 if not.",

@@ -14,15 +14,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 const exportHelp = `Export writes a folder for an upstream issue: a small test that fails with the bug, its go.mod, and
-the text of the issue. It takes the ID of a finding, or a file with the JSON of run, sweep, explore
-or compare. Nothing is sent anywhere. DIR must not exist; by default it is named after the bug.
+the text of the issue. It takes the ID of a finding, any text for which audit --show has only one finding,
+or a file with the JSON of run, sweep, explore or compare. Nothing is sent anywhere. DIR must not exist;
+by default it is named after the bug.
 
 Without an argument, export lists the findings with the form of their tests: "standalone" needs only
-a broker, "schedule" has the client's own calls and brokerfault's faults, and "case" runs the case.`
+a broker, "schedule" has the client's own calls and brokerfault's faults, and "case" runs the case.
+Every form tests the client that its go.mod selects, so a replace directive tries a fix.`
 
 // maxListedFailures is the most failures of a report that an error names.
 const maxListedFailures = 20
@@ -34,9 +37,11 @@ func newExport() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export [ID|REPORT [DIR]]",
 		Short: "write a known bug or a failure as a test and the text of an upstream issue",
-		Long:  exportHelp,
-		Args:  arguments(0, 2, "the ID of a finding or a report, and at most one directory"),
-		RunE:  p.run,
+		Example: `  faultgate export kafka-go/write-during-close
+  faultgate export -case leader-killed report.json`,
+		Long: exportHelp,
+		Args: arguments(0, 2, "the ID of a finding or a report, and at most one directory"),
+		RunE: p.run,
 	}
 	c.Flags().StringVar(&p.pattern, "case", "", "select one of a report's failures with this regular expression for its case and versions")
 	return c
@@ -75,7 +80,7 @@ func (p *exporter) run(c *cobra.Command, args []string) error {
 }
 
 func listExports(c *cobra.Command, db findings.Database) error {
-	var b strings.Builder
+	var rows [][]string
 	for _, product := range db {
 		for _, f := range product.Findings {
 			if !f.Reproduced() {
@@ -85,10 +90,10 @@ func listExports(c *cobra.Command, db findings.Database) error {
 			if err != nil {
 				return exitEnvironment(c, err)
 			}
-			fmt.Fprintf(&b, "%-10s  %-9s  %-11s  %s: %s\n", folder.Form, f.Status(), f.Impact, f.ID(), f.Title)
+			rows = append(rows, []string{f.Status(), f.Impact, string(folder.Form), f.Title + " (" + f.ID() + ")"})
 		}
 	}
-	_, err := fmt.Fprint(c.OutOrStdout(), b.String())
+	_, err := fmt.Fprint(c.OutOrStdout(), render.Columns([]string{"status", "impact", "form", "bug (ID)"}, rows, terminalWidth(c.OutOrStdout())))
 	return err
 }
 
@@ -98,7 +103,13 @@ func (p *exporter) folder(db findings.Database, name string) (*export.Folder, er
 		return export.OfFinding(f)
 	}
 	if _, err := os.Stat(name); err != nil {
-		return nil, fmt.Errorf("%q is not the ID of a finding, nor a report; faultgate export lists the findings", name)
+		f, err := db.Lookup(name)
+		if errors.As(err, new(*findings.AmbiguousError)) {
+			return nil, err
+		} else if err != nil {
+			return nil, fmt.Errorf("%w, nor a report; faultgate export lists the findings", err)
+		}
+		return export.OfFinding(f)
 	}
 	selects, err := regexp.Compile(p.pattern)
 	if err != nil {
@@ -140,7 +151,7 @@ func ownOrigin(c *cobra.Command) (export.Origin, error) {
 		return export.Origin{}, err
 	}
 	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(s.Dir, "@"+info.Main.Version) {
-		return export.Origin{Version: info.Main.Version}, nil
+		return export.Origin{Dir: s.Dir, Version: info.Main.Version}, nil
 	}
 	return export.Origin{Dir: s.Dir}, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,6 +20,7 @@ func TestExportWritesAFolderAndReplacesNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	list, _ := says(t, results.ExitOK, "export")
 	assert.Contains(t, list, id)
+	assertFits(t, list)
 	says(t, results.ExitOK, "export", id)
 	gomod, err := os.ReadFile(dir + "go.mod")
 	require.NoError(t, err)
@@ -31,12 +33,26 @@ func TestExportWritesAFolderAndReplacesNothing(t *testing.T) {
 	assert.Equal(t, "edited", string(test))
 }
 
+func TestExportAndAuditAcceptTheSameNames(t *testing.T) {
+	auditedModule(t, "require github.com/apache/pulsar-client-go v0.18.0")
+	for i, name := range []string{"pulsarquota/self-heal", "self-heal", "pulsarquota/five-rounds", "QUOTA never sends"} {
+		out, _ := says(t, results.ExitFailed, "audit", "-show", name)
+		assert.Regexp(t, `ID: +pulsarquota/self-heal\n`, out, name)
+		dir := fmt.Sprint("bug", i)
+		says(t, results.ExitOK, "export", name, dir)
+		text, err := os.ReadFile(dir + "/README.md")
+		require.NoError(t, err)
+		assert.Contains(t, string(text), "`pulsarquota/self-heal`", name)
+	}
+}
+
 func TestExportRejectsWhatItCannotWrite(t *testing.T) {
 	passed, failed := writeFailures(t, evidence.Recovered, "v1.22.3"), writeFailures(t, evidence.NotRecovered, "v1.22.3", "v1.22.4")
 	t.Chdir(t.TempDir())
 	for want, args := range map[string][]string{
 		"not the ID":           {"typo"},
 		"reported at https://": {"sarama/nil-token"},
+		"name one ID":          {"topic-recreated"},
 		"no report is named":   {"-case", "x", "pulsarquota/self-heal"},
 		"has no failure":       {passed},
 		"these 2 failures":     {failed},
@@ -56,7 +72,7 @@ func TestExportWritesTheSelectedFailureOfAReport(t *testing.T) {
 	t.Chdir(t.TempDir())
 	says(t, results.ExitOK, "export", "-case", "v1.22.3", report, "bug")
 	for file, want := range map[string]string{
-		"go.mod":      "=> github.com/twmb/franz-go v1.22.3",
+		"go.mod":      "require github.com/twmb/franz-go v1.22.3",
 		"bug_test.go": "kgo.MaxBufferedRecords(2),",
 		"README.md":   `**Observed:** Close \*hangs\*`,
 	} {

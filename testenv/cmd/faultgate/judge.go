@@ -19,8 +19,9 @@ import (
 
 func newJudge() *cobra.Command {
 	return &cobra.Command{
-		Use:   "judge FILE|DIR",
-		Short: "judge saved histories again, without a broker",
+		Use:     "judge FILE|DIR",
+		Short:   "check saved histories again, without a broker",
+		Example: `  faultgate judge evidence/`,
 		Long: "judge applies the checks of records to a history.jsonl from a test's evidence, or to all of them below a\n" +
 			"directory, and prints the events of the first record that violates each. Checks of time, goroutines and\n" +
 			"connections keep their recorded result. It exits with 1 if a check fails, known or not, and with 3 if a\n" +

@@ -13,9 +13,10 @@ func newList() *cobra.Command {
 	var o options
 	var markdown bool
 	c := &cobra.Command{
-		Use:   "list [flags] [-- go test flags]",
-		Short: "list the cases, without starting a broker",
-		Args:  noArguments,
+		Use:     "list [flags] [-- go test flags]",
+		Short:   "list the cases, without starting a broker",
+		Example: `  faultgate list -case pulsarquota/`,
+		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			if markdown && o.json {
 				return errors.New("--json and --markdown both print to stdout; take one of them")

@@ -103,9 +103,10 @@ func version() string {
 
 func newVersion() *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "print the version of faultgate",
-		Args:  arguments(0, 0, "no arguments"),
+		Use:     "version",
+		Short:   "print the version of faultgate",
+		Example: `  faultgate version`,
+		Args:    arguments(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", version())
 			return err
@@ -117,7 +118,7 @@ func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "faultgate",
 		Short:         "run fault cases and report their verdicts",
-		Long:          "faultgate runs broker-fault cases and reports their verdicts.\nEvery flag also works with a single dash, as in the go command.",
+		Long:          rootHelp,
 		Version:       version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -125,7 +126,6 @@ func newRoot() *cobra.Command {
 		PersistentPreRunE: refuseEmpty,
 	}
 	root.SetFlagErrorFunc(wrongFlag)
-	root.AddCommand(newRun(), newSweep(), newExplore(), newService(), newList(), newCompare(), newControls(), newBisect(), newReport(), newJudge(), newPlan(), newMerge())
-	root.AddCommand(newNew(), newDoctor(), newPrefetch(), newAudit(), newExport(), newVersion())
+	addCommands(root)
 	return root
 }

@@ -13,8 +13,9 @@ import (
 func newMerge() *cobra.Command {
 	var o output
 	c := &cobra.Command{
-		Use:   "merge FILE...",
-		Short: "join the JSON reports of a run's shards",
+		Use:     "merge FILE...",
+		Short:   "join the JSON reports of a run's shards",
+		Example: `  faultgate merge -html report.html shard-1.json shard-2.json`,
 		Long: "merge joins the output of several run --json, such as the shards of a plan, into one report. It exits as\n" +
 			"a single run would have, and rejects files that have a result in common.",
 		Args: arguments(1, math.MaxInt, "files that run -json has printed"),

@@ -34,7 +34,7 @@ func newNew() *cobra.Command {
 	var client, trial string
 	c := &cobra.Command{
 		Use:     "new [flags]",
-		Short:   "write the file of a service, a test of your client, a case for one trial of a sweep, or the skeleton of a case",
+		Short:   "write the file of a service, a test of your wrapper, or a case",
 		Long:    fmt.Sprintf(newHelp, strings.Join(scaffold.Clients(), "\n  ")),
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),

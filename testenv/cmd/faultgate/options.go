@@ -179,14 +179,6 @@ type explained struct {
 
 func (e explained) Unwrap() error { return e.exit }
 
-// noArguments refuses what is no flag; what stands behind -- is go test's.
-func noArguments(c *cobra.Command, args []string) error {
-	if at := c.ArgsLenAtDash(); at > 0 || at < 0 && len(args) > 0 {
-		return fmt.Errorf("%q is no flag; packages go into --packages, flags of go test behind --", args[0])
-	}
-	return nil
-}
-
 // ownTests refuses -run behind -- where the command picks the tests.
 func ownTests(goTestFlags []string, what string) error {
 	if slices.ContainsFunc(goTestFlags, picksTests) {

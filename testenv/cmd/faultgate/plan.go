@@ -24,8 +24,9 @@ type plan struct {
 func newPlan() *cobra.Command {
 	var p plan
 	c := &cobra.Command{
-		Use:   "plan --shards N [flags] [-- go test flags]",
-		Short: "split a run into shards for the matrix of a CI job",
+		Use:     "plan --shards N [flags] [-- go test flags]",
+		Short:   "split a run into shards for the matrix of a CI job",
+		Example: `  faultgate plan -shards 4`,
 		Long: "plan splits what run would run with the same flags into shards of about the same length, and prints a\n" +
 			"matrix: each \"args\" has the shell-quoted arguments of faultgate run; append the same go test flags.\n" +
 			"Tests that are not cases are left out.",

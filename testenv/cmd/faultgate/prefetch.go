@@ -25,8 +25,9 @@ type fetch struct {
 func newPrefetch() *cobra.Command {
 	var p fetch
 	c := &cobra.Command{
-		Use:   "prefetch [flags] [-- go test flags]",
-		Short: "download modules and brokers for offline runs",
+		Use:     "prefetch [flags] [-- go test flags]",
+		Short:   "download modules and brokers for offline runs",
+		Example: `  faultgate prefetch -broker kafka=3.9.2`,
 		Long: "prefetch gets the Go modules, builds the tests, and gets the jars, or makes the images, of the broker versions\n" +
 			"of the settings and of those that the cases list. With --broker it is those versions only. It exits with 3 if\n" +
 			"a download or a build fails.",

@@ -25,8 +25,9 @@ type report struct {
 func newReport() *cobra.Command {
 	var p report
 	c := &cobra.Command{
-		Use:   "report FILE|DIR",
-		Short: "render a JSON report as HTML or Markdown",
+		Use:     "report FILE|DIR",
+		Short:   "render a JSON report as HTML or Markdown",
+		Example: `  faultgate report -o report.html report.json`,
 		Long: "report renders the output of run --json or sweep --json as one self-contained HTML page. It reads a file,\n" +
 			"all reports below a directory, or stdin (-). The page links to the artifacts, which are looked for in\n" +
 			"their original place and then beside the report. With --markdown it writes Markdown, without artifacts.",

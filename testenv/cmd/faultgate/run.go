@@ -32,8 +32,10 @@ func newRun() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run [flags] [-- go test flags]",
 		Short: "run cases and print a verdict table",
-		Args:  noArguments,
-		RunE:  r.run,
+		Example: `  faultgate run -case leader-killed
+  faultgate run -case 'self-heal$' -client github.com/apache/pulsar-client-go=v0.18.0,v0.21.0`,
+		Args: noArguments,
+		RunE: r.run,
 	}
 	r.addFlags(c)
 	c.Flags().StringVar(&r.shard, "shard", "", "which part of a plan this is, as plan prints it, so that merge notices missing parts")

@@ -107,6 +107,8 @@ type Finding struct {
 	Ignored bool   `json:"ignored,omitempty"`
 	// Blocking reports whether the finding fails the audit.
 	Blocking bool `json:"blocking"`
+
+	source *findings.Finding
 }
 
 // Run audits dependencies, and brokers given as versions by name. Results and their findings are sorted worst first.
@@ -230,6 +232,7 @@ func describe(p *findings.Product, f *findings.Finding, d Dependency, broker str
 		Description: cmp.Or(f.Description, f.Title+"."), Workaround: f.Workaround, AfterFix: f.AfterFix, FailsWith: f.Fails(),
 		Reproduce: f.CommandFor(d.Module, d.Version, broker), Reports: f.Reports,
 		Reproduced: f.Reproduced(), Affected: f.Range(), FixedIn: f.FixFor(d.Version), NeedsBroker: f.NeedsBroker(),
+		source: f,
 	}
 	if broker != "" && described.NeedsBroker != "" {
 		described.Pair = p.Broker + " " + broker

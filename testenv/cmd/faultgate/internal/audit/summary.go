@@ -62,6 +62,12 @@ func (c *Client) whyNotAudited() string {
 func (c *Client) totals() string {
 	known, confirmed := c.count(Finding.known), c.count(Finding.confirmed)
 	totals := counted(known, "known bug")
+	if c.isBroker() {
+		totals += " in the broker itself"
+	}
+	if possible := len(c.Findings) - known; known == 0 && possible > 0 {
+		totals += fmt.Sprintf(", and %d possible", possible)
+	}
 	if known > 0 {
 		totals += fmt.Sprintf(" (%s); an upgrade fixes %d", counts(tally{confirmed, "reproduced"}, tally{known - confirmed, "reported"}), c.count(Finding.fixable))
 	}
@@ -117,7 +123,7 @@ func (c *Client) notes() (notes []string) {
 func (p *printer) pairs(r *Report, broker Client) {
 	for _, c := range r.Clients {
 		if n := c.count(func(f Finding) bool { return f.known() && f.Pair == broker.name() }); n > 0 {
-			p.paragraph("Bad pair:", fmt.Sprintf("%s has %s with this broker, listed below", c.name(), counted(n, "bug")))
+			p.paragraph("Client bugs:", fmt.Sprintf("%s has %s with this broker, listed below", c.name(), counted(n, "bug")))
 		}
 	}
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 const (
 	findingsURL = "https://github.com/brokerfault/brokerfault/blob/main/docs/findings.md"
 
-	minWidth, maxWidth = 60, 120
-	labelWidth         = 16
+	labelWidth = 16
 	// screenRows is how many bugs the list has in all before it omits reported ones. Each client keeps minReported.
 	screenRows, minReported = 36, 3
 )
@@ -32,8 +32,8 @@ type View struct {
 }
 
 func (v View) details(c Client, f Finding) bool {
-	searched := strings.ToLower(strings.Join([]string{f.ID, f.Title, f.Impact, c.Module, c.product.Name}, "\n"))
-	return v.All || slices.ContainsFunc(v.Show, func(s string) bool { return strings.Contains(searched, strings.ToLower(s)) })
+	matches := func(text string) bool { return f.source.Matches(text) || strings.Contains(c.Module, text) }
+	return v.All || slices.ContainsFunc(v.Show, matches)
 }
 
 // Text returns the verdict and the upgrades, and then the bugs.
@@ -68,7 +68,7 @@ func (r *Report) conclusion() string {
 		for _, c := range r.results() {
 			blocking += c.count(func(f Finding) bool { return f.Blocking })
 		}
-		return fmt.Sprintf("Failed: %s, marked with !. To accept a bug, pass -ignore ID.", counted(blocking, "blocking bug"))
+		return fmt.Sprintf("Failed: %s. To accept a bug, pass -ignore ID.", counted(blocking, "blocking bug"))
 	}
 	return "Incomplete: not everything could be audited. To accept a client or a broker, pass -ignore NAME."
 }
@@ -88,14 +88,13 @@ func (p *printer) field(label, value string) {
 }
 
 func (p *printer) paragraph(label, value string) {
-	width := min(max(cmp.Or(p.Width, maxWidth), minWidth), maxWidth)
-	for line := range strings.Lines(text.WrapSoft(value, width-labelWidth)) {
+	for line := range strings.Lines(text.WrapSoft(value, render.Limit(p.Width)-labelWidth)) {
 		p.field(label, strings.TrimSpace(line))
 		label = ""
 	}
 }
 
-// list prints one line for each bug that is blocking, confirmed or part of a pair, and fills the rest of the
+// list prints one row for each bug that is blocking, confirmed or part of a pair, and fills the rest of the
 // screen with the worst reported ones.
 func (p *printer) list(r *Report) {
 	always := func(f Finding) bool { return f.Blocking || f.confirmed() || f.known() && f.Pair != "" }
@@ -110,46 +109,44 @@ func (p *printer) list(r *Report) {
 		}
 		p.line("\n%s", c.name())
 		share, reported, possible := max(room/max(clients, 1), minReported), 0, 0
+		var rows [][]string
 		for _, f := range c.Findings {
 			switch {
 			case always(f):
-				p.row(f)
+				rows = append(rows, f.row())
 			case c.Coverage == Replaced && f.Reproduced:
-				p.row(f)
+				rows = append(rows, f.row())
 			case !f.known():
 				possible++
 			case share > 0:
 				share--
-				p.row(f)
+				rows = append(rows, f.row())
 			default:
 				reported++
 			}
 		}
+		if len(rows) > 0 {
+			p.WriteString(render.Columns(headings, rows, p.Width))
+		}
 		if rest := counts(tally{reported, "more reported"}, tally{possible, "possible"}); rest != "" {
-			p.line("  not listed: %s (-show %s)", rest, c.product.Name)
+			p.line("Not listed: %s (-show %s)", rest, c.product.Name)
 		}
 	}
 }
 
-func (p *printer) row(f Finding) {
-	mark, title := " ", f.Title
+var headings = []string{"result", "impact", "confidence", "fix", "bug (ID)"}
+
+func (f Finding) row() []string {
+	result, title := "note", f.Title
 	if f.Blocking {
-		mark = "!"
+		result = "BLOCKS"
+	} else if f.Ignored {
+		result = "ignored"
 	}
 	if broker := cmp.Or(f.Pair, f.NeedsBroker); broker != "" {
 		title = "With " + broker + ": " + title
 	}
-	status := cmp.Or(f.FixedIn, f.Status)
-	if f.Ignored {
-		status = "ignored"
-	} else if f.FixedIn != "" {
-		status = "fix " + status
-	}
-	row := fmt.Sprintf("%s %-11s %-8s %-11s %s (%s)", mark, f.Impact, f.Confidence, status, title, f.ID)
-	if p.Width > 0 {
-		row = text.Snip(row, max(p.Width, minWidth), "…")
-	}
-	p.line("%s", row)
+	return []string{result, f.Impact, string(f.Confidence), cmp.Or(f.FixedIn, f.Status), title + " (" + f.ID + ")"}
 }
 
 func (p *printer) detailed(r *Report) {
@@ -172,13 +169,13 @@ func (p *printer) detailed(r *Report) {
 var statusTexts = map[string]string{"open": "no released fix is known", "by-design": "by design"}
 
 func (p *printer) finding(f Finding) {
-	mark, status := "", cmp.Or(statusTexts[f.Status], "fixed in "+f.FixedIn)
+	status := cmp.Or(statusTexts[f.Status], "fixed in "+f.FixedIn)
 	if f.Blocking {
-		mark, status = "! ", status+" (blocking)"
+		status += " (blocking)"
 	} else if f.Ignored {
 		status += " (ignored)"
 	}
-	p.line("\n%s[%s] %s", mark, f.Impact, f.Title)
+	p.line("\n[%s] %s", f.Impact, f.Title)
 	p.field("ID:", f.ID)
 	p.field("Status:", status)
 	p.paragraph("Affected:", f.Affected)

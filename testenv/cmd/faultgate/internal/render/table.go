@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -9,6 +10,12 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 )
+
+// MaxWidth is the most columns that a table or a help text has, so that it fits a CI log.
+const MaxWidth = 120
+
+// minWidth is the least that a table is narrowed to.
+const minWidth = 60
 
 // tableOf makes a table of cells that were escaped for where it is shown.
 func tableOf(head []string, rows [][]string) table.Writer {
@@ -41,6 +48,30 @@ func forTerminal(t table.Writer) string {
 	t.Style().Format.Header = 0
 	return t.Render()
 }
+
+// Columns returns rows below their headings, without borders. The last column wraps between words at the width of a
+// terminal, or at [MaxWidth] if that is less or width is 0.
+func Columns(head []string, rows [][]string, width int) string {
+	rows = append([][]string{head}, rows...)
+	last, widths := len(head)-1, make([]int, len(head))
+	for _, row := range rows {
+		for i, cell := range row {
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+		}
+	}
+	var b strings.Builder
+	for _, row := range rows {
+		lead := ""
+		for i, cell := range row[:last] {
+			lead += fmt.Sprintf("%-*s  ", widths[i], cell)
+		}
+		b.WriteString(Wrap(lead+row[last], Limit(width), strings.Repeat(" ", utf8.RuneCountInString(lead))) + "\n")
+	}
+	return b.String()
+}
+
+// Limit returns the width of tables for a terminal's width, which is 0 for a pipe.
+func Limit(terminal int) int { return min(max(cmp.Or(terminal, MaxWidth), minWidth), MaxWidth) }
 
 // line is a line for a terminal. What of it has several lines is indented from the second on,
 // so that no reason can pass for a line of the report's own.

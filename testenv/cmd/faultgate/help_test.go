@@ -1,0 +1,62 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+)
+
+// assertFits checks that no line is wider than a CI log shows.
+func assertFits(t *testing.T, output string) {
+	t.Helper()
+	for line := range strings.Lines(output) {
+		assert.LessOrEqual(t, text.StringWidth(strings.TrimRight(line, "\n")), 120, line)
+	}
+}
+
+func TestEachCommandHasAGroupAndAnExample(t *testing.T) {
+	for _, c := range newRoot().Commands() {
+		assert.NotEmpty(t, c.GroupID, "add %s to tasks in help.go", c.Name())
+		assert.Regexp(t, `(?m)^  .*faultgate `+c.Name()+`\b`, c.Example, "give %s an Example", c.Name())
+	}
+}
+
+func TestHelpOpensWithThreeStepsAndEndsWithTheMaintainersCommands(t *testing.T) {
+	out, _ := says(t, results.ExitOK)
+	steps, commands, found := strings.Cut(out, "Usage:")
+	require.True(t, found)
+	assert.Len(t, regexp.MustCompile(`(?m)^  faultgate \w+`).FindAllString(steps, -1), 3)
+	assert.Regexp(t, `\n  controls .*\n  judge .*\n\nFlags:`, commands)
+	assertFits(t, out)
+}
+
+func TestHelpOfEachCommandFits(t *testing.T) {
+	for _, c := range newRoot().Commands() {
+		out, _ := says(t, results.ExitOK, "help", c.Name())
+		assertFits(t, out)
+	}
+}
+
+func TestStrayArgumentGetsItsFlagSuggested(t *testing.T) {
+	for line, want := range map[string]string{
+		"run leader-killed":                     "did you mean -case leader-killed?",
+		"run ./kafkatxn":                        "did you mean -packages ./kafkatxn?",
+		"run kafka=4.0.0":                       "did you mean -broker kafka=4.0.0?",
+		"run github.com/IBM/sarama=v1.62.0":     "did you mean -client github.com/IBM/sarama=v1.62.0?",
+		"compare origin/v2":                     "did you mean -base origin/v2?",
+		"compare ./old/go.mod":                  "did you mean -base ./old/go.mod?",
+		"sweep start.fetch.drop.once":           "did you mean -trial start.fetch.drop.once?",
+		"run -case killed other":                `"other" is not one`,
+		"audit pulsarquota/self-heal":           "did you mean -show pulsarquota/self-heal?",
+		"compare -base origin/v2 leader-killed": "did you mean -case leader-killed?",
+	} {
+		_, stderr := says(t, exitUsage, strings.Fields(line)...)
+		assert.Contains(t, stderr, want)
+	}
+}
