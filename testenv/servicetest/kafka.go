@@ -46,13 +46,6 @@ func (k *kafkaBroker) links() *testenv.Broker { return k.Broker }
 
 func (k *kafkaBroker) addresses() values { return values{"brokers": strings.Join(k.Addresses(), ",")} }
 
-func (k *kafkaBroker) credentials() values {
-	v := values{"ca": k.Authority()}
-	v["user"], v["password"] = k.Credentials()
-	v["client_cert"], v["client_key"] = clientFiles(k.TLSConfig())
-	return v
-}
-
 func (k *kafkaBroker) changeSecret() testenv.Fault { return k.ChangePassword() }
 
 func (k *kafkaBroker) prepare(ctx context.Context, n names) error {

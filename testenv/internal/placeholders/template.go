@@ -1,0 +1,35 @@
+// Package placeholders tells a user's program where its broker is and how to authenticate there, through words such as
+// {brokers} in its arguments and variables.
+package placeholders
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Pattern also matches the forms that other programs expand, and the escaped one.
+var Pattern = regexp.MustCompile(`\{\{[a-z][a-z0-9_]*\}\}|[$\\]?\{[a-z][a-z0-9_]*\}`)
+
+// Expand replaces the placeholders of a template. Values are not expanded again.
+func Expand(template string, value func(name string) string) string {
+	return Pattern.ReplaceAllStringFunc(template, func(match string) string {
+		switch {
+		case match[0] == '\\':
+			return match[1:]
+		case match[0] == '$', match[1] == '{':
+			return match
+		}
+		return value(strings.Trim(match, "{}"))
+	})
+}
+
+// In returns the names of the placeholders in templates.
+func In(templates ...string) (names []string) {
+	for _, t := range templates {
+		Expand(t, func(name string) string {
+			names = append(names, name)
+			return ""
+		})
+	}
+	return names
+}
