@@ -23,7 +23,7 @@ func (e *Env) replay() string {
 	if command := evidence.ServiceReplay(e.c.Name); command != "" {
 		return command
 	}
-	r := evidence.Replay{Package: e.testPackage(), Test: e.t.Name(), Case: e.c.Name}
+	r := evidence.Replay{Package: e.testPackage(), Test: e.t.Name(), Case: e.c.Name, Dependencies: evidence.ChosenDependencies()}
 	var named []string
 	for _, b := range e.brokers {
 		if e.settings.UpgradeStart(b.plan.name) != "" {

@@ -36,7 +36,7 @@ func tasks() []task {
 		{"Choose and upgrade a client or a broker", []*cobra.Command{newAudit(), newCompare(), newBisect()}},
 		{"Test your code", []*cobra.Command{newNew(), newService(), newRun(), newList(), newSweep(), newExplore()}},
 		{"Share a result", []*cobra.Command{newReport(), newExport()}},
-		{setupTask, []*cobra.Command{newDoctor(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
+		{setupTask, []*cobra.Command{newDoctor(), newBase(), newPin(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
 		{"Maintain brokerfault", []*cobra.Command{newControls(), newJudge()}},
 	}
 }

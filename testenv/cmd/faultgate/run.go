@@ -19,6 +19,7 @@ import (
 type run struct {
 	options
 	clients, brokers []string
+	dependencies     []string
 	parallel         int
 	shard            string
 	// sweep restricts the run to sweeps. It is nil for the command run.
@@ -47,6 +48,7 @@ func (r *run) addFlags(c *cobra.Command) {
 	r.add(c)
 	r.addVersions(c)
 	r.addFiles(c)
+	c.Flags().StringArrayVar(&r.dependencies, "dependency", nil, "build with this version of a module that a client imports: MODULE=VERSION")
 	c.Flags().IntVar(&r.parallel, "parallel", 0, "how many combinations of versions to run concurrently; the default depends on CPUs and memory")
 }
 
@@ -69,6 +71,11 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	sets, err := suite.Sets(r.clients, r.brokers)
 	if err != nil {
 		return err
+	}
+	for i := range sets {
+		if sets[i].Dependencies, err = suite.ParseDependencies(r.dependencies); err != nil {
+			return err
+		}
 	}
 	picks := r.sweep != nil || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
 	if picks {

@@ -30,8 +30,17 @@ func TestMain(m *testing.M) {
 
 // workflowStep is a step of a workflow that runs a script.
 type workflowStep struct {
-	Name, Run string
-	Env       map[string]string
+	ID, Name, Run string
+	Shell, Uses   string
+	Env, With     map[string]string
+}
+
+// shellFlags are those that a runner gives to bash.
+func (s workflowStep) shellFlags() []string {
+	if s.Shell == "bash" {
+		return []string{"-e", "-o", "pipefail"}
+	}
+	return []string{"-e"}
 }
 
 // stepNamed reads a step from the workflow that GitHub runs.
@@ -70,7 +79,7 @@ func (s workflowStep) run(t *testing.T, contexts string, env ...string) ran {
 	for path, text := range map[string]string{script: evaluated(t, s.Run, known), output: "", summary: ""} {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	}
-	cmd := exec.CommandContext(t.Context(), "bash", "-e", script)
+	cmd := exec.CommandContext(t.Context(), "bash", append(s.shellFlags(), script)...)
 	cmd.Env = append(os.Environ(), "GITHUB_OUTPUT="+output, "GITHUB_STEP_SUMMARY="+summary)
 	cmd.Env = append(cmd.Env, env...)
 	for name, value := range s.Env {
@@ -142,7 +151,7 @@ case "$*" in
 *none.example*) echo "no such version"; exit 1 ;;
 "install "*/faultgate*) note "$@"; mkdir -p "$GOBIN"; cp "$given" "$GOBIN/faultgate" ;;
 "tool faultgate "*) note "$@"; shift 2; exec "$given" "$@" ;;
-*" build -o "*) note "$@"; cp "$given" "$5" ;;
+*" build -o "*) note "$@"; mkdir -p "${5%/*}"; cp "$given" "$5" ;;
 *) exec `+goCommand+` "$@" ;;
 esac
 `)

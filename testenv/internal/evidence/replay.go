@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
@@ -17,8 +18,20 @@ import (
 // It is not a testenv setting, because earlier releases reject unknown settings.
 const ClientsSetting = "FAULTGATE_CLIENTS"
 
+// DependenciesSetting is like [ClientsSetting], for modules that the clients import.
+const DependenciesSetting = "FAULTGATE_DEPENDENCIES"
+
 // ChosenClients returns the sources in [ClientsSetting], by module.
 func ChosenClients() map[string]string { return parseClients(os.Getenv(ClientsSetting)) }
+
+// ChosenDependencies returns the entries of [DependenciesSetting] as MODULE=SOURCE, sorted.
+func ChosenDependencies() (entries []string) {
+	for module, source := range parseClients(os.Getenv(DependenciesSetting)) {
+		entries = append(entries, module+"="+source)
+	}
+	slices.Sort(entries)
+	return entries
+}
 
 func parseClients(setting string) map[string]string {
 	sources := map[string]string{}
@@ -42,6 +55,8 @@ type Replay struct {
 	Test string
 	// Clients are MODULE=SOURCE, for modules that go.mod does not determine.
 	Clients []string
+	// Dependencies are like Clients, for modules that the clients import.
+	Dependencies []string
 	// Case is the case's name.
 	Case string
 	// Own is set if the case belongs to another module than testenv.
@@ -63,7 +78,7 @@ func (r Replay) String() string {
 	if isTrial {
 		command, r.Case, r.Test = "faultgate "+trial.Command()+" -trial "+trial.String(), sweepCase, path.Dir(r.Test)
 	}
-	if len(r.Clients) > 0 || r.Installed {
+	if len(r.Clients)+len(r.Dependencies) > 0 || r.Installed {
 		picked := shellescape.Quote("^" + regexp.QuoteMeta(r.Case) + "$")
 		switch {
 		case r.Installed:
@@ -75,6 +90,9 @@ func (r Replay) String() string {
 		}
 		for _, c := range r.Clients {
 			words = append(words, "-client", shellescape.Quote(c))
+		}
+		for _, d := range r.Dependencies {
+			words = append(words, "-dependency", shellescape.Quote(d))
 		}
 		return strings.Join(append(words, "-case", picked), " ")
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
@@ -74,7 +76,8 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 	if len(pins) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the test is not built with the versions of %s: %s; to fix this, run: %s", s.Path, strings.Join(differences, ", "), m.pinCommand(pins))
+	return fmt.Errorf("the test is not built with the versions of %s: %s; to fix this, run faultgate pin %s, or run: %s",
+		s.Path, strings.Join(differences, ", "), shellescape.Quote(m.Dir), m.pinCommand(pins))
 }
 
 // PathOf returns the path under which the module uses a client: the given one, another path of the same library, or "".

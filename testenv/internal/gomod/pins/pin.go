@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -46,6 +47,38 @@ func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, e
 	}
 	m.file.Cleanup()
 	return written, directory.ReplaceFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
+}
+
+// PinnedClients returns the client libraries that the module replaces.
+func (m *Module) PinnedClients() []string {
+	return slices.DeleteFunc(library.Paths(), func(client string) bool {
+		return !slices.ContainsFunc(m.file.Replace, func(r *modfile.Replace) bool { return r.Old.Path == client })
+	})
+}
+
+// InWorkspace reports whether the module is built in a workspace.
+func (m *Module) InWorkspace() bool { return m.work != nil }
+
+// Follow is [Module.Pin] for several services and clients. It returns an error if the services disagree on a client.
+func (m *Module) Follow(ctx context.Context, services []*Module, clients []string) ([]string, error) {
+	var written []string
+	owners := map[string]*Module{}
+	for _, s := range services {
+		for _, client := range append([]string{""}, clients...) { // The service's own replacements need no client.
+			if owner := owners[client]; owner == nil && s.Source(client) != (Source{}) {
+				owners[client] = s
+			} else if owner != nil && s.Source(client) != (Source{}) && !owner.Source(client).Same(s.Source(client)) {
+				return nil, fmt.Errorf("%s and %s have different versions of %s; give each service a tests module", owner.Path, s.Path, client)
+			}
+			some, err := m.Pin(ctx, s, client)
+			if err != nil {
+				return nil, err
+			}
+			written = append(written, some...)
+		}
+	}
+	slices.Sort(written)
+	return slices.Compact(written), nil
 }
 
 // pins returns the service itself, its versions of a client's modules, and the replacements without which its packages

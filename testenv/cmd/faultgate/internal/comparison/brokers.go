@@ -40,6 +40,7 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 func (sc *Scope) selectCases() results.Catalogue {
 	var selected results.Catalogue
 	var ofBroker, pinned []string
+	ofImporters := sc.casesOfImporters()
 	for _, e := range sc.cases {
 		one := results.Catalogue{e}
 		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
@@ -48,7 +49,7 @@ func (sc *Scope) selectCases() results.Catalogue {
 			suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
 		switch {
 		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
-		case sc.code, byClient && e.About.Client(), byBroker && e.About.Broker():
+		case sc.code, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
 			selected = append(selected, e)
 		case byBroker:
 			pinned = append(pinned, e.Case)

@@ -13,7 +13,7 @@ const raceClaim = "feature-concurrent-callers"
 
 // raceCases returns one case for each client in pure Go, unless the sides differ only in their brokers.
 func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
-	if slices.Equal(p.Base.Clients, p.Head.Clients) && p.Base.Code == p.Head.Code {
+	if slices.Equal(p.Base.Clients, p.Head.Clients) && len(p.Head.Dependencies) == 0 && p.Base.Code == p.Head.Code {
 		return nil
 	}
 	needsCgo := func(module string) bool {

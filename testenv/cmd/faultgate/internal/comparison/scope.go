@@ -48,6 +48,8 @@ type Scope struct {
 	brokerClients []string
 	// changed are the clients that need a verdict, and same those under test that did not change.
 	changed, same []clientChange
+	// imports are the changed modules that those clients import.
+	imports []importChange
 	// untested are the changed clients that cannot get one.
 	untested []gate.Untested
 	// hasIgnored reports whether --ignore accepted a change.
@@ -91,21 +93,27 @@ func (sc *Scope) Find(ctx context.Context, headFiles *buildlist.Export) (err err
 	if err == nil {
 		err = sc.findHiddenChanges(ctx)
 	}
+	if err == nil {
+		err = sc.findImports(ctx)
+	}
 	if err == nil && sc.OwnCode {
 		sc.code, err = sc.codeChanged(ctx, headFiles)
+	}
+	if err == nil {
+		err = sc.listCases()
 	}
 	if err != nil {
 		return err
 	}
-	return sc.listCases()
+	return sc.keepBuildableImports(ctx, headFiles)
 }
 
 // listCases lists those of the changed clients and brokers, unless the decision needs none.
 func (sc *Scope) listCases() (err error) {
 	switch s := sc.Suite; {
 	case sc.cases != nil, sc.IsBlocked():
-	case len(sc.changed)+len(sc.Brokers) > 0:
-		s.Libraries = pathsOf(sc.changed)
+	case len(sc.changed)+len(sc.imports)+len(sc.Brokers) > 0:
+		s.Libraries = pathsOf(slices.Concat(sc.changed, sc.importers()))
 		if s.Builtin() {
 			s.Libraries = slices.Compact(slices.Sorted(slices.Values(append(s.Libraries, sc.findBrokerClients()...))))
 		}
@@ -122,7 +130,7 @@ func (sc *Scope) IsBlocked() bool { return sc.FailFast && len(sc.Known.Retracted
 
 // IsEmpty reports whether nothing has changed that needs a verdict.
 func (sc *Scope) IsEmpty() bool {
-	return len(sc.changed)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.code
+	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.code
 }
 
 // Unchanged returns the clients under test that both sides have. The error is for sides that have none, and in
@@ -140,7 +148,7 @@ func (sc *Scope) Unchanged() (same suite.Set, err error) {
 // builtAnyway returns the releases with which the comparison builds all tests in the ordinary way, or nil.
 // Without --within, the head is built for coverage, and the base of --quick only as needed.
 func (sc *Scope) builtAnyway() (clients []suite.Client) {
-	for _, ch := range sc.changed {
+	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
 		side := ch.base
 		if sc.Within > 0 {
 			side = ch.head

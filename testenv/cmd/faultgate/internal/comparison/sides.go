@@ -17,6 +17,9 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 	s := sc.Suite
 	t := &Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
+	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set, baseFiles, headFiles); err != nil {
+		return nil, err
+	}
 	var testable []clientChange
 	for _, ch := range slices.Concat(sc.changed, sc.same) {
 		before, errBase := sideClients(ctx, ch.base, sc.Base, baseFiles)
@@ -24,7 +27,7 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 		switch err := cmp.Or(errBase, errHead); {
 		case err != nil:
 			return nil, err
-		case !ch.differs() && !sc.code:
+		case !ch.differs() && !sc.code && !sc.importsChanged(ch.module()):
 			if sc.Own {
 				s.Pin(after)
 			} else if sc.upgrades(ch.module()) {

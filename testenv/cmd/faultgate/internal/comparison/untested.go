@@ -15,7 +15,7 @@ func (sc *Scope) Untested(result *gate.Comparison) []gate.Untested {
 		return slices.Concat(sc.untested, sc.withoutVerdict(result), untestedBrokers(sc.Brokers, result))
 	}
 	all := append(untestedBrokers(sc.Brokers, nil), sc.untested...)
-	for _, ch := range sc.changed {
+	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
 		all = append(all, ch.untested("its cases did not run"))
 	}
 	return all
@@ -24,7 +24,7 @@ func (sc *Scope) Untested(result *gate.Comparison) []gate.Untested {
 // withoutVerdict returns the changed clients of which no case got a verdict on the head.
 func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 	var all []gate.Untested
-	for _, ch := range sc.changed {
+	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
 		cases := sc.cases.Of(ch.module())
 		reason, judged := "", false
 		for _, one := range result.Changes {

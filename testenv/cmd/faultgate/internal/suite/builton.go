@@ -22,6 +22,31 @@ func IsBrokerClient(module string) bool {
 // builtOn returns the broker clients that the packages of a module, or below a package, import: a wrapper behaves as
 // the client below it does, so an upgrade of that one has to be judged as well.
 func (src *source) builtOn(client string) []string {
+	var found []string
+	for _, p := range src.packagesBelow(client) {
+		if _, known := library.Of(p.Module.Path); known || !p.isLocal() && IsBrokerClient(p.Module.Path) {
+			found = append(found, p.Module.Path)
+		}
+	}
+	slices.Sort(found)
+	found = slices.Compact(found)
+	return slices.DeleteFunc(slices.Clone(found), func(m string) bool { // a companion goes with its client
+		return slices.ContainsFunc(found, func(other string) bool { return other != m && pins.Within(m, other) })
+	})
+}
+
+// modulesBelow returns the modules of [source.packagesBelow], sorted.
+func (src *source) modulesBelow(client string) []string {
+	var modules []string
+	for _, p := range src.packagesBelow(client) {
+		modules = append(modules, p.Module.Path)
+	}
+	slices.Sort(modules)
+	return slices.Compact(modules)
+}
+
+// packagesBelow returns the packages of other modules that those of a client import, directly or not.
+func (src *source) packagesBelow(client string) (found []listedPackage) {
 	var next []string
 	for path := range src.imported {
 		// What is built on testenv are the tests, where the wrapper is one's own.
@@ -30,7 +55,6 @@ func (src *source) builtOn(client string) []string {
 		}
 	}
 	seen := map[string]bool{}
-	var found []string
 	for len(next) > 0 {
 		path := next[0]
 		next = next[1:]
@@ -40,17 +64,9 @@ func (src *source) builtOn(client string) []string {
 		seen[path] = true
 		p := src.imported[path]
 		next = append(next, p.Imports...)
-		m := p.Module
-		if m == nil || pins.Within(m.Path, client) {
-			continue
-		}
-		if _, known := library.Of(m.Path); known || !p.isLocal() && IsBrokerClient(m.Path) {
-			found = append(found, m.Path)
+		if p.Module != nil && !pins.Within(p.Module.Path, client) {
+			found = append(found, p)
 		}
 	}
-	slices.Sort(found)
-	found = slices.Compact(found)
-	return slices.DeleteFunc(slices.Clone(found), func(m string) bool { // a companion goes with its client
-		return slices.ContainsFunc(found, func(other string) bool { return other != m && pins.Within(m, other) })
-	})
+	return found
 }

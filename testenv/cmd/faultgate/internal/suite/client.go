@@ -23,6 +23,9 @@ type Client struct {
 	Version string
 	// Label names a temporary directory in reports. Empty is Version.
 	Label string `json:",omitempty"`
+
+	// isDependency marks one of a set's Dependencies.
+	isDependency bool
 }
 
 func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }

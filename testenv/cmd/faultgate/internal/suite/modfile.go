@@ -64,7 +64,10 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if err := copyFile(sum, filepath.Join(dir, "go.sum")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	outvoted, err := isOutvoted(copied, clients)
+	if err := provideHarness(copied, filepath.Dir(gomod)); err != nil {
+		return nil, err
+	}
+	outvoted, err := isOutvoted(copied, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
 	if err != nil {
 		return nil, err
 	}
@@ -92,11 +95,11 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 }
 
 // splitByDirective returns the clients that a go.mod can require, and those that it has to replace. A transport such
-// as gRPC is replaced: requiring an older one would downgrade every module that uses it.
+// as gRPC is replaced, and so is a dependency: requiring an older one would downgrade every module that uses it.
 func splitByDirective(clients []Client, outvoted bool) (required, replaced []Client) {
 	for _, c := range clients {
 		transport := !IsBrokerClient(c.Module) && slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
-		if outvoted || transport || !c.isUpstream() {
+		if outvoted || transport || c.isDependency || !c.isUpstream() {
 			replaced = append(replaced, c)
 		} else {
 			required = append(required, c)

@@ -2,8 +2,11 @@ package suite
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"golang.org/x/mod/modfile"
@@ -23,6 +26,30 @@ func isOutvoted(gomod string, clients []Client) (bool, error) {
 
 // IsIn reports whether a module is the one of testenv and of this command.
 func IsIn(module string) bool { return module == rootModule }
+
+// provideHarness edits the copy of the go.mod in dir, if it replaces brokerfault by a directory that this machine
+// lacks, as a CI runner lacks a developer's clone. The checkout that this command was built from takes its place.
+func provideHarness(gomod, dir string) error {
+	f, err := parse(gomod)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return IsIn(r.Old.Path) && r.New.Version == "" })
+	if i < 0 {
+		return nil
+	}
+	named, source := f.Replace[i].New.Path, checkout(rootModule)
+	if !filepath.IsAbs(named) {
+		named = filepath.Join(dir, named)
+	}
+	if _, err := os.Stat(named); !errors.Is(err, fs.ErrNotExist) || source == "" {
+		return nil
+	}
+	if err := f.AddReplace(rootModule, "", source, ""); err != nil {
+		return fmt.Errorf("change the copy of go.mod: %w", err)
+	}
+	return write(gomod, f)
+}
 
 // replace has a go.mod replace each client by the version that is asked for, whatever is
 // required.

@@ -30,13 +30,17 @@ func (s Set) Settings() []string {
 	return all
 }
 
-// clientsSetting is the variable that tells the tests the versions of the clients.
-func (s Set) clientsSetting() string {
-	given := make([]string, len(s.Clients))
-	for i, c := range s.Clients {
+// sourceSettings are the variables that tell the tests the versions of the clients and their dependencies.
+func (s Set) sourceSettings() []string {
+	return []string{sourceSetting(evidence.ClientsSetting, s.Clients), sourceSetting(evidence.DependenciesSetting, s.Dependencies)}
+}
+
+func sourceSetting(name string, modules []Client) string {
+	given := make([]string, len(modules))
+	for i, c := range modules {
 		given[i] = c.Module + "=" + strings.ReplaceAll(url.PathEscape(c.Version), "%2F", "/")
 	}
-	return evidence.ClientsSetting + "=" + strings.Join(given, " ")
+	return name + "=" + strings.Join(given, " ")
 }
 
 // Sets are all combinations of the versions that are given as NAME=V1,V2 for client

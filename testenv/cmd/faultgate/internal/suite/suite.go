@@ -80,7 +80,9 @@ type Broker struct{ Name, Version string }
 // Set is what to run with, where it is not what go.mod and the settings say.
 type Set struct {
 	Clients []Client
-	Brokers []Broker
+	// Dependencies are modules that the clients import, such as codecs.
+	Dependencies []Client `json:",omitempty"`
+	Brokers      []Broker
 	// Dir has another copy of the suite's source to run. Empty is the suite's own.
 	Dir string `json:",omitempty"`
 	// Code names the source, where it differs between sets.
@@ -90,7 +92,9 @@ type Set struct {
 }
 
 // IsZero reports whether the set leaves everything to go.mod and the settings.
-func (s Set) IsZero() bool { return len(s.Clients)+len(s.Brokers) == 0 && s.Code == "" }
+func (s Set) IsZero() bool {
+	return len(s.Clients)+len(s.Dependencies)+len(s.Brokers) == 0 && s.Code == ""
+}
 
 // where returns the set with only some of its clients.
 func (s Set) where(keep func(Client) bool) Set {
@@ -107,6 +111,9 @@ func (s Set) Modules() []string {
 	return all
 }
 
+// maxNamedDependencies keeps the name of a set readable.
+const maxNamedDependencies = 2
+
 // String names the versions: "github.com/twmb/franz-go v1.22.3, kafka 3.9.2".
 func (s Set) String() string {
 	text := ""
@@ -121,6 +128,12 @@ func (s Set) String() string {
 	}
 	for _, c := range s.Clients {
 		add(c.Module, c.shown())
+	}
+	for _, d := range s.Dependencies[:min(len(s.Dependencies), maxNamedDependencies)] {
+		add(d.Module, d.shown())
+	}
+	if more := len(s.Dependencies) - maxNamedDependencies; more > 0 {
+		add("and", fmt.Sprint(more, " more of the imported modules"))
 	}
 	for _, b := range s.Brokers {
 		add(b.Name, b.Version)
@@ -229,7 +242,7 @@ func (s *Suite) announce(set Set) {
 }
 
 func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
-	clients, done, err := s.withKeptClients(ctx, set.Clients)
+	clients, done, err := s.withKeptClients(ctx, set.modules())
 	if err != nil {
 		return nil, err
 	}
@@ -239,9 +252,9 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 		return nil, err
 	}
 	defer removeTemp()
-	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), []string{set.clientsSetting(), labeledTracebacks()})
+	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks()})
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(os.Getenv("GOFLAGS"), s.budgets())...)
-	args = append(args, s.binaryFlags(set.Clients)...)
+	args = append(args, s.binaryFlags(set.modules())...)
 	if s.Artifacts != "" {
 		dir, err := filepath.Abs(s.Artifacts)
 		if err != nil {

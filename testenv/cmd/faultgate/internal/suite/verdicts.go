@@ -88,7 +88,7 @@ func (v Verdicts) keep(s *Suite, set Set, report *results.Report) error {
 }
 
 func (v Verdicts) file(s *Suite, set Set) (string, error) {
-	if set.Dir != "" || slices.ContainsFunc(s.withPinned(set.Clients), Client.isDirectory) {
+	if set.Dir != "" || slices.ContainsFunc(s.withPinned(set.modules()), Client.isDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
 	revision := s.Revision()

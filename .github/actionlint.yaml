@@ -1,0 +1,5 @@
+paths:
+  .github/workflows/gate.yml:
+    ignore:
+      # GitHub has added these properties of the job context since actionlint v1.7.12.
+      - property "workflow_(repository|sha)" is not defined

@@ -1,0 +1,103 @@
+// Package cijob reads from the variables of a CI job what its commit is to be compared with.
+package cijob
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+)
+
+// ErrNoChange is the error for a job that no change has started, such as a scheduled one on the default branch.
+var ErrNoChange = errors.New("there is nothing to compare with")
+
+// targetVariables name the target branch of a pull request on Buildkite, Jenkins, Bitbucket and Azure Pipelines.
+var targetVariables = []string{
+	"BUILDKITE_PULL_REQUEST_BASE_BRANCH", "CHANGE_TARGET", "BITBUCKET_PR_DESTINATION_BRANCH", "SYSTEM_PULLREQUEST_TARGETBRANCH",
+}
+
+// event is what started a job.
+type event struct {
+	name string
+	// target is the branch or commit that a pull request or merge group goes into.
+	target string
+	// branch is empty for a tag.
+	branch, defaultBranch string
+	// before is where the branch was before a push.
+	before string
+}
+
+// Base returns the branch or commit that the job's change is based on. It is empty if no known variable says so.
+func Base(getenv func(string) string) (string, error) {
+	switch {
+	case getenv("GITHUB_EVENT_PATH") != "":
+		e, err := gitHubEvent(getenv)
+		if err != nil {
+			return "", err
+		}
+		return e.base()
+	case getenv("GITLAB_CI") != "":
+		return event{
+			name: getenv("CI_PIPELINE_SOURCE"), branch: getenv("CI_COMMIT_BRANCH"), defaultBranch: getenv("CI_DEFAULT_BRANCH"), before: getenv("CI_COMMIT_BEFORE_SHA"),
+			// The commits are also right for a merge train, and for a fork, whose remote has another target branch.
+			target: cmp.Or(getenv("CI_MERGE_REQUEST_TARGET_BRANCH_SHA"), getenv("CI_MERGE_REQUEST_DIFF_BASE_SHA"), getenv("CI_EXTERNAL_PULL_REQUEST_TARGET_BRANCH_NAME")),
+		}.base()
+	}
+	for _, name := range targetVariables {
+		if target := getenv(name); target != "" {
+			return target, nil
+		}
+	}
+	return "", nil
+}
+
+// Check returns an error for a job that has not checked out the change.
+func Check(getenv func(string) string) error {
+	if getenv("GITHUB_EVENT_NAME") == "pull_request_target" {
+		return errors.New("pull_request_target checks out the target branch and not the pull request; run this on pull_request")
+	}
+	return nil
+}
+
+func (e event) base() (string, error) {
+	switch {
+	case e.target != "":
+		return e.target, nil
+	case e.branch != "" && e.defaultBranch != "" && e.branch != e.defaultBranch:
+		// With the commit before the push, a later push without the bump would turn the check green.
+		return e.defaultBranch, nil
+	case strings.Trim(e.before, "0") != "":
+		return e.before, nil
+	}
+	return "", fmt.Errorf("%w: the event %s names no earlier commit", ErrNoChange, e.name)
+}
+
+func gitHubEvent(getenv func(string) string) (event, error) {
+	var payload struct {
+		PullRequest struct{ Base struct{ Ref string } } `json:"pull_request"`
+		MergeGroup  struct {
+			BaseSHA string `json:"base_sha"`
+		} `json:"merge_group"`
+		Repository struct {
+			DefaultBranch string `json:"default_branch"`
+		}
+		Before string
+	}
+	text, err := os.ReadFile(getenv("GITHUB_EVENT_PATH"))
+	if err == nil {
+		err = json.Unmarshal(text, &payload)
+	}
+	if err != nil {
+		return event{}, fmt.Errorf("read the event of the job: %w", err)
+	}
+	e := event{
+		name: getenv("GITHUB_EVENT_NAME"), target: cmp.Or(payload.PullRequest.Base.Ref, payload.MergeGroup.BaseSHA),
+		defaultBranch: payload.Repository.DefaultBranch, before: payload.Before,
+	}
+	if getenv("GITHUB_REF_TYPE") == "branch" {
+		e.branch = getenv("GITHUB_REF_NAME")
+	}
+	return e, nil
+}

@@ -1,0 +1,93 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+)
+
+// ParseDependencies reads the values of --dependency, each MODULE=SOURCE.
+func ParseDependencies(given []string) ([]Client, error) {
+	var all []Client
+	for _, one := range given {
+		module, versions, err := split(one)
+		if err != nil || len(versions) > 1 || oneOf(all, module) {
+			return nil, fmt.Errorf("--dependency %q: want MODULE=VERSION, once for each module", one)
+		}
+		source, err := parseSource(module, versions[0])
+		if err != nil {
+			return nil, fmt.Errorf("--dependency %q: %w", one, err)
+		}
+		all = append(all, Client{Module: module, Version: source})
+	}
+	return all, nil
+}
+
+// modules returns all modules whose versions the set chooses.
+func (s Set) modules() []Client {
+	all := slices.Clone(s.Clients)
+	for _, d := range s.Dependencies {
+		if !oneOf(all, d.Module) {
+			d.isDependency = true
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
+// inModuleOf calls use with the suite of the module that has a client's cases, and the set as that module takes it.
+func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
+	quiet := *s
+	quiet.Stderr = io.Discard
+	if s.embeds(client) {
+		own := set.where(func(c Client) bool { return library.Current(c.Module) == library.Current(client) })
+		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })
+	}
+	quiet.Packages = s.rootPackages()
+	return use(&quiet, set.where(func(c Client) bool { return !s.embeds(c.Module) }))
+}
+
+// Imports returns the other modules that a client's packages are built from in the tests, sorted. build is the
+// client, followed by its parts. Nothing is compiled.
+func (s *Suite) Imports(ctx context.Context, build []Client) (modules []string, err error) {
+	client := build[0].Module
+	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one *Suite, set Set) error {
+		if lib, _ := library.Of(client); one.builtin {
+			one.Packages = []string{"./testenv/" + lib.Broker + "test"}
+		}
+		one.Pin(set.Clients)
+		src, err := one.read(ctx)
+		if err == nil {
+			modules = src.modulesBelow(client)
+		}
+		return err
+	})
+	return slices.DeleteFunc(modules, func(m string) bool { return oneOf(build, m) || pins.IsBrokerfault(m) }), err
+}
+
+// Compile compiles the tests of a client's cases with a set. It links and runs nothing.
+func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalogue, set Set) error {
+	return s.inModuleOf(ctx, client, set, func(one *Suite, set Set) error {
+		if !s.embeds(client) {
+			one = one.Only(cases)
+		}
+		set.Clients = one.withPinned(set.Clients)
+		env, done, err := one.withClients(ctx, set.modules())
+		if err != nil {
+			return err
+		}
+		defer done()
+		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, picked(s.Flags, "tags"), one.Packages)
+		if _, err = one.goCommandIn(ctx, env, args...); err != nil {
+			_, reason, _ := strings.Cut(strings.TrimPrefix(err.Error(), "go "+strings.Join(args, " ")+": "), ": ")
+			return fmt.Errorf("compile the tests: %s", reason)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,24 @@
+package suite
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOwnCheckoutStandsInOnlyForACloneThatIsMissing(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "clone"), 0o700))
+	source, err := filepath.Abs("../../../../..")
+	require.NoError(t, err)
+	for named, want := range map[string]string{"./clone": "./clone", "./missing": source, dir + "/missing": source} {
+		gomod := filepath.Join(t.TempDir(), "go.mod")
+		require.NoError(t, os.WriteFile(gomod, []byte("module tests\n\nreplace "+rootModule+" => "+named+"\n"), 0o600))
+		require.NoError(t, provideHarness(gomod, dir))
+		f, err := parse(gomod)
+		require.NoError(t, err)
+		require.Equal(t, want, f.Replace[0].New.Path)
+	}
+}

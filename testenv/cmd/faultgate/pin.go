@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+)
+
+func newPin() *cobra.Command {
+	return &cobra.Command{
+		Use:   "pin [DIRECTORY]",
+		Short: "update a tests module to the client versions of its service",
+		Long: "pin updates the replace directives of the tests module in DIRECTORY, or in the current directory, so that go test\n" +
+			"builds with the client versions of the service. It also updates go.sum and the vendor directory.\n" +
+			"Run it after the service's go.mod has changed. The commands with --own do not need it.",
+		Example: "  faultgate pin brokertests",
+		Args:    arguments(0, 1, "at most one directory"),
+		RunE:    pin,
+	}
+}
+
+func pin(c *cobra.Command, args []string) error {
+	s := &suite.Suite{Dir: append(args, ".")[0], Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
+	if at, err := os.Stat(s.Dir); err != nil || !at.IsDir() {
+		return fmt.Errorf("%q is not a directory", s.Dir)
+	}
+	root, err := s.Root()
+	if err != nil || root == "" {
+		return errors.Join(errors.New("there is no go.mod in the directory or above it"), err)
+	}
+	s.Dir = root
+	tests, err := pins.Load(root)
+	if err != nil {
+		return err
+	}
+	services, err := tests.Services()
+	if err != nil {
+		return fmt.Errorf("find the service of the tests module: %w", err)
+	}
+	if len(services) == 0 {
+		return fmt.Errorf("%s is not the tests module of a service; name the directory of that module", tests.Path)
+	}
+	restore, err := saveModuleFiles(root)
+	if err != nil {
+		return err
+	}
+	written, err := followServices(c.Context(), s, tests, services)
+	if err != nil {
+		return exitEnvironment(c, errors.Join(err, restore()))
+	}
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s follows its service:\n\n  replace %s\n", filepath.Join(root, "go.mod"), strings.Join(written, "\n  replace "))
+	return err
+}
+
+// followServices pins the clients that are pinned already, and then those that the tests import. The imports may not
+// resolve while a pin is out of date.
+func followServices(ctx context.Context, s *suite.Suite, tests *pins.Module, services []*pins.Module) ([]string, error) {
+	clients := tests.PinnedClients()
+	if _, err := tests.Follow(ctx, services, clients); err != nil {
+		return nil, err
+	}
+	imported, _ := s.ClientsInSource(ctx)
+	written, err := tests.Follow(ctx, services, slices.Concat(clients, imported))
+	if err != nil {
+		return nil, err
+	}
+	for _, command := range tests.UpdateCommands("./...") {
+		cmd := exec.CommandContext(ctx, "go", strings.Fields(command)[1:]...)
+		if cmd.Dir = tests.Dir; !tests.InWorkspace() {
+			cmd.Env = append(cmd.Environ(), "GOWORK=off")
+		}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("%s: %w\n%s", command, err, strings.TrimSpace(string(out)))
+		}
+	}
+	return written, nil
+}
+
+// saveModuleFiles returns the function that gives a module's go.mod and go.sum their present content.
+func saveModuleFiles(dir string) (restore func() error, err error) {
+	gomod, err := os.ReadFile(filepath.Join(dir, "go.mod"))
+	sum, noSum := os.ReadFile(filepath.Join(dir, "go.sum"))
+	return func() error {
+		err := outfile.Write(filepath.Join(dir, "go.mod"), gomod)
+		if noSum == nil {
+			err = errors.Join(err, outfile.Write(filepath.Join(dir, "go.sum"), sum))
+		}
+		return err
+	}, err
+}
