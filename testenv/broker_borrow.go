@@ -68,7 +68,7 @@ func (b *Broker) takeOver(rt runtime.Runtime, idle *hosted.Cluster) bool {
 // advertisedPort returns the number that the link in front of a client port needs, or zero for any.
 func (c *cluster) advertisedPort(node, port string) int {
 	if c.borrowed == nil {
-		return 0
+		return c.fixedPorts[node+"/"+port]
 	}
 	return c.borrowed.Advertised(node, port)
 }

@@ -26,6 +26,8 @@ type cluster struct {
 	members []runtime.Node // in the order of specs
 	// advertised are the links whose addresses the nodes advertise, by node/port.
 	advertised map[string]*link.Link
+	// fixedPorts has the port numbers that some of those links must have.
+	fixedPorts map[string]int
 	// secrets are those of the plan that the cluster was started from.
 	secrets any
 	logDir  string

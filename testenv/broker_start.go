@@ -75,7 +75,7 @@ func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 // begin gives the lease a cluster that is not placed yet. borrowed may be nil.
 func (b *Broker) begin(borrowed *hosted.Cluster) {
 	b.cluster, b.nodes, b.links = newCluster(b.plan), nil, nil
-	b.borrowed = borrowed
+	b.borrowed, b.fixedPorts = borrowed, b.env.fixedPorts
 }
 
 // start starts the nodes, side by side where none needs another one to be there, and waits

@@ -65,6 +65,7 @@ type Env struct {
 	warnings      []evidence.FailedCheck
 	histories     []*history.History
 	relaunch      func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
+	fixedPorts    map[string]int                      // see hooks.Hold
 	began         time.Time
 	timings       map[phase]time.Duration
 

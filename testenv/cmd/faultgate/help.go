@@ -34,7 +34,7 @@ type task struct {
 func tasks() []task {
 	return []task{
 		{"Choose and upgrade a client or a broker", []*cobra.Command{newAudit(), newCompare(), newBisect()}},
-		{"Test your code", []*cobra.Command{newNew(), newService(), newRun(), newList(), newSweep(), newExplore()}},
+		{"Test your code", []*cobra.Command{newNew(), newService(), newUp(), newInject(), newHeal(), newRun(), newList(), newSweep(), newExplore()}},
 		{"Share a result", []*cobra.Command{newReport(), newExport()}},
 		{setupTask, []*cobra.Command{newDoctor(), newBase(), newPin(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
 		{"Maintain brokerfault", []*cobra.Command{newControls(), newJudge()}},

@@ -41,6 +41,7 @@ type child struct {
 	waits   sync.WaitGroup
 	ending  bool
 	engine  string
+	markers []string
 }
 
 // serve handles requests until the pipe to the supervised process breaks.
@@ -70,6 +71,8 @@ func (c *child) serve(in io.Reader) {
 			starts <- r
 		case opSignal:
 			c.signal(r.ID, syscall.Signal(r.Signal))
+		case opMark:
+			c.markers = append(c.markers, r.Marker)
 		case opEngine:
 			c.mu.Lock()
 			c.engine = r.Engine
@@ -108,7 +111,7 @@ func (c *child) start(r request) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		_ = signalGroup(cmd.Process.Pid, syscall.SIGKILL)
-		killMarked(r.Marker)
+		KillMarked(r.Marker)
 		err := cmd.Wait()
 		delete(c.running, r.ID)
 		a := answer{ID: r.ID, Op: opExited}
@@ -146,6 +149,9 @@ func (c *child) end(dir string) {
 	}
 	engine := c.engine
 	c.mu.Unlock()
+	for _, marker := range c.markers {
+		KillMarked(marker)
+	}
 	c.waits.Wait()
 	removeTempDirs(dir)
 	removeSession(dir, engine)

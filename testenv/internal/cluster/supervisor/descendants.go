@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
@@ -23,12 +24,31 @@ func Marked(marker string) (pids []int) {
 	return pids
 }
 
-// killMarked kills the marked processes, and those that they fork meanwhile.
-func killMarked(marker string) {
+// OwnsMarked has the supervisor kill the marked processes when this process ends. It is for a command that has to share
+// this process's terminal, so that the supervisor cannot start it.
+func (s *Session) OwnsMarked(marker string) error { return s.send(request{Op: opMark, Marker: marker}) }
+
+// withDescendants adds the processes below these, which may have cleared their environment.
+func withDescendants(pids []int) []int {
+	for i := 0; i < len(pids); i++ {
+		for _, file := range procfs.ThreadFiles(pids[i], "children") {
+			children, _ := os.ReadFile(file) // The thread may have exited.
+			for word := range bytes.FieldsSeq(children) {
+				if pid, err := strconv.Atoi(string(word)); err == nil && !slices.Contains(pids, pid) {
+					pids = append(pids, pid)
+				}
+			}
+		}
+	}
+	return pids
+}
+
+// KillMarked kills the marked processes, their descendants, and those that they fork meanwhile.
+func KillMarked(marker string) {
 	killed := map[int]bool{}
 	for more := true; more; {
 		more = false
-		for _, pid := range Marked(marker) {
+		for _, pid := range withDescendants(Marked(marker)) {
 			if p, err := os.FindProcess(pid); err == nil && !killed[pid] {
 				killed[pid], more = true, true
 				_ = p.Kill()

@@ -4,7 +4,7 @@ package supervisor
 // its standard output, one JSON document a line.
 
 type request struct {
-	Op string `json:"op"` // start, signal, engine
+	Op string `json:"op"` // start, signal, engine, mark
 	ID int    `json:"id,omitempty"`
 
 	Args   []string `json:"args,omitempty"`
@@ -30,6 +30,7 @@ const (
 	opStart   = "start"
 	opSignal  = "signal"
 	opEngine  = "engine"
+	opMark    = "mark"
 	opStarted = "started"
 	opFailed  = "failed"
 	opExited  = "exited"

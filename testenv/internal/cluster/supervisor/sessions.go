@@ -63,3 +63,16 @@ func isHeld(lock string) (bool, error) {
 	}
 	return false, err
 }
+
+// Glob returns the files that match a pattern within the directories of this user's sessions.
+func Glob(pattern string) ([]string, error) {
+	root := Root()
+	if err := checkRoot(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	names, err := fs.Glob(os.DirFS(root), prefix+"*/"+pattern)
+	for i, name := range names {
+		names[i] = filepath.Join(root, name)
+	}
+	return names, err
+}

@@ -29,6 +29,8 @@ type port struct {
 	state   portState
 	handle  func(*net.TCPConn)
 	loop    sync.WaitGroup
+	// ipv6 is the same port on ::1, or nil.
+	ipv6 *port
 }
 
 func openPort(number int, handle func(*net.TCPConn)) (*port, error) {
@@ -42,6 +44,11 @@ func openPort(number int, handle func(*net.TCPConn)) (*port, error) {
 }
 
 func (p *port) set(state portState) error {
+	if p.ipv6 != nil {
+		if err := p.ipv6.set(state); err != nil {
+			return err
+		}
+	}
 	if state == p.state {
 		return nil
 	}
@@ -79,6 +86,9 @@ func (p *port) accept() {
 }
 
 func (p *port) close() error {
+	if p.ipv6 != nil {
+		_ = p.ipv6.close()
+	}
 	p.stopAccepting()
 	p.release()
 	if err := p.listener.Close(); !errors.Is(err, net.ErrClosed) {

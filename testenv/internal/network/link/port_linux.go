@@ -70,7 +70,7 @@ func (p *port) enter(state portState) error {
 		return err
 	}
 	dialer := net.Dialer{Timeout: fillTimeout}
-	p.filler, err = dialer.DialContext(context.Background(), "tcp4", p.address.String())
+	p.filler, err = dialer.DialContext(context.Background(), "tcp", p.address.String())
 	if failure := net.Error(nil); errors.As(err, &failure) && failure.Timeout() {
 		return nil
 	}

@@ -30,7 +30,7 @@ func (p *port) enter(state portState) error {
 	case dropping:
 		return p.bind()
 	}
-	listener, err := net.ListenTCP("tcp4", p.address)
+	listener, err := net.ListenTCP("tcp", p.address)
 	if err == nil {
 		p.listener = listener
 	}
@@ -39,6 +39,9 @@ func (p *port) enter(state portState) error {
 
 // bind takes the port without listening. macOS drops a SYN for such a socket.
 func (p *port) bind() error {
+	if p.address.IP.To4() == nil {
+		return nil // ::1 refuses connections instead.
+	}
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)

@@ -19,6 +19,12 @@ var containers = map[string]string{
 	"Pulsar": "docker run --rm -p 127.0.0.1:6650:6650 -p 127.0.0.1:8080:8080 apachepulsar/pulsar:%s bin/pulsar standalone",
 }
 
+// upCommands do the same with faultgate.
+var upCommands = map[string]string{
+	"Kafka":  "faultgate up -broker kafka=%s -port 9092",
+	"Pulsar": "faultgate up -broker pulsar=%s -port 6650 -admin-port 8080",
+}
+
 // variables tell a standalone test where its broker is.
 var variables = []struct{ name, value string }{
 	{"KAFKA_ADDRESS", "localhost:9092"},
@@ -127,8 +133,9 @@ func statusOf(f *findings.Finding) string {
 // preparation says what the command needs.
 func (f *Folder) preparation(origin Origin) string {
 	if f.Form == Standalone {
-		return fmt.Sprintf("The test leaves its topics behind, so use a disposable broker, such as `%s`.\nThen, in this directory:",
-			fmt.Sprintf(containers[f.broker], f.brokerVersion))
+		return fmt.Sprintf("The test leaves its topics behind, so use a disposable broker, such as `%s`.\n"+
+			"With brokerfault installed, `%s` starts one too, even without Docker.\nThen, in this directory:",
+			fmt.Sprintf(containers[f.broker], f.brokerVersion), fmt.Sprintf(upCommands[f.broker], f.brokerVersion))
 	}
 	text := "The test starts a real broker, and removes it afterwards. It needs Linux, Go 1.26, and either Docker or Java 17 with Maven.\n"
 	if origin.Version == "" {

@@ -1,0 +1,172 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
+)
+
+// faultCommand is inject or heal.
+type faultCommand struct {
+	request up.Request
+	port    int
+	asJSON  bool
+}
+
+func (f *faultCommand) addFlags(c *cobra.Command) {
+	c.Flags().IntVar(&f.port, "port", 0, "a port of the broker, if several brokers are up")
+	c.Flags().StringVar((*string)(&f.request.Node), "node", "", "only this node: its number from 1 on, or proxy, nameserver, bookie or zookeeper")
+}
+
+func newInject() *cobra.Command {
+	var f faultCommand
+	c := &cobra.Command{
+		Use:   "inject [FAULT [ARGUMENT...]]",
+		Short: "inject a fault into the broker of faultgate up, or list the faults",
+		Long: "inject returns once the fault is proven to have taken effect. Without a fault, it lists them.\n" +
+			"It exits with 1 if the fault had no effect, 2 if it is mistyped, and 3 if no broker is up. The broker stays up.",
+		Example: "  faultgate inject kill\n  faultgate inject latency 200ms -node 2\n  faultgate inject fail-request Produce NOT_LEADER_OR_FOLLOWER",
+		RunE:    f.inject,
+	}
+	f.addFlags(c)
+	c.Flags().BoolVar(&f.asJSON, "json", false, "print the response of the API")
+	c.Flags().IntVar(&f.request.Only, "only", 0, "only the n-th request or response of the type, counted from the injection")
+	c.Flags().StringVar(&f.request.Within, "within", "", "how long to wait for the proof, such as 5s; the default is 30s for most faults")
+	return c
+}
+
+func newHeal() *cobra.Command {
+	var f faultCommand
+	c := &cobra.Command{
+		Use:     "heal [FAULT [ARGUMENT...]]",
+		Short:   "heal the faults of faultgate inject",
+		Long:    "heal undoes all active faults, or those with the given name. After a kill, it returns once the broker is ready.",
+		Example: "  faultgate heal\n  faultgate heal kill -node 2",
+		RunE:    f.heal,
+	}
+	f.addFlags(c)
+	return c
+}
+
+// find reads the words of the command line, and returns the broker that they are for.
+func (f *faultCommand) find(c *cobra.Command, words []string) (*up.Client, error) {
+	if len(words) == 1 { // It may be written as for up --fault.
+		if r, err := up.ParseRequest(words[0]); err == nil && r.Node == "" && r.Only == 0 && r.Within == "" {
+			f.request.Fault, f.request.Args = r.Fault, r.Args
+		}
+	}
+	if f.request.Fault == "" && len(words) > 0 {
+		f.request.Fault = words[0]
+		for _, word := range words[1:] {
+			f.request.Args = append(f.request.Args, up.Word(word))
+		}
+	}
+	if len(words) > 0 && !f.request.IsKnown() {
+		return nil, &up.Error{Code: up.Invalid, Message: withNearestFault(up.UnknownFault(f.request.Fault)).Error()}
+	}
+	return up.Find(c.Context(), f.port)
+}
+
+func (f *faultCommand) inject(c *cobra.Command, words []string) error {
+	client, err := f.find(c, words)
+	if len(words) == 0 {
+		return f.list(c, client)
+	}
+	if err != nil {
+		return exitOfFault(c, err)
+	}
+	result, err := client.Inject(c.Context(), f.request)
+	if err != nil {
+		return exitOfFault(c, err)
+	}
+	if f.asJSON {
+		return json.NewEncoder(c.OutOrStdout()).Encode(result)
+	}
+	_, err = fmt.Fprintln(c.OutOrStdout(), escape.Terminal(result.Description))
+	if result.Values != nil {
+		printValues(c.OutOrStdout(), result.Values)
+	}
+	return err
+}
+
+func (f *faultCommand) heal(c *cobra.Command, words []string) error {
+	client, err := f.find(c, words)
+	if err != nil {
+		return exitOfFault(c, err)
+	}
+	healed, err := client.Heal(c.Context(), f.request)
+	if err != nil {
+		return exitOfFault(c, err)
+	}
+	line := "no fault is active"
+	if len(healed) > 0 {
+		line = "healed " + strings.Join(healed, ", ")
+	}
+	_, err = fmt.Fprintln(c.OutOrStdout(), escape.Terminal(line))
+	return err
+}
+
+// list lists the faults of a running broker, or for nil those of all.
+func (f *faultCommand) list(c *cobra.Command, client *up.Client) error {
+	var status up.Status
+	if client != nil {
+		status = client.Status
+	}
+	if f.asJSON {
+		return json.NewEncoder(c.OutOrStdout()).Encode(up.Describe(status.Broker))
+	}
+	table := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
+	for _, d := range up.Describe(status.Broker) {
+		var limits []string
+		if client == nil {
+			limits = append(limits, d.Brokers...)
+		}
+		if d.Needs != "" {
+			limits = append(limits, d.Needs)
+		}
+		if len(limits) > 0 {
+			d.Does += " (" + strings.Join(limits, ", ") + ")"
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\n", d.Usage, d.Does)
+	}
+	if client != nil {
+		active := cmp.Or(strings.Join(status.Active, ", "), "none")
+		_, _ = fmt.Fprintf(table, "\nactive on %s at %s: %s\n", status.Broker, status.Values["brokers"], escape.Terminal(active))
+	}
+	return table.Flush()
+}
+
+func withNearestFault(err error) error {
+	unknown, is := errors.AsType[up.UnknownFault](err)
+	if !is {
+		return err
+	}
+	var names []string
+	for _, d := range up.Describe("") {
+		names = append(names, d.Name)
+	}
+	if name := nearest(string(unknown), names); name != "" {
+		return fmt.Errorf("%w; did you mean %s?", err, name)
+	}
+	return fmt.Errorf("%w; faultgate inject lists them", err)
+}
+
+func exitOfFault(c *cobra.Command, err error) error {
+	switch failed, is := errors.AsType[*up.Error](err); {
+	case !is || failed.Code == up.Unavailable || failed.Code == up.Denied:
+		return exitEnvironment(c, err)
+	case failed.Code == up.Invalid:
+		return err
+	}
+	complain(c.ErrOrStderr(), err)
+	return exit(results.ExitFailed)
+}

@@ -1,0 +1,155 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+)
+
+// trimLogsEvery bounds the disk space of a broker that stays up for days.
+const trimLogsEvery = 10 * time.Minute
+
+// Broker is a running broker with its API. Any goroutine may call its methods.
+type Broker struct {
+	spec    Spec
+	owner   *owner
+	env     *testenv.Env
+	held    hooks.Held
+	cluster cluster
+	// dir has the token and the files of placeholders. The supervisor removes it even after a kill.
+	dir      string
+	token    string
+	closeAPI func()
+	// intercepts says that RocketMQ's gRPC calls pass a relay.
+	intercepts bool
+
+	// turn is full while a fault is injected or healed. It is taken before mu.
+	turn   chan struct{}
+	mu     sync.Mutex
+	status Status
+	active []*activeFault
+}
+
+// Status describes a running broker.
+type Status struct {
+	Broker  string `json:"broker"`
+	Version string `json:"version"`
+	// Values are those of the placeholders.
+	Values map[string]string `json:"values"`
+	// Nodes are the names by which a fault selects one.
+	Nodes []string `json:"nodes"`
+	// Active has the faults that are not healed yet, the oldest first.
+	Active []string `json:"active"`
+	// StartMS is the time from the launch of the nodes until they were ready.
+	StartMS   int64  `json:"start_ms"`
+	Logs      string `json:"logs"`
+	API       string `json:"api"`
+	TokenFile string `json:"token_file"`
+}
+
+// Start starts a broker of a checked spec, and returns once it is ready. The end of ctx interrupts the start only.
+func Start(ctx context.Context, s Spec, progress func(line string)) (_ *Broker, err error) {
+	if err := s.checkPortsAreFree(ctx); err != nil {
+		return nil, err
+	}
+	b := &Broker{spec: s, owner: &owner{progress: progress}, turn: make(chan struct{}, 1), closeAPI: func() {}}
+	ended := b.owner.run(func() { err = b.start(ctx) })
+	if ended != nil && b.held != nil {
+		ended = errors.New(cmp.Or(b.held.Ending(), ended.Error())) // The rest is about go test.
+	}
+	if err = cmp.Or(ended, err); err != nil {
+		b.Close()
+		return nil, err
+	}
+	return b, nil
+}
+
+func (b *Broker) start(ctx context.Context) error {
+	b.env = testenv.New(b.owner, testenv.Case{Name: "up/" + b.spec.Broker, Broker: b.spec.Broker, Client: testenv.Program("your clients")})
+	b.held = hooks.Hold(b.env, b.spec.Runtime, b.spec.portsOfLinks())
+	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Cause(ctx)) })()
+	session, err := supervisor.Current()
+	if err != nil {
+		return err
+	}
+	if b.dir, err = os.MkdirTemp(session.Dir, dirPrefix); err != nil {
+		return err
+	}
+	if b.cluster, err = startCluster(b.env, b.held, b.spec); err != nil {
+		return err
+	}
+	b.env.Go(b.trimLogs)
+	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, Nodes: b.spec.nodes(), StartMS: b.held.StartTook().Milliseconds(), Logs: b.held.LogDir()}
+	if err := b.readValues(); err != nil {
+		return err
+	}
+	return b.serve()
+}
+
+func (b *Broker) trimLogs(ctx context.Context) {
+	for ticks := time.Tick(trimLogsEvery); ; {
+		select {
+		case <-ticks:
+			hooks.Of(b.env).TrimLogs()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// readValues updates the values of the placeholders, and their files.
+func (b *Broker) readValues() error {
+	all, values := b.cluster.values(), map[string]string{}
+	for _, name := range b.spec.placeholders() {
+		if values[name] = all[name]; slices.Contains(placeholders.InFiles, name) {
+			values[name] = filepath.Join(b.dir, name+".pem")
+			if err := renameio.WriteFile(values[name], []byte(all[name]), 0o600); err != nil {
+				return fmt.Errorf("write {%s}: %w", name, err)
+			}
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.status.Values = values
+	return nil
+}
+
+// Status returns the present state.
+func (b *Broker) Status() Status {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	s := b.status
+	s.Values, s.Active = maps.Clone(s.Values), []string{}
+	for _, f := range b.active {
+		s.Active = append(s.Active, f.String())
+	}
+	return s
+}
+
+// Context ends if a node exits unexpectedly. Its cause has the end of that node's log.
+func (b *Broker) Context() context.Context { return b.env.Context() }
+
+// Close stops the broker and removes its files. Call it once.
+func (b *Broker) Close() {
+	b.closeAPI()
+	if b.held != nil {
+		b.held.Interrupt(errors.New("the broker is shutting down"))
+	}
+	b.turn <- struct{}{}
+	b.owner.end()
+	_ = os.RemoveAll(b.dir)
+}

@@ -1,0 +1,133 @@
+package up
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// These variables lead a command that up has started to its API.
+const (
+	apiVariable   = "FAULTGATE_API"
+	tokenVariable = "FAULTGATE_API_TOKEN"
+)
+
+// statusLimit keeps an up that is suspended from hiding the others.
+const statusLimit = 3 * time.Second
+
+// ErrNoneIsUp is the error of [Find] if there is no broker to choose from.
+var ErrNoneIsUp = errors.New("no broker is up: start one with faultgate up, as the same user and with the same TMPDIR, and wait until it prints its addresses")
+
+// Client calls the API of a broker that another process holds open.
+type Client struct {
+	// Status is that at the time of [Find].
+	Status     Status
+	url, token string
+}
+
+// Find returns the broker that has a port, or for zero the only one. Within a command of up, that is the command's broker.
+func Find(ctx context.Context, port int) (*Client, error) {
+	candidates, err := published()
+	if url := os.Getenv(apiVariable); url != "" && port == 0 {
+		candidates, err = slices.DeleteFunc(candidates, func(c *Client) bool { return c.url != url }), nil
+		if len(candidates) == 0 { // The command has changed TMPDIR.
+			candidates = []*Client{{url: url, token: os.Getenv(tokenVariable)}}
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	var found []*Client
+	var names []string
+	hasPort := regexp.MustCompile(fmt.Sprintf(`:%d\b`, port))
+	for _, c := range candidates {
+		if c.readStatus(ctx) != nil {
+			continue // It has ended, and its supervisor is about to remove the files.
+		}
+		s := c.Status
+		names = append(names, s.Broker+" at "+s.Values["brokers"])
+		if port == 0 || slices.ContainsFunc([]string{s.Values["brokers"], s.Values["admin"], s.Values["nameserver"]}, hasPort.MatchString) {
+			found = append(found, c)
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return nil, ErrNoneIsUp
+	case len(found) == 0:
+		return nil, failure(Invalid, "no broker has the port %d; these are up: %s", port, strings.Join(names, "; "))
+	case len(found) > 1:
+		return nil, failure(Invalid, "%d brokers are up, so choose one with --port: %s", len(found), strings.Join(names, "; "))
+	}
+	return found[0], nil
+}
+
+// published returns the APIs of this user.
+func published() (all []*Client, err error) {
+	files, err := supervisor.Glob(dirPrefix + "*/" + urlFile)
+	for _, file := range files {
+		url, errURL := os.ReadFile(file)
+		token, errToken := os.ReadFile(filepath.Join(filepath.Dir(file), tokenFile))
+		if errURL == nil && errToken == nil {
+			all = append(all, &Client{url: string(url), token: string(token)})
+		}
+	}
+	return all, err
+}
+
+func (c *Client) readStatus(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit)
+	defer cancel()
+	return c.call(ctx, http.MethodGet, "/status", nil, &c.Status)
+}
+
+// Inject calls [Broker.Inject].
+func (c *Client) Inject(ctx context.Context, r Request) (result Injection, err error) {
+	err = c.call(ctx, http.MethodPost, "/inject", &r, &result)
+	return result, err
+}
+
+// Heal calls [Broker.Heal].
+func (c *Client) Heal(ctx context.Context, r Request) ([]string, error) {
+	var result healing
+	err := c.call(ctx, http.MethodPost, "/heal", &r, &result)
+	return result.Healed, err
+}
+
+// direct ignores HTTP_PROXY, which must not get the token.
+var direct = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
+func (c *Client) call(ctx context.Context, method, path string, r *Request, result any) (err error) {
+	var body []byte
+	if r != nil {
+		if body, err = json.Marshal(r); err != nil {
+			return err
+		}
+	}
+	request, err := http.NewRequestWithContext(ctx, method, c.url+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+c.token)
+	response, err := direct.Do(request)
+	if err != nil {
+		return fmt.Errorf("call faultgate up: %w", err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		failed := &Error{Unavailable, "faultgate up responded with " + response.Status}
+		_ = json.NewDecoder(response.Body).Decode(failed) // Without a body, the status says it.
+		return failed
+	}
+	return json.NewDecoder(response.Body).Decode(result)
+}

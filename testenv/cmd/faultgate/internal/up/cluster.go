@@ -1,0 +1,136 @@
+package up
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+)
+
+// tokenLife outlasts any use of the broker.
+const tokenLife = 365 * 24 * time.Hour
+
+// cluster is a running broker of any kind. One of kafka, pulsar and rocketMQ is not nil.
+type cluster struct {
+	kafka    *testenv.Kafka
+	pulsar   *testenv.Pulsar
+	rocketMQ *testenv.RocketMQ
+
+	version string
+	// nodes has the names of [Spec.nodes] as keys, and "" for the whole cluster.
+	nodes map[string]*testenv.Broker
+	// values returns the present values of the placeholders, with the content of files.
+	values      func() map[string]string
+	createTopic func(ctx context.Context, name string, partitions int) error
+}
+
+func startCluster(env *testenv.Env, held hooks.Held, s Spec) (c cluster, err error) {
+	switch s.Broker {
+	case "kafka":
+		c = startKafka(env, s)
+	case "rocketmq":
+		c = startRocketMQ(env, s)
+	default:
+		if c, err = startPulsar(env, held, s); err != nil {
+			return c, err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Topics)) {
+		if err := c.createTopic(env.Context(), name, s.Topics[name]); err != nil {
+			return c, fmt.Errorf("create the topic %q: %w", name, err)
+		}
+	}
+	return c, held.ListenOnIPv6()
+}
+
+// settingsWith returns the user's settings on top of switches that are on. Existing tests expect a broker that
+// creates topics on demand, as the brokers' own images do.
+func (s Spec) settingsWith(switches ...string) map[string]string {
+	all := map[string]string{}
+	for _, name := range switches {
+		all[name] = "true"
+	}
+	maps.Copy(all, s.Settings)
+	return all
+}
+
+func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker) map[string]*testenv.Broker {
+	nodes := map[string]*testenv.Broker{"": whole}
+	for id := 1; id <= s.Nodes; id++ {
+		nodes[strconv.Itoa(id)] = node(id)
+	}
+	return nodes
+}
+
+func startKafka(env *testenv.Env, s Spec) cluster {
+	k := env.StartKafka(testenv.KafkaSpec{
+		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.settingsWith("auto.create.topics.enable"),
+		Security: placeholders.KafkaSecurity(s.TLS, s.Auth), Authorizer: s.ACLs, DataLimit: int64(s.DiskMiB) << 20,
+		DedicatedController: s.Nodes == 2, // Two controllers would lose their quorum with either node.
+	})
+	return cluster{
+		kafka: k, version: k.Version(), nodes: s.numbered(k.Broker, k.Node),
+		values: func() map[string]string {
+			v := placeholders.KafkaCredentials(k)
+			v["brokers"] = strings.Join(k.Addresses(), ",")
+			return v
+		},
+		createTopic: func(ctx context.Context, name string, partitions int) error {
+			return k.CreateTopic(ctx, name, max(1, partitions))
+		},
+	}
+}
+
+func startPulsar(env *testenv.Env, held hooks.Held, s Spec) (cluster, error) {
+	p := env.StartPulsar(testenv.PulsarSpec{
+		Version: s.Version, Image: s.Image, Brokers: s.pulsarTopology().Brokers, Config: s.Settings,
+		Security: testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}, DataLimit: int64(s.DiskMiB) << 20,
+	})
+	admin, err := held.Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
+	c := cluster{
+		pulsar: p, version: p.Version(), nodes: s.numbered(p.Broker, p.Node),
+		values: func() map[string]string {
+			return map[string]string{"brokers": p.ServiceURL(), "admin": "http://" + admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
+		},
+		createTopic: func(ctx context.Context, name string, partitions int) error {
+			if partitions > 0 {
+				return p.CreatePartitionedTopic(ctx, name, partitions)
+			}
+			return p.Admin(ctx, http.MethodPut, "/admin/v2/"+strings.Replace(wire.FullName(name), "://", "/", 1), nil, nil)
+		},
+	}
+	if s.Nodes > 1 {
+		c.nodes["bookie"], c.nodes["zookeeper"] = p.Bookie(1), p.MetadataStore()
+	}
+	return c, err
+}
+
+func startRocketMQ(env *testenv.Env, s Spec) cluster {
+	r := env.StartRocketMQ(testenv.RocketMQSpec{
+		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.settingsWith("autoCreateTopicEnable", "autoCreateSubscriptionGroup"),
+		ACL: s.Auth != "", DataLimit: int64(s.DiskMiB) << 20,
+	})
+	c := cluster{
+		rocketMQ: r, version: r.Version(), nodes: s.numbered(r.Broker, r.Node),
+		values: func() map[string]string {
+			v := map[string]string{"brokers": r.Endpoint(), "nameserver": r.NameServerAddress()}
+			v["user"], v["password"] = r.Credentials()
+			return v
+		},
+		createTopic: func(ctx context.Context, name string, queues int) error {
+			return r.CreateTopic(ctx, testenv.RocketMQTopic{Name: name, Queues: queues})
+		},
+	}
+	c.nodes["proxy"], c.nodes["nameserver"] = r.Proxy(), r.NameServer()
+	return c
+}

@@ -1,0 +1,112 @@
+package up
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+)
+
+// exitGrace is how long a command may take to exit after SIGTERM.
+const exitGrace = 5 * time.Second
+
+// Command is a user's program. Its arguments and variables may have placeholders.
+type Command struct {
+	Args []string
+	// Env has variables on top of those of this process, as NAME=VALUE.
+	Env            []string
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+}
+
+// Check returns an error if the command cannot run with a broker of this spec.
+func (c Command) Check(s Spec) error {
+	for _, variable := range c.Env {
+		if name, _, hasValue := strings.Cut(variable, "="); name == "" || !hasValue {
+			return fmt.Errorf("--env takes NAME=VALUE, such as %q", "KAFKA_BROKERS={brokers}")
+		}
+	}
+	known := append(s.placeholders(), "dir")
+	for _, name := range placeholders.In(slices.Concat(c.Args, c.Env)...) {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf(`unknown placeholder {%s}: use {%s}, or write \{%[1]s} to keep the text`, name, strings.Join(known, "}, {"))
+		}
+	}
+	if _, err := exec.LookPath(c.Args[0]); err != nil {
+		return fmt.Errorf("cannot run the command: %w", err)
+	}
+	return nil
+}
+
+// Run runs a checked command and returns its exit code, which for a signal is that of a shell. It ends the command if
+// ctx or the broker ends, and in any case whatever the command has left running.
+func (b *Broker) Run(ctx context.Context, c Command) (code int, err error) {
+	marker := "FAULTGATE_COMMAND_" + rand.Text() + "=1"
+	session, err := supervisor.Current()
+	if err != nil {
+		return 0, err
+	}
+	if err := session.OwnsMarked(marker); err != nil {
+		return 0, err
+	}
+	defer supervisor.KillMarked(marker)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(b.Context(), cancel)()
+	cmd, err := b.command(ctx, c)
+	if err != nil {
+		return 0, err
+	}
+	cmd.Env = append(cmd.Env, marker)
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, exitGrace
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		return 0, fmt.Errorf("start the command: %w", err)
+	}
+	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+		return 128 + int(status.Signal()), context.Cause(b.Context())
+	}
+	return cmd.ProcessState.ExitCode(), context.Cause(b.Context())
+}
+
+func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {
+	status := b.Status()
+	values := status.Values
+	values["dir"] = filepath.Join(b.dir, "dir")
+	expand := func(templates []string) (texts []string) {
+		for _, t := range templates {
+			texts = append(texts, placeholders.Expand(t, func(name string) string { return values[name] }))
+		}
+		return texts
+	}
+	cmd := exec.CommandContext(ctx, c.Args[0], expand(c.Args[1:])...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
+	cmd.Env = append(os.Environ(), apiVariable+"="+status.API, tokenVariable+"="+b.token)
+	for name, value := range values {
+		cmd.Env = append(cmd.Env, "FAULTGATE_"+strings.ToUpper(name)+"="+value)
+	}
+	cmd.Env = append(cmd.Env, expand(c.Env)...)
+	cmd.Env = append(cmd.Env, uncached(cmd.Environ()))
+	return cmd, os.MkdirAll(values["dir"], 0o700)
+}
+
+// uncached returns a variable that keeps go test from repeating a cached result, which it would for tests with a fixed
+// address. GODEBUG is part of the cache's key, and ignores unknown settings. GOFLAGS would hide that of go env -w.
+func uncached(environment []string) string {
+	setting := "faultgaterun=" + rand.Text()
+	for _, variable := range environment {
+		if value, is := strings.CutPrefix(variable, "GODEBUG="); is && value != "" {
+			return variable + "," + setting
+		}
+	}
+	return "GODEBUG=" + setting
+}

@@ -1,0 +1,163 @@
+// Package up holds a broker open for a user's own clients, and injects the faults of package testenv on request.
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+const (
+	maxNodes = 9
+	maxPort  = 1<<16 - 1
+)
+
+// Spec says which broker to start.
+type Spec struct {
+	// Broker is kafka, pulsar or rocketmq.
+	Broker string
+	// Version and Image are those of the broker's spec in package testenv. Without either, the broker's setting decides.
+	Version, Image string
+	// Runtime is auto, container or process. Empty is BROKERFAULT_BACKEND.
+	Runtime string
+	// Nodes is the number of brokers.
+	Nodes int
+	// Ports are those of {brokers}. Further nodes count up from the last. None are any free ports.
+	Ports []int
+	// AdminPort is that of Pulsar's HTTP API, and NameServerPort that of RocketMQ's name server. Zero is any free port.
+	AdminPort, NameServerPort int
+	// Settings are those of the broker's own file.
+	Settings map[string]string
+	// Topics has the number of partitions of each topic to create. Zero is one, or for Pulsar a topic without partitions.
+	Topics map[string]int
+	// TLS and Auth are those of a service.
+	TLS  bool
+	Auth string
+	// ACLs makes Kafka enforce ACLs.
+	ACLs bool
+	// DiskMiB gives each node a dedicated disk. Zero is none.
+	DiskMiB int
+}
+
+// Checked returns the spec in its canonical form, or what is wrong with it.
+func (s Spec) Checked() (_ Spec, err error) {
+	switch {
+	case placeholders.Mechanisms[s.Broker] == nil:
+		return s, fmt.Errorf("--broker %q: it takes kafka, pulsar or rocketmq", s.Broker)
+	case s.Nodes < 1 || s.Nodes > maxNodes:
+		return s, fmt.Errorf("--nodes %d: it takes 1 to %d", s.Nodes, maxNodes)
+	case s.DiskMiB < 0 || s.DiskMiB > 1<<20:
+		return s, fmt.Errorf("--disk %d: it takes a size in MiB, such as 256", s.DiskMiB)
+	case s.AdminPort != 0 && s.Broker != "pulsar":
+		return s, errors.New("--admin-port is for Pulsar")
+	case s.NameServerPort != 0 && s.Broker != "rocketmq":
+		return s, errors.New("--nameserver-port is for RocketMQ")
+	case s.ACLs && s.Broker != "kafka":
+		return s, errors.New("--acls is for Kafka")
+	case len(s.Ports) > len(s.links()):
+		return s, fmt.Errorf("--port has %d ports, but this broker has %d for clients", len(s.Ports), len(s.links()))
+	case slices.Contains(s.Ports, 0):
+		return s, errors.New("--port 0: leave the flag out to get free ports")
+	}
+	for s.Ports = slices.Clone(s.Ports); len(s.Ports) > 0 && len(s.Ports) < len(s.links()); {
+		s.Ports = append(s.Ports, s.Ports[len(s.Ports)-1]+1)
+	}
+	all := s.fixedPorts()
+	for i, port := range all {
+		if port < 1 || port > maxPort {
+			return s, fmt.Errorf("port %d is invalid: a port is 1 to %d", port, maxPort)
+		}
+		if slices.Contains(all[:i], port) {
+			return s, fmt.Errorf("port %d would be used twice", port)
+		}
+	}
+	s.TLS, s.Auth, err = placeholders.ParseSecurity(s.Broker, s.TLS, s.Auth)
+	return s, err
+}
+
+// links returns the node/port of each address in {brokers}.
+func (s Spec) links() (names []string) {
+	if s.Broker == "rocketmq" {
+		return []string{rocketmq.Proxy + "/" + rocketmq.GRPCPort}
+	}
+	for id := 1; id <= s.Nodes; id++ {
+		if s.Broker == "kafka" {
+			names = append(names, kafka.NodeName(id)+"/"+kafka.ClientPort)
+		} else {
+			names = append(names, s.pulsarTopology().BrokerName(id)+"/"+pulsar.BinaryPort)
+		}
+	}
+	return names
+}
+
+// pulsarTopology is standalone for one node.
+func (s Spec) pulsarTopology() pulsar.Topology {
+	if s.Nodes == 1 {
+		return pulsar.Topology{}
+	}
+	return pulsar.Topology{Brokers: s.Nodes}
+}
+
+// portsOfLinks returns the fixed ports by node/port.
+func (s Spec) portsOfLinks() map[string]int {
+	ports := map[string]int{rocketmq.NameServer + "/" + rocketmq.NamesPort: s.NameServerPort}
+	for i, port := range s.Ports {
+		ports[s.links()[i]] = port
+	}
+	return ports
+}
+
+func (s Spec) fixedPorts() []int {
+	if other := cmp.Or(s.AdminPort, s.NameServerPort); other != 0 {
+		return append(slices.Clone(s.Ports), other)
+	}
+	return s.Ports
+}
+
+// checkPortsAreFree also checks ::1, where another program would get the clients that ask for localhost.
+func (s Spec) checkPortsAreFree(ctx context.Context) error {
+	for _, port := range s.fixedPorts() {
+		for _, host := range []string{"127.0.0.1", "::1"} {
+			address := net.JoinHostPort(host, strconv.Itoa(port))
+			switch listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address); {
+			case err == nil:
+				_ = listener.Close()
+			case errors.Is(err, syscall.EADDRINUSE):
+				return fmt.Errorf("port %d is busy: stop the program that uses %s, or choose another port", port, address)
+			case host != "::1": // The machine may have no IPv6.
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// nodes returns the names by which a fault selects one node.
+func (s Spec) nodes() (names []string) {
+	for id := 1; id <= s.Nodes; id++ {
+		names = append(names, strconv.Itoa(id))
+	}
+	switch {
+	case s.Broker == "rocketmq":
+		return append(names, "proxy", "nameserver")
+	case s.Broker == "pulsar" && s.Nodes > 1:
+		return append(names, "bookie", "zookeeper")
+	}
+	return names
+}
+
+// placeholders returns the names that have a value for this broker.
+func (s Spec) placeholders() []string {
+	other := map[string][]string{"pulsar": {"admin"}, "rocketmq": {"nameserver"}}[s.Broker]
+	return slices.Concat([]string{"brokers"}, other, placeholders.OfSecurity(s.Broker, s.TLS, s.Auth))
+}

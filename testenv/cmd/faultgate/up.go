@@ -1,0 +1,242 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+type upCommand struct {
+	options
+	spec                     up.Spec
+	command                  up.Command
+	schedule                 up.Schedule
+	broker                   string
+	settings, topics, faults []string
+	asJSON                   bool
+}
+
+func newUp() *cobra.Command {
+	var u upCommand
+	c := &cobra.Command{
+		Use:   "up --broker NAME [flags] [-- COMMAND [ARGUMENT...]]",
+		Short: "start a broker that takes faults, for your own tests or by hand",
+		Long: "up starts a real broker, prints its addresses, and runs until it is interrupted.\n" +
+			"faultgate inject and faultgate heal, or a JSON API, control its faults.\n\n" +
+			"With a command, up runs it and exits with its code. Its arguments and --env may have the placeholders\n" +
+			"{brokers}, {dir}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
+			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
+			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.",
+		Example: "  faultgate up -broker kafka -port 9092\n" +
+			"  faultgate up -broker kafka -env 'KAFKA_BROKERS={brokers}' -fault 'latency 200ms' -- go test ./integration",
+		RunE: u.run,
+	}
+	f, s := c.Flags(), &u.spec
+	f.StringVar(&u.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
+	f.IntSliceVar(&s.Ports, "port", nil, "the port of {brokers}, which for RocketMQ is the gRPC proxy; further nodes count up, unless you list their ports; the default is any free port")
+	f.IntVar(&s.AdminPort, "admin-port", 0, "the port of Pulsar's HTTP API, such as 8080")
+	f.IntVar(&s.NameServerPort, "nameserver-port", 0, "the port of RocketMQ's name server, such as 9876")
+	f.IntVar(&s.Nodes, "nodes", 1, "the number of brokers")
+	f.StringArrayVar(&u.settings, "set", nil, "a setting of the broker: NAME=VALUE; repeat it for more")
+	f.StringSliceVar(&u.topics, "topic", nil, "create these topics: NAME or NAME=PARTITIONS")
+	f.BoolVar(&s.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
+	f.StringVar(&s.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
+	f.BoolVar(&s.ACLs, "acls", false, "Kafka enforces ACLs, and allows whatever has none")
+	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of so many MiB, for the fault fill-disk; it needs containers")
+	f.StringVar(&u.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
+	f.BoolVar(&u.asJSON, "json", false, "print the addresses as one line of JSON")
+	f.StringArrayVar(&u.command.Env, "env", nil, "a variable of the command: NAME=VALUE")
+	f.StringArrayVar(&u.faults, "fault", nil, "a fault to repeat while the command runs, as it follows faultgate inject; repeat it for more")
+	f.DurationVar(&u.schedule.Lasts, "outage", 2*time.Second, "how long each fault of --fault is active")
+	f.DurationVar(&u.schedule.Gap, "gap", 3*time.Second, "the time without a fault after each fault of --fault")
+	return c
+}
+
+func (u *upCommand) run(c *cobra.Command, args []string) error {
+	if len(args) > 0 && c.ArgsLenAtDash() != 0 {
+		return fmt.Errorf("%q belongs to no flag: up takes flags, then optionally -- and a command; quote a fault with its arguments", args[0])
+	}
+	u.command.Args, u.command.Stdin, u.command.Stdout, u.command.Stderr = args, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
+	if err := u.parseSpec(); err != nil {
+		return err
+	}
+	if err := u.parseCommand(c); err != nil {
+		return err
+	}
+	if len(args) == 0 {
+		return u.withBroker(c, c.OutOrStdout(), func(b *up.Broker) error {
+			select {
+			case <-c.Context().Done():
+			case <-b.Context().Done():
+			}
+			return context.Cause(b.Context())
+		})
+	}
+	return u.runCommand(c)
+}
+
+func (u *upCommand) parseSpec() (err error) {
+	if u.broker == "" {
+		return errors.New("--broker is needed: kafka, pulsar or rocketmq")
+	}
+	s := &u.spec
+	name, release, isChosen := strings.Cut(u.broker, "=")
+	if s.Broker, s.Version, s.Runtime = name, release, u.runtime; settings.IsImage(release) {
+		s.Version, s.Image = "", release
+	}
+	s.Settings, s.Topics = map[string]string{}, map[string]int{}
+	for _, setting := range u.settings {
+		key, value, hasValue := strings.Cut(setting, "=")
+		if key == "" || !hasValue {
+			return fmt.Errorf("--set %q: it takes NAME=VALUE", setting)
+		}
+		s.Settings[key] = value
+	}
+	for _, topic := range u.topics {
+		name, partitions, hasPartitions := strings.Cut(topic, "=")
+		if s.Topics[name], _ = strconv.Atoi(partitions); name == "" || hasPartitions && (s.Topics[name] < 1 || s.Topics[name] > 1000) {
+			return fmt.Errorf("--topic %q: it takes NAME, or NAME=PARTITIONS with 1 to 1000 partitions", topic)
+		}
+	}
+	if *s, err = s.Checked(); err != nil {
+		return err
+	}
+	variables, err := u.testVariables()
+	if err != nil {
+		return err
+	}
+	if isChosen {
+		if release == "" || strings.Contains(release, ",") {
+			return fmt.Errorf("--broker %q: it takes one version", u.broker)
+		}
+		variables = append(variables, suite.Set{Brokers: []suite.Broker{{Name: name, Version: release}}}.Settings()...)
+	}
+	_, err = settings.Parse(append(os.Environ(), variables...))
+	return err
+}
+
+func (u *upCommand) parseCommand(c *cobra.Command) error {
+	for _, line := range u.faults {
+		r, err := up.ParseRequest(line)
+		if err == nil {
+			err = u.spec.Check(r)
+		}
+		if err != nil {
+			return fmt.Errorf("--fault %q: %w", line, withNearestFault(err))
+		}
+		u.schedule.Faults = append(u.schedule.Faults, r)
+	}
+	switch {
+	case u.schedule.Lasts <= 0 || u.schedule.Gap < 0:
+		return errors.New("--outage and --gap take a positive duration, such as 5s")
+	case len(u.faults) == 0 && (c.Flags().Changed("outage") || c.Flags().Changed("gap")):
+		return errors.New("--outage and --gap are for --fault")
+	case len(u.command.Args) > 0:
+		return u.command.Check(u.spec)
+	case len(u.faults)+len(u.command.Env) > 0:
+		return errors.New("--fault and --env need a command after --; without one, use faultgate inject")
+	}
+	return nil
+}
+
+// withBroker starts a broker, prints its addresses, and stops it after use.
+func (u *upCommand) withBroker(c *cobra.Command, out io.Writer, use func(*up.Broker) error) error {
+	b, err := up.Start(c.Context(), u.spec, func(line string) { tell(c, "%s", line) })
+	if err != nil && c.Context().Err() != nil {
+		err = errors.New("interrupted before the broker was ready")
+	}
+	if err != nil {
+		return exitEnvironment(c, err)
+	}
+	defer b.Close()
+	u.printStatus(out, b.Status())
+	if err := use(b); err != nil {
+		return exitEnvironment(c, err)
+	}
+	return nil
+}
+
+func (u *upCommand) printStatus(out io.Writer, s up.Status) {
+	switch {
+	case u.asJSON:
+		_ = json.NewEncoder(out).Encode(s)
+	case len(u.command.Args) == 0: // The log of a CI job should not have the credentials.
+		_, _ = fmt.Fprintf(out, "%s %s is up\n", s.Broker, s.Version)
+		printValues(out, s.Values, [2]string{"logs", s.Logs}, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
+	}
+}
+
+// printValues prints the values of placeholders, the brokers first, and further rows.
+func printValues(out io.Writer, values map[string]string, more ...[2]string) {
+	rows := [][2]string{{"brokers", values["brokers"]}}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if name != "brokers" {
+			rows = append(rows, [2]string{name, values[name]})
+		}
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, row := range append(rows, more...) {
+		_, _ = fmt.Fprintf(table, "  %s\t%s\n", row[0], row[1])
+	}
+	_ = table.Flush()
+}
+
+// tell writes a line that can be told from the output of the user's command.
+func tell(c *cobra.Command, format string, args ...any) {
+	_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("faultgate: "+fmt.Sprintf(format, args...)))
+}
+
+// runCommand gives each run a new broker, so that the first run's topics and offsets cannot fail the second.
+func (u *upCommand) runCommand(c *cobra.Command) error {
+	ctx, hasFaults := c.Context(), len(u.faults) > 0
+	var exitCode int
+	if hasFaults {
+		tell(c, "run 1 of 2, without faults")
+	}
+	if err := u.withBroker(c, c.ErrOrStderr(), func(b *up.Broker) (err error) {
+		exitCode, err = b.Run(ctx, u.command)
+		return err
+	}); err != nil {
+		return err
+	}
+	switch {
+	case !hasFaults:
+		return code(exitCode)
+	case ctx.Err() != nil:
+		return exitEnvironment(c, errors.New("interrupted before the run with faults"))
+	case exitCode != 0:
+		tell(c, "the command fails anyway: it exited with %d without any fault, so no fault was injected", exitCode)
+		return code(exitCode)
+	}
+	tell(c, "run 2 of 2, with faults, on a new broker")
+	var tallies []up.Tally
+	if err := u.withBroker(c, c.ErrOrStderr(), func(b *up.Broker) (err error) {
+		exitCode, tallies, err = b.RunWithFaults(ctx, u.command, u.schedule)
+		return err
+	}); err != nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		return exitEnvironment(c, errors.New("interrupted during the run with faults"))
+	}
+	for _, line := range up.Summary(exitCode, tallies) {
+		tell(c, "%s", line)
+	}
+	return code(exitCode)
+}
