@@ -23,6 +23,7 @@ func (e *Env) explanation() string {
 func (e *Env) explainable() evidence.Result {
 	o := e.outcome()
 	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason, Checks: e.failures.checks()}
+	r.NoFault = e.c.NoFault
 	if o.Known != nil && o.Verdict == evidence.NotRecovered {
 		r.Known = *o.Known
 	}

@@ -88,6 +88,9 @@ func (e *Env) reportResult(r verdict.Result) {
 	attrs := map[string]string{
 		"at_fault": string(r.AtFault), "reason_kind": string(r.Kind), "failed_wait": r.Wait, "reason": r.Reason,
 	}
+	if e.c.NoFault {
+		attrs["no_fault"] = "true"
+	}
 	if bad := r.Known; bad != nil {
 		e.attr("known_bad", bad.Evidence)
 		attrs["helps"], attrs["reported"] = bad.Helps, bad.Open

@@ -246,7 +246,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 
 // printComparison adds what does not come from the tests to a result, and prints it.
 func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *results.Report) error {
-	result.Known, result.Strict = sc.Known, p.strict
+	result.Known, result.Strict, result.Subject = sc.Known, p.strict, sc.Subject()
 	return p.print(c, shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },

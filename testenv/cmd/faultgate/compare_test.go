@@ -106,7 +106,7 @@ func TestQuickCompareRunsTheBaseOnlyForWhatFails(t *testing.T) {
 	cases(t)
 	out, words := says(t, results.ExitFailed, "compare", "-quick", "-base", "go.mod", "-head", "old.mod")
 	require.Contains(t, out, "1 regressed")
-	require.Contains(t, words, "build and run cases/one with "+clientModule+" v1.2.0")
+	require.Contains(t, words, "build and run the tests with "+clientModule+" v1.2.0")
 	out, words = says(t, results.ExitOK, "compare", "-quick", "-base", "old.mod")
 	require.Contains(t, out, "│ holds  │ cases/one │")
 	require.Contains(t, out, "│ did not run │")
@@ -171,7 +171,7 @@ func TestCompareAllowsNothingThatItCannotResolveOrCompare(t *testing.T) {
 	require.NoError(t, json.Unmarshal(out.Bytes(), &result))
 	require.Equal(t, "undecided", result.Decision)
 	require.Contains(t, result.Other[0].Output, reason)
-	for file, want := range map[string]string{"out.md": "### undecided: unknown.mod against go.mod", "out.xml": reason} {
+	for file, want := range map[string]string{"out.md": "### undecided: go.mod → unknown.mod", "out.xml": reason} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		require.Contains(t, string(text), want)
@@ -227,7 +227,7 @@ func TestControlsRunWhatIsListed(t *testing.T) {
 		assert.Equal(t, results.AsListed, c.Outcome, c)
 	}
 	for file, want := range map[string]string{
-		"out.md": "| cases/one | client v1.1.0 | failing | as listed |", "summary.md": "### 2 of 2 combinations are as listed",
+		"out.md": "| as listed | cases/one | client v1.1.0 | failing |", "summary.md": "### 2 of 2 combinations are as listed",
 		"out.html": "<title>2 of 2 combinations are as listed: ", "out.xml": `<testcase name="client v1.1.0 is listed as failing" classname="cases/one"`,
 	} {
 		text, err := os.ReadFile(file)

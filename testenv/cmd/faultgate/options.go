@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -43,6 +42,7 @@ func (o *options) add(c *cobra.Command) {
 // addCases adds what picks the cases.
 func (o *options) addCases(c *cobra.Command) {
 	o.addOwn(c)
+	o.addVerbose(c)
 	f := c.Flags()
 	f.StringSliceVar(&o.packages, "packages", []string{"./..."}, "the packages to test")
 	f.StringVar(&o.pattern, "case", "", "only cases whose name matches this regular expression")
@@ -73,7 +73,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	stderr := progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
+	stderr := o.newDisplay(c)
 	s := &suite.Suite{
 		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
 		Finished: stderr.Report, Begin: stderr.Begin,

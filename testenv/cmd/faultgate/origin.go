@@ -16,7 +16,7 @@ import (
 )
 
 // onlyOutput are flags that change nothing of what is run.
-var onlyOutput = []string{"json", "markdown", "html", "junit", "artifacts", "parallel"}
+var onlyOutput = []string{"json", "markdown", "html", "junit", "artifacts", "parallel", "verbose"}
 
 // decisive are the settings that change what is run, or on what.
 var decisive = []string{"BACKEND", "PULSAR", "KAFKA", "ROCKETMQ", "PROFILE", "SCALE"}

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
@@ -27,12 +28,28 @@ const toStdout = "-"
 
 // output are the forms that a result is asked for in.
 type output struct {
-	json                  bool
+	json, verbose         bool
 	markdown, html, junit string
 }
 
 func (o *output) addJSON(c *cobra.Command) {
 	c.Flags().BoolVar(&o.json, "json", false, "print JSON instead of a table")
+}
+
+func (o *output) addVerbose(c *cobra.Command) {
+	c.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a line for each test, not only for phases and failures")
+}
+
+// newDisplay returns the display of progress. It becomes the command's stderr, so that no message overwrites its line.
+func (o *output) newDisplay(c *cobra.Command) *progress.Display {
+	stderr := c.ErrOrStderr()
+	if d, exists := stderr.(*progress.Display); exists {
+		return d
+	}
+	d := progress.New(stderr, func() int { return terminalWidth(stderr) })
+	d.Verbose = o.verbose
+	c.SetErr(d)
+	return d
 }
 
 // addFiles adds what a result can be written to beside stdout.

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"testing"
 
@@ -29,7 +30,7 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 
 	out, _ := says(t, results.ExitFailed, "compare", "-base", "go.mod", "-head", "old.mod")
-	require.Contains(t, out, "block: "+clientModule+" v1.0.0, "+part+" v1.1.0 against "+clientModule+" v1.0.0, "+part+" v1.2.0")
+	require.Contains(t, out, "block: "+path.Base(part)+" v1.2.0 → v1.1.0\n")
 	_, words := says(t, results.ExitOK, "compare", "-base", "go.mod", "-head", "go.mod")
 	require.NotContains(t, words, "build the tests")
 
@@ -44,5 +45,5 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 		map[string]string{"client.go": "package client\n\nimport \"" + part + "\"\n\nconst Release, Version = \"v1.0.1\", protocol.Version\n"})
 	require.NoError(t, os.WriteFile("both.mod", []byte(strings.Replace(string(text), clientModule+" v1.0.0", clientModule+" v1.0.1", 1)), 0o600))
 	out, _ = says(t, results.ExitFailed, "compare", "-base", "go.mod", "-head", "both.mod")
-	require.Contains(t, out, "block: "+clientModule+" v1.0.1, "+part+" v1.1.0 against "+clientModule+" v1.0.0, "+part+" v1.2.0")
+	require.Contains(t, out, "block: client v1.0.0 → v1.0.1, "+path.Base(part)+" v1.2.0 → v1.1.0\n")
 }

@@ -55,6 +55,7 @@ func newService() *cobra.Command {
 		RunE: s.run,
 	}
 	s.addFlags(c)
+	s.addVerbose(c)
 	return c
 }
 
@@ -122,7 +123,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	v.In, v.MoreIn, v.Out, v.MoreOut = s.in[0], s.in[1:], s.out[0], s.out[1:]
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
-	s.display = progress.New(c.ErrOrStderr(), func() int { return terminalWidth(c.ErrOrStderr()) })
+	s.display = s.newDisplay(c)
 	head, err := s.newRun(c, "--broker", s.broker, deployment{v.Image, command})
 	if err != nil {
 		return err

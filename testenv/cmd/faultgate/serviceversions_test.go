@@ -48,7 +48,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	service("v1.1.0")
 	t.Chdir("brokertests")
 	out, words := says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
-	require.Contains(t, out, "block: example.com/client v1.1.0 against example.com/client v1.2.0")
+	require.Contains(t, out, "block: client v1.2.0 → v1.1.0")
 	require.Regexp(t, "those of the service in .*"+regexp.QuoteMeta(filepath.Dir(workingDirectory(t))), words)
 
 	out, _ = says(t, results.ExitFailed, "run", "-own", "-json")

@@ -53,7 +53,7 @@ func TestClientOfAWorkspaceCanBeAnyRelease(t *testing.T) {
 	require.Contains(t, words, "v9.9.9")
 
 	out, _ = says(t, results.ExitOK, "controls", "-own")
-	require.Contains(t, out, "client v1.1.0 │ failing   │ as listed")
+	require.Contains(t, out, "client v1.1.0 │ failing ")
 	out, _ = says(t, results.ExitOK, "bisect", "-own", "-case", "one", "-client", clientModule, "-bad", "v1.0.0", "-good", "v1.3.0")
 	require.Contains(t, out, "v1.2.0 is the first release that fixes it")
 	out, _ = says(t, results.ExitOK, "plan", "-own", "-shards", "1", "-client", clientModule+"=v1.1.0")

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -54,9 +55,9 @@ func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			wraps(t, of.client, of.wrapper, of.requires)
 			out, _ := says(t, results.ExitFailed, "compare", "-base", "go.mod", "-head", "old.mod")
-			require.Contains(t, out, "block: "+driverModule+" v1.1.0 against "+driverModule+" v1.2.0")
+			require.Contains(t, out, "block: "+path.Base(driverModule)+" v1.2.0 → v1.1.0")
 			out, _ = says(t, results.ExitOK, "compare", "-base", "old.mod", "-head", "go.mod")
-			require.Contains(t, out, "allow: "+driverModule+" v1.2.0 against "+driverModule+" v1.1.0")
+			require.Contains(t, out, "allow: "+path.Base(driverModule)+" v1.1.0 → v1.2.0")
 			out, _ = says(t, results.ExitOK, "compare", "-base", "go.mod", "-head", "go.mod")
 			require.Contains(t, out, "allow: both have the same versions")
 			require.Contains(t, out, driverModule+" v1.2.0")

@@ -56,7 +56,12 @@ type Result struct {
 	// Known is the KnownBad entry that lists the failure, or zero.
 	Known            Combination
 	Replay, Evidence string
+	// NoFault says that the case injects no fault, so there is nothing to recover from.
+	NoFault bool
 }
+
+// Passed is what people read in place of [Recovered] for a case without a fault.
+const Passed = "passed"
 
 // Decisive returns the check that the result's reason is about.
 func (r Result) Decisive() (FailedCheck, bool) {
@@ -74,6 +79,9 @@ func (r Result) Decisive() (FailedCheck, bool) {
 
 // What returns the verdict, or in place of "not recovered" what happened: "stalled, lost".
 func (r Result) What() string {
+	if r.Verdict == Recovered && r.NoFault {
+		return Passed
+	}
 	if r.Verdict != NotRecovered {
 		return string(r.Verdict)
 	}

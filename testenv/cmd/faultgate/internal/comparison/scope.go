@@ -56,6 +56,8 @@ type Scope struct {
 	hasIgnored bool
 	// code reports whether the source of the user's own cases, or of what they test, changed.
 	code bool
+	// codeFiles are the changed files, if git knows them.
+	codeFiles []string
 	// tested are the clients that there are cases for.
 	tested []string
 	// cases is nil until they are listed.
@@ -289,6 +291,7 @@ func (sc *Scope) codeChanged(ctx context.Context, headFiles *buildlist.Export) (
 	if len(files) > 1 {
 		names += fmt.Sprintf(" and %d more", len(files)-1)
 	}
+	sc.codeFiles = files
 	sc.Note("the code under test changed: " + names)
 	return true, nil
 }

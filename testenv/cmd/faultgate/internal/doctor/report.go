@@ -52,10 +52,10 @@ func (r *Report) Text() string {
 	t.SetStyle(table.StyleLight)
 	t.Style().Format.Header = text.FormatDefault
 	t.SetColumnConfigs([]table.ColumnConfig{{Name: "finding", WidthMax: width - frame, WidthMaxEnforcer: text.WrapSoft}})
-	t.AppendHeader(table.Row{"check", "status", "finding"})
+	t.AppendHeader(table.Row{"status", "check", "finding"})
 	remedies := ""
 	for _, c := range r.Checks {
-		t.AppendRow(table.Row{c.Name, c.Status, c.Finding})
+		t.AppendRow(table.Row{c.Status, c.Name, c.Finding})
 		if c.Remedy != "" {
 			remedies += text.WrapSoft(c.Name+": "+c.Remedy, width) + "\n"
 		}

@@ -31,6 +31,7 @@ type CheckCount struct {
 }
 
 func (n CheckCount) String() string {
+	n.example.Warning = false // A comparison counts a warning like any other failure.
 	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.example.Label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
 }
 

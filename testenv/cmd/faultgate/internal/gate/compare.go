@@ -66,8 +66,10 @@ type Change struct {
 
 // Comparison is what a change of versions does to the cases.
 type Comparison struct {
-	Base    string   `json:"base"`
-	Head    string   `json:"head"`
+	Base string `json:"base"`
+	Head string `json:"head"`
+	// Subject names for people only what differs between Base and Head. Empty is both in full.
+	Subject string   `json:"-"`
 	Changes []Change `json:"changes"`
 	// Other is what failed under head beside the cases, and kept verdicts from being reached.
 	Other []results.Failure `json:"other"`

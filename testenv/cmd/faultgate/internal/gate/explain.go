@@ -13,7 +13,7 @@ import (
 
 // Title is the decision, and on what.
 func (c *Comparison) Title() string {
-	return fmt.Sprintf("%s: %s against %s", c.Decision(), c.Head, c.Base)
+	return c.Decision() + ": " + cmp.Or(c.Subject, c.Base+" → "+c.Head)
 }
 
 // Remarks returns a line for what a time limit left out, for each untested client, and for the libraries under each wrapper.

@@ -1,5 +1,5 @@
-// Package progress shows how far a run is. A terminal gets a status block that is redrawn below the
-// finished cases; a pipe gets plain lines.
+// Package progress shows how far a run is. A terminal gets one line that is redrawn. A log gets a line for each phase
+// and each failure. A verbose display also gets a line for each test and each run of the go command.
 package progress
 
 import (
@@ -16,19 +16,21 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 const (
-	// plainInterval is the time between two status blocks in a pipe.
-	plainInterval = 15 * time.Second
-	// maxWaits is how many waiting cases the status block lists.
-	maxWaits = 5
+	// verboseInterval is the time between two status lines in a verbose log.
+	verboseInterval = 15 * time.Second
+	// maxSilence is how long a log goes without a line. Some CI systems end a job after ten silent minutes.
+	maxSilence = 5 * time.Minute
 )
 
 // Display writes the progress of runs. It is safe for concurrent use.
 type Display struct {
+	// Verbose adds the details. Set it before the first use.
+	Verbose bool
+
 	out     io.Writer
 	width   func() int
 	started time.Time
@@ -38,8 +40,11 @@ type Display struct {
 	timer         *time.Timer
 	cases, trials counter
 	failed        int
+	phase         string
 	waits         []wait
-	drawn         int  // lines of the status block on the screen
+	printed       map[string]bool // the phases and failures that have their line
+	lastLine      time.Time
+	drawn         bool // the status line is on the screen
 	midLine       bool // the last write did not end its line
 }
 
@@ -59,22 +64,24 @@ func New(out io.Writer, width func() int) *Display {
 	if os.Getenv("TERM") == "dumb" {
 		width = func() int { return 0 }
 	}
-	return &Display{out: out, width: width, started: time.Now()}
+	return &Display{out: out, width: width, started: time.Now(), lastLine: time.Now(), printed: map[string]bool{}}
 }
 
-// Begin announces a run of n cases, or of an unknown number if n is 0. The status block is shown
+// Begin announces a run of n cases, or of an unknown number if n is 0. The status line is shown
 // until every run has ended.
 func (d *Display) Begin(n int) (end func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.cases.total += n
-	if d.active++; d.active == 1 {
+	d.active++
+	if d.active == 1 {
 		d.schedule()
 	}
 	return func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.active--; d.active == 0 {
+		d.active--
+		if d.active == 0 {
 			d.timer.Stop()
 			d.cases.total, d.trials.total, d.waits = d.cases.done, d.trials.done, nil
 			_ = d.print("")
@@ -85,7 +92,7 @@ func (d *Display) Begin(n int) (end func()) {
 func (d *Display) schedule() {
 	interval := time.Second
 	if d.width() == 0 {
-		interval = plainInterval
+		interval = verboseInterval
 	}
 	var timer *time.Timer
 	timer = time.AfterFunc(interval, func() {
@@ -95,8 +102,8 @@ func (d *Display) schedule() {
 			return
 		}
 		plain := ""
-		if d.width() == 0 && !d.midLine {
-			plain = strings.Join(d.status(), "\n") + "\n"
+		if d.width() == 0 && !d.midLine && (d.Verbose || time.Since(d.lastLine) >= maxSilence) {
+			plain = d.status() + "\n"
 		}
 		_ = d.print(plain)
 		d.schedule()
@@ -104,7 +111,38 @@ func (d *Display) schedule() {
 	d.timer = timer
 }
 
-// Report records an event. Every finished test gets a line, except for trials that did not fail.
+// Phase announces a step to w, which may be a [Display]. A display prints each phase once, and a terminal shows the
+// phases of a run in its status line.
+func Phase(w io.Writer, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	d, isDisplay := w.(*Display)
+	if !isDisplay {
+		_, _ = fmt.Fprintln(w, text)
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.phase = evidence.OneLine(text)
+	if d.width() == 0 || d.active == 0 {
+		d.printOnce(text, text)
+	}
+}
+
+// Detail writes a line to w, unless w is a [Display] that is not verbose.
+func Detail(w io.Writer, format string, args ...any) {
+	if d, isDisplay := w.(*Display); !isDisplay || d.Verbose {
+		_, _ = fmt.Fprintf(w, format+"\n", args...)
+	}
+}
+
+func (d *Display) printOnce(key, text string) {
+	if !d.printed[key] {
+		d.printed[key] = true
+		_ = d.print(text + "\n")
+	}
+}
+
+// Report records an event.
 func (d *Display) Report(p results.Progress) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -118,19 +156,39 @@ func (d *Display) Report(p results.Progress) {
 		d.waits = append(d.waits, wait{test, evidence.OneLine(render.ProgressLine(p))})
 		return
 	case p.Cell != nil:
-		if p.Cell.Outcome() == results.Failed {
-			d.failed++
-		}
-		if _, _, isTrial := sweep.SplitCase(p.Cell.Case); !isTrial {
-			d.cases.done++
-		} else if d.trials.done++; !p.Cell.TestFailed() {
-			return
-		}
+		d.count(p.Cell)
 	}
-	_ = d.print(render.Wrap(render.ProgressLine(p), d.width(), "             ") + "\n")
+	switch {
+	case d.Verbose && (p.Cell == nil || p.Cell.TestFailed() || !render.IsTrial(p.Cell.Case)):
+		_ = d.print(render.Wrap(render.ProgressLine(p), d.width(), "             ") + "\n")
+	case d.width() == 0 && isFailure(p):
+		key := test // A comparison repeats a failure to confirm it.
+		if p.Cell != nil {
+			key += " " + p.Cell.Case + " " + p.Cell.With
+		}
+		d.printOnce(key, render.ProgressLine(p))
+	}
 }
 
-// Write prints other messages above the status block.
+func (d *Display) count(c *results.Cell) {
+	if c.Outcome() == results.Failed {
+		d.failed++
+	}
+	if render.IsTrial(c.Case) {
+		d.trials.done++
+	} else {
+		d.cases.done++
+	}
+}
+
+func isFailure(p results.Progress) bool {
+	if p.Cell != nil {
+		return p.Cell.TestFailed()
+	}
+	return p.Result == "fail"
+}
+
+// Write prints other messages above the status line.
 func (d *Display) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -140,22 +198,20 @@ func (d *Display) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// print replaces the status block with a message and a new block.
+// print replaces the status line with a message and a new status line.
 func (d *Display) print(message string) error {
 	var b strings.Builder
-	if d.drawn > 0 {
-		fmt.Fprintf(&b, "\r\x1b[%dA\x1b[J", d.drawn)
-		d.drawn = 0
+	if d.drawn {
+		b.WriteString("\r\x1b[K")
 	}
 	if message != "" {
 		b.WriteString(message)
-		d.midLine = !strings.HasSuffix(message, "\n")
+		d.midLine, d.lastLine = !strings.HasSuffix(message, "\n"), time.Now()
 	}
-	if width := d.width(); width > 1 && d.active > 0 && !d.midLine {
-		for _, line := range d.status() {
-			b.WriteString(fit(line, width-1) + "\n")
-			d.drawn++
-		}
+	width := d.width()
+	d.drawn = width > 1 && d.active > 0 && !d.midLine
+	if d.drawn {
+		b.WriteString(fit(d.status(), width-1))
 	}
 	_, err := io.WriteString(d.out, b.String())
 	return err
@@ -168,15 +224,16 @@ func fit(line string, width int) string {
 	}
 	used := 0
 	for i, r := range line {
-		if used += text.RuneWidth(r); used >= width {
+		used += text.RuneWidth(r)
+		if used >= width {
 			return line[:i] + "…"
 		}
 	}
 	return line
 }
 
-// status returns the counts and the longest waits.
-func (d *Display) status() []string {
+// status returns the counts, and the longest wait or else the phase.
+func (d *Display) status() string {
 	head := fmt.Sprintf("[%v] %v cases", time.Since(d.started).Round(time.Second), d.cases)
 	if d.trials != (counter{}) {
 		head += fmt.Sprintf(" and %v trials", d.trials)
@@ -185,12 +242,8 @@ func (d *Display) status() []string {
 	if d.failed > 0 {
 		head += fmt.Sprintf(", %d failed", d.failed)
 	}
-	lines := []string{head}
-	for _, w := range d.waits[:min(len(d.waits), maxWaits)] {
-		lines = append(lines, "  "+w.text)
+	if len(d.waits) > 0 {
+		return head + "; " + d.waits[0].text
 	}
-	if more := len(d.waits) - maxWaits; more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", more))
-	}
-	return lines
+	return strings.TrimSuffix(head+"; "+d.phase, "; ")
 }

@@ -18,23 +18,61 @@ func ended(name, result string, verdict evidence.Verdict) results.Progress {
 	return results.Progress{Test: name, Result: result, Elapsed: 1, Cell: &results.Cell{Case: name, Result: result, Verdict: verdict}}
 }
 
-func TestPipeGetsPlainLinesAndNoneForPassingTrials(t *testing.T) {
+// play reports a failure that is repeated, a case and a trial that pass, and a case that keeps waiting.
+func play(d *Display, wait time.Duration) {
+	end := d.Begin(4)
+	for range 2 {
+		Phase(d, "run the tests")
+		Detail(d, "run p/early")
+		d.Report(ended("p/early", "fail", evidence.NotRecovered))
+	}
+	d.Report(results.Progress{Test: "p/late", Case: "p/late", WaitsFor: "a leader"})
+	d.Report(results.Progress{Trials: 300})
+	d.Report(ended("p/good", "pass", evidence.Recovered))
+	d.Report(ended("p/sweep/bus/start.fetch.drop.once", "pass", evidence.Recovered))
+	time.Sleep(wait + time.Millisecond)
+	end()
+	time.Sleep(time.Hour)
+}
+
+func TestLogHasALineForEachPhaseAndFailure(t *testing.T) {
+	const lines = "run the tests\nfail    1.0s p/early: not recovered\n"
+	for wait, want := range map[time.Duration]string{
+		time.Minute: lines,
+		maxSilence:  lines + "[5m0s] 3 of 4 cases and 1 of 300 trials done, 2 failed; p/late waits for: a leader\n",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var out strings.Builder
+			play(New(&out, func() int { return 0 }), wait)
+			require.Equal(t, want, out.String())
+		})
+	}
+}
+
+func TestVerboseLogHasEverythingButPassingTrials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		d := New(&out, func() int { return 0 })
-		end := d.Begin(3)
-		d.Report(results.Progress{Test: "p/early", Case: "p/early", WaitsFor: "a broker"})
-		d.Report(results.Progress{Test: "p/late", Case: "p/late", WaitsFor: "a leader"})
-		d.Report(results.Progress{Trials: 300})
-		d.Report(ended("p/early", "fail", evidence.NotRecovered))
-		d.Report(ended("p/sweep/bus/start.fetch.drop.once", "pass", evidence.Recovered))
-		time.Sleep(plainInterval + time.Second)
-		end()
-		time.Sleep(time.Minute)
-		require.Equal(t, `fail    1.0s p/early: not recovered
-[15s] 1 of 3 cases and 1 of 300 trials done, 1 failed
-  p/late waits for: a leader
+		d.Verbose = true
+		play(d, verboseInterval)
+		require.Equal(t, `run the tests
+run p/early
+fail    1.0s p/early: not recovered
+run p/early
+fail    1.0s p/early: not recovered
+pass    1.0s p/good: recovered
+[15s] 3 of 4 cases and 1 of 300 trials done, 2 failed; p/late waits for: a leader
 `, out.String())
+	})
+}
+
+func TestTerminalHasOneLine(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		play(New(&out, func() int { return 100 }), time.Minute)
+		require.Contains(t, out.String(), "\r\x1b[K[1m0s] 3 of 4 cases")
+		require.NotContains(t, out.String(), "\n")
 	})
 }
 
@@ -49,9 +87,9 @@ func TestStatusFitsTheTerminalAndIsErasedAtTheEnd(t *testing.T) {
 		}
 		time.Sleep(1500 * time.Millisecond)
 		end()
-		block, erased := strings.CutSuffix(out.String(), "\r\x1b[7A\x1b[J")
+		block, erased := strings.CutSuffix(out.String(), "\r\x1b[K")
 		require.True(t, erased, "%q", block)
-		require.Equal(t, 7, strings.Count(block, "\n"))
+		require.NotContains(t, block, "\n")
 		require.Less(t, text.LongestLineLen(block), 40)
 		require.NotContains(t, block, "\x1b")
 	})

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
-
-	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -21,8 +20,8 @@ func ComparisonText(c *gate.Comparison) string {
 	explained, notes := digest(c)
 	b.WriteString(line("%s", c.Title()) + "\n")
 	b.WriteString(sectionsText(knownSections(c.Known)))
-	if t := comparisonTable(c, escape.Terminal); t.Length() > 0 && !isLarge(c) {
-		b.WriteString(forTerminal(t) + "\n\n")
+	if t := comparisonTable(c, escape.Terminal); len(t.Rows) > 0 && !isLarge(c) {
+		b.WriteString(t.Text() + "\n")
 	}
 	b.WriteString(failuresText(explained))
 	b.WriteString(sectionsText(changeSections(c)))
@@ -34,11 +33,9 @@ func ComparisonText(c *gate.Comparison) string {
 	return b.String()
 }
 
-// ConfirmedText announces a regression while the comparison is still running.
+// ConfirmedText announces a regression while the comparison is still running. The result explains it.
 func ConfirmedText(ch gate.Change) string {
-	f := ExplainChange(ch)
-	f.Name = "regression confirmed: " + ch.ShortName()
-	return failuresText([]Failure{f})
+	return line("regression confirmed: %s", ch.ShortName())
 }
 
 // ComparisonMarkdown is the comparison for a pull request.
@@ -49,8 +46,8 @@ func ComparisonMarkdown(c *gate.Comparison) string {
 	b.WriteString(sectionsMarkdown(knownSections(c.Known)))
 	b.WriteString(failuresMarkdown(explained))
 	b.WriteString(sectionsMarkdown(changeSections(c)))
-	if t := comparisonTable(c, escape.Markdown); t.Length() > 0 && !isLarge(c) {
-		b.WriteString(t.RenderMarkdown() + "\n\n")
+	if t := comparisonTable(c, escape.Markdown); len(t.Rows) > 0 && !isLarge(c) {
+		b.WriteString(t.Markdown() + "\n")
 	} else if len(notes) > 0 && len(Sections(c))+len(explained) > 0 {
 		b.WriteString("#### notes\n\n")
 	}
@@ -82,11 +79,11 @@ func Notes(c *gate.Comparison) []string {
 	return append(notes, trialCounts(labels)...)
 }
 
-func comparisonTable(c *gate.Comparison, shown func(string) string) table.Writer {
+func comparisonTable(c *gate.Comparison, shown func(string) string) Table {
 	base, head, worst := trialTotals{}, trialTotals{}, map[string]gate.Kind{}
 	for _, ch := range c.Changes {
 		base.add(path.Dir(ch.Case), ch.Base)
-		head.add(path.Dir(ch.Case), ch.Head)
+		head.add(path.Dir(ch.Case), HeadOf(ch))
 		if name, _, is := sweep.SplitCase(ch.Case); is && ch.Notable() {
 			worst[name] = cmp.Or(worst[name], ch.Label()) // The changes are sorted, the worst first.
 		}
@@ -103,10 +100,28 @@ func comparisonTable(c *gate.Comparison, shown func(string) string) table.Writer
 		if s := ch.Slowdown(); s != nil && ch.Kind == gate.Slower {
 			ch.Base, ch.Head = withRecovery(*ch.Base, s.Base), withRecovery(*ch.Head, s.Head)
 		}
-		rows = append(rows, each(shown, string(label), ch.Case, brokerOf(ch),
-			cmp.Or(base.verdict(ch.Case, ch.Base), verdictOf(ch.Base, ch.BaseRuns)), cmp.Or(head.verdict(ch.Case, ch.Head), verdictOf(ch.Head, ch.HeadRuns))))
+		onBase := cmp.Or(base.verdict(ch.Case, ch.Base), verdictOf(ch.Base, ch.BaseRuns))
+		onHead := cmp.Or(head.verdict(ch.Case, ch.Head), verdictOf(HeadOf(ch), ch.HeadRuns))
+		rows = append(rows, each(shown, string(label), ch.Case, brokerOf(ch), onBase, onHead))
 	}
-	return tableOf([]string{"change", "case", "broker", "base", "head"}, rows)
+	return Table{Head: []string{"result", "case", "broker", "base", "head"}, Rows: rows, Shared: []string{"broker"}}
+}
+
+// HeadOf returns the head's run as reports show it. A warning that only the head has blocks, so it is shown as a failure.
+func HeadOf(ch gate.Change) *results.Cell {
+	if ch.Kind != gate.Regressed || ch.Head == nil {
+		return ch.Head
+	}
+	i := slices.IndexFunc(ch.Head.Warnings, func(w evidence.FailedCheck) bool { return strings.HasSuffix(ch.Reason(), w.Reason) })
+	if i < 0 {
+		return ch.Head
+	}
+	head, blocking := *ch.Head, ch.Head.Warnings[i]
+	blocking.Warning = false
+	head.Verdict, head.Reason, head.RecoveryMS = evidence.NotRecovered, blocking.Reason, nil
+	head.FailedChecks = append([]evidence.FailedCheck{blocking}, head.FailedChecks...)
+	head.Warnings = slices.Delete(slices.Clone(head.Warnings), i, i+1)
+	return &head
 }
 
 func withRecovery(c results.Cell, r evidence.Recovery) *results.Cell {
@@ -130,7 +145,10 @@ func verdictOf(c *results.Cell, runs gate.Runs) string {
 	if c == nil {
 		return "did not run"
 	}
-	words := strings.TrimSpace(Verdict(*c) + " " + recovery(*c))
+	words := Verdict(*c)
+	if c.RecoveryMS != nil && !c.IsFaultless() {
+		words += " in " + recovery(*c)
+	}
 	if runs.All > 1 {
 		words += fmt.Sprintf(", %d of %d runs", runs.Worst, runs.All)
 	}

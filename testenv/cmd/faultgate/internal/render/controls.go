@@ -3,32 +3,30 @@ package render
 import (
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/table"
-
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 // ControlsText is a table for a terminal, with the reasons of what is not as listed below it.
 func ControlsText(all results.Controls) string {
-	return forTerminal(controlsTable(all, escape.Terminal)) + "\n" + controlReasons(all, line)
+	return controlsTable(all, escape.Terminal).Text() + controlReasons(all, line)
 }
 
 // ControlsMarkdown is the same for a page.
 func ControlsMarkdown(all results.Controls) string {
-	text := "### " + all.Title() + "\n\n" + controlsTable(all, escape.Markdown).RenderMarkdown() + "\n"
+	text := "### " + all.Title() + "\n\n" + controlsTable(all, escape.Markdown).Markdown()
 	if reasons := controlReasons(all, item); reasons != "" {
 		text += "\n" + reasons
 	}
 	return text
 }
 
-func controlsTable(all results.Controls, shown func(string) string) table.Writer {
+func controlsTable(all results.Controls, shown func(string) string) Table {
 	rows := make([][]string, len(all))
 	for i, c := range all {
-		rows[i] = each(shown, c.Case, c.At.String(), c.Listed(), c.Outcome)
+		rows[i] = each(shown, c.Outcome, c.Case, c.At.String(), c.Listed())
 	}
-	return tableOf([]string{"case", "at", "listed as", "outcome"}, rows)
+	return Table{Head: []string{"outcome", "case", "at", "listed as"}, Rows: rows}
 }
 
 // controlReasons returns a line or an item for each control that is not as listed.

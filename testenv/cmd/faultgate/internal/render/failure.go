@@ -25,7 +25,7 @@ type Failure struct {
 
 func resultOf(c results.Cell) evidence.Result {
 	r := evidence.Result{
-		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay,
+		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay, NoFault: c.IsFaultless(),
 		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(),
 		Known: evidence.Combination{Evidence: c.KnownBad, Helps: c.Helps, Open: c.Reported, Sometimes: c.Sometimes != ""},
 	}
@@ -51,6 +51,9 @@ func ExplainChange(ch gate.Change) Failure {
 		f.Cell = ch.Base
 	}
 	r := resultOf(*f.Cell)
+	if f.Cell == ch.Head {
+		r = resultOf(*HeadOf(ch))
+	}
 	own, _ := r.Decisive()
 	// The gate puts its own remarks before the reason of a check.
 	remark := reason

@@ -64,9 +64,9 @@ func TestSlowerComparesTheSameWait(t *testing.T) {
 	assert.Regexp(t, `(?s)slower .* 9s of 45s .* 20s of 45s.*it reads`, ComparisonText(c))
 }
 
-func TestConfirmedRegressionHasTheLabelledForm(t *testing.T) {
-	ch := gate.Compare("old", "new", swept(false), swept(true)).Changes[0]
-	require.Regexp(t, `(?s)^regression confirmed: `+ch.Case+`: stalled: .*\n  observed: .*\n  replay: .*\n  runs: `, ConfirmedText(ch))
+func TestRegressionHasTheLabelledForm(t *testing.T) {
+	c := gate.Compare("old", "new", swept(false), swept(true))
+	require.Regexp(t, `(?s)\n`+c.Changes[0].Case+`: \w+: stalled: .*\n  observed: .*\n  replay: .*\n  runs: `, ComparisonText(c))
 }
 
 func TestRegressionIsNotExplainedByTheKnownBugOfAnotherCheck(t *testing.T) {

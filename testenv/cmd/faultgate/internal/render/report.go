@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jedib0t/go-pretty/v6/table"
-
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -16,8 +14,8 @@ import (
 // ReportText returns the verdict table, the failures and a summary, for a terminal.
 func ReportText(r *results.Report) string {
 	var b strings.Builder
-	if t := reportTable(r, escape.Terminal); t.Length() > 0 {
-		b.WriteString(forTerminal(t) + "\n\n")
+	if t := reportTable(r, escape.Terminal); len(t.Rows) > 0 {
+		b.WriteString(t.Text() + "\n")
 	}
 	b.WriteString(failuresText(Failures(r)))
 	b.WriteString(list("failed", r.Failures))
@@ -41,11 +39,12 @@ func ReportMarkdown(r *results.Report) string {
 		b.WriteString(escape.Markdown(text) + "\n\n")
 	}
 	grids, others := claimsMarkdown(r), *r
-	if b.WriteString(grids); grids != "" {
+	b.WriteString(grids)
+	if grids != "" {
 		others.Cells = slices.DeleteFunc(slices.Clone(r.Cells), inGrid)
 	}
-	if t := reportTable(&others, escape.Markdown); t.Length() > 0 || len(r.Cells) == 0 {
-		b.WriteString(t.RenderMarkdown() + "\n\n")
+	if t := reportTable(&others, escape.Markdown); len(t.Rows) > 0 || len(r.Cells) == 0 {
+		b.WriteString(t.Markdown() + "\n")
 	}
 	b.WriteString(failuresMarkdown(Failures(&others)))
 	notes := sweepCounts(r)
@@ -61,7 +60,7 @@ func ReportMarkdown(r *results.Report) string {
 	return b.String() + summary(r) + "\n"
 }
 
-func reportTable(r *results.Report, shown func(string) string) table.Writer {
+func reportTable(r *results.Report, shown func(string) string) Table {
 	sweepOf := func(c results.Cell) string {
 		return strings.Join([]string{c.SweepCase(), c.With, c.Version(), c.BrokerVersion, c.Runtime}, "\n")
 	}
@@ -78,9 +77,13 @@ func reportTable(r *results.Report, shown func(string) string) table.Writer {
 		if verdict == "" {
 			verdict, took = Verdict(c), recovery(c)
 		}
-		rows = append(rows, each(shown, c.Case, clientOf(c), version(c.Broker, c.BrokerVersions()), c.Runtime, verdict, took))
+		rows = append(rows, each(shown, verdict, c.Case, clientOf(c), version(c.Broker, c.BrokerVersions()), c.Runtime, took))
 	}
-	return tableOf([]string{"case", "client", "broker", "runtime", "verdict", "recovery of budget"}, rows)
+	t := Table{Head: []string{"verdict", "case", "client", "broker", "runtime", "recovery"}, Rows: rows, Shared: []string{"client", "broker", "runtime"}}
+	if len(rows) > 1 {
+		t.Shared = append(t.Shared, "case")
+	}
+	return t
 }
 
 func list(title string, all []results.Failure) string {
@@ -102,6 +105,10 @@ func summary(r *results.Report) string {
 	counts := map[evidence.Verdict]int{}
 	var symptoms []string
 	for _, c := range r.Cells {
+		if c.Verdict == evidence.Recovered {
+			counts[evidence.Verdict(resultOf(c).What())]++
+			continue
+		}
 		counts[c.Verdict]++
 		if c.Verdict == evidence.NotRecovered {
 			first, _, _ := strings.Cut(resultOf(c).What(), ", ")
@@ -109,7 +116,7 @@ func summary(r *results.Report) string {
 		}
 	}
 	parts := []string{}
-	for _, v := range []evidence.Verdict{evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun} {
+	for _, v := range []evidence.Verdict{evidence.Passed, evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun} {
 		if v == evidence.NotRecovered && slices.ContainsFunc(symptoms, func(s string) bool { return s != string(v) }) {
 			parts = append(parts, fmt.Sprintf("%d failed (%s)", counts[v], tally(symptoms, ", ")))
 		} else if counts[v] > 0 {

@@ -20,7 +20,7 @@ func collect(t *testing.T, names ...string) *results.Collector {
 	t.Helper()
 	var c results.Collector
 	for _, name := range names {
-		b, err := os.ReadFile(filepath.Join("../gate/testdata", name+".jsonl"))
+		b, err := os.ReadFile(filepath.Join("../results/testdata", name+".jsonl"))
 		require.NoError(t, err)
 		// In pieces that end within lines, as a pipe delivers them.
 		for len(b) > 0 {
@@ -63,7 +63,7 @@ func TestReportTellsWhyACaseFailsThatRecovers(t *testing.T) {
 func TestTableShowsVersionsVerdictAndTimes(t *testing.T) {
 	b := ReportText(collect(t, "good", "bad", "broken").Report(false))
 	for _, want := range []string{
-		"recovery of budget", "pulsar-client-go v0.18.0", "pulsar 3.0.2", "2.14s of 30s", "not recovered (client)", "- of 30s",
+		"recovery", "pulsar-client-go v0.18.0", "pulsar 3.0.2", "2.14s of 30s", "not recovered (client)", "none in 30s",
 		"known bug:   not recovered in 63 s", "undefined: undefined1", "1 recovered, 1 not recovered, 2 not run; 1 other failures",
 	} {
 		assert.Contains(t, b, want)
@@ -74,7 +74,7 @@ func TestProgressHasALineForEachFinishedTest(t *testing.T) {
 	var lines []string
 	c := collect(t)
 	c.Finished = func(p results.Progress) { lines = append(lines, ProgressLine(p)) }
-	b, err := os.ReadFile("../gate/testdata/bad.jsonl")
+	b, err := os.ReadFile("../results/testdata/bad.jsonl")
 	require.NoError(t, err)
 	_, _ = c.Write(b)
 	require.Len(t, lines, 2)

@@ -54,8 +54,17 @@ func texts[T fmt.Stringer](items []T) (lines []string) {
 	return lines
 }
 
-// KnownText announces what is known about an upgrade before any test runs.
-func KnownText(k gate.Known) string { return sectionsText(knownSections(k)) }
+// KnownText counts what is known about an upgrade before any test runs, or is empty. The result has the lists.
+func KnownText(k gate.Known) string {
+	var counts []string
+	for _, s := range knownSections(k) {
+		counts = append(counts, fmt.Sprintf("%s: %d", s.Heading, len(s.Lines)))
+	}
+	if len(counts) == 0 {
+		return ""
+	}
+	return strings.Join(counts, "; ") + "\n"
+}
 
 // first returns the first lines, and one that counts the others unless that would hide only one.
 func first(lines []string, n int) []string {

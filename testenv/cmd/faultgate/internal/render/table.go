@@ -3,10 +3,12 @@ package render
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 )
@@ -16,6 +18,9 @@ const MaxWidth = 120
 
 // minWidth is the least that a table is narrowed to.
 const minWidth = 60
+
+// readableWidth is the least that a column of sentences is narrowed to in favor of a long name.
+const readableWidth = 14
 
 // tableOf makes a table of cells that were escaped for where it is shown.
 func tableOf(head []string, rows [][]string) table.Writer {
@@ -33,6 +38,112 @@ func tableRow(cells []string) table.Row {
 		row[i] = c
 	}
 	return row
+}
+
+// Table has cells that were escaped for where they are shown. The first column has the verdict.
+type Table struct {
+	Head []string
+	Rows [][]string
+	// Shared has the headings of the columns that stand once above the table if all rows have the same value.
+	Shared []string
+}
+
+// reduced returns the table without its empty and shared columns, and the shared values with their headings.
+func (t Table) reduced() (_ Table, shared []string) {
+	kept := Table{Rows: make([][]string, len(t.Rows))}
+	for i, name := range t.Head {
+		distinct := t.distinct(i)
+		switch {
+		case len(distinct) == 0 && len(t.Rows) > 0:
+		case len(distinct) == 1 && slices.Contains(t.Shared, name):
+			shared = append(shared, name+": "+distinct[0])
+		default:
+			kept.Head = append(kept.Head, name)
+			for j, row := range t.Rows {
+				kept.Rows[j] = append(kept.Rows[j], row[i])
+			}
+		}
+	}
+	return kept, shared
+}
+
+// distinct returns up to two different values of a column. An empty cell, as of a case that did not run, has none.
+func (t Table) distinct(column int) (values []string) {
+	for _, row := range t.Rows {
+		if row[column] != "" && len(values) < 2 && !slices.Contains(values, row[column]) {
+			values = append(values, row[column])
+		}
+	}
+	return values
+}
+
+// Text returns the table for a terminal or a log, in at most [MaxWidth] columns.
+func (t Table) Text() string {
+	t, shared := t.reduced()
+	above := ""
+	if all := strings.Join(shared, "; "); all != "" && text.StringWidth(all) <= MaxWidth {
+		shared = []string{all}
+	}
+	for _, value := range shared {
+		above += line("%s", value)
+	}
+	w := tableOf(t.Head, t.Rows)
+	var columns []table.ColumnConfig
+	for i, width := range t.widths(MaxWidth) {
+		columns = append(columns, table.ColumnConfig{Number: i + 1, WidthMax: width, WidthMaxEnforcer: wrapCell})
+	}
+	w.SetColumnConfigs(columns)
+	return above + forTerminal(w) + "\n"
+}
+
+// Markdown returns the table for a page.
+func (t Table) Markdown() string {
+	t, shared := t.reduced()
+	above := ""
+	if len(shared) > 0 {
+		above = strings.Join(shared, "; ") + "\n\n"
+	}
+	return above + tableOf(t.Head, t.Rows).RenderMarkdown() + "\n"
+}
+
+// widths returns the width of each column within a limit. Sentences wrap before any name is broken, because readers
+// copy names and search logs for them.
+func (t Table) widths(limit int) []int {
+	widths, longestWords := make([]int, len(t.Head)), make([]int, len(t.Head))
+	for _, row := range append([][]string{t.Head}, t.Rows...) {
+		for i, cell := range row {
+			widths[i] = max(widths[i], min(text.LongestLineLen(cell), limit))
+			for word := range strings.FieldsSeq(cell) {
+				longestWords[i] = max(longestWords[i], text.StringWidth(word))
+			}
+		}
+	}
+	excess := 3*len(widths) + 1 - limit // Each column has a border and two spaces, and the last one a second border.
+	for _, width := range widths {
+		excess += width
+	}
+	for ; excess > 0; excess-- {
+		wrappable := slices.Clone(widths)
+		for i := range wrappable {
+			if widths[i] <= max(longestWords[i], readableWidth) {
+				wrappable[i] = 0
+			}
+		}
+		if slices.Max(wrappable) == 0 {
+			wrappable = widths
+		}
+		widths[slices.Index(wrappable, slices.Max(wrappable))]--
+	}
+	return widths
+}
+
+// wrapCell breaks a cell between words, and within a word that is wider than the column.
+func wrapCell(cell string, width int) string {
+	var lines []string
+	for words := range strings.SplitSeq(Wrap(cell, width, ""), "\n") {
+		lines = append(lines, text.WrapText(words, width))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // each is what a function makes of the cells.
@@ -76,13 +187,13 @@ func Limit(terminal int) int { return min(max(cmp.Or(terminal, MaxWidth), minWid
 // line is a line for a terminal. What of it has several lines is indented from the second on,
 // so that no reason can pass for a line of the report's own.
 func line(format string, args ...any) string {
-	text := strings.TrimRight(escape.Terminal(fmt.Sprintf(format, args...)), "\n")
-	return strings.ReplaceAll(text, "\n", "\n    ") + "\n"
+	s := strings.TrimRight(escape.Terminal(fmt.Sprintf(format, args...)), "\n")
+	return strings.ReplaceAll(s, "\n", "\n    ") + "\n"
 }
 
-func indented(text string) string {
+func indented(s string) string {
 	var b strings.Builder
-	for line := range strings.Lines(escape.Terminal(text)) {
+	for line := range strings.Lines(escape.Terminal(s)) {
 		b.WriteString("    " + strings.TrimRight(line, "\n") + "\n")
 	}
 	return b.String()

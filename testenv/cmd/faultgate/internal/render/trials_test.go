@@ -63,7 +63,7 @@ func TestRowOfASweepShowsItsTrials(t *testing.T) {
 	for _, r := range []*results.Report{good, bad} {
 		r.Cells = append(r.Cells, results.Cell{Case: "p/sweep/bus", Verdict: evidence.Recovered, Result: passed})
 	}
-	require.Regexp(t, `p/sweep/bus .* 21 of 299 trials failed`, ReportText(bad))
-	require.Regexp(t, `p/sweep/bus .* 299 of 299 trials recovered`, ReportMarkdown(good))
+	require.Regexp(t, `21 of 299 trials failed . p/sweep/bus`, ReportText(bad))
+	require.Regexp(t, `299 of 299 trials recovered . p/sweep/bus`, ReportMarkdown(good))
 	require.Regexp(t, `unconfirmed .* p/sweep/bus .* 299 trials recovered .* 21 of 299 trials failed`, ComparisonText(gate.Compare("old", "new", good, bad)))
 }

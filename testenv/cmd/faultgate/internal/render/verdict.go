@@ -30,7 +30,7 @@ func Verdict(c results.Cell) string {
 	case c.Verdict == evidence.Recovered && c.Sometimes != "":
 		s += " in this run"
 	}
-	if len(c.Warnings) > 0 {
+	if len(c.Warnings) > 0 && c.Verdict != evidence.NotRecovered {
 		s += ", with warnings"
 	}
 	return s
@@ -42,18 +42,19 @@ func MissedBudget(c results.Cell) bool {
 	return c.BudgetMS != nil && c.Verdict == evidence.NotRecovered && (!found || f.Symptom == evidence.Stall)
 }
 
+// recovery returns how long the client took to recover, and its budget.
 func recovery(c results.Cell) string {
-	took, budget := "-", "-"
-	if c.RecoveryMS != nil {
-		took = milliseconds(*c.RecoveryMS)
-	}
-	if c.BudgetMS != nil && (c.RecoveryMS != nil || MissedBudget(c)) {
-		budget = milliseconds(*c.BudgetMS)
-	}
-	if took == "-" && budget == "-" {
+	switch {
+	case c.IsFaultless():
 		return ""
+	case c.RecoveryMS != nil && c.BudgetMS != nil:
+		return milliseconds(*c.RecoveryMS) + " of " + milliseconds(*c.BudgetMS)
+	case c.RecoveryMS != nil:
+		return milliseconds(*c.RecoveryMS)
+	case MissedBudget(c):
+		return "none in " + milliseconds(*c.BudgetMS)
 	}
-	return took + " of " + budget
+	return ""
 }
 
 func clientOf(c results.Cell) string { return version(c.ClientName(), c.Version()) }
@@ -80,7 +81,7 @@ func ProgressLine(p results.Progress) string {
 		}
 		s += ": " + Verdict(*p.Cell)
 		switch {
-		case p.Cell.RecoveryMS != nil:
+		case p.Cell.RecoveryMS != nil && !p.Cell.IsFaultless():
 			s += " in " + recovery(*p.Cell)
 		case MissedBudget(*p.Cell):
 			s += ", budget " + milliseconds(*p.Cell.BudgetMS)

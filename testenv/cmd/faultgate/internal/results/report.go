@@ -35,6 +35,8 @@ type Cell struct {
 	With    string           `json:"with,omitempty"`
 	Verdict evidence.Verdict `json:"verdict"`
 	AtFault evidence.Blame   `json:"at_fault"`
+	// NoFault says that the case declares that it injects none. Reports of earlier versions lack it.
+	NoFault bool `json:"no_fault,omitempty"`
 	// RecoveryMS is nil unless the case recovered and took its time.
 	RecoveryMS *int64 `json:"recovery_ms"`
 	// BudgetMS is nil if the case never came to its wait for recovery.
@@ -124,6 +126,9 @@ func (c Cell) Outcome() Outcome {
 	}
 	return Untold
 }
+
+// IsFaultless reports whether the case injects no fault.
+func (c Cell) IsFaultless() bool { return c.NoFault || Entry{ClaimID: c.ClaimID}.IsFeature() }
 
 // Failure is a failed test that is no case, or a package without a failed test of its own.
 type Failure struct {

@@ -122,7 +122,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"], BuiltOn: t.attrs["built_on"],
 		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
 		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),
-		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"],
+		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"], NoFault: t.attrs["no_fault"] == "true",
 		ReasonKind: reasonKind(t.attrs), FailedWait: t.attrs["failed_wait"],
 		Evidence: map[string]int64{}, SpentMS: map[string]int64{}, Artifacts: t.artifacts,
 		ElapsedMS: int64(math.Round(t.elapsed * 1000)), Result: cmp.Or(t.result, cutOff),

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
@@ -115,7 +116,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	one.Finished = func(p results.Progress) {
 		if !seen[p.Package] {
 			seen[p.Package] = true
-			_, _ = fmt.Fprintf(s.Stderr, "list %6.1fs %s\n", time.Since(began).Seconds(), p.Package)
+			progress.Detail(s.Stderr, "list %6.1fs %s", time.Since(began).Seconds(), p.Package)
 		}
 	}
 	r, err := one.run(ctx, Set{Clients: s.withPinned(s.ListWith)})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -190,10 +191,10 @@ func (s *Suite) WithEnv(env ...string) *Suite {
 // runModule runs the tests of one module.
 func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 	set.Clients = s.withPinned(set.Clients)
-	s.announce(set)
 	if s.Begin != nil {
 		defer s.Begin((len(s.only) - s.skippedSurveys()) * s.Runs())()
 	}
+	s.announce(set)
 	report, err := s.run(ctx, set)
 	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
 		report.AccountTrials(s.only, s.sweep.Trials)
@@ -238,7 +239,8 @@ func (s *Suite) announce(set Set) {
 	if slices.Contains(s.Flags, raceFlag) {
 		what += " and the race detector"
 	}
-	_, _ = fmt.Fprintf(s.Stderr, "%s %s with %s\n", action, what, set)
+	progress.Phase(s.Stderr, "%s the tests with %s", action, set)
+	progress.Detail(s.Stderr, "%s %s with %s", action, what, set)
 }
 
 func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {

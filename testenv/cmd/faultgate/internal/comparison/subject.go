@@ -1,0 +1,72 @@
+package comparison
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// maxNamedFiles is the most changed files that a headline names.
+const maxNamedFiles = 3
+
+// Subject names only what changed, from old to new: "franz-go v1.22.4 → v1.22.5, bus.go".
+func (sc *Scope) Subject() string {
+	var parts []string
+	for _, ch := range sc.changed {
+		parts = append(parts, changedModules(ch.base.clients(), ch.head.clients())...)
+	}
+	for _, u := range sc.untested {
+		parts = append(parts, transition(evidence.LibraryName(u.Module), u.Base, u.Head))
+	}
+	for _, u := range sc.Brokers {
+		parts = append(parts, transition(u.Broker, u.From, u.To))
+	}
+	if sc.code {
+		parts = append(parts, fileNames(sc.codeFiles))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// changedModules returns a transition for each module that has another version on the head.
+func changedModules(base, head []suite.Client) (parts []string) {
+	versionIn := func(side []suite.Client, module string) string {
+		i := slices.IndexFunc(side, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(module) })
+		if i < 0 {
+			return ""
+		}
+		return side[i].Version
+	}
+	for _, c := range slices.Concat(head, base) {
+		from, to := versionIn(base, c.Module), versionIn(head, c.Module)
+		part := transition(evidence.LibraryName(c.Module), from, to)
+		if from != to && !slices.Contains(parts, part) {
+			parts = append(parts, part)
+		}
+	}
+	if len(parts) == 0 && len(head) > 0 { // Both sides take it from one directory, whose files differ.
+		return []string{"the source of " + evidence.LibraryName(head[0].Module)}
+	}
+	return parts
+}
+
+func transition(name, from, to string) string {
+	return name + " " + cmp.Or(from, "none") + " → " + cmp.Or(to, "none")
+}
+
+func fileNames(files []string) string {
+	var names []string
+	for _, file := range files[:min(len(files), maxNamedFiles)] {
+		names = append(names, filepath.Base(file))
+	}
+	text := cmp.Or(strings.Join(names, ", "), "your code")
+	if more := len(files) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
