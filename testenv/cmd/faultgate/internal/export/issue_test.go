@@ -29,6 +29,7 @@ func TestEachExportDescribesTheClientAndHowToTryAFix(t *testing.T) {
 				assert.NotEmpty(t, folder.expected)
 				assert.NotEmpty(t, folder.observed)
 				assert.NotContains(t, folder.expected+folder.observed, "TestBug")
+				assert.Greater(t, len(strings.Fields(folder.expected)), 2, "%q is not a sentence", folder.expected)
 				formatted, err := format.Source([]byte(folder.source))
 				require.NoError(t, err)
 				assert.Equal(t, string(formatted), folder.source)
