@@ -166,7 +166,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      # Of which docs/findings.md is made; testenv/clients says how it is written again.
+      # Of which docs/reference/findings.md is made; testenv/clients says how it is written again.
       - if: matrix.of == 'kafka'
         run: go test -count=1 .
       - run: mkdir "$RUNNER_TEMP/clients"

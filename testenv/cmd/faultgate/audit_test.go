@@ -97,7 +97,7 @@ func TestAuditOfThreeClientsIsShortAndOmitsNoConfirmedBug(t *testing.T) {
 }
 
 func TestAuditChapterShowsRealOutput(t *testing.T) {
-	page, err := os.ReadFile(root + "docs/audit.md")
+	page, err := os.ReadFile(root + "docs/reference/audit.md")
 	require.NoError(t, err)
 	_, example, _ := strings.Cut(string(page), "\n$ faultgate ")
 	example, _, _ = strings.Cut(example, "...\n")

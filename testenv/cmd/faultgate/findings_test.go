@@ -30,7 +30,7 @@ func TestEmbeddedRecordMatchesTheCases(t *testing.T) {
 func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 	db, err := findings.Load()
 	require.NoError(t, err)
-	upToDate(t, root+"docs/findings.md", "<!-- findings:begin -->\n", "<!-- findings:end -->", docgen.FindingsIndex(db))
+	upToDate(t, root+"docs/reference/findings.md", "<!-- findings:begin -->\n", "<!-- findings:end -->", docgen.FindingsIndex(db))
 	for _, p := range db {
 		page, err := os.ReadFile(root + "docs/" + p.Page())
 		require.NoError(t, err, regenerate)
@@ -54,7 +54,7 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 func TestFindingsAndTheManualAgreeOnTheOldestVersionThatCompiles(t *testing.T) {
 	db, err := findings.Load()
 	require.NoError(t, err)
-	page, err := os.ReadFile(root + "docs/running.md")
+	page, err := os.ReadFile(root + "docs/reference/running.md")
 	require.NoError(t, err)
 	for _, p := range db {
 		if p.Module != "" {

@@ -30,7 +30,7 @@ type Dependency struct {
 // Coverage is how a version relates to the tested versions.
 type Coverage string
 
-// The values of Coverage. docs/audit.md defines them.
+// The values of Coverage. docs/reference/audit.md defines them.
 const (
 	Covered    Coverage = "covered"
 	Newer      Coverage = "newer"

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	findingsURL = "https://github.com/brokerfault/brokerfault/blob/main/docs/findings.md"
+	findingsURL = "https://github.com/brokerfault/brokerfault/blob/main/docs/reference/findings.md"
 
 	labelWidth = 16
 	// screenRows is how many bugs the list has in all before it omits reported ones. Each client keeps minReported.

@@ -52,16 +52,16 @@ func readBenchmarks(printed string) benchmarks {
 	return b
 }
 
-// BenchmarkSections returns the tables of docs/performance.md, from the recorded output of go test.
+// BenchmarkSections returns the tables of docs/reference/performance.md, from the recorded output of go test.
 func BenchmarkSections(root string) ([]Section, error) {
 	text, err := os.ReadFile(root + "testenv/testdata/benchmarks.txt")
 	if err != nil {
 		return nil, err
 	}
 	measured := readBenchmarks(string(text))
-	all := []Section{Marked("docs/performance.md", "hardware", measured.hardware+"\n")}
+	all := []Section{Marked("docs/reference/performance.md", "hardware", measured.hardware+"\n")}
 	for _, name := range measured.names {
-		all = append(all, Marked("docs/performance.md", name, Table(measured.tables[name])))
+		all = append(all, Marked("docs/reference/performance.md", name, Table(measured.tables[name])))
 	}
 	return all, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
-// FindingsIndex returns the table of docs/findings.md.
+// FindingsIndex returns the table of docs/reference/findings.md.
 func FindingsIndex(db findings.Database) string {
 	rows := [][]string{{"client or broker", "recommended version", "fixed", "open", "by design", "reported, not reproduced"}}
 	for _, p := range db {
@@ -23,7 +23,7 @@ func FindingsIndex(db findings.Database) string {
 			count[f.Status()]++
 		}
 		rows = append(rows, []string{
-			fmt.Sprintf("[%s](%s)", p.Name, p.Page()), p.Recommended,
+			fmt.Sprintf("[%s](%s)", p.Name, strings.TrimPrefix(p.Page(), "reference/")), p.Recommended,
 			strconv.Itoa(count["fixed"]), strconv.Itoa(count["open"]), strconv.Itoa(count["by-design"]), strconv.Itoa(len(reported)),
 		})
 	}
@@ -48,7 +48,7 @@ func FindingsPage(p *findings.Product) string {
 	if p.Recommended != "" {
 		fmt.Fprintf(&b, "**Recommended version: %s.** It has every known fix for the bugs below. ", p.Recommended)
 	}
-	b.WriteString("The list is partial. The [index](../../findings.md) explains the terms and the commands.\n\n")
+	b.WriteString("The list is partial. The [index](../findings.md) explains the terms and the commands.\n\n")
 	reproduced, reported := split(p)
 	rows := [][]string{{"impact", "bug", "affected", "status"}}
 	for _, f := range reproduced {

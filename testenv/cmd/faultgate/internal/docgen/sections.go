@@ -56,7 +56,7 @@ func ExampleSections(root string) ([]Section, error) {
 	return []Section{
 		Marked("docs/writing-cases.md", "case", "```go\n"+scenario+"```\n"),
 		Marked("README.md", "case", "```go\n"+scenario+"```\n"),
-		Marked("docs/conformance.md", "starter", "```go\n"+string(starter)+"```\n"),
+		Marked("docs/reference/wrappers.md", "starter", "```go\n"+string(starter)+"```\n"),
 	}, errors.Join(errScenario, errStarter)
 }
 

@@ -92,7 +92,7 @@ func writeFindings(db findings.Database) error {
 	errs := []error{
 		writeRecord(root+"testenv/internal/knownbugs/openbugs/fixed.json", docgen.FixedBugs(db)),
 		writeRecord(root+"testenv/internal/knownbugs/episodebugs/episodebugs.json", docgen.EpisodeBugs(db)),
-		docgen.Marked("docs/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
+		docgen.Marked("docs/reference/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
 	}
 	for _, p := range db {
 		errs = append(errs, os.WriteFile(root+"docs/"+p.Page(), []byte(docgen.FindingsPage(p)), 0o644))

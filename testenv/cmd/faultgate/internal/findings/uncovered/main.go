@@ -1,5 +1,5 @@
 // Uncovered lists the published releases of the supported clients that the data of faultgate audit has not covered.
-// It exits with 1 if there are any, and with 3 if a client's releases could not be listed. See docs/findings.md.
+// It exits with 1 if there are any, and with 3 if a client's releases could not be listed. See docs/reference/findings.md.
 package main
 
 import (
