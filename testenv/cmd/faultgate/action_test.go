@@ -228,9 +228,9 @@ func TestActionGatesPullRequestsWithTheTeamsOwnTests(t *testing.T) {
 		summary string
 	}{
 		{"no change", func() {}, 0, "allow: both have the same versions"},
-		{"harmless bump", bump("example.com/client@v1.1.0"), 0, "allow: example.com/client v1.1.0 against example.com/client v1.0.0"},
+		{"harmless bump", bump("example.com/client@v1.1.0"), 0, "allow: client v1.0.0 → v1.1.0"},
 		{"bad bump", bump("example.com/client@v1.2.0"), 1, "| regressed | brokertests/orders |"},
-		{"harmless bump of the codec", bump("example.com/codec@v1.1.0"), 0, "example.com/codec v1.1.0 against example.com/client v1.0.0, example.com/codec v1.0.0"},
+		{"harmless bump of the codec", bump("example.com/codec@v1.1.0"), 0, "allow: codec v1.0.0 → v1.1.0"},
 		{"bad bump of the codec", bump("example.com/codec@v1.2.0"), 1, "| regressed | brokertests/orders |"},
 		{"reverted fix", func() {
 			service.commit("orders.go", strings.Replace(ordersService, "fixed = true", "fixed = false", 1))

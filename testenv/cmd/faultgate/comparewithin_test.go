@@ -41,7 +41,7 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	out, words := says(t, results.ExitFailed, "compare", "-base", "old.mod")
 	require.Contains(t, out, reason)
 	require.Contains(t, out, "1 fixed")
-	require.Less(t, strings.Index(words, reason), strings.Index(words, "build and run"))
+	require.Regexp(t, "(?s)"+reason+".*build and run", words)
 	_, words = says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
 	require.NotContains(t, words, "build and run")
 	writeFiles(t, map[string]string{"x_test.go": healsAtTwo + "\nvar _ = client.Missing\n"})

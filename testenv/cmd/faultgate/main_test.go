@@ -183,7 +183,7 @@ func TestOther(t *testing.T) { t.Fatal("not asked for") }
 func TestRunPassesItsFlagsOnAndPrintsJSON(t *testing.T) {
 	module(t, recordsItsSettings)
 	var out, progress bytes.Buffer
-	code := Main([]string{"run", "-json", "-broker", "pulsar=3.0.2", "-runtime", "process", "-profile", "full",
+	code := Main([]string{"run", "-v", "-json", "-broker", "pulsar=3.0.2", "-runtime", "process", "-profile", "full",
 		"-artifacts", "kept", "-case", "^cases/one$", "--", "-timeout=1m"}, &out, &progress)
 	require.Equal(t, results.ExitOK, code, progress.String())
 	var r results.Report

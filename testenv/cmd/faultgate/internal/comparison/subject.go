@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// maxNamedFiles is the most changed files that a headline names.
-const maxNamedFiles = 3
+// maxNamed is the most modules, brokers and files that a headline names.
+const maxNamed = 3
 
 // Subject names only what changed, from old to new: "franz-go v1.22.4 → v1.22.5, bus.go".
 func (sc *Scope) Subject() string {
@@ -27,8 +27,17 @@ func (sc *Scope) Subject() string {
 	for _, u := range sc.Brokers {
 		parts = append(parts, transition(u.Broker, u.From, u.To))
 	}
-	if sc.code {
-		parts = append(parts, fileNames(sc.codeFiles))
+	for _, file := range sc.codeFiles {
+		parts = append(parts, filepath.Base(file))
+	}
+	if sc.code && len(sc.codeFiles) == 0 {
+		parts = append(parts, "your code")
+	}
+	for _, ch := range sc.imports {
+		parts = append(parts, changedModules(build{ch.base}.clients(), build{ch.head}.clients())...)
+	}
+	if more := len(parts) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(parts[:maxNamed], ", "), more)
 	}
 	return strings.Join(parts, ", ")
 }
@@ -57,16 +66,4 @@ func changedModules(base, head []suite.Client) (parts []string) {
 
 func transition(name, from, to string) string {
 	return name + " " + cmp.Or(from, "none") + " → " + cmp.Or(to, "none")
-}
-
-func fileNames(files []string) string {
-	var names []string
-	for _, file := range files[:min(len(files), maxNamedFiles)] {
-		names = append(names, filepath.Base(file))
-	}
-	text := cmp.Or(strings.Join(names, ", "), "your code")
-	if more := len(files) - len(names); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
 }

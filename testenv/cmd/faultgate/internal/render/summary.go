@@ -54,16 +54,16 @@ func texts[T fmt.Stringer](items []T) (lines []string) {
 	return lines
 }
 
-// KnownText counts what is known about an upgrade before any test runs, or is empty. The result has the lists.
-func KnownText(k gate.Known) string {
-	var counts []string
-	for _, s := range knownSections(k) {
-		counts = append(counts, fmt.Sprintf("%s: %d", s.Heading, len(s.Lines)))
+// KnownText announces what is known about an upgrade before any test runs: each retraction, because it blocks, and
+// the number of known bugs, which the result lists.
+func KnownText(k gate.Known) (text string) {
+	for _, r := range k.Retracted {
+		text += line("retracted by the author: %v", r)
 	}
-	if len(counts) == 0 {
-		return ""
+	if len(k.Adds)+len(k.Fixes) > 0 {
+		text += line("known bugs: this adds %d and fixes %d", len(k.Adds), len(k.Fixes))
 	}
-	return strings.Join(counts, "; ") + "\n"
+	return text
 }
 
 // first returns the first lines, and one that counts the others unless that would hide only one.
