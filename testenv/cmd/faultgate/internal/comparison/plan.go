@@ -4,7 +4,6 @@ package comparison
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -72,6 +71,15 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 		base, head := r.reports()
 		return r.judge(base, head), head, head.Refused()
 	}
+	if p.comparesCosts() {
+		dir, remove, err := supervisor.TempDir("", "faultgate-")
+		if err != nil {
+			p.note("the costs of episodes were not compared: %v", err)
+		} else {
+			r.suspectDir = dir
+			defer remove()
+		}
+	}
 	return r.compare(ctx)
 }
 
@@ -123,19 +131,13 @@ func (p *Plan) note(format string, args ...any) {
 
 // runStages ends with the costs of episodes, unless a regression is certain by then. The error is only about those.
 func (r *runner) runStages(ctx context.Context) (err error) {
-	if r.comparesCosts() {
-		var remove func()
-		if r.suspectDir, remove, err = supervisor.TempDir("", "faultgate-"); err == nil {
-			defer remove()
-		}
-	}
 	if r.Within > 0 {
-		return errors.Join(err, r.runWithin(ctx))
+		return r.runWithin(ctx)
 	}
 	for _, jobs := range r.stages() {
 		r.stage(ctx, jobs, r.Parallel)
 	}
-	return errors.Join(err, r.runCosts(ctx, time.Time{}))
+	return r.runCosts(ctx, time.Time{})
 }
 
 // stages returns the first runs in order. A stage starts when the differences of the previous one are settled.

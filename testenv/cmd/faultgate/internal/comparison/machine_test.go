@@ -1,0 +1,209 @@
+package comparison
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	module = "example.com/client"
+	limit  = 5 * time.Minute
+	// grace is how long the tests of a machine take to end after an interrupt.
+	grace = 5 * time.Second
+	// failingTrial is the only trial that a script applies to.
+	failingTrial = "run.produce.code-1.once"
+)
+
+// script has a letter for each run of a claim on a side, as in [machine.outcome]. The last letter repeats.
+type script struct{ base, head string }
+
+// machine runs the cases of a job one after another, on the clock of a synctest bubble.
+type machine struct {
+	// takes has the durations of claims. The default is a second.
+	takes map[string]time.Duration
+	// scripts has the claims that do not always pass.
+	scripts map[string]script
+	// listed has the claims that are listed as bad, with their versions. The symptom is a loss, unless stalls is set.
+	listed map[string]string
+	stalls bool
+	// more are further claims.
+	more []string
+	// flags changes the plan. It may be nil.
+	flags func(*Plan)
+
+	mu sync.Mutex
+	// runs has "SIDE CLAIM" for each run that has begun.
+	runs             []string
+	played           map[string]int
+	running, maxJobs int
+	budget           time.Duration
+}
+
+var claims = []string{"explore", "sweep", "rare-a", "rare-b", "core-a", "core-b", raceClaim, "feature-codecs", "old-bug"}
+
+func newPlan() *Plan {
+	side := func(name, version string) Side {
+		return Side{Name: name, Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
+	}
+	return &Plan{
+		Suite: &suite.Suite{Stderr: io.Discard, Episodes: &suite.Episodes{Budget: time.Hour}}, Within: limit, Parallel: 2,
+		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
+		InCore: func(e results.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
+	}
+}
+
+func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration) {
+	p := newPlan()
+	for _, claim := range slices.Concat(claims, m.more) {
+		e := results.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
+		if versions := m.listed[claim]; versions != "" {
+			e.KnownBad = []results.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
+			if m.stalls {
+				e.KnownBad[0].Symptom = evidence.Stall
+			}
+		}
+		if strings.HasSuffix(claim, "-added") {
+			p.Added = append(p.Added, e)
+		} else {
+			p.Cases = append(p.Cases, e)
+		}
+	}
+	if m.flags != nil {
+		m.flags(p)
+	}
+	m.played = map[string]int{}
+	r := p.newRunner(ctx, m.execute)
+	r.raced, r.width = p.Cases.Among("p/"+raceClaim+"/c"), 1
+	began := time.Now()
+	result, _, _ := r.compare(ctx)
+	return result, time.Since(began)
+}
+
+func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *results.Report {
+	m.mu.Lock()
+	m.running++
+	m.maxJobs = max(m.maxJobs, m.running)
+	if len(j.cases.Explorations()) > 0 {
+		m.budget = s.Episodes.Budget
+	}
+	m.mu.Unlock()
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.running--
+	}()
+	report := results.NewReport()
+	for _, e := range slices.Repeat(j.cases, s.Runs()) {
+		for _, name := range namesOf(e, j.sweep) {
+			cell := m.run(ctx, j, e, name)
+			report.Cells = append(report.Cells, cell)
+			s.Finished(results.Progress{Cell: &cell})
+			if ctx.Err() != nil {
+				report.Interrupted = true
+				return report
+			}
+		}
+	}
+	return report
+}
+
+// namesOf returns the cases that one run of an entry reports. A sweep begins with its fault-free run.
+func namesOf(e results.Entry, w suite.Sweep) (names []string) {
+	for _, trial := range w.Trials {
+		names = append(names, e.Case+"/"+trial)
+	}
+	switch {
+	case names != nil:
+		return names
+	case e.ClaimID == "sweep" && !w.FaultFree:
+		return []string{e.Case, e.Case + "/" + failingTrial, e.Case + "/run.produce.code-2.once"}
+	}
+	return []string{e.Case}
+}
+
+func (m *machine) run(ctx context.Context, j job, e results.Entry, name string) results.Cell {
+	m.mu.Lock()
+	m.runs = append(m.runs, j.side.Name+" "+e.ClaimID)
+	n := m.played[j.side.Name+name]
+	m.played[j.side.Name+name]++
+	m.mu.Unlock()
+	// No two runs end at the same instant, so the order of results is reproducible.
+	took := max(time.Second, m.takes[e.ClaimID]) + time.Duration(crc32.ChecksumIEEE(fmt.Append(nil, j.side.Name, name, n))%1e6)
+	cell := results.Cell{
+		Case: name, Test: "T/" + name, ClaimID: e.ClaimID, Client: module, Broker: "kafka",
+		Verdict: evidence.Recovered, ElapsedMS: took.Milliseconds(),
+	}
+	select {
+	case <-time.After(took):
+	case <-ctx.Done():
+		time.Sleep(grace)
+		cell.Verdict, cell.Reason = evidence.NotRecovered, "interrupted"
+		return cell
+	}
+	letters := m.scripts[e.ClaimID].head
+	if j.side.Name == "base" {
+		letters = m.scripts[e.ClaimID].base
+	}
+	// Only the race detector sees a race, and only once in a process.
+	unseen := e.ClaimID == raceClaim && (!j.race || j.times > 1)
+	if unseen || e.ClaimID == "sweep" && cell.Trial() != failingTrial {
+		letters = ""
+	}
+	letters = cmp.Or(letters, ".")
+	m.outcome(&cell, letters[min(n, len(letters)-1)])
+	return cell
+}
+
+// outcome gives a run the result that a letter stands for. A dot passes.
+func (m *machine) outcome(c *results.Cell, letter byte) {
+	stall := evidence.FailedCheck{Check: "consumer/resumes", Symptom: evidence.Stall}
+	switch letter {
+	case 'l':
+		c.FailedChecks = []evidence.FailedCheck{{Check: "topic/no-loss", Symptom: evidence.Loss}}
+	case 's':
+		c.FailedChecks = []evidence.FailedCheck{stall}
+	case 'c':
+		c.FailedChecks = []evidence.FailedCheck{stall, {Check: "consumer/commits", Symptom: evidence.Stall, Follows: stall.Check}}
+	case 'w':
+		c.Warnings = []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Warning: true}}
+	case 'b':
+		c.Verdict, c.ReasonKind = evidence.Environment, evidence.BeforeFault
+	case 'h':
+		c.Verdict, c.ReasonKind = evidence.Environment, evidence.HarnessFailed
+	case 'n':
+		c.Verdict = evidence.NotRun
+	case '1', '2':
+		c.Traits = []evidence.Trait{{Name: "acks", Value: string(letter)}}
+	case '3', '9':
+		c.Traits = []evidence.Trait{{Name: "latency", Samples: []float64{float64(letter - '0')}}}
+	}
+	if len(c.FailedChecks) > 0 {
+		c.Verdict = evidence.NotRecovered
+		if m.listed[c.ClaimID] != "" {
+			c.Result, c.FailedChecks[0].Listed = "skip", true
+		}
+	}
+}
+
+// count returns how often a "SIDE CLAIM" has begun.
+func (m *machine) count(run string) int {
+	return seq.Count(m.runs, func(other string) bool { return other == run })
+}
+
+// onHead returns the scripts in which a claim always loses records on the head.
+func onHead(claim string) map[string]script { return map[string]script{claim: {head: "l"}} }
+
+func ownCodeChanged(p *Plan) { p.Base.Code, p.Head.Code = "main", "branch" }
