@@ -105,6 +105,7 @@ func New(t testing.TB, c Case) *Env {
 	e.dir, _ = os.Getwd()
 	e.ctx, e.cancel = context.WithCancelCause(hooks.With(panicking.Label(t.Name()), privateEnv{e}))
 	e.attr("case", c.Name)
+	e.attr(evidence.KindAttr, string(evidence.PlainCase))
 	e.attr("claim", c.Claim)
 	if c.Issue != "" {
 		e.attr("issue", c.Issue)

@@ -211,7 +211,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 	}
 	if sc.IsBlocked() {
 		return p.printComparison(c, sc, *at, &gate.Comparison{
-			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{}, Stopped: true,
+			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{}, Stopped: true, Known: sc.Known, Strict: p.strict,
 		}, results.NewReport())
 	}
 	if sc.IsEmpty() {
@@ -233,6 +233,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 		return err
 	}
 	defer stop()
+	plan.Known, plan.Untested = sc.Known, sc.Untested
 	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
 		return err
@@ -240,13 +241,11 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 	if !result.Stopped && c.Context().Err() == nil {
 		noteUnexecuted()
 	}
-	result.Untested = sc.Untested(result)
 	return p.printComparison(c, sc, *at, result, both)
 }
 
-// printComparison adds what does not come from the tests to a result, and prints it.
 func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *results.Report) error {
-	result.Known, result.Strict, result.Subject = sc.Known, p.strict, sc.Subject()
+	result.Subject = sc.Subject()
 	return p.print(c, shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },

@@ -26,7 +26,7 @@ func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err 
 		return err
 	}
 	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}}}
-	none.Untested, none.Known = sc.Untested(nil), sc.Known
+	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
 	if none.Blocks() { // A retraction needs no test.
 		return p.printComparison(c, sc, at, none, results.NewReport())
 	}

@@ -2,20 +2,23 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -63,40 +66,45 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 	head.Service.Name = head.Service.CaseName()
 	base.Service.Name = head.Service.Name
 
-	const maxRounds = 5
-	before, after := results.NewReport(), results.NewReport()
-	var result *gate.Comparison
-	for range maxRounds {
-		for _, side := range []struct {
-			run  servicerun.Run
-			name string
-			into *results.Report
-		}{{head, headName, after}, {base, baseName, before}} {
-			side.run.Env = append(slices.Clone(side.run.Env), evidence.KeepGoing+"=1")
-			report := s.report(c.Context(), side.run)
-			for i := range report.Cells {
-				report.Cells[i].With = side.name
-			}
-			side.into.Add(report)
-		}
-		result = gate.Compare(baseName, headName, before, after)
-		var claims []string
-		for _, name := range result.Unsettled() {
-			claims = append(claims, strings.Split(name, "/")[1])
-		}
-		if len(claims) == 0 {
-			break
-		}
-		_, _ = fmt.Fprintln(s.display, "repeat the claims whose results differ")
-		base.Service.Claims, head.Service.Claims = claims, claims
+	plan := &comparison.Plan{
+		Suite: &suite.Suite{Stderr: s.display}, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
+		Parallel: 1, Strict: s.strict,
 	}
-	before.Add(after)
-	result.Strict = s.strict
+	claims, _, _ := head.Service.Plan() // newRun has checked it
+	for _, claim := range claims {
+		plan.Cases = append(plan.Cases, results.Entry{Case: path.Join("service", claim, head.Service.Name), ClaimID: claim})
+	}
+	plan.Execute = func(ctx context.Context, side *comparison.Side, cases results.Catalogue) *results.Report {
+		if side == &plan.Base {
+			return s.runSide(ctx, base, baseName, cases)
+		}
+		return s.runSide(ctx, head, headName, cases)
+	}
+	result, both, err := plan.Run(c.Context())
+	if err != nil {
+		return err
+	}
 	return s.print(c, s.withNotes(shown{
 		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) },
-		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: before},
+		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: both},
 	}), result.ExitCode())
+}
+
+// runSide runs some claims once on the side with this name.
+func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
+	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
+	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
+		run.Service.Claims = nil
+		for _, e := range cases {
+			run.Service.Claims = append(run.Service.Claims, e.ClaimID)
+		}
+	}
+	report := s.report(ctx, run)
+	for i := range report.Cells {
+		report.Cells[i].With = name
+	}
+	return report
 }
 
 // differsUpTo returns how many words tell two commands apart, and at most limit.

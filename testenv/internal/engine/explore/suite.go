@@ -116,13 +116,19 @@ func (s Suite) Explore(t *testing.T, named []string) {
 	}
 	if len(named) == 0 || e.settings.List {
 		named = nil
-		t.Run(sweep.Explore, func(t *testing.T) { findings = e.search(t, name) })
+		t.Run(sweep.Explore, func(t *testing.T) {
+			t.Attr(evidence.KindAttr, string(evidence.ExplorationCase))
+			findings = e.search(t, name)
+		})
 	}
 	var cases sync.WaitGroup
 	defer cases.Wait()
 	run := func(plan schedule.Schedule, found []*finding) {
 		cases.Go(func() {
-			t.Run(plan.String(), func(t *testing.T) { e.replay(t, path.Join(name, plan.String()), plan, found) })
+			t.Run(plan.String(), func(t *testing.T) {
+				t.Attr(evidence.KindAttr, string(evidence.TrialCase))
+				e.replay(t, path.Join(name, plan.String()), plan, found)
+			})
 		})
 	}
 	for _, text := range named {

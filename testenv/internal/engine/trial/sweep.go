@@ -128,6 +128,7 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 		}
 		w.t.Run(sweep.Claim, func(t *testing.T) {
 			surveyed = true
+			t.Attr(evidence.KindAttr, string(evidence.SweepCase))
 			if w.listing {
 				w.listKnown(t)
 			}
@@ -189,7 +190,10 @@ func (w *sweeper[D]) fails(trial sweep.Trial) bool {
 
 // run reports whether a trial passed or was skipped.
 func (w *sweeper[D]) run(trial sweep.Trial) bool {
-	return w.t.Run(trial.String(), func(t *testing.T) { w.test(t, path.Join(w.name, trial.String()), w.subject, trial) })
+	return w.t.Run(trial.String(), func(t *testing.T) {
+		t.Attr(evidence.KindAttr, string(evidence.TrialCase))
+		w.test(t, path.Join(w.name, trial.String()), w.subject, trial)
+	})
 }
 
 func (s Sweep[D]) newCase(name, claim string, subject claims.Subject) testenv.Case {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // errOutOfTime is the cause with which a time limit ends runs.
@@ -93,7 +93,7 @@ func (r *runner) runWithin(ctx context.Context) (err error) {
 	}
 	// What the later tiers have not used goes to the cases that their own window had no time for.
 	for _, s := range r.planned {
-		s.cases = r.lacking(s)
+		s.cases = r.results(r.started).Lacking(s.group())
 		if s.share > 0 && len(s.cases.Sweeps()) == 0 && time.Until(cutoff) >= minWindow && !r.isBlocked() {
 			r.stage(ctx, r.jobsOf(s, cutoff), r.width)
 		}
@@ -114,79 +114,17 @@ func (r *runner) jobsOf(s step, until time.Time) []job {
 	return jobs
 }
 
-// lacking returns the cases of a step that lack a result of one of their tests.
-func (r *runner) lacking(s step) results.Catalogue {
-	base, head := r.reports()
-	has := func(report *results.Report, e results.Entry) bool {
-		tests := map[string]bool{}
-		for _, c := range report.Cells {
-			if c.Case == e.Case {
-				tests[c.Test] = true
-			}
-		}
-		return len(tests) >= len(e.Tests)
-	}
-	return slices.DeleteFunc(slices.Clone(s.cases), func(e results.Entry) bool {
-		return has(head, e) && (!s.bothSides || has(base, e)) || r.completed(e, s.bothSides)
-	})
-}
-
-// completed reports whether the first runs of a case have ended by themselves.
-func (r *runner) completed(e results.Entry, bothSides bool) bool {
-	on := func(side *Side) bool {
-		return slices.ContainsFunc(r.started, func(j *job) bool { return j.side == side && j.round == 0 && !j.cut && j.cases.Named(e.Case) })
-	}
-	return on(&r.Head) && (!bothSides || on(&r.Base) || r.Added.Named(e.Case))
-}
-
 // cutShort returns the report of a job that ran out of time, from the results that it had until then. A sweep without
 // trials says nothing, and neither does an exploration, whose findings may be missing.
 func cutShort(ended []results.Cell) *results.Report {
 	report := results.NewReport()
 	for _, c := range ended {
-		e := results.Entry{Case: c.Case}
 		hasTrials := slices.ContainsFunc(ended, func(t results.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held })
-		if !e.IsSweep() || c.Outcome() != results.Held || hasTrials && !e.IsExploration() {
+		if !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}
 	}
 	return report
-}
-
-// account adds to a result what the time was enough for, and how much a decision needs if it was not.
-func (r *runner) account(result *gate.Comparison) {
-	result.EndAtLimit(func(name string) bool {
-		return slices.ContainsFunc(r.planned, func(s step) bool { return s.share > 0 && s.cases.Named(name) })
-	})
-	limit := &gate.TimeLimit{WithinMS: r.Within.Milliseconds()}
-	var required, ran int
-	for _, s := range r.planned {
-		stage := r.stageOf(s, result)
-		limit.Stages = append(limit.Stages, stage)
-		if stage.Required {
-			required, ran = required+stage.Cases, ran+stage.Ran
-		}
-	}
-	if r.suspectDir != "" {
-		limit.Stages = append(limit.Stages, gate.Stage{Name: "costs of episodes", Cases: len(r.Cases.Explorations()), Ran: r.costsCompared})
-	}
-	result.Limit = limit
-	limits, confirm := 1.0, result.TimeToConfirm()
-	switch {
-	case result.Blocks(), !r.timedOut():
-		return
-	case len(result.Changes) == 0 || ran == 0 && required > 0:
-		limits = maxExtrapolation
-	case ran < required:
-		limits = min(float64(required)/float64(ran), maxExtrapolation)
-	case confirm == 0:
-		return
-	}
-	needs := scale(r.Within, limits)
-	if limits == maxExtrapolation {
-		needs = max(needs, usualLimit)
-	}
-	limit.NeedsMS = ((needs + confirm).Truncate(time.Minute) + time.Minute).Milliseconds()
 }
 
 // timedOut reports whether the limit has passed, or has ended any job.
@@ -194,55 +132,24 @@ func (r *runner) timedOut() bool {
 	return r.expired || slices.ContainsFunc(r.started, func(j *job) bool { return j.cut })
 }
 
-const (
-	// maxExtrapolation bounds the estimate of the time that is needed, in limits. The first results take longest,
-	// since clusters have to start.
-	maxExtrapolation = 4
-	// usualLimit is the least estimate if there are too few results for one.
-	usualLimit = 5 * time.Minute
-)
-
-func (r *runner) stageOf(s step, result *gate.Comparison) gate.Stage {
-	stage, lacking := gate.Stage{Name: s.name, Required: s.share == 0, Cases: len(s.cases)}, r.lacking(s)
-	for _, e := range s.cases {
-		changes := slices.DeleteFunc(slices.Clone(result.Changes), func(ch gate.Change) bool { return ch.Head.SweepCase() != e.Case })
-		applies := slices.ContainsFunc(changes, func(ch gate.Change) bool { return ch.Head.Verdict != evidence.NotRun })
-		switch {
-		case len(changes) == 0:
-		case !applies && !lacking.Named(e.Case):
-			stage.Cases--
-		// A sweep that was cut off has results of trials, and none of its own.
-		case !lacking.Named(e.Case), changes[0].Trial() != "" && !e.IsExploration():
-			stage.Ran++
-		}
-		stage.Cut = stage.Cut || e.IsSweep() && !r.completed(e, false)
-	}
-	for _, ch := range result.Changes {
-		switch {
-		case !s.cases.Named(ch.Head.SweepCase()):
-		case len(s.cases.Explorations()) > 0:
-			stage.Trials += int(ch.Head.Episodes())
-		case ch.Trial() != "":
-			stage.Trials++
-		}
-	}
-	return stage
+func (s step) group() gate.Group {
+	return gate.Group{Name: s.name, Cases: s.cases, Required: s.share == 0, BothSides: s.bothSides}
 }
 
-// isSharedBug reports whether a comparison with a time limit takes a failure for one of both sides, without running
-// the base: it is listed, and the case lists nothing for the head alone. An exploration does not say what it lists.
-func (r *runner) isSharedBug(c results.Cell) bool {
-	listed := r.Cases.Among(c.SweepCase())
-	if r.Within == 0 || !c.Accepted() || len(listed) == 0 || listed[0].IsExploration() || r.Base.Code != r.Head.Code {
-		return false
+// listedForBoth returns the cases whose listed failures a comparison with a time limit takes for those of both sides,
+// without running the base: they list nothing for the head alone. An exploration does not say what it lists.
+func (p *Plan) listedForBoth() map[string]bool {
+	names := map[string]bool{}
+	if p.Within == 0 || p.Base.Code != p.Head.Code {
+		return names
 	}
-	e := listed[0]
-	all := slices.Clone(e.KnownBad)
-	for _, ofTrial := range e.KnownTrials {
-		all = append(all, ofTrial...)
+	for _, e := range p.Cases {
+		all := slices.Concat(slices.Collect(maps.Values(e.KnownTrials))...)
+		names[e.Case] = !e.IsExploration() && !slices.ContainsFunc(append(all, e.KnownBad...), func(bad results.Combination) bool {
+			one := e
+			one.KnownBad = []results.Combination{bad}
+			return listedAsBad(one, p.Head.Set) && !listedAsBad(one, p.Base.Set)
+		})
 	}
-	return !slices.ContainsFunc(all, func(bad results.Combination) bool {
-		e.KnownBad = []results.Combination{bad}
-		return listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
-	})
+	return names
 }

@@ -62,7 +62,7 @@ func (r *runner) stopIfConfirmed(watched round) {
 		j.report.Cells = slices.DeleteFunc(slices.Clone(cells), func(c results.Cell) bool { return !r.hasAll(watched, c.Case) })
 		jobs = append(jobs, &j)
 	}
-	if len(r.judge(r.join(jobs)).Confirmed()) > 0 {
+	if len(r.decide(jobs).Confirmed()) > 0 {
 		r.started, r.stopped = jobs, true
 		r.stop()
 	}

@@ -44,7 +44,7 @@ func TestFailFastStopsOnceOneCaseHasAllItsRepeats(t *testing.T) {
 			onBase(test.lastOnBase)
 			require.Equal(t, test.stops, stopped)
 			if test.stops {
-				confirmed := r.judge(r.reports()).Confirmed()
+				confirmed := r.decide(r.started).Confirmed()
 				require.Len(t, confirmed, 1, "the slow case lacks its repeats on the base")
 				require.Equal(t, "quick", confirmed[0].Case)
 				require.Equal(t, 3, confirmed[0].BaseRuns.All)

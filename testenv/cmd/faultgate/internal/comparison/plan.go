@@ -50,6 +50,12 @@ type Plan struct {
 	Findings Findings
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
 	NamedBrokers []string
+	// Strict, Known and Untested are those of the [gate.Policy].
+	Strict   bool
+	Known    gate.Known
+	Untested func(*gate.Comparison) []gate.Untested
+	// Execute runs some cases once on a side, in place of go test. It may be nil.
+	Execute func(context.Context, *Side, results.Catalogue) *results.Report
 	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.
 	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
@@ -61,6 +67,13 @@ type Plan struct {
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
 func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, error) {
 	r := p.newRunner(ctx, func(ctx context.Context, s *suite.Suite, j job) *results.Report {
+		if p.Execute != nil {
+			report := results.NewReport()
+			for range s.Runs() {
+				report.Add(p.Execute(ctx, j.side, j.cases))
+			}
+			return report
+		}
 		if j.side.Cache != nil && j.round == 0 {
 			return j.side.Cache.Run(ctx, s, j.side.Set)
 		}
@@ -68,8 +81,9 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 	})
 	r.raced = p.raceCases(ctx)
 	if p.Within > 0 && !r.build(ctx) {
-		base, head := r.reports()
-		return r.judge(base, head), head, head.Refused()
+		all := r.results(r.started)
+		all.Ended = true
+		return gate.Decide(all, r.policy), all.Head, all.Head.Refused()
 	}
 	if p.comparesCosts() {
 		dir, remove, err := supervisor.TempDir("", "faultgate-")
@@ -93,6 +107,10 @@ func (p *Plan) newRunner(ctx context.Context, execute func(context.Context, *sui
 		p.Parallel = p.Suite.MaxSides(ctx)
 		r.width = min(p.Parallel, p.Suite.MaxRuns(ctx))
 	}
+	r.policy = gate.Policy{
+		Base: p.Base.Name, Head: p.Head.Name, Quick: p.Quick, Strict: p.Strict, Known: p.Known, Untested: p.Untested,
+		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), NamedBrokers: p.NamedBrokers,
+	}
 	return r
 }
 
@@ -102,25 +120,23 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 	if err := r.runStages(ctx); err != nil {
 		r.note("the costs of episodes were not compared: %v", err)
 	}
-	both, head := r.reports()
-	both.Add(head)
-	both.Interrupted = both.Interrupted || ctx.Err() != nil && !r.stopped
-	return r.result(ctx), both, both.Refused()
-}
-
-// result judges all runs, once they have ended.
-func (r *runner) result(ctx context.Context) *gate.Comparison {
-	base, head := r.reports()
-	head.Interrupted = head.Interrupted || ctx.Err() != nil && !r.stopped
-	result := r.judge(base, head)
-	r.announce(result)
+	all := r.results(r.started)
+	all.Ended, all.Stopped, all.TimedOut, all.CostsCompared = true, r.stopped, r.timedOut(), r.costsCompared
+	all.Head.Interrupted = all.Head.Interrupted || ctx.Err() != nil && !r.stopped
 	if r.Within > 0 {
-		r.account(result)
+		r.policy.Limit = &gate.Limit{Within: r.Within}
+		for _, s := range r.planned {
+			r.policy.Limit.Groups = append(r.policy.Limit.Groups, s.group())
+		}
+		if r.suspectDir != "" {
+			r.policy.Limit.Costs = len(r.Cases.Explorations())
+		}
 	}
-	if r.stopped {
-		result.Stop()
-	}
-	return result
+	result := gate.Decide(all, r.policy)
+	r.announce(result)
+	both := all.Base
+	both.Add(all.Head)
+	return result, both, both.Refused()
 }
 
 func (p *Plan) note(format string, args ...any) {

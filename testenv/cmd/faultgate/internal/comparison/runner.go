@@ -54,6 +54,7 @@ type runner struct {
 	// execute runs the tests of a job.
 	execute func(context.Context, *suite.Suite, job) *results.Report
 	stop    context.CancelFunc
+	policy  gate.Policy
 	// width is how many first runs the CPUs can serve concurrently under a time limit.
 	width int
 	// raced are the cases that run with the race detector.
@@ -142,7 +143,7 @@ func (r *runner) mayOverlap(result *gate.Comparison) bool {
 }
 
 // isBlocked reports whether a regression is confirmed. No job may be running.
-func (r *runner) isBlocked() bool { return len(r.judge(r.reports()).Confirmed()) > 0 }
+func (r *runner) isBlocked() bool { return len(r.decide(r.started).Confirmed()) > 0 }
 
 func (r *runner) notify() {
 	select {
@@ -164,11 +165,10 @@ func (r *runner) followUp(ctx context.Context, parallel int) bool {
 		return false
 	}
 	r.mu.Lock()
-	base, head := r.reports()
-	result := r.judge(base, head)
+	result := r.decide(r.started)
 	stopped := r.FailFast && len(result.Confirmed()) > 0
 	r.stopped = stopped
-	jobs := r.separateRaces(slices.Concat(r.baseRuns(base, head), r.caseRepeats(result), r.trialRepeats(result, head)))
+	jobs := r.separateRaces(slices.Concat(r.baseRuns(result), r.caseRepeats(result), r.trialRepeats(result)))
 	r.mu.Unlock()
 	r.announce(result)
 	if stopped {
@@ -200,21 +200,6 @@ func (r *runner) announce(result *gate.Comparison) {
 	}
 }
 
-// baseRuns returns a job for the cases that failed on the head, unless the base runs them anyway.
-func (r *runner) baseRuns(base, head *results.Report) []job {
-	var names []string
-	for _, c := range head.Cells {
-		if !c.NeedsBase() || r.onBase[c.Case] || r.isSharedBug(c) || slices.ContainsFunc(base.Cells, func(b results.Cell) bool { return b.Case == c.Case }) {
-			continue
-		}
-		urgent := r.Quick || r.FailFast && !c.Accepted()
-		if urgent && !r.startedOn(&r.Base, c.Case) || r.Cases.Sweeps().Named(c.Case) {
-			names, r.onBase[c.Case] = append(names, c.Case), true
-		}
-	}
-	return []job{{side: &r.Base, cases: r.Cases.Among(names...), sweep: suite.Sweep{FaultFree: true}}}
-}
-
 func (r *runner) startedOn(side *Side, name string) bool {
 	return slices.ContainsFunc(r.started, func(j *job) bool { return j.side == side && j.cases.Named(name) })
 }
@@ -223,7 +208,7 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	var names []string
 	// A confirmation takes three runs, so the second and third share a build and a cluster.
 	times := max(1, 3-r.Suite.Runs())
-	for _, name := range result.Unsettled() {
+	for _, name := range result.Needs.Repeats {
 		if r.repeats[name]++; r.repeats[name] > 1 {
 			times = 1
 		}
@@ -240,28 +225,10 @@ func (r *runner) caseRepeats(result *gate.Comparison) []job {
 	jobs := append([]job{{side: &r.Base, cases: cases, sweep: faultFree, times: times}}, slices.Repeat([]job{head}, runs)...)
 	// A sweep whose fault-free run failed by accident has not run its trials.
 	for _, e := range r.Cases.Sweeps() {
-		if key := e.Case + "/*"; r.repeats[e.Case] > 0 && r.repeats[key] < 2 && result.LacksTrials(e.Case) {
+		if key := e.Case + "/*"; r.repeats[e.Case] > 0 && r.repeats[key] < 2 && slices.Contains(result.Needs.Sweeps, e.Case) {
 			r.repeats[key]++
 			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, times: 1})
 		}
-	}
-	return jobs
-}
-
-func (r *runner) trialRepeats(result *gate.Comparison, onHead *results.Report) []job {
-	var jobs []job
-	for _, e := range r.Cases.Sweeps() {
-		base, head := result.TrialRepeats(e.Case)
-		base = slices.DeleteFunc(base, func(trial string) bool {
-			return slices.ContainsFunc(onHead.Cells, func(c results.Cell) bool { return c.Case == e.Case+"/"+trial && r.isSharedBug(c) })
-		})
-		add := func(side *Side, trials []string) {
-			if len(trials) > 0 {
-				jobs = append(jobs, job{side: side, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
-			}
-		}
-		add(&r.Base, base)
-		add(&r.Head, head)
 	}
 	return jobs
 }
@@ -376,34 +343,60 @@ func (r *runner) update(change func()) {
 	}
 }
 
-// reports joins the results of each side. The caller holds mu while jobs are running.
-func (r *runner) reports() (base, head *results.Report) { return r.join(r.started) }
-
-func (r *runner) join(jobs []*job) (base, head *results.Report) {
-	base, head = results.NewReport(), results.NewReport()
-	for _, j := range jobs {
-		if j.side == &r.Base {
-			base.Add(j.report)
-			continue
+// baseRuns returns a job for the cases that failed on the head, unless the base runs them anyway.
+func (r *runner) baseRuns(result *gate.Comparison) []job {
+	var names []string
+	for _, name := range result.Needs.Base {
+		unlisted := slices.ContainsFunc(result.Changes, func(ch gate.Change) bool { return ch.Case == name && !ch.Head.Accepted() })
+		urgent := r.Quick || r.FailFast && unlisted
+		if !r.onBase[name] && (urgent && !r.startedOn(&r.Base, name) || r.Cases.Sweeps().Named(name)) {
+			names, r.onBase[name] = append(names, name), true
 		}
-		head.Add(j.report)
+	}
+	return []job{{side: &r.Base, cases: r.Cases.Among(names...), sweep: suite.Sweep{FaultFree: true}}}
+}
+
+func (r *runner) trialRepeats(result *gate.Comparison) (jobs []job) {
+	for _, e := range r.Cases.Sweeps() {
+		add := func(side *Side, trials []string) {
+			if len(trials) > 0 {
+				jobs = append(jobs, job{side: side, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+			}
+		}
+		for _, runs := range result.Needs.Trials {
+			if runs.Case == e.Case {
+				add(&r.Base, runs.Base)
+				add(&r.Head, runs.Head)
+			}
+		}
+	}
+	return jobs
+}
+
+// results joins those of some jobs. The caller holds mu while jobs are running.
+func (r *runner) results(jobs []*job) gate.Results {
+	all := gate.Results{Base: results.NewReport(), Head: results.NewReport(), BaseCompleted: map[string]bool{}, HeadCompleted: map[string]bool{}}
+	for _, j := range jobs {
+		report, completed := all.Head, all.HeadCompleted
+		if j.side == &r.Base {
+			report, completed = all.Base, all.BaseCompleted
+		}
+		report.Add(j.report)
 		if j.added {
-			base.Add(j.report.Absent())
+			all.Base.Add(j.report.Absent())
+		}
+		for _, e := range j.cases {
+			if j.round == 0 && !j.cut {
+				completed[e.Case] = true
+				all.BaseCompleted[e.Case] = all.BaseCompleted[e.Case] || j.added
+			}
 		}
 	}
 	for _, b := range slices.Concat(r.Base.Brokers, r.Head.Brokers) {
-		base.PairAcross(b.Version)
-		head.PairAcross(b.Version)
+		all.Base.PairAcross(b.Version)
+		all.Head.PairAcross(b.Version)
 	}
-	return base, head
+	return all
 }
 
-func (r *runner) judge(base, head *results.Report) *gate.Comparison {
-	compare := gate.Compare
-	if r.Quick {
-		compare = gate.CompareFailures
-	}
-	result := compare(r.Base.Name, r.Head.Name, base, head, r.sharedBugs()...)
-	result.ExcuseOtherReleases(r.NamedBrokers)
-	return result
-}
+func (r *runner) decide(jobs []*job) *gate.Comparison { return gate.Decide(r.results(jobs), r.policy) }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -32,7 +33,7 @@ func TestRepeatsOverlapOnlyIfFewCasesDelayTheFirstRegression(t *testing.T) {
 				head.Cells = append(head.Cells, results.Cell{Case: name, Test: name, Verdict: evidence.NotRecovered, AtFault: evidence.Client})
 			}
 			counts := map[*Side][]int{}
-			for _, j := range r.caseRepeats(r.judge(base, head)) {
+			for _, j := range r.caseRepeats(gate.Compare("", "", base, head)) {
 				require.Len(t, j.cases, len(test.failing))
 				counts[j.side] = append(counts[j.side], j.times)
 			}

@@ -55,7 +55,7 @@ func TestOnlyAConfirmedNewFailureIsADetection(t *testing.T) {
 		return r
 	}
 	outcome := func(fixed, bad evidence.Verdict, n int) Outcome {
-		return Judge(gate.CompareFailures("", "", runs(fixed, n), runs(bad, n))).Outcome
+		return Judge(gate.Decide(gate.Results{Base: runs(fixed, n), Head: runs(bad, n)}, gate.Policy{Base: "", Head: "", Quick: true})).Outcome
 	}
 	assert.Equal(t, Detected, outcome(evidence.Recovered, evidence.NotRecovered, 3))
 	assert.Equal(t, Undecided, outcome(evidence.Recovered, evidence.NotRecovered, 1))

@@ -86,6 +86,8 @@ type Comparison struct {
 	Known
 	// Limit is nil unless the comparison had a time limit.
 	Limit *TimeLimit `json:"time_limit,omitempty"`
+	// Needs are the runs that the decision still takes.
+	Needs Needs `json:"-"`
 
 	interrupted bool
 	// tentative are the cases with a trait that seems to differ, and needs repeats.
@@ -107,12 +109,6 @@ func (u Untested) String() string {
 	return u.Module + " " + cmp.Or(u.Base, "(none)") + " to " + cmp.Or(u.Head, "(none)")
 }
 
-// CompareFailures is [Compare] with a base that ran only the cases for which [results.Cell.NeedsBase] holds on head.
-// The others hold.
-func CompareFailures(base, head string, b, h *results.Report, shared ...SharedBug) *Comparison {
-	return compare(base, head, b, h, shared, (*Change).kindWithoutBase)
-}
-
 // kindWithoutBase judges a case that the base runs only if it fails on head.
 func (ch *Change) kindWithoutBase() Kind {
 	switch {
@@ -124,13 +120,9 @@ func (ch *Change) kindWithoutBase() Kind {
 	return ch.kind()
 }
 
-// Compare judges head against base. What the two are is said in words.
-func Compare(base, head string, b, h *results.Report, shared ...SharedBug) *Comparison {
-	return compare(base, head, b, h, shared, (*Change).kind)
-}
-
-func compare(base, head string, b, h *results.Report, shared []SharedBug, judge func(*Change) Kind) *Comparison {
-	c := &Comparison{Base: base, Head: head, Changes: []Change{}, Other: []results.Failure{}}
+// compare pairs the runs of both sides, and judges each pair.
+func compare(b, h *results.Report, p Policy) *Comparison {
+	c := &Comparison{Base: p.Base, Head: p.Head, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
 	type key struct{ pkg, name string }
 	at := map[key]*Change{}
 	var order []*Change
@@ -154,14 +146,14 @@ func compare(base, head string, b, h *results.Report, shared []SharedBug, judge 
 		ch.failBlockingTraits()
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
-		ch.markShared(shared)
+		ch.markShared(p.Shared)
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()
-		case results.IsSweep(ch.Case):
+		case p.Quick, ch.cell().IsSweep():
 			ch.Kind = ch.kindWithoutBase()
 		default:
-			ch.Kind = judge(ch)
+			ch.Kind = ch.kind()
 		}
 		if ch.Kind == Unchanged && ch.bound().Cost != "" {
 			continue // The comparison has guessed that bound, and nobody has promised it.
@@ -179,10 +171,8 @@ func compare(base, head string, b, h *results.Report, shared []SharedBug, judge 
 	c.compareTraits()
 	c.listCosts()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
-	for _, ch := range c.Changes {
-		if results.IsSweep(ch.Case) && c.LacksTrials(ch.Case) {
-			c.Other = append(c.Other, results.Failure{Package: ch.Head.Package, Test: ch.Test, Output: "no trial of " + ch.Case + " reached its fault"})
-		}
+	for _, ch := range c.lackingTrials() {
+		c.Other = append(c.Other, results.Failure{Package: ch.Head.Package, Test: ch.Test, Output: "no trial of " + ch.Case + " reached its fault"})
 	}
 	if b.Interrupted || h.Interrupted {
 		c.interrupted = true
@@ -267,8 +257,8 @@ func (c *Comparison) NothingPassed() bool {
 // isUneventful reports whether a run is no sign of a flaky case.
 func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsLeftOut() || distorted(c) }
 
-// Stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
-func (c *Comparison) Stop() {
+// stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
+func (c *Comparison) stop() {
 	c.Stopped = true
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool { return ch.Head == nil })
 	for i := range c.Changes {

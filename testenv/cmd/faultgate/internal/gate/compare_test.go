@@ -109,7 +109,7 @@ func TestBaseIsNeededOnlyForWhatFailsWithHead(t *testing.T) {
 	base := results.NewReport()
 	base.Cells = []results.Cell{cell("fails", evidence.Recovered, "pass"), cell("listed", evidence.NotRecovered, "skip")}
 	kinds := map[string]Kind{}
-	for _, ch := range CompareFailures("base", "head", base, head).Changes {
+	for _, ch := range Decide(Results{Base: base, Head: head}, Policy{Base: "base", Head: "head", Quick: true}).Changes {
 		kinds[ch.Case] = ch.Kind
 	}
 	require.Equal(t, map[string]Kind{"holds": Holds, "fails": Unconfirmed, "listed": Unchanged, "disk": NotRun, "untold": Environment}, kinds)
@@ -134,4 +134,11 @@ func TestOfSeveralRecoveriesTheSlowestCounts(t *testing.T) {
 	}
 	require.Equal(t, Slower, Compare("base", "head", report(900, 1000), report(1000, 5000, 1000)).Changes[0].Kind)
 	require.Equal(t, Unchanged, Compare("base", "head", report(1000, 4000), report(5000, 1000)).Changes[0].Kind)
+}
+
+func TestNameOfACaseDoesNotChangeItsDecision(t *testing.T) {
+	for kind, decision := range map[evidence.Kind]string{evidence.PlainCase: "allow", evidence.SweepCase: "undecided"} {
+		both := &results.Report{Cells: []results.Cell{{Case: "billing/sweep/broker-killed", Kind: kind, Verdict: evidence.Recovered}}}
+		require.Equal(t, decision, Compare("base", "head", both, both).Decision(), kind)
+	}
 }

@@ -3,6 +3,7 @@ package gate
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -27,7 +28,7 @@ type Difference struct {
 
 func (d Difference) String() string {
 	text := fmt.Sprintf("%s: %s, was %s", d.Name, d.Head, d.Base)
-	if _, trial := results.SplitTrial(d.Case); trial != "" {
+	if trial := path.Base(d.Case); schedule.IsNamed(trial) {
 		text += ", in the episode " + results.ShortID(trial)
 	}
 	return text
@@ -90,9 +91,9 @@ func (c *Comparison) listCosts() {
 // protocolPrefix begins the claims that imitate another release of the broker.
 const protocolPrefix = "feature-protocol-"
 
-// ExcuseOtherReleases turns the regressions with imitated releases of these brokers into differences.
+// excuseOtherReleases turns the regressions with imitated releases of these brokers into differences.
 // The user has named the release that matters.
-func (c *Comparison) ExcuseOtherReleases(brokers []string) {
+func (c *Comparison) excuseOtherReleases(brokers []string) {
 	for i, ch := range c.Changes {
 		if ch.Kind != Regressed || !slices.Contains(brokers, ch.Head.Broker) {
 			continue

@@ -107,9 +107,9 @@ func (c *Comparison) Confirmed() []Change {
 	return certain
 }
 
-// Unsettled returns the names of the cases that need one more run on both sides. It is empty after
+// unsettled returns the names of the cases that need one more run on both sides. It is empty after
 // five runs, and as soon as one regression is certain.
-func (c *Comparison) Unsettled() []string {
+func (c *Comparison) unsettled() []string {
 	names := slices.Clone(c.tentative)
 	for _, ch := range c.Changes {
 		switch {

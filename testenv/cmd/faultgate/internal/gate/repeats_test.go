@@ -52,9 +52,9 @@ func runOfLetter(letter byte) results.Cell {
 // settle repeats as the gate does, with one letter for each run.
 func settle(base, head string, shared ...SharedBug) (c *Comparison, runs int) {
 	b, h := results.NewReport(), results.NewReport()
-	for ; c == nil || len(c.Unsettled()) > 0; runs++ {
+	for ; c == nil || len(c.Needs.Repeats) > 0; runs++ {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter(base[runs])), append(h.Cells, runOfLetter(head[runs]))
-		c = Compare("old", "new", b, h, shared...)
+		c = Decide(Results{Base: b, Head: h}, Policy{Base: "old", Head: "new", Shared: shared})
 	}
 	return c, runs
 }
@@ -160,7 +160,7 @@ func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
 
 func TestStoppedComparisonDoesNotCountAStallWhoseRepeatsWereCutShort(t *testing.T) {
 	c := Compare("old", "new", &results.Report{Cells: []results.Cell{runOfLetter('.')}}, &results.Report{Cells: []results.Cell{runOfLetter('s')}})
-	c.Stop()
+	c.stop()
 	require.Equal(t, Unconfirmed, c.Changes[0].Kind)
 }
 
@@ -173,15 +173,15 @@ func TestStallIsUnconfirmedIfAnotherRegressionEndsItsRepeats(t *testing.T) {
 	c := Compare("old", "new", &results.Report{Cells: []results.Cell{runOfLetter('.'), other('.'), other('.'), other('.')}},
 		&results.Report{Cells: []results.Cell{runOfLetter('s'), other('l'), other('l'), other('l')}})
 	require.Equal(t, []Kind{Regressed, Unconfirmed}, []Kind{c.Changes[0].Kind, c.Changes[1].Kind})
-	require.Empty(t, c.Unsettled())
+	require.Empty(t, c.Needs.Repeats)
 }
 
 func TestQuickComparisonRepeatsAFailureBeforeTheFault(t *testing.T) {
 	b, h := results.NewReport(), &results.Report{Cells: []results.Cell{runOfLetter('b')}}
-	require.Equal(t, []string{"orders/one"}, CompareFailures("old", "new", b, h).Unsettled())
+	require.Equal(t, []string{"orders/one"}, Decide(Results{Base: b, Head: h}, Policy{Base: "old", Head: "new", Quick: true}).Needs.Repeats)
 	b.Cells, h.Cells = append(b.Cells, runOfLetter('.')), append(h.Cells, runOfLetter('b'))
-	c := CompareFailures("old", "new", b, h)
-	require.Empty(t, c.Unsettled())
+	c := Decide(Results{Base: b, Head: h}, Policy{Base: "old", Head: "new", Quick: true})
+	require.Empty(t, c.Needs.Repeats)
 	require.True(t, c.Blocks())
 }
 
@@ -215,7 +215,7 @@ func TestInterruptedRepeatsConfirmNothing(t *testing.T) {
 func TestOptionalCaseWhoseSetUpKeepsFailingIsNotDroppedAtTheLimit(t *testing.T) {
 	for head, changes := range map[string]int{"hhh": 0, "aaa": 1} {
 		c, _ := settle("...", head)
-		c.EndAtLimit(func(string) bool { return true })
+		c.endAtLimit(Limit{Groups: []Group{{Cases: results.Catalogue{{Case: "orders/one"}}}}})
 		require.Len(t, c.Changes, changes, head)
 	}
 }

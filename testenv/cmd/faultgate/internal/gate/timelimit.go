@@ -76,15 +76,14 @@ func shortDuration(ms int64) string {
 	return text
 }
 
-// EndAtLimit finishes a comparison that had no time for everything, so that missing runs are not blamed on the
+// endAtLimit finishes a comparison that had no time for everything, so that missing runs are not blamed on the
 // environment. A case that is optional and was only distorted counts as not run.
-func (c *Comparison) EndAtLimit(optional func(name string) bool) {
+func (c *Comparison) endAtLimit(l Limit) {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool {
-		listed, _ := results.SplitTrial(ch.Case)
 		onlyWarns := ch.Base == nil && ch.Head.Holds() && ch.Head.NeedsBase()
 		// An assertion before the fault may also mean that the head does not work at all.
 		excused := seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return distorted(c) && c.ReasonKind != evidence.Asserted })
-		return ch.Head == nil || optional(listed) && (onlyWarns || excused)
+		return ch.Head == nil || l.isOptional(ch) && (onlyWarns || excused)
 	})
 	for i := range c.Changes {
 		switch ch := &c.Changes[i]; {
@@ -97,8 +96,8 @@ func (c *Comparison) EndAtLimit(optional func(name string) bool) {
 	c.sort()
 }
 
-// TimeToConfirm estimates how long the repeats of the unconfirmed failures take. It is zero if there are none.
-func (c *Comparison) TimeToConfirm() (longest time.Duration) {
+// timeToConfirm estimates how long the repeats of the unconfirmed failures take. It is zero if there are none.
+func (c *Comparison) timeToConfirm() (longest time.Duration) {
 	for _, ch := range c.Changes {
 		if ch.Kind == Unconfirmed && ch.Undecided() {
 			longest = max(longest, time.Second, confirmations*time.Duration(ch.Head.ElapsedMS)*time.Millisecond)

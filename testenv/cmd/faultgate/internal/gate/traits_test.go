@@ -26,7 +26,7 @@ func settleTraits(base, head []evidence.Trait) (c *Comparison, runs int) {
 			add(h, name, head)
 		}
 		c = Compare("old", "new", b, h)
-		names = c.Unsettled()
+		names = c.Needs.Repeats
 	}
 	return c, runs
 }
@@ -85,9 +85,9 @@ func TestChangeOfADefaultIsListedOnce(t *testing.T) {
 func TestProtocolOfAnotherReleaseBlocksUnlessTheBrokerIsNamed(t *testing.T) {
 	c, _ := settle("...", "www")
 	c.Changes[0].Head.ClaimID, c.Changes[0].Head.Broker = "feature-protocol-2.1", "kafka"
-	c.ExcuseOtherReleases([]string{"pulsar"})
+	c.excuseOtherReleases([]string{"pulsar"})
 	require.Equal(t, "block", c.Decision())
-	c.ExcuseOtherReleases([]string{"kafka"})
+	c.excuseOtherReleases([]string{"kafka"})
 	require.Equal(t, "allow", c.Decision())
 	require.Equal(t, "[with the request versions of 2.1: failing (stall in producer/closes), was working]", fmt.Sprint(c.Differences))
 }

@@ -98,16 +98,16 @@ func (n CheckCount) worthRepeating() bool {
 	return frequent && rareOnBase && n.example.Follows == "" && n.HeadRuns < maxTrialRuns
 }
 
-// TrialRepeats returns the trials of a sweep that each side has to run next. A name occurs once for each run.
+// trialRepeats returns the trials of a sweep that each side has to run next. A name occurs once for each run.
 // Both are empty as soon as one regression is certain.
-func (c *Comparison) TrialRepeats(sweepCase string) (base, head []string) {
+func (c *Comparison) trialRepeats(sweepCase string) (base, head []string) {
 	if c.interrupted || len(c.Confirmed()) > 0 {
 		return nil, nil
 	}
 	var suspects []Change
 	for _, ch := range c.Changes {
-		switch listed, trial := results.SplitTrial(ch.Case); {
-		case listed != sweepCase || trial == "":
+		switch trial := ch.Trial(); {
+		case ch.cell().SweepCase() != sweepCase || trial == "":
 		case len(ch.HeadRuns.observed()) == 0 && ch.HeadRuns.All < trialAttempts:
 			head = append(head, trial)
 		case ch.Kind != Unconfirmed, ch.HeadRuns.All >= 2*maxTrialRuns:

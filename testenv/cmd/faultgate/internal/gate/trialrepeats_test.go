@@ -35,7 +35,7 @@ func sweepBoth(trials int, base, head client) (result *Comparison, baseRuns int)
 	}
 	for {
 		result = Compare("base", "head", b, h)
-		onBase, onHead := result.TrialRepeats("k/sweep/c")
+		onBase, onHead := result.trialRepeats("k/sweep/c")
 		if len(onBase)+len(onHead) == 0 {
 			return result, len(b.Cells)
 		}
@@ -110,7 +110,7 @@ func TestReplaysThatAnotherFailureEndedEarlyDoNotClearTheBase(t *testing.T) {
 	require.True(t, Compare("base", "head", base, runs(20, "calls/complete")).Blocks())
 	found := runs(240, "calls/complete")
 	base.Cells, found.Cells = base.Cells[:1], found.Cells[:1]
-	_, repeats := Compare("base", "head", base, found).TrialRepeats("k/explore/c")
+	_, repeats := Compare("base", "head", base, found).trialRepeats("k/explore/c")
 	require.NotEmpty(t, repeats, "the exploration has replayed it past other failures")
 }
 

@@ -3,36 +3,11 @@ package gate
 import (
 	"cmp"
 	"path"
+	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
-
-// Trial returns the name of the compared trial, or "" if the change is not about a trial.
-func (ch Change) Trial() string {
-	_, trial := results.SplitTrial(ch.Case)
-	return trial
-}
-
-// ShortName returns the name of the case, with a [ShortID] if it is a trial.
-func (ch Change) ShortName() string {
-	if listed, trial := results.SplitTrial(ch.Case); trial != "" {
-		return listed + "/" + results.ShortID(trial)
-	}
-	return ch.Case
-}
-
-// LacksTrials reports whether a sweep passed a fault-free run on head, and none of its trials has a verdict there.
-func (c *Comparison) LacksTrials(sweepCase string) bool {
-	passed := false
-	for _, ch := range c.Changes {
-		if path.Dir(ch.Case) == sweepCase && ch.Head.HasVerdict() {
-			return false
-		}
-		passed = passed || ch.Case == sweepCase && seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) > 0
-	}
-	return passed && !results.IsExploration(sweepCase)
-}
 
 // fewestReplays returns the fewest replays of the runs that have a failure, or zero. It leaves out the first run: that of
 // an exploration continues past other failures.
@@ -43,4 +18,34 @@ func fewestReplays(runs []*results.Cell, fails func(*results.Cell) bool) (fewest
 		}
 	}
 	return fewest
+}
+
+// cell returns any run of the change, for what all of them have in common.
+func (ch Change) cell() *results.Cell {
+	for _, runs := range []Runs{ch.HeadRuns, ch.BaseRuns} {
+		if len(runs.cells) > 0 {
+			return runs.cells[0]
+		}
+	}
+	return cmp.Or(ch.Head, ch.Base, &results.Cell{Case: ch.Case})
+}
+
+// Trial returns the name of the compared trial, or "" if the change is not about a trial.
+func (ch Change) Trial() string { return ch.cell().Trial() }
+
+// ShortName returns the name of the case, with a [results.ShortID] if it is a trial.
+func (ch Change) ShortName() string {
+	if trial := ch.Trial(); trial != "" {
+		return path.Dir(ch.Case) + "/" + results.ShortID(trial)
+	}
+	return ch.Case
+}
+
+// lackingTrials returns the sweeps that passed a fault-free run on head, where none of their trials has a verdict.
+func (c *Comparison) lackingTrials() []Change {
+	return seq.Filter(c.Changes, func(ch Change) bool {
+		isTrial := func(other Change) bool { return path.Dir(other.Case) == ch.Case && other.Head.HasVerdict() }
+		return ch.cell().IsSweep() && !ch.cell().IsExploration() &&
+			slices.ContainsFunc(ch.HeadRuns.cells, (*results.Cell).Holds) && !slices.ContainsFunc(c.Changes, isTrial)
+	})
 }

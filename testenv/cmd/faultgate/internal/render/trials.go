@@ -135,7 +135,7 @@ func tally(words []string, separator string) string {
 
 // IsPassedBaseline reports whether a run is the first of a sweep, and passed. That implies nothing about the trials.
 func IsPassedBaseline(c results.Cell) bool {
-	return c.Outcome() == results.Held && results.Entry{Case: c.Case}.IsSweep()
+	return c.Outcome() == results.Held && c.IsSweep()
 }
 
 // trialTotals counts the outcomes of trials, by sweep.

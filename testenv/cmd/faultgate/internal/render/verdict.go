@@ -17,7 +17,7 @@ func Verdict(c results.Cell) string {
 		s += fmt.Sprintf(" (%s)", c.AtFault)
 	}
 	switch {
-	case IsPassedBaseline(c) && results.Entry{Case: c.Case}.IsExploration():
+	case IsPassedBaseline(c) && c.IsExploration():
 		s = "explored"
 	case IsPassedBaseline(c):
 		s += " (baseline only)"

@@ -53,7 +53,7 @@ func (r *Report) AccountTrials(c Catalogue, selectors []string) {
 			name, parent := e.Case+"/"+trial, path.Dir(e.Tests[0])
 			if !sweep.IsPattern(trial) && !slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.Case == name }) {
 				cell := e.without(parent+"/"+trial, r.whyMissing(e.Package, parent))
-				cell.Case = name
+				cell.Case, cell.Kind = name, evidence.TrialCase
 				r.Cells = append(r.Cells, cell)
 			}
 		}
@@ -85,7 +85,7 @@ func (r *Report) ran(e Entry) []string {
 func (e Entry) without(test, reason string) Cell {
 	return Cell{
 		Case: e.Case, Claim: e.Claim, Issue: e.Issue, Package: e.Package, Test: test, Client: e.Client, Broker: e.Broker,
-		ClaimID: e.ClaimID, Subject: e.Subject,
+		Kind: e.Kind, ClaimID: e.ClaimID, Subject: e.Subject,
 		Verdict: evidence.Environment, ReasonKind: evidence.NoVerdict, Reason: reason, Result: cutOff,
 		Evidence: map[string]int64{}, SpentMS: map[string]int64{},
 	}

@@ -20,6 +20,8 @@ type Entry struct {
 	Package string   `json:"package"`
 	Tests   []string `json:"tests"`
 	Client  string   `json:"client"`
+	// Kind is that of a Cell.
+	Kind evidence.Kind `json:"kind,omitempty"`
 	// BuiltOn are the client modules below it, where it is a wrapper.
 	BuiltOn []string `json:"built_on,omitempty"`
 	// Broker is the one that the case names; empty leaves it to the package's name.
@@ -46,7 +48,7 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 		e := byName[cell.Case]
 		if e == nil {
 			e = &Entry{Case: cell.Case, Claim: cell.Claim, Issue: cell.Issue, Package: cell.Package, Client: cell.Client, Broker: cell.Broker, ClaimID: cell.ClaimID, Subject: cell.Subject}
-			e.About, byName[cell.Case] = l.about, e
+			e.Kind, e.About, byName[cell.Case] = cell.Kind, l.about, e
 			for _, list := range []struct {
 				text string
 				into any

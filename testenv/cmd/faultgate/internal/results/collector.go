@@ -2,6 +2,7 @@ package results
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -193,6 +194,8 @@ func (t *test) setAttr(key, value string) {
 	switch of, part, continues := evidence.Continues(key, value); {
 	case key == evidence.TraitsAttr:
 		t.traits = append(t.traits, value)
+	case key == evidence.KindAttr:
+		t.attrs[key] = cmp.Or(t.attrs[key], value)
 	case !continues:
 		t.attrs[key] = value
 	case of == evidence.TraitsAttr && len(t.traits) > 0:

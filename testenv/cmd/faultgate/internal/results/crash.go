@@ -171,7 +171,7 @@ func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []stri
 		case t.name != "" && t.crash != nil:
 			results[t.name] += runs
 		case t.name == "", incomplete(t), c.inUnfinishedCase(t),
-			IsSweep(t.attrs["case"]) && incomplete(c.tests[key{pkg, path.Dir(t.name)}]): // Its trials derive from it.
+			hasTrials(t.kind()) && incomplete(c.tests[key{pkg, path.Dir(t.name)}]): // Its trials derive from it.
 			forgotten[t] = true
 		default:
 			results[t.name]++

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // maxCrashedEpisodes limits the restarts of an exploration, each of which costs a cluster.
@@ -16,12 +17,13 @@ const maxCrashedEpisodes = 4
 func (c *Collector) episodeOf(t *test, plan string) *test {
 	k := key{t.pkg, path.Dir(t.name) + "/" + plan}
 	earlier := seq.Count(c.order, func(other *test) bool { return other.crash != nil && path.Dir(other.attrs["case"]) == t.attrs["case"] })
-	if _, err := schedule.Parse(plan); err != nil || !IsExploration(t.attrs["case"]) || c.tests[k] != nil || earlier >= maxCrashedEpisodes {
+	if _, err := schedule.Parse(plan); err != nil || t.kind() != evidence.ExplorationCase || c.tests[k] != nil || earlier >= maxCrashedEpisodes {
 		return t
 	}
 	episode := c.test(k)
 	episode.attrs, episode.artifacts = maps.Clone(t.attrs), t.artifacts
 	episode.attrs["case"] += "/" + plan
+	episode.attrs[evidence.KindAttr] = string(evidence.TrialCase)
 	episode.attrs["claim"] = "the client survives the episode " + plan
 	delete(episode.attrs, "replay")
 	return episode
@@ -30,7 +32,8 @@ func (c *Collector) episodeOf(t *test, plan string) *test {
 // CrashedSchedules returns the schedules that have crashed the process of a package.
 func (c *Collector) CrashedSchedules(pkg string) (plans []string) {
 	for _, t := range c.order {
-		if listed, plan := SplitTrial(t.attrs["case"]); t.pkg == pkg && t.crash != nil && plan != "" && IsExploration(listed) {
+		plan := path.Base(t.attrs["case"])
+		if t.pkg == pkg && t.crash != nil && t.kind() == evidence.TrialCase && schedule.IsNamed(plan) {
 			plans = append(plans, plan)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 // Cell is what one case showed with one client, broker and runtime.
 type Cell struct {
 	Case string `json:"case"`
+	// Kind is empty for tests and reports of earlier versions. The methods of Cell then derive it from the name.
+	Kind evidence.Kind `json:"kind,omitempty"`
 	// Claim is what must hold, a sentence. Reports of earlier versions have none.
 	Claim string `json:"claim,omitempty"`
 	// ClaimID and Subject are the claim's and the client's short names where the case is of a suite

@@ -118,7 +118,7 @@ func (c *Collector) diedOf(t *test) string {
 // cell makes a cell of a test with a case, and says which attributes it could not read.
 func (c *Collector) cell(t *test) (Cell, []Failure) {
 	cell := Cell{
-		Case: t.attrs["case"], Issue: t.attrs["issue"], Package: t.pkg, Test: t.name,
+		Case: t.attrs["case"], Kind: evidence.Kind(t.attrs[evidence.KindAttr]), Issue: t.attrs["issue"], Package: t.pkg, Test: t.name,
 		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"], BuiltOn: t.attrs["built_on"],
 		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
 		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),

@@ -1,0 +1,112 @@
+package gate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Limit is a time limit, and the cases that it is spent on.
+type Limit struct {
+	Within time.Duration
+	Groups []Group
+	// Costs counts the explorations whose costs are to be compared.
+	Costs int
+}
+
+// Group has cases that are worth the same.
+type Group struct {
+	Name  string
+	Cases results.Catalogue
+	// Required reports whether a decision takes all of them, and BothSides whether the base runs them in any case.
+	Required, BothSides bool
+}
+
+func (l Limit) isOptional(ch Change) bool {
+	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(ch.cell().SweepCase()) })
+}
+
+// Lacking returns the cases of a group that lack a result of one of their tests.
+func (r Results) Lacking(g Group) results.Catalogue {
+	has := func(report *results.Report, completed map[string]bool, e results.Entry) bool {
+		tests := map[string]bool{}
+		for _, c := range report.Cells {
+			if c.Case == e.Case {
+				tests[c.Test] = true
+			}
+		}
+		return completed[e.Case] || len(tests) >= len(e.Tests)
+	}
+	return seq.Filter(g.Cases, func(e results.Entry) bool {
+		return !has(r.Head, r.HeadCompleted, e) || g.BothSides && !has(r.Base, r.BaseCompleted, e)
+	})
+}
+
+const (
+	// maxExtrapolation bounds the estimate of the time that is needed, in limits. The first results take longest,
+	// since clusters have to start.
+	maxExtrapolation = 4
+	// usualLimit is the least estimate if there are too few results for one.
+	usualLimit = 5 * time.Minute
+)
+
+// account returns what the time was enough for, and how much a decision needs if it was not.
+func (c *Comparison) account(r Results, l Limit) *TimeLimit {
+	spent := &TimeLimit{WithinMS: l.Within.Milliseconds()}
+	var required, ran int
+	for _, g := range l.Groups {
+		stage := c.stageOf(g, r)
+		spent.Stages = append(spent.Stages, stage)
+		if stage.Required {
+			required, ran = required+stage.Cases, ran+stage.Ran
+		}
+	}
+	if l.Costs > 0 {
+		spent.Stages = append(spent.Stages, Stage{Name: "costs of episodes", Cases: l.Costs, Ran: r.CostsCompared})
+	}
+	limits, confirm := 1.0, c.timeToConfirm()
+	switch {
+	case c.Blocks(), !r.TimedOut:
+		return spent
+	case len(c.Changes) == 0 || ran == 0 && required > 0:
+		limits = maxExtrapolation
+	case ran < required:
+		limits = min(float64(required)/float64(ran), maxExtrapolation)
+	case confirm == 0:
+		return spent
+	}
+	needs := time.Duration(float64(l.Within) * limits)
+	if limits == maxExtrapolation {
+		needs = max(needs, usualLimit)
+	}
+	spent.NeedsMS = ((needs + confirm).Truncate(time.Minute) + time.Minute).Milliseconds()
+	return spent
+}
+
+func (c *Comparison) stageOf(g Group, r Results) Stage {
+	stage, lacking := Stage{Name: g.Name, Required: g.Required, Cases: len(g.Cases)}, r.Lacking(g)
+	for _, e := range g.Cases {
+		changes := seq.Filter(c.Changes, func(ch Change) bool { return ch.Head.SweepCase() == e.Case })
+		applies := slices.ContainsFunc(changes, func(ch Change) bool { return ch.Head.Verdict != evidence.NotRun })
+		switch {
+		case len(changes) == 0:
+		case !applies && !lacking.Named(e.Case):
+			stage.Cases--
+		// A sweep that was cut off has results of trials, and none of its own.
+		case !lacking.Named(e.Case), changes[0].Trial() != "" && !e.IsExploration():
+			stage.Ran++
+		}
+		stage.Cut = stage.Cut || e.IsSweep() && !r.HeadCompleted[e.Case]
+		for _, ch := range changes {
+			if e.IsExploration() {
+				stage.Trials += int(ch.Head.Episodes())
+			} else if ch.Trial() != "" {
+				stage.Trials++
+			}
+		}
+	}
+	return stage
+}
