@@ -67,7 +67,7 @@ func (e *Env) gather() {
 			if broker.state.isAbsent(n.Name()) && size(n.LogFile()) == 0 {
 				continue // a spare that never ran
 			}
-			e.addNode(b, n, broker.logFrom[n.Name()])
+			e.addNode(b, n, n.Name()+broker.suffix, broker.logFrom[n.Name()])
 		}
 	}
 	if err := b.Summarize(e.bundleHead()); err != nil {
@@ -137,8 +137,9 @@ func (e *Env) addClientLogs(b *evidence.Bundle) {
 
 // addNode adds the part of a node's logs that belongs to the test, a summary of their errors, and
 // the node's configuration.
-func (e *Env) addNode(b *evidence.Bundle, n runtime.Node, from int64) {
-	log, name := n.LogFile(), n.Name()
+func (e *Env) addNode(b *evidence.Bundle, n runtime.Node, name string, from int64) {
+	log := n.LogFile()
+	name = strings.NewReplacer(" (", "-", " ", "-", ")", "").Replace(name)
 	from = e.logStart(log, from)
 	at, hurt := e.logsAtFault[log]
 	at = max(at, from)

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
@@ -59,10 +60,14 @@ func (e *Env) suspect() string {
 		return ""
 	case e.c.Client.program:
 		return "the service"
+	}
+	module, _ := e.library()
+	switch {
+	case !e.ofSuite && module != "" && (e.requiresMeeting || tier.IsUsers()):
+		return fmt.Sprintf("the client, which is %s or the code that calls it", evidence.LibraryName(module))
 	case e.libraryCommand() == "":
 		return "the client"
 	}
-	module, _ := e.library()
 	return fmt.Sprintf("the wrapper or its library (%s)", evidence.LibraryName(module))
 }
 

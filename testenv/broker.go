@@ -30,7 +30,7 @@ type Broker struct {
 // part returns the broker reduced to some of its nodes: what is done to it is done to
 // them alone. It is ready when the whole broker is.
 func (b *Broker) part(nodes ...string) *Broker {
-	some := Broker{lease: b.lease, name: strings.Join(nodes, " and "), links: map[string]*link.Link{}}
+	some := Broker{lease: b.lease, name: strings.Join(nodes, " and ") + b.suffix, links: map[string]*link.Link{}}
 	for _, n := range b.nodes {
 		if !slices.Contains(nodes, n.Name()) {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -35,6 +36,10 @@ type lease struct {
 	whole *Broker
 	// logFrom is the offset at which the test's part of each node's log begins.
 	logFrom map[string]int64
+	// clientsAtStart has the counts that earlier tests have left on each link.
+	clientsAtStart map[string]link.Clients
+	// suffix tells the names of a test's second cluster of a kind from those of its first. It is empty for the first.
+	suffix string
 }
 
 // start leases a ready cluster: one that other tests use or have used, or a new one.
@@ -101,7 +106,10 @@ func (e *Env) acquire(p plan) *Broker {
 	}
 	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: p.ready, grant: grant, inCohort: r.Cohort != "", active: grant.Joined()}
 	l.shared = r.Mode == scheduler.Shared || l.inCohort
-	l.whole = &Broker{lease: l, name: p.name}
+	if n := len(slices.DeleteFunc(slices.Clone(e.brokers), func(b *Broker) bool { return b.plan.name != p.name })); n > 0 {
+		l.suffix = fmt.Sprintf(" (cluster %d)", n+1)
+	}
+	l.whole = &Broker{lease: l, name: p.name + l.suffix}
 	e.brokers = append(e.brokers, l.whole)
 	return l.whole
 }

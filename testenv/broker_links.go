@@ -46,7 +46,7 @@ func init() {
 
 // openLinks gives the lease its links: the advertised ones, or private ones if the cluster is shared.
 func (b *Broker) openLinks() error {
-	b.links = map[string]*link.Link{}
+	b.links, b.clientsAtStart = map[string]*link.Link{}, map[string]link.Clients{}
 	for name, l := range b.advertised {
 		if b.shared {
 			var err error
@@ -55,7 +55,7 @@ func (b *Broker) openLinks() error {
 			}
 			b.forward(l, name)
 		}
-		b.links[name] = l
+		b.links[name], b.clientsAtStart[name] = l, l.Clients()
 	}
 	b.inspectLinks()
 	b.enrolLinks()

@@ -54,6 +54,10 @@ type plan struct {
 	// inspect, if it is not nil, is called with the link in front of each port, by the port's name, once
 	// all links of the lease are open.
 	inspect func(port string, l *link.Link)
+	// countErrors, if it is not nil, makes the links count the error responses that clients get from now on.
+	countErrors func()
+	// gateways are the links, by node/port, of the nodes that pass the requests of clients on to other nodes.
+	gateways []string
 	// cache is the one that inspect installs, or nil.
 	cache *framing.Cache
 	// spec is what the nodes were made of. Two plans with one name, version and

@@ -36,8 +36,8 @@ func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 		return b.takeOver(rt, borrowed)
 	}
 	b.begin(borrowed)
-	wait := evidence.Begun(p.name+" "+p.release()+" starts", 0)
-	e.sayWait(wait, "broker", "%s %s, runtime %s", p.name, p.release(), rt.Name())
+	wait := evidence.Begun(b.name+" "+p.release()+" starts", 0)
+	e.sayWait(wait, "broker", "%s %s, runtime %s", b.name, p.release(), rt.Name())
 	b.state.join(e)
 	prepared := e.timePhase(preparing)
 	err := b.place(e.ctx, rt)
@@ -68,7 +68,7 @@ func (b *Broker) create(rt runtime.Runtime, among scheduler.Turnstile) bool {
 		e.requireStart(p, b.explain(err))
 	}
 	took := time.Since(began)
-	e.sayWait(wait.After(took), "broker", "%s %s is ready after %v", p.name, p.release(), took.Round(time.Millisecond))
+	e.sayWait(wait.After(took), "broker", "%s %s is ready after %v", b.name, p.release(), took.Round(time.Millisecond))
 	return true
 }
 
@@ -97,7 +97,7 @@ func (b *Broker) start(ctx context.Context) error {
 			if err := b.launch(ctx, n); err != nil {
 				return err
 			}
-			b.env.timeline.Add("broker", "%s is started", n.Name())
+			b.env.timeline.Add("broker", "%s is started", n.Name()+b.suffix)
 			return nil
 		})
 	}

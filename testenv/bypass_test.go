@@ -15,11 +15,10 @@ func TestNetworkFaultIsBypassedUnlessAClientUsesTheLinks(t *testing.T) {
 	} {
 		e := &Env{faults: []*Injected{{fault: Fault{ofLinks: true}, healed: true}}}
 		b := echoBroker(t, e, "one")
-		e.bypass.offered.Store(tt.offered)
+		e.offersBypass.Store(tt.offered)
 		if tt.before {
 			connected(t, b, "one")
 		}
-		e.noteConnectedClients()
 		e.startRecovery("healing")
 		if tt.after {
 			connected(t, b, "one")

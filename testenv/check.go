@@ -23,6 +23,8 @@ type NamedCheck struct {
 	// probe and began are set while the check waits for a probe to succeed.
 	probe Probe
 	began time.Time
+	// steadySince, if it is not nil, returns when a recovery began that the probe has confirmed for steadyFor.
+	steadySince func() time.Time
 }
 
 var checkID = regexp.MustCompile(`^[a-z0-9-]+(/[a-z0-9-]+)?$`)

@@ -45,6 +45,7 @@ func (e *Env) cleanup() {
 	if e.t.Failed() {
 		e.preserve()
 	}
+	e.judgeMeetings()
 	e.healAll()
 	e.cancel(errors.New("the test has ended"))
 	// What is left behind continues talking to the brokers.

@@ -54,8 +54,8 @@ type Env struct {
 	recoveryStart time.Time     // the latest heal, or the injection of a one-shot fault
 	recoveryEvent string        // which of the two: "healing" or "fault"
 	activeFaults  activeFaults
-	bypass        bypass
-	unprepared    bool // no wait had passed when the first fault was injected
+	offersBypass  atomic.Bool // the test has asked for addresses that lead past the links
+	unprepared    bool        // no wait had passed when the first fault was injected
 	witness       *witness
 	counted       []counted
 	counts        map[string]int
@@ -81,6 +81,14 @@ type Env struct {
 	// logsAtFault is how long each node's log was at the first fault.
 	logsAtFault map[string]int64
 	snapshot    *snapshot
+
+	// requiresMeeting says that a fault which the client has not met leaves the case without a verdict.
+	requiresMeeting bool
+	busy            []*BusyClient
+	// beforeFault has the steps that are due before the first fault.
+	beforeFault []func()
+	// activity counts the probes and goroutines that the case has started.
+	activity atomic.Int64
 
 	// clients is what the links have seen of the client under test.
 	clients observed.Clients
@@ -177,6 +185,7 @@ func (e *Env) ByProfile(fast, full time.Duration) time.Duration {
 // Go runs f on a goroutine that the Env waits for. Its context ends with the test.
 func (e *Env) Go(f func(ctx context.Context)) {
 	if f != nil {
+		e.activity.Add(1)
 		e.work.Go(func() { f(e.ctx) })
 	}
 }

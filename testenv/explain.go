@@ -52,6 +52,7 @@ func (e *Env) describe(f *evidence.FailedCheck, err error) {
 	if traced, ok := errors.AsType[*evidence.TracedError](err); ok {
 		f.Trace = traced.Trace()
 	}
+	f.Observed += e.describeHungCall(err)
 	if why := e.standstill(); why != "" {
 		f.Observed += "; " + why
 	}
@@ -66,6 +67,9 @@ func (e *Env) hint(f failure) string {
 	if e.ofSuite && f.AtFault != evidence.Broker {
 		module, version := e.library()
 		hints = libraryFix(e.c.Name, module, cmp.Or(e.baseRelease(), version), f.FailedCheck)
+	}
+	if !e.ofSuite && f.AtFault != evidence.Broker {
+		hints = e.recognizedBug(f)
 	}
 	if bad, found := e.listedElsewhere(f); found {
 		return strings.Join(append(hints, fmt.Sprintf("this check is known to fail with %v: %s", bad, bad.Evidence)), "; ")

@@ -32,7 +32,20 @@ type Fault struct {
 	// until it succeeds, within three and a half minutes: a broker that has just come back may
 	// reject an administrative call at first.
 	Heal func(ctx context.Context) error
+	// Met succeeds once the client under test has met the fault. It is only for a fault whose effect the links cannot
+	// see, such as a new partition. With nil, the client has to lose a connection, wait, or get an error response.
+	Met Probe
 
+	// hits selects the nodes whose links show the fault's effect on clients. It is nil for other faults.
+	hits *Broker
+	// freezes says that those nodes stop responding, and keep their connections.
+	freezes bool
+	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
+	causesErrors bool
+	// effect, if it is not nil, returns what the fault itself knows to have done to the client, or "".
+	effect func() string
+	// duration is that of For.
+	duration time.Duration
 	// harms says that a broker is no longer what its spec says, even when it is healed.
 	harms bool
 	// ofBroker says that it hits all clients of the broker, and so every test that uses it.
@@ -87,18 +100,29 @@ func (c *thenClock) start() (stop func()) {
 // The clock of [Env.Recovers] starts when it is injected, clients are judged while it is
 // active, and the clean-up heals it.
 func (f Fault) Lasting() Fault {
-	f.lasting = f.Heal != nil
+	f.lasting, f.duration = f.Heal != nil, 0
 	return f
 }
+
+// For returns the fault with a duration: [Env.Inject] lets it last that long after its proof, heals it, and only
+// then returns. BROKERFAULT_SCALE does not change the duration.
+func (f Fault) For(d time.Duration) Fault {
+	f.duration, f.lasting = d, false
+	return f
+}
+
+// isRepeatable reports whether the fault is known to work again once it is over.
+func (f Fault) isRepeatable() bool { return (f.ofLinks || f.hits != nil) && !f.lasting && !f.harms }
 
 // budget returns BitesWithin or its default.
 func (f Fault) budget() time.Duration { return cmp.Or(f.BitesWithin, 30*time.Second) }
 
 // Injected is a fault that has been injected.
 type Injected struct {
-	env    *Env
-	fault  Fault
-	healed bool
+	env     *Env
+	fault   Fault
+	healed  bool
+	meeting meeting
 }
 
 // healLimit has room for a broker's start.
@@ -120,14 +144,19 @@ func (e *Env) Inject(f Fault) *Injected {
 	}
 	within := e.scaled(f.budget())
 	e.healAfterStall()
+	for len(e.beforeFault) > 0 {
+		step := e.beforeFault[0]
+		e.beforeFault = e.beforeFault[1:]
+		step()
+	}
+	e.settleEarlierFaults()
 	wait, began := evidence.Begun(f.Name, within), time.Now()
 	defer e.announce("the injection of a fault (" + f.Name + ")")()
 	e.trace(wait, "fault", "%s: injecting", f.Name)
 	e.markLogs()
 	e.noteInHistory(history.Injected, f.Name)
-	e.noteConnectedClients()
 	e.unprepared = e.unprepared || len(e.faults) == 0 && !e.judged
-	i := &Injected{env: e, fault: f, healed: f.Heal == nil}
+	i := &Injected{env: e, fault: f, healed: f.Heal == nil, meeting: e.newMeeting(f)}
 	// It may be partly applied after an error, so it is healed in any case.
 	e.faults = append(e.faults, i)
 	e.harmed = e.harmed || f.harms
@@ -152,8 +181,17 @@ func (e *Env) Inject(f Fault) *Injected {
 		e.Note("%s", why)
 	}
 	e.injected, e.judged = e.injected+1, false
-	if i.healed || f.lasting {
+	if f.duration != 0 {
+		i.Last(f.duration)
+	}
+	switch {
+	case i.healed:
+		i.meeting.noteEnd()
 		e.startRecovery("fault")
+	case f.lasting:
+		e.startRecovery("fault")
+	case f.duration != 0:
+		i.Heal()
 	}
 	return i
 }
@@ -161,7 +199,6 @@ func (e *Env) Inject(f Fault) *Injected {
 // startRecovery starts the clock of Recovers at an event.
 func (e *Env) startRecovery(event string) {
 	e.recoveryStart, e.recoveryEvent = time.Now(), event
-	e.bypass.dials, _ = e.connectionCounts()
 }
 
 // recordFaults is Inject for faults that are over.
@@ -221,10 +258,18 @@ func (i *Injected) Last(d time.Duration) {
 	}
 	e.Note("%s: lasts for %v", i.fault.Name, d)
 	defer e.announce("the end of a fault (" + i.fault.Name + ")")()
+	if !e.pause(d) {
+		e.endUnproven(e.interrupted(nil), "let %q last: %v", i.fault.Name, context.Cause(e.ctx))
+	}
+}
+
+// pause reports whether a duration has passed before the test has ended.
+func (e *Env) pause(d time.Duration) bool {
 	select {
 	case <-time.After(d):
+		return true
 	case <-e.ctx.Done():
-		e.endUnproven(e.interrupted(nil), "let %q last: %v", i.fault.Name, context.Cause(e.ctx))
+		return false
 	}
 }
 
@@ -239,6 +284,7 @@ func (i *Injected) Heal() {
 	wait, began := evidence.Begun(i.fault.Name, e.scaled(healLimit)), time.Now()
 	defer e.announce("the healing of a fault (" + i.fault.Name + ")")()
 	e.trace(wait, "heal", "%s: healing", i.fault.Name)
+	i.meeting.noteEnd()
 	if _, err := e.withCohort(i.fault, "heal", func() error {
 		_, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal)
 		return err

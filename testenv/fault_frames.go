@@ -33,19 +33,27 @@ type frameFault struct {
 	name  string
 	rules *framing.Rules
 	// match says which frames, or why there can be none.
-	match func() (framing.Match, error)
+	match func(context.Context) (framing.Match, error)
 	// become says what the action makes of them: "dropped".
 	become string
 	action framing.Action
+	// suffix is that of the cluster.
+	suffix string
 }
 
 func (f frameFault) fault() Fault {
 	var rule *framing.Rule
 	return Fault{
 		ofLinks: true,
-		Name:    f.name,
-		Apply: func(context.Context) error {
-			match, err := f.match()
+		Name:    f.name + f.suffix,
+		effect: func() string {
+			if rule == nil || rule.Acted() == 0 {
+				return ""
+			}
+			return "had " + plural(rule.Acted(), "frame") + " " + f.become
+		},
+		Apply: func(ctx context.Context) error {
+			match, err := f.match(ctx)
 			if err != nil {
 				return err
 			}

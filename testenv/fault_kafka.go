@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -22,6 +24,8 @@ type KafkaFrames struct {
 	Answers bool
 	// Nth picks the n-th one only, counted from 1. Zero is every one.
 	Nth int
+	// Topic picks only those that list this topic. Empty is all.
+	Topic string
 }
 
 // KafkaRequests picks all requests with an API key: KafkaRequests(kmsg.Produce.Int16()).
@@ -33,6 +37,13 @@ func KafkaResponses(key int16) KafkaFrames { return KafkaFrames{Key: key, Answer
 // Only returns the n-th of these frames alone, counted from 1 over all brokers and connections.
 func (f KafkaFrames) Only(n int) KafkaFrames {
 	f.Nth = n
+	return f
+}
+
+// Of returns only those of these frames that list a topic, by its name or its ID. [Kafka.Fail] then fails only that
+// topic, and the other faults hit the whole frame. A request in a version that the build's kmsg does not know passes.
+func (f KafkaFrames) Of(topic string) KafkaFrames {
+	f.Topic = topic
 	return f
 }
 
@@ -86,7 +97,8 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 	if only != nil {
 		partition, become = *only, become+" for one partition"
 	}
-	match := func() (framing.Match, error) {
+	var topic frames.Topic
+	match := func(ctx context.Context) (m framing.Match, err error) {
 		switch err := failure.Check(); {
 		case err != nil:
 			return framing.Match{}, err
@@ -97,11 +109,15 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 		case k.Before(0, 10):
 			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
 		}
+		if topic, err = k.topicOf(ctx, f); err != nil {
+			return m, err
+		}
 		return KafkaRequests(f.Key).Only(f.Nth).match(k.opaque()) // the editor follows a request to its response
 	}
 	var skipped frames.Skipped
-	action := framing.Edit(skipped.Editor(failure, partition))
-	fault := frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: action}.fault()
+	editor := sync.OnceValue(func() framing.Editor { return skipped.Editor(failure, topic, partition) })
+	action := framing.Edit(func(frame []byte, take func() bool) *framing.Outcome { return editor()(frame, take) })
+	fault := frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: action, suffix: k.suffix}.fault()
 	acted := fault.Bites
 	fault.Bites = func(ctx context.Context) error {
 		err := acted(ctx)
@@ -124,12 +140,37 @@ func (k *Kafka) Answers(key int16) int { return int(k.wire.Seen(int(key), link.D
 
 func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Fault {
 	return frameFault{
-		name:   frameName(f, f.Nth, become),
-		rules:  k.wire,
-		match:  func() (framing.Match, error) { return f.match(k.opaque()) },
+		name:  frameName(f, f.Nth, become),
+		rules: k.wire,
+		match: func(ctx context.Context) (framing.Match, error) {
+			m, err := f.match(k.opaque())
+			if err != nil || f.Topic == "" {
+				return m, err
+			}
+			topic, err := k.topicOf(ctx, f)
+			m.Where = topic.InRequest
+			if f.Answers {
+				m.Where = topic.InResponse
+			}
+			return m, err
+		},
 		become: become,
 		action: action,
+		suffix: k.suffix,
 	}.fault()
+}
+
+// topicOf returns the topic that frames are selected by, with its ID if it has one.
+func (k *Kafka) topicOf(ctx context.Context, f KafkaFrames) (topic frames.Topic, err error) {
+	topic.Name = f.Topic
+	switch {
+	case f.Topic == "":
+	case !frames.HasTopics(f.Key):
+		err = fmt.Errorf("%s requests list no topics: leave out Of", kmsg.NameForKey(f.Key))
+	case !k.Before(2, 8):
+		topic.ID, err = kafka.TopicID(ctx, k.anyAdmin(), f.Topic)
+	}
+	return topic, err
 }
 
 func (f KafkaFrames) match(tls bool) (framing.Match, error) {
@@ -148,6 +189,9 @@ func (f KafkaFrames) match(tls bool) (framing.Match, error) {
 
 // String says it in words: "response 2 to Metadata".
 func (f KafkaFrames) String() string {
+	if topic := f.Topic; topic != "" {
+		return fmt.Sprintf("%v for %q", f.Of(""), topic)
+	}
 	api := kmsg.NameForKey(f.Key)
 	switch {
 	case f.Answers && f.Nth > 0:

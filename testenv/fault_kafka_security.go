@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
 // RenewCertificates is a one-shot fault: every broker gets a new certificate of the same authority
@@ -161,6 +165,27 @@ func (k *Kafka) RefuseLogins() Fault {
 			return k.admitsClients(ctx)
 		},
 	}
+}
+
+// RejectReauthentication is the fault of a broker that rejects one reauthentication (KIP-368), as Amazon MSK does with
+// credentials that are about to expire. Until it is healed, it also rejects a client that presents the same token or
+// PLAIN password again. The link spoils the request, so the broker itself responds with SASL_AUTHENTICATION_FAILED and
+// closes the connection. The brokers need connections.max.reauth.ms in [KafkaSpec.Config]. The fault takes effect when
+// a client that is in use reauthenticates, within two minutes.
+func (k *Kafka) RejectReauthentication() Fault {
+	f := frameFault{
+		name: "a reauthentication is rejected", rules: k.wire, become: "rejected", action: framing.Edit(frames.SpoilCredentials), suffix: k.suffix,
+		match: func(context.Context) (framing.Match, error) {
+			if !k.topology.Reauthenticates() {
+				return framing.Match{}, errors.New("no client reauthenticates: set KafkaSpec.Security.SASL, and connections.max.reauth.ms in KafkaSpec.Config")
+			}
+			m, err := KafkaRequests(kmsg.SASLAuthenticate.Int16()).match(k.opaque())
+			m.Where = frames.ExpiredCredentials()
+			return m, err
+		},
+	}.fault()
+	f.BitesWithin = 2 * time.Minute
+	return f
 }
 
 // wasNotAdmitted succeeds if a login was refused for its user or password.

@@ -30,7 +30,7 @@ func ask(k *Kafka) []byte {
 
 func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 	const metadata = 3
-	k := &Kafka{wire: frames.New()}
+	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
 	f := k.Drop(KafkaFrames{Key: metadata, Nth: 2})
 	require.NoError(t, f.Heal(t.Context()), "also before it was applied")
 	require.NoError(t, f.Apply(t.Context()))
@@ -50,7 +50,7 @@ func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 }
 
 func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
-	k := &Kafka{wire: frames.New()}
+	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
 	for want, f := range map[string]Fault{
 		"Produce requests are held":                k.Hold(KafkaFrames{}),
 		"responses to Metadata are delayed by 1s":  k.Delay(KafkaFrames{Key: 3, Answers: true}, time.Second),
@@ -64,7 +64,7 @@ func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
 }
 
 func TestFrameFaultsRefuseNegativeNumbers(t *testing.T) {
-	k := &Kafka{wire: frames.New()}
+	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
 	for _, frames := range []KafkaFrames{{Key: -1}, {Nth: -1}} {
 		require.ErrorContains(t, k.Hold(frames).Apply(t.Context()), "neither can be negative")
 	}

@@ -69,8 +69,9 @@ func (b *Broker) Unreachable() Fault {
 }
 
 func tryDial(ctx context.Context, address string, timeout time.Duration) error {
-	dialer := net.Dialer{Timeout: timeout}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := dial.TCP(ctx, address)
 	if err != nil {
 		return err
 	}
@@ -242,6 +243,7 @@ func (b *Broker) onOpenConnections(what string, act func(l *link.Link) int, seen
 	clients := 0
 	return Fault{
 		ofLinks: true,
+		hits:    b,
 		Name:    "the connections to " + b.name + " " + what,
 		Apply: func(ctx context.Context) error {
 			ports, err := b.linkPorts()
@@ -440,6 +442,7 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 	var active []linkPort
 	return Fault{
 		ofLinks: true,
+		hits:    b,
 		Name:    name,
 		Apply: func(ctx context.Context) error {
 			if f.check != nil {

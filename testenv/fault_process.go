@@ -25,6 +25,7 @@ import (
 func (b *Broker) Kill() Fault {
 	return Fault{
 		ofBroker: true,
+		hits:     b,
 		Name:     b.name + " is killed",
 		Apply: func(ctx context.Context) error {
 			// The ports close first, because clients redial as soon as their connections end.
@@ -32,7 +33,7 @@ func (b *Broker) Kill() Fault {
 			for _, n := range slices.Backward(b.present().nodes) {
 				b.state.markDown(n.Name())
 				errs = errors.Join(errs, n.Kill(ctx))
-				b.env.timeline.Add("broker", "%s is killed", n.Name())
+				b.env.timeline.Add("broker", "%s is killed", n.Name()+b.suffix)
 			}
 			return errs
 		},
@@ -72,6 +73,7 @@ func inOrder(steps ...func(context.Context) error) func(context.Context) error {
 func (b *Broker) Stop() Fault {
 	return Fault{
 		ofBroker:     true,
+		hits:         b,
 		Name:         b.name + " is stopped",
 		Apply:        b.shutDown,
 		Bites:        b.refusesConnections,
@@ -128,6 +130,7 @@ func (b *Broker) Restart() Fault {
 	wasGone := false
 	return Fault{
 		ofBroker: true,
+		hits:     b,
 		Name:     b.name + " is restarted",
 		Apply: func(ctx context.Context) error {
 			if err := b.shutDown(ctx); err != nil {
@@ -154,6 +157,8 @@ func (b *Broker) Restart() Fault {
 func (b *Broker) Pause() Fault {
 	return Fault{
 		ofBroker: true,
+		hits:     b,
+		freezes:  true,
 		Name:     b.name + " is paused",
 		Apply: func(ctx context.Context) error {
 			var errs error
@@ -301,6 +306,7 @@ func (b *Broker) RestartWith(c Change) Fault {
 	logs := map[string]int64{}
 	return Fault{
 		ofBroker: true,
+		hits:     b,
 		Name:     b.name + " is restarted with " + c.String(),
 		Apply: func(ctx context.Context) error {
 			var err error

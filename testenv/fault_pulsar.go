@@ -114,9 +114,10 @@ func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action
 	return frameFault{
 		name:   frameName(c, c.Nth, become),
 		rules:  p.wire,
-		match:  func() (framing.Match, error) { return c.match(p.security.TLS && !p.terminatesTLS) },
+		match:  func(context.Context) (framing.Match, error) { return c.match(p.opaque()) },
 		become: become,
 		action: action,
+		suffix: p.suffix,
 	}.fault()
 }
 

@@ -26,7 +26,7 @@ func (p *Pulsar) exchange(commands ...byte) (up, down int) {
 }
 
 func unsecured() *Pulsar {
-	return &Pulsar{wire: frames.New(), security: pulsar.NewSecurity(false, false)}
+	return &Pulsar{Broker: &Broker{lease: new(lease)}, wire: frames.New(), security: pulsar.NewSecurity(false, false)}
 }
 
 func TestCommandFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {

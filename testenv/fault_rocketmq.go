@@ -133,7 +133,8 @@ func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Acti
 	if f.isGRPC() {
 		return r.calls(f, become, grpc)
 	}
-	return frameFault{name: frameName(f, f.Nth, become), rules: r.wire, match: f.match, become: become, action: remoting}.fault()
+	match := func(context.Context) (framing.Match, error) { return f.match() }
+	return frameFault{name: frameName(f, f.Nth, become), rules: r.wire, match: match, become: become, action: remoting, suffix: r.suffix}.fault()
 }
 
 // calls returns a fault of gRPC calls.
@@ -141,7 +142,8 @@ func (r *RocketMQ) calls(f RocketMQFrames, become string, action callAction) Fau
 	var rule *rawgrpc.Rule
 	remove := func() {}
 	return Fault{
-		Name: frameName(f, f.Nth, become),
+		Name:   frameName(f, f.Nth, become) + r.suffix,
+		effect: func() string { return effectIf(rule != nil && rule.Touched() > 0, "had a call "+become) },
 		Apply: func(context.Context) error {
 			if err := f.validate(); err != nil {
 				return err

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"errors"
 	"path"
 	"slices"
@@ -10,8 +11,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// probeFrame is in the stack of each probe of a wait, also if its function is inlined.
-const probeFrame = ".(*Env).observed."
+// probeFrame is in the stack of each probe of a wait, and callFrame in that of each call of a busy client, also if
+// their functions are inlined.
+const probeFrame, callFrame = ".(*Env).observed.", ".callOnce."
 
 // hungCall returns the client's function in which the probe of a failed wait hangs, or "". A probe that began in the
 // second half of the wait does not count, because its call may be about to time out.
@@ -26,18 +28,38 @@ func (e *Env) hungCall(err error) string {
 	if !errors.Is(err, poll.ErrHung) || began == nil || time.Since(*began) < budget/2 || e.c.Client.Module == "" {
 		return ""
 	}
+	return e.clientFunctionBelow(probeFrame)
+}
+
+// describeHungCall returns the clause that names the function in which the call of a busy client hangs, or "".
+func (e *Env) describeHungCall(err error) string {
+	if !errors.Is(err, errCallHangs) || e.c.Client.Module == "" {
+		return ""
+	}
+	if function := e.clientFunctionBelow(callFrame); function != "" {
+		return "; it hangs in " + function
+	}
+	return ""
+}
+
+// clientFunctionBelow returns the client's function that a goroutine with a frame has called, or "".
+func (e *Env) clientFunctionBelow(frame string) string {
+	library := e.c.Client.Module
+	if frame == callFrame { // The library's function says more than the wrapper's.
+		library, _ = e.library()
+	}
 	for stack := range strings.SplitSeq(string(e.ownGoroutines()), "\n\n") {
-		if function := calledByProbe(stack, e.c.Client.Module); function != "" {
+		if function := cmp.Or(calledBy(frame, stack, library), calledBy(frame, stack, e.c.Client.Module)); function != "" {
 			return function
 		}
 	}
 	return ""
 }
 
-// calledByProbe returns the outermost function of a module in the stack of a probe, or "". The stack is one of a
+// calledBy returns the outermost function of a module in a stack that has a frame, or "". The stack is one of a
 // goroutine profile. Test code does not count, although it is part of the module if the client is a wrapper.
-func calledByProbe(stack, module string) string {
-	if !strings.Contains(stack, probeFrame) {
+func calledBy(frame, stack, module string) string {
+	if !strings.Contains(stack, frame) {
 		return ""
 	}
 	for _, line := range slices.Backward(strings.Split(stack, "\n")) {

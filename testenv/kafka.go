@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
@@ -68,6 +69,10 @@ type Kafka struct {
 	sent     *sentRequests
 	protocol kafka.Protocol // of clients
 	security *kafka.Security
+	// reference is the client for the faults of groups and leaders.
+	reference *reference.Client
+	// groups has the latest reference.Group of each group that was seen with a subscription.
+	groups *sync.Map
 	// hosts maps each link to its *hostnames.Host. It is nil without host names.
 	hosts *sync.Map
 	// inherited are the partitions that earlier tests have left on a reused cluster. The pointer keeps Kafka comparable.

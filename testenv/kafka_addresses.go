@@ -51,9 +51,9 @@ func (k *Kafka) Bootstrap() string {
 // back. It takes effect once they advertise the new addresses and the old ones refuse connections.
 // It needs Kafka 0.11.
 func (k *Kafka) MoveBrokers(ids ...int) Fault {
-	var old []string
+	var move addressChange
 	return Fault{
-		Name: "new addresses for " + brokerNames(ids), ofBroker: true, BitesWithin: changeLimit,
+		Name: "new addresses for " + brokerNames(ids) + k.suffix, ofBroker: true, BitesWithin: changeLimit,
 		Apply: func(ctx context.Context) error {
 			moving := ids
 			if len(ids) == 0 {
@@ -65,32 +65,9 @@ func (k *Kafka) MoveBrokers(ids ...int) Fault {
 			if err := k.checkRunning(moving...); err != nil {
 				return err
 			}
-			b := k.nodesOf(moving...)
-			if err := b.shutDown(ctx); err != nil {
-				return err
-			}
-			old = nil
-			for _, l := range b.links {
-				former, err := l.Move()
-				if err != nil {
-					return err
-				}
-				k.keepFormer(former)
-				old = append(old, former.Address())
-			}
-			return b.startUp(ctx)
+			return move.apply(ctx, k.nodesOf(moving...), k.keepFormer)
 		},
-		Bites: func(ctx context.Context) error {
-			if len(old) == 0 {
-				return errors.New("no broker has moved")
-			}
-			for _, address := range old {
-				if err := dialIsRefused(ctx, address); err != nil {
-					return err
-				}
-			}
-			return k.answers(ctx)
-		},
+		Bites: inOrder(move.vacated, k.answers),
 	}
 }
 

@@ -15,15 +15,15 @@ import (
 const partitionLimit = time.Minute
 
 // Reassign returns a one-shot fault: the partitions of a topic, from 0 on, move to these brokers. It
-// takes effect once every broker reports the new replicas with a full ISR. A leader that remains a
-// replica keeps leading until [Kafka.ElectPreferred]. It needs Kafka 2.4.
+// takes effect once every broker reports the new replicas with a full ISR, and the former leaders reject requests.
+// A leader that remains a replica keeps leading until [Kafka.ElectPreferred]. It needs Kafka 2.4.
 func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 	want := make([]kafka.Partition, len(partitions))
 	for i, replicas := range partitions {
 		want[i] = kafka.Partition{Topic: topic, Index: int32(i), Replicas: replicas}
 	}
 	return Fault{
-		Name: fmt.Sprintf("%q is reassigned to %v", topic, partitions), BitesWithin: partitionLimit,
+		Name: fmt.Sprintf("%q is reassigned to %v%s", topic, partitions, k.suffix), BitesWithin: partitionLimit, causesErrors: !k.opaque(),
 		Apply: func(ctx context.Context) error {
 			now, err := k.partitions(ctx, topic)
 			if err != nil {
@@ -42,7 +42,7 @@ func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 			}
 			return k.reassign(ctx, want)
 		},
-		Bites: k.brokersAgree(want, hasReplicas),
+		Bites: inOrder(k.brokersAgree(want, hasReplicas), k.onlyLeadersServe(topic)),
 	}
 }
 
@@ -52,7 +52,7 @@ func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 func (k *Kafka) ElectPreferred(topic string) Fault {
 	var want []kafka.Partition
 	return Fault{
-		Name: fmt.Sprintf("the preferred leaders of %q are elected", topic), BitesWithin: partitionLimit,
+		Name: fmt.Sprintf("the preferred leaders of %q are elected%s", topic, k.suffix), BitesWithin: partitionLimit, causesErrors: !k.opaque(),
 		Apply: func(ctx context.Context) error {
 			now, err := k.partitions(ctx, topic)
 			want = slices.DeleteFunc(now, func(p kafka.Partition) bool { return p.Leader == p.Replicas[0] })
@@ -68,7 +68,7 @@ func (k *Kafka) ElectPreferred(topic string) Fault {
 			if len(want) == 0 {
 				return Permanent(errors.New("the preferred replicas were leading already"))
 			}
-			return k.brokersAgree(want, hasLeader)(ctx)
+			return inOrder(k.brokersAgree(want, hasLeader), k.onlyLeadersServe(topic))(ctx)
 		},
 	}
 }

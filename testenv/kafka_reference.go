@@ -13,7 +13,11 @@ import (
 // AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS
 // nor authentication, and no network fault affects them. They may change when a broker restarts.
 func (k *Kafka) AdminAddresses() map[int]string {
-	k.env.bypass.offered.Store(true)
+	k.env.offersBypass.Store(true)
+	return k.adminAddresses()
+}
+
+func (k *Kafka) adminAddresses() map[int]string {
 	all := map[int]string{}
 	for _, id := range k.runningBrokers() {
 		all[id] = k.admin(id)

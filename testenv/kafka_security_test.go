@@ -64,7 +64,7 @@ func TestSecurityIsRefusedWithTheReasonWhereAVersionCannotHaveIt(t *testing.T) {
 }
 
 func TestFaultsOfFramesAreRefusedWhereClientsUseTLS(t *testing.T) {
-	k := &Kafka{wire: frames.New(), protocol: "SASL_SSL"}
+	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New(), protocol: "SASL_SSL"}
 	require.ErrorContains(t, k.Hold(KafkaRequests(0)).Apply(t.Context()), "clients use TLS")
 	k.protocol = "SASL_PLAINTEXT"
 	require.NoError(t, k.Hold(KafkaRequests(0)).Apply(t.Context()))

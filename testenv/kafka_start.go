@@ -6,10 +6,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
@@ -23,7 +25,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{}, inherited: new([]kafka.Partition)}
+	k := &Kafka{version: spec.Version, wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{}, inherited: new([]kafka.Partition), groups: new(sync.Map)}
 	k.topology = &kafka.Topology{
 		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || spec.Spares > 0,
 		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
@@ -37,6 +39,8 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	}
 	e.observe((*observed.Clients).WatchKafka, k.wire)
 	e.start(p)
+	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
+	context.AfterFunc(e.ctx, k.reference.Close)
 	if spec.HostNames {
 		k.publishNames()
 	}
@@ -119,6 +123,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.security.Protocol(spec.Config))},
 		inspect:      k.inspect,
 		cache:        frames.NewCache(),
+		countErrors:  func() { k.wire.CountErrors(frames.IsError) },
 	}, nil
 }
 

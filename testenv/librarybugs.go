@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"cmp"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance
@@ -39,6 +41,22 @@ func libraryFix(caseName, module, version string, f evidence.FailedCheck) []stri
 	claim, _ := splitCaseName(caseName)
 	if fix, found := openbugs.FixFor(module, version, claim, f); found {
 		return []string{fix.String()}
+	}
+	return nil
+}
+
+// recognizedBug returns the hint that names the known bug which matches the failure of a case, or nothing.
+func (e *Env) recognizedBug(f failure) []string {
+	if e.c.Client.Module == "" || e.c.Client.program {
+		return nil
+	}
+	module, version := e.library()
+	observed := f.Observed
+	if errors.Is(f.err, poll.ErrHung) {
+		observed += "; it hangs in " + e.clientFunctionBelow(probeFrame)
+	}
+	if bug, found := openbugs.Recognize(module, cmp.Or(e.baseRelease(), version), e.c.Issue, observed); found {
+		return []string{bug.String()}
 	}
 	return nil
 }

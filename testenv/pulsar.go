@@ -84,6 +84,9 @@ func (p *Pulsar) addresses() (all []string) {
 	return all
 }
 
+// opaque reports whether the links see only encrypted bytes.
+func (p *Pulsar) opaque() bool { return p.security.TLS && !p.terminatesTLS }
+
 func (p *Pulsar) probes() pulsar.Cluster {
 	return pulsar.Cluster{View: view{p.Broker}, Topology: p.topology, Security: p.security}
 }
@@ -198,7 +201,8 @@ func topicPath(topic string) string {
 func (p *Pulsar) Unload(topic string) Fault {
 	var before string
 	return Fault{
-		Name: topic + " is unloaded",
+		Name:         topic + " is unloaded" + p.suffix,
+		causesErrors: !p.opaque(),
 		Apply: func(ctx context.Context) (err error) {
 			if before, err = p.opened(ctx, topic); err != nil {
 				return err

@@ -36,7 +36,8 @@ func lookupPath(topic string) string { return strings.TrimPrefix(topicPath(topic
 func (p *Pulsar) MoveTopic(topic string) Fault {
 	var from int
 	return Fault{
-		Name: topic + " moves to another broker",
+		Name:         topic + " moves to another broker" + p.suffix,
+		causesErrors: !p.opaque(),
 		Apply: func(ctx context.Context) (err error) {
 			if p.topology.Brokers < 2 {
 				return errors.New("a topic can move only with PulsarSpec.Brokers of 2 or more")

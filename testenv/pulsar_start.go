@@ -101,8 +101,9 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			pulsar.ZooKeeper:   zookeeper.Handshake,
 			pulsar.BinaryPort:  func(conn net.Conn) error { return p.security.Handshake(conn) },
 		},
-		inspect: p.inspect,
-		cache:   frames.NewCache(),
+		inspect:     p.inspect,
+		cache:       frames.NewCache(),
+		countErrors: func() { p.wire.CountErrors(frames.IsError) },
 	}, nil
 }
 

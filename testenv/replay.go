@@ -24,14 +24,15 @@ func (e *Env) replay() string {
 		return command
 	}
 	r := evidence.Replay{Package: e.testPackage(), Test: e.t.Name(), Case: e.c.Name, Dependencies: evidence.ChosenDependencies()}
+	r.Revision = os.Getenv(evidence.RevisionSetting)
 	var named []string
 	for _, b := range e.brokers {
 		if e.settings.UpgradeStart(b.plan.name) != "" {
 			continue // The setting is the upgrade's target, which need not be the version that was started.
 		}
-		r.Settings = append(r.Settings, b.plan.setting)
-		name, _, _ := strings.Cut(b.plan.setting, "=")
-		named = append(named, name)
+		if name, _, _ := strings.Cut(b.plan.setting, "="); !slices.Contains(named, name) {
+			r.Settings, named = append(r.Settings, b.plan.setting), append(named, name)
+		}
 	}
 	if e.runtime != "" {
 		r.Settings = append(r.Settings, "BROKERFAULT_BACKEND="+e.runtime)

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 )
 
 // changeable is a node whose version and configuration can change, and which logs its version
@@ -49,7 +50,7 @@ func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, 
 // changeableBroker returns a Kafka of one node that is gone whenever it is looked for.
 func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, *changeable) {
 	t.Helper()
-	k := &Kafka{version: "3.9.2", topology: &kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
+	k := &Kafka{wire: frames.New(), version: "3.9.2", topology: &kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
 	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,8 @@ import (
 type RocketMQSpec struct {
 	// Brokers is the number of masters, 1 to 9; zero is one. A topic has queues on each.
 	Brokers int
+	// Proxies is the number of gRPC proxies, 1 to 9; zero is one. See [RocketMQ.Endpoints] and [RocketMQ.ProxyNode].
+	Proxies int
 	// Replicated gives each broker an asynchronous replica (a slave), which serves reads while its
 	// master is down. A replica is never promoted. See [RocketMQ.Replica].
 	Replicated bool
@@ -58,6 +61,7 @@ type RocketMQSpec struct {
 type RocketMQ struct {
 	*Broker
 	brokers    int
+	proxies    int
 	replicated bool
 	users      rocketmq.Users
 	// wire is where single frames are found on the links of brokers and name server.
@@ -74,6 +78,23 @@ type RocketMQ struct {
 // same over restarts.
 func (r *RocketMQ) Endpoint() string { return r.link(rocketmq.Proxy, rocketmq.GRPCPort) }
 
+// Endpoints returns the addresses of all proxies, separated by semicolons, as clients take them. [RocketMQ.Endpoint]
+// is the first.
+func (r *RocketMQ) Endpoints() string {
+	var all []string
+	for _, node := range r.proxyNames() {
+		all = append(all, r.link(node, rocketmq.GRPCPort))
+	}
+	return strings.Join(all, ";")
+}
+
+func (r *RocketMQ) proxyNames() (nodes []string) {
+	for id := 1; id <= max(1, r.proxies); id++ {
+		nodes = append(nodes, rocketmq.ProxyName(id))
+	}
+	return nodes
+}
+
 // NameServerAddress returns where clients of the remoting protocol ask for brokers, host:port: the link in
 // front of the name server. The routes that they get there lead to the links in front of the
 // brokers. All these addresses stay the same over restarts.
@@ -87,8 +108,11 @@ func (r *RocketMQ) link(node, port string) string { return r.links[node+"/"+port
 // Version returns the version of the broker: "5.5.1".
 func (r *RocketMQ) Version() string { return r.Broker.plan.version }
 
-// Proxy returns the gRPC proxy alone: what is done to it is not done to the broker.
-func (r *RocketMQ) Proxy() *Broker { return r.part(rocketmq.Proxy) }
+// Proxy returns the gRPC proxy alone, or all proxies: what is done to it is not done to the broker.
+func (r *RocketMQ) Proxy() *Broker { return r.part(r.proxyNames()...) }
+
+// ProxyNode returns one proxy of several, with faults that hit it alone. Its ID counts from 1.
+func (r *RocketMQ) ProxyNode(id int) *Broker { return r.part(rocketmq.ProxyName(id)) }
 
 // NameServer returns the name server alone.
 func (r *RocketMQ) NameServer() *Broker { return r.part(rocketmq.NameServer) }
@@ -109,11 +133,13 @@ func (r *RocketMQ) Node(id int) *Broker { return r.part(rocketmq.NodeName(id)) }
 func (r *RocketMQ) Replica(id int) *Broker { return r.part(rocketmq.ReplicaName(id)) }
 
 // NodeAddress returns the host:port at which remoting clients reach the broker with this ID.
-func (r *RocketMQ) NodeAddress(id int) string { return r.link(r.Node(id).name, rocketmq.RemotingPort) }
+func (r *RocketMQ) NodeAddress(id int) string {
+	return r.link(r.Node(id).nodes[0].Name(), rocketmq.RemotingPort)
+}
 
 // ReplicaAddress is like [RocketMQ.NodeAddress] for the broker's replica.
 func (r *RocketMQ) ReplicaAddress(id int) string {
-	return r.link(r.Replica(id).name, rocketmq.RemotingPort)
+	return r.link(r.Replica(id).nodes[0].Name(), rocketmq.RemotingPort)
 }
 
 // runningBrokers returns the IDs of the brokers that no fault has taken down.

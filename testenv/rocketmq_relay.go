@@ -98,6 +98,9 @@ func (r *RocketMQ) Relay() *Relay {
 // connections, so do not combine it with faults of the proxy's process.
 func (r *RocketMQ) Intercept() *Relay {
 	r.env.t.Helper()
+	if r.proxies > 1 {
+		r.env.endUnproven(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
+	}
 	if r.intercepted == nil {
 		proxy := func() (string, error) { return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort) }
 		relay, l := r.openRelay(proxy), r.links[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
@@ -172,7 +175,8 @@ func (r *Relay) Fault(name string, rule *RelayRule, apply Probe) Fault {
 			r.Add(rule)
 			return nil
 		},
-		Bites: rule.Bites,
+		Bites:  rule.Bites,
+		effect: func() string { return effectIf(rule.Touched() > 0, "had a call that the rule was applied to") },
 	}
 	if apply != nil {
 		f = f.Then(apply)

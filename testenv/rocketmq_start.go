@@ -23,8 +23,8 @@ import (
 func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
 	e.pickRocketMQ(&spec)
-	spec.Brokers = cmp.Or(spec.Brokers, 1)
-	r := &RocketMQ{brokers: spec.Brokers, replicated: spec.Replicated, topics: new(sync.Map), groups: new(sync.Map), wire: frames.New()}
+	spec.Brokers, spec.Proxies = cmp.Or(spec.Brokers, 1), cmp.Or(spec.Proxies, 1)
+	r := &RocketMQ{brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated, topics: new(sync.Map), groups: new(sync.Map), wire: frames.New()}
 	r.watchNames()
 	e.observe((*observed.Clients).WatchRocketMQ, r.wire)
 	if spec.ACL {
@@ -78,6 +78,9 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MostBrokers) {
 		err = fmt.Errorf("%d brokers: there can be 1 to %d", spec.Brokers, rocketmq.MostBrokers)
 	}
+	if err == nil && (spec.Proxies < 0 || spec.Proxies > rocketmq.MostBrokers) {
+		err = fmt.Errorf("%d proxies: there can be 1 to %d", spec.Proxies, rocketmq.MostBrokers)
+	}
 	for _, version := range []string{spec.Version, spec.BrokerVersion} {
 		if err == nil && spec.ACL && !rocketmq.HasLogins(version) {
 			err = fmt.Errorf("ACL with RocketMQ %s: it needs 5.3, where a broker has users that can be changed while it runs", version)
@@ -87,12 +90,17 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		return plan{}, err
 	}
 	bill.Image = rocketmq.Layout.In(spec.Image)
-	cluster := rocketmq.Cluster{Bill: bill, Brokers: spec.Brokers, Replicated: spec.Replicated, Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users}
+	cluster := rocketmq.Cluster{Bill: bill, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated, Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users}
 	nodes, err := limited(cluster.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
 	if err != nil {
 		return plan{}, err
 	}
+	var gateways []string
+	for id := 1; id <= spec.Proxies; id++ {
+		gateways = append(gateways, rocketmq.ProxyName(id)+"/"+rocketmq.GRPCPort)
+	}
 	return plan{
+		gateways:   gateways,
 		usesLinks:  true,
 		name:       "rocketmq",
 		concurrent: true,
@@ -145,26 +153,33 @@ func (s RocketMQSpec) versions(setting string) (version, brokerVersion string) {
 
 // route has the name server's link lead clients to the links of the brokers.
 func (r *RocketMQ) route() {
-	routes := rocketmq.Routes{}
+	links := map[string]*link.Link{}
 	for _, n := range r.nodes {
 		if rocketmq.IsBroker(n.Name()) {
-			routes[rocketmq.Advertised(n.Launch())] = r.link(n.Name(), rocketmq.RemotingPort)
+			links[rocketmq.Advertised(n.Launch())] = r.links[n.Name()+"/"+rocketmq.RemotingPort]
 		}
 	}
-	r.links[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(routes.Inspector(r.wire.Inspect))
+	current := func() rocketmq.Routes {
+		routes := rocketmq.Routes{}
+		for advertised, l := range links {
+			routes[advertised] = l.Address()
+		}
+		return routes
+	}
+	r.links[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(rocketmq.CurrentRoutes(current, r.wire.Inspect))
 }
 
 // neededBy is what must hold before a node can start: the proxy ends at once if no
 // broker is registered. Brokers and name server start side by side.
 func (r *RocketMQ) neededBy(node string) Probe {
-	if node != rocketmq.Proxy {
+	if !rocketmq.IsProxy(node) {
 		return nil
 	}
 	return r.probes().PrepareProxy
 }
 
 func (r *RocketMQ) probes() rocketmq.Probes {
-	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Replicated: r.replicated, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
+	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Proxies: r.proxies, Replicated: r.replicated, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
 }
 
 // roundTrip is the readiness probe.

@@ -201,9 +201,15 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.recoveryEvent, time.Since(e.recoveryStart).Round(time.Millisecond))
 	recovered := e.timePhase(recovering)
 	c.probe, c.began = probe, e.recoveryStart
+	if c.steadySince != nil {
+		left += steadyFor
+	}
 	r, err := c.until(left, probe)
 	recovered()
 	took := time.Since(e.recoveryStart)
+	if c.steadySince != nil {
+		took = c.steadySince().Sub(e.recoveryStart)
+	}
 	if err != nil {
 		var late *poll.NotWithin
 		if errors.As(err, &late) && late.Budget == left {
@@ -247,6 +253,7 @@ func (e *Env) observed(probe Probe) poll.Probe {
 	last, noted := "", 0
 	return func(ctx context.Context) error {
 		e.probeBegan.Store(new(time.Now()))
+		e.activity.Add(1)
 		err := probe(ctx)
 		kind := "succeeds"
 		if err != nil {

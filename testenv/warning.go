@@ -35,14 +35,19 @@ func (c NamedCheck) warn(claim string, err error) bool {
 	for _, f := range found {
 		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
 		f.Hint = e.hint(f)
-		text := explainWarning(f.FailedCheck)
-		e.warnings = append(e.warnings, f.FailedCheck)
-		e.say("warning", "%v", text)
-		if !testing.Verbose() { // the log of a passing test is not shown
-			fmt.Fprintf(os.Stderr, "warning: %s: %v\n", e.t.Name(), text)
-		}
+		e.addWarning(f.FailedCheck)
 	}
 	return true
+}
+
+func (e *Env) addWarning(f evidence.FailedCheck) {
+	e.t.Helper()
+	text := explainWarning(f)
+	e.warnings = append(e.warnings, f)
+	e.say("warning", "%v", text)
+	if !testing.Verbose() { // the log of a passing test is not shown
+		fmt.Fprintf(os.Stderr, "warning: %s: %v\n", e.t.Name(), text)
+	}
 }
 
 // blameWarning asks the witness, unless that would close the clients which the test still needs.

@@ -18,6 +18,8 @@ type witness struct {
 	closing, underFault bool
 	// closed says that the clients under test were closed for it.
 	closed bool
+	// ofBusy says that [Env.Busy] has made it, and asked that it was tried.
+	ofBusy, asked bool
 }
 
 // witnessBudget is ample for a client that has just been made.
@@ -104,6 +106,7 @@ func (e *Env) ask(w *witness) verdict.Testimony {
 	if w == nil {
 		return verdict.Testimony{}
 	}
+	w.asked = true
 	if w.closing {
 		e.closeClients()
 		w.closed = true

@@ -38,7 +38,7 @@ func leaderToKill(onOlder engine.Step) engine.Step {
 // moveCoordinator makes a broker the leader of an internal topic. Concurrent calls with the same arguments are harmless.
 func (d *driver) moveCoordinator(topic string, id int, find func(context.Context, string) (int, error)) {
 	d.t.Helper()
-	move := d.lead(topic, [][]int{d.replicas(id)})
+	move := d.kafka.MoveLeaders(topic, d.replicas(id))
 	_, err := poll.Until(d.env.Context(), poll.Options{Budget: time.Minute}, func(ctx context.Context) error {
 		if err := move.Apply(ctx); err != nil {
 			return err

@@ -2,9 +2,6 @@ package kafkatest
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
@@ -31,8 +29,6 @@ type driver struct {
 	oneSeed      bool
 	// backdated gives new records timestamps of the past.
 	backdated atomic.Bool
-	// assignor is the latest one that the group was seen to use.
-	assignor string
 	// send is that of the client's latest producer.
 	send atomic.Pointer[Send]
 	// requested lists the topics that the client has asked for. It is nil unless the client is slow to start.
@@ -42,7 +38,11 @@ type driver struct {
 
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
 
-func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.topic, d.group) }
+func (d *driver) store() store.Kafka {
+	return store.Kafka{Client: d.reference, Topic: d.topic, Group: d.group, Form: d.client.form()}
+}
+
+func (d *driver) String() string { return d.store().String() }
 
 // Size has bursts that exceed the default queues of most clients. The claim "buffers-full" is for the others.
 func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
@@ -86,33 +86,15 @@ func (d *driver) records(values []string) []reference.Record {
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	// A batch must stay below the broker's size limit, however the client encodes values.
-	for batch := range slices.Chunk(d.records(values), 500) {
-		if _, err := d.reference.Append(ctx, d.topic, partition, batch); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.store().AppendRecords(ctx, partition, d.records(values))
 }
 
-func (d *driver) Read(ctx context.Context, partition int, last string) (records []conformance.Record, err error) {
-	markerWait := 15 * time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		markerWait = min(markerWait, time.Until(deadline)/4)
-	}
-	all, err := d.reference.Read(ctx, d.topic, partition, markerWait)
-	for _, r := range all {
-		records = append(records, conformance.Record{Offset: r.Offset, Value: d.client.form().Value(r.Value), Key: string(r.Key)})
-	}
-	// The high watermark of a new leader may lag.
-	if err == nil && !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
-		err = fmt.Errorf("record %.20s is not readable", last)
-	}
-	return records, err
+func (d *driver) Read(ctx context.Context, partition int, last string) ([]conformance.Record, error) {
+	return d.store().Read(ctx, partition, last)
 }
 
 func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	return d.reference.Committed(ctx, d.group, d.topic, partitions)
+	return d.store().Committed(ctx, partitions)
 }
 
 // requireAcks ends a claim about produce responses as not run if the running producer has had none.
@@ -153,29 +135,7 @@ func (d *driver) Ping(ctx context.Context) { d.reference.Ping(ctx) }
 
 func (d *driver) MoveLeaders(partitions int) testenv.Fault {
 	d.moves++
-	return d.lead(d.topic, d.placements(partitions))
-}
-
-// lead reorders the replicas of each partition (KIP-455) and elects the preferred leaders.
-func (d *driver) lead(topic string, placements [][]int) testenv.Fault {
-	return testenv.Fault{
-		Name: "every partition gets another leader",
-		Apply: func(ctx context.Context) error {
-			return d.reference.Reassign(ctx, topic, 0, placements...)
-		},
-		// An election has no effect until the reassignment is complete, so it is repeated.
-		Bites: func(ctx context.Context) error {
-			rejected := d.reference.Elect(ctx, topic, reference.UpTo(len(placements))...)
-			for p, replicas := range placements {
-				if leader, err := d.kafka.Leader(ctx, topic, p); err != nil {
-					return err
-				} else if leader != replicas[0] {
-					return errors.Join(fmt.Errorf("broker %d still leads partition %d", leader, p), rejected)
-				}
-			}
-			return nil
-		},
-	}
+	return d.kafka.MoveLeaders(d.topic, d.placements(partitions)...)
 }
 
 func (d *driver) Grow(ctx context.Context, partitions int) error {

@@ -16,17 +16,10 @@ import (
 )
 
 func (d *driver) Members(ctx context.Context) (int, error) {
-	g, err := d.reference.Describe(ctx, d.group)
-	return len(g.Members), err
+	return d.kafka.Members(ctx, d.group)
 }
 
-func (d *driver) Evict(ctx context.Context) error {
-	g, err := d.reference.Describe(ctx, d.group)
-	for _, id := range g.Members {
-		err = errors.Join(err, d.reference.Remove(ctx, d.group, id))
-	}
-	return err
-}
+func (d *driver) Evict(ctx context.Context) error { return d.kafka.EvictMembers(d.group).Apply(ctx) }
 
 // classicGroup ends the claim as not run unless the running consumer has joined with the classic protocol.
 var classicGroup = arrange(func(d *driver) {
@@ -58,8 +51,7 @@ func (d *driver) commitForEmptyGroup(ctx context.Context, offsets []int64) (err 
 func (d *driver) newMember() *reference.Member {
 	g, err := d.reference.Describe(d.env.Context(), d.group)
 	d.require(err)
-	d.assignor = cmp.Or(g.Assignor, d.assignor, "range")
-	return &reference.Member{Client: d.reference, Group: d.group, Topic: d.topic, Assignor: d.assignor}
+	return &reference.Member{Client: d.reference, Group: d.group, Topic: d.topic, Assignor: cmp.Or(g.Assignor, "range")}
 }
 
 // killMember has a reference member take a partition, commit it, and end without leaving the group.
@@ -89,37 +81,4 @@ func (d *driver) killMember(r *conformance.Run) {
 	}})
 }
 
-// KeepRebalancing has a reference member start the next rebalance as soon as all have joined, as members that
-// keep restarting do.
-func (d *driver) KeepRebalancing() testenv.Fault {
-	m, done := d.newMember(), make(chan struct{})
-	rejoining, stop := context.WithCancel(d.env.Context())
-	return testenv.Fault{
-		Name: "the group keeps rebalancing",
-		Apply: func(ctx context.Context) error {
-			n, err := d.Members(ctx)
-			if m.Stalls = true; err == nil && n == 0 {
-				err = m.Join(ctx) // the first member leads
-			}
-			go func() {
-				defer close(done)
-				for ; rejoining.Err() == nil; <-time.After(200 * time.Millisecond) {
-					_ = m.Join(rejoining) // the proof fails if it never joins
-				}
-			}()
-			return err
-		},
-		Bites: func(ctx context.Context) error {
-			n, err := d.Members(ctx)
-			if err == nil && n < 2 {
-				err = errors.New("the group has no second member")
-			}
-			return err
-		},
-		Heal: func(ctx context.Context) error {
-			stop()
-			<-done
-			return d.reference.Remove(ctx, d.group, m.ID)
-		},
-	}
-}
+func (d *driver) KeepRebalancing() testenv.Fault { return d.kafka.KeepRebalancing(d.group) }

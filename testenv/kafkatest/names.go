@@ -79,8 +79,7 @@ func (d *driver) WrongTopic() error {
 }
 
 func (d *driver) WrongGroup(ctx context.Context) error {
-	own, err := d.reference.Describe(ctx, d.group)
-	if d.assignor = own.Assignor; err != nil || len(own.Members) > 0 {
+	if members, err := d.Members(ctx); err != nil || members > 0 {
 		return err
 	}
 	names, err := d.reference.Groups(ctx)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
 // sharedClaims returns the claims of the conformance engine.
@@ -35,11 +35,7 @@ func (f *fixture) newDriver(uses conformance.Feature) *driver {
 	if uses == conformance.LeaderMoves {
 		f.requireVersion(2, 4)
 	}
-	// A duplicate of the reference client would hide that a consumer has skipped the other copy.
-	d := &driver{fixture: f, consumerSeed: 1, reference: &reference.Client{
-		Brokers: f.kafka.AdminAddresses, Legacy: f.kafka.Before(0, 10), Idempotent: !f.kafka.Before(0, 11),
-	}}
-	f.env.CloseAtEnd("the reference client", d.reference.Close)
+	d := &driver{fixture: f, consumerSeed: 1, reference: store.KafkaClient(f.env, f.kafka)}
 	d.takeNames()
 	return d
 }

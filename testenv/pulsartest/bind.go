@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
@@ -34,7 +35,7 @@ func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Deco
 func (d *driver) cluster() Cluster {
 	at := Cluster{
 		URL: d.broker.ServiceURL(), Version: d.broker.Version(), Log: d.env.Log("client"), CloseAtEnd: d.env.CloseAtEnd,
-		TLS: d.broker.TLSConfig(), Token: d.broker.Token(tokenLife), Shared: d.several && d.client.Shared,
+		TLS: d.broker.TLSConfig(), Token: d.broker.Token(store.TokenLife), Shared: d.several && d.client.Shared,
 	}
 	if at.TLS != nil {
 		at.CAFile = filepath.Join(d.t.TempDir(), "ca.pem")

@@ -3,28 +3,22 @@ package pulsartest
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-const (
-	// tokenLife outlasts any claim.
-	tokenLife = 24 * time.Hour
-	maxBatch  = 250
-)
+const maxBatch = 250
 
 // setup describes the topic of a claim or a trial, and its consumers.
 type setup struct {
@@ -65,13 +59,9 @@ type driver struct {
 // newDriver creates a namespace that retains acknowledged messages.
 func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client, s setup) *driver {
 	t.Helper()
-	_, hosts, _ := strings.Cut(broker.ServiceURL(), "://")
 	d := &driver{
 		setup: s, t: t, env: env, broker: broker, client: c, namespace: "public/" + env.UniqueName("pulsartest"), subscription: cmp.Or(c.Subscription, "billing"),
-		reference: &reference.Client{
-			Brokers:     strings.Split(hosts, ","),
-			Credentials: func() (*tls.Config, string) { return broker.TLSConfig(), broker.Token(tokenLife) },
-		},
+		reference: store.PulsarClient(env, broker),
 	}
 	d.reference.Resolve = func(address string) (string, error) {
 		if d.hung.Load() == address {
@@ -81,7 +71,6 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 	}
 	d.earlier = slices.Concat(broker.Topics("PARTITIONED_METADATA"), broker.Topics("LOOKUP"), broker.Topics("SUBSCRIBE"))
 	d.topic = "persistent://" + d.namespace + "/orders"
-	env.CloseAtEnd("the reference client", d.reference.Disconnect)
 	policies := map[string]any{
 		"retention_policies":   map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1},
 		"deduplicationEnabled": s.deduplicates,
@@ -104,19 +93,16 @@ func (d *driver) admin(ctx context.Context, method, path string, body, response 
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
-func (d *driver) String() string {
-	return fmt.Sprintf("topic %q, subscription %q", d.topic, d.subscription)
+func (d *driver) store() store.Pulsar {
+	return store.Pulsar{Broker: d.broker, Client: d.reference, Topic: d.topic, Subscription: d.subscription, Partitioned: d.partitions > 0, Form: d.client.form()}
 }
+
+func (d *driver) String() string { return d.store().String() }
 
 // Size has bursts that exceed the default queues and permits of 1,000 messages a partition.
 func (d *driver) Size() (partitions, burst int) { return max(1, d.partitions), 12288 }
 
-func (d *driver) partition(p int) string {
-	if d.partitions == 0 {
-		return d.topic
-	}
-	return partitionOf(d.topic, p)
-}
+func (d *driver) partition(p int) string { return d.store().Partition(p) }
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	if d.partitions == 0 {
@@ -155,40 +141,12 @@ func (d *driver) Append(ctx context.Context, partition int, values []string) err
 	return d.reference.Append(ctx, d.partition(partition), entries...)
 }
 
-// offset orders the entries of a partition. The messages of a batch share one.
-func offset(ledger, entry int64) int64 { return ledger*1_000_000 + entry }
-
-func (d *driver) Read(ctx context.Context, partition int, _ string) ([]conformance.Record, error) {
-	messages, err := d.reference.Read(ctx, d.partition(partition))
-	records := make([]conformance.Record, len(messages))
-	for i, m := range messages {
-		records[i] = conformance.Record{Offset: offset(m.Ledger, m.Entry), Value: d.client.form().Value(m.Payload)}
-	}
-	return records, err
+func (d *driver) Read(ctx context.Context, partition int, last string) ([]conformance.Record, error) {
+	return d.store().Read(ctx, partition, last)
 }
 
-// Committed returns the positions after the subscription's mark-delete positions. It asks for each
-// partition, because a broker that is asked for all of them makes the same requests to itself.
 func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	offsets := make([]int64, partitions)
-	for p := range offsets {
-		var stats struct {
-			Cursors map[string]struct{ MarkDeletePosition string }
-		}
-		if err := d.admin(ctx, http.MethodGet, strings.TrimPrefix(d.partition(p), d.topic)+"/internalStats", nil, &stats); err != nil {
-			return nil, err
-		}
-		cursor, ok := stats.Cursors[url.QueryEscape(d.subscription)]
-		if !ok {
-			continue
-		}
-		var ledger, entry int64
-		if _, err := fmt.Sscanf(cursor.MarkDeletePosition, "%d:%d", &ledger, &entry); err != nil {
-			return nil, fmt.Errorf("read the position %q: %w", cursor.MarkDeletePosition, err)
-		}
-		offsets[p] = offset(ledger, entry+1)
-	}
-	return offsets, nil
+	return d.store().Committed(ctx, partitions)
 }
 
 func (d *driver) Members(ctx context.Context) (int, error) {

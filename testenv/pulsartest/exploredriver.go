@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )
@@ -110,7 +111,7 @@ func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) 
 			return nil, err
 		}
 		for _, m := range messages {
-			all[p] = append(all[p], explore.Record{Offset: offset(m.Ledger, m.Entry), Value: t.client.form().Value(m.Payload)})
+			all[p] = append(all[p], explore.Record{Offset: store.PulsarOffset(m.Ledger, m.Entry), Value: t.client.form().Value(m.Payload)})
 		}
 	}
 	return all, nil

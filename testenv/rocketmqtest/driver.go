@@ -2,7 +2,7 @@ package rocketmqtest
 
 import (
 	"context"
-	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -64,16 +65,20 @@ func (d *driver) server() rocketmq.Server {
 	return s
 }
 
-func (d *driver) serverAt(link string) rocketmq.Server {
-	s := rocketmq.Server{Limit: 20 * time.Second}
-	s.Address, _ = d.broker.Bypass(link) // a node that is down has none, and the request fails
-	s.Login.AccessKey, s.Login.SecretKey = d.broker.Credentials()
-	return s
+func (d *driver) serverAt(link string) rocketmq.Server { return store.RocketMQServer(d.broker, link) }
+
+// store has all queues on the first master, however many the topic has by now.
+func (d *driver) store() store.RocketMQ {
+	return store.RocketMQ{
+		Master: func(int) rocketmq.Server { return d.server() }, Queues: math.MaxInt,
+		Topic: d.topic, Group: d.group, FIFO: d.client.Ordered, Form: d.client.form(),
+		OnRead: func(m rocketmq.Message) { d.messageGroups.Store(d.value(m), m.Group) },
+	}
 }
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
-func (d *driver) String() string { return fmt.Sprintf("topic %q, group %q", d.topic, d.group) }
+func (d *driver) String() string { return d.store().String() }
 
 func (d *driver) Size() (partitions, burst int) { return d.queues, d.burst }
 
@@ -97,32 +102,11 @@ func (d *driver) Append(ctx context.Context, queue int, values []string) error {
 			return err
 		}
 	}
-	bodies, group := make([][]byte, len(values)), ""
-	for i, v := range values {
-		bodies[i] = d.client.form().Stored(v)
-	}
-	if d.client.Ordered {
-		group = fmt.Sprint("reference-", queue)
-	}
-	return d.server().Send(ctx, d.topic, queue, group, bodies)
+	return d.store().Append(ctx, queue, values)
 }
 
-func (d *driver) Read(ctx context.Context, queue int, last string) (records []conformance.Record, err error) {
-	// The broker adds a message to its queue shortly after the acknowledgement.
-	for !slices.ContainsFunc(records, func(r conformance.Record) bool { return r.Value == last }) {
-		messages, err := d.server().Read(ctx, d.topic, queue, int64(len(records)))
-		if err != nil {
-			return nil, err
-		}
-		if len(messages) == 0 {
-			time.Sleep(20 * time.Millisecond)
-		}
-		for _, m := range messages {
-			records = append(records, conformance.Record{Offset: int64(len(records)), Value: d.value(m)})
-			d.messageGroups.Store(d.value(m), m.Group)
-		}
-	}
-	return records, nil
+func (d *driver) Read(ctx context.Context, queue int, last string) ([]conformance.Record, error) {
+	return d.store().Read(ctx, queue, last)
 }
 
 func (d *driver) value(m rocketmq.Message) string { return d.client.form().Value([]byte(m.Body)) }

@@ -153,6 +153,9 @@ func (f FailedCheck) qualified() string {
 
 func (f FailedCheck) explain(atFault Blame) Explanation {
 	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.headline().meaning, f.tag())}
+	if f.Check == FaultMetCheck {
+		x.Headline = "the client did not meet the fault (warning)" + f.tag()
+	}
 	x.Add("fault", f.Fault)
 	x.Add("expected", cmp.Or(f.Expected, f.Claim))
 	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))
@@ -185,6 +188,7 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	BadSettings:   {"the test's configuration", ""},
 	NotStarted:    {"the test environment: the broker did not start", "run faultgate doctor"},
 	FaultFailed:   {"the test or its environment: the fault could not be injected or healed", ""},
+	FaultNotMet:   {"the case: its fault did not reach its client", ""},
 	ProofFailed:   {"the test or its environment: the fault could not be verified", ""},
 	HarnessFailed: {"the test environment: the reference client failed, as it may on an overloaded machine", "run the test again, with fewer others at a time"},
 	BeforeFault:   {"unknown: it failed on a healthy broker", "check the client's configuration; on a slow machine set BROKERFAULT_SCALE=2"},

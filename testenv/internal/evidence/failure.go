@@ -71,6 +71,10 @@ func (f FailedCheck) String() string {
 	return fmt.Sprintf("%s in %s", f.Symptom, f.Check)
 }
 
+// FaultMetCheck is the ID of the warning that the client has not met a fault. It is about the case, and says
+// nothing against the client.
+const FaultMetCheck = "fault/met"
+
 // CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
 // joined by dashes.
 func CheckID(claim string) string {

@@ -21,6 +21,9 @@ const ClientsSetting = "FAULTGATE_CLIENTS"
 // DependenciesSetting is like [ClientsSetting], for modules that the clients import.
 const DependenciesSetting = "FAULTGATE_DEPENDENCIES"
 
+// RevisionSetting is the variable with the commit of the service's code, if that is not the working tree's.
+const RevisionSetting = "FAULTGATE_REVISION"
+
 // ChosenClients returns the sources in [ClientsSetting], by module.
 func ChosenClients() map[string]string { return parseClients(os.Getenv(ClientsSetting)) }
 
@@ -57,6 +60,8 @@ type Replay struct {
 	Clients []string
 	// Dependencies are like Clients, for modules that the clients import.
 	Dependencies []string
+	// Revision is the commit of the service's code, or empty for the working tree.
+	Revision string
 	// Case is the case's name.
 	Case string
 	// Own is set if the case belongs to another module than testenv.
@@ -78,7 +83,7 @@ func (r Replay) String() string {
 	if isTrial {
 		command, r.Case, r.Test = "faultgate "+trial.Command()+" -trial "+trial.String(), sweepCase, path.Dir(r.Test)
 	}
-	if len(r.Clients)+len(r.Dependencies) > 0 || r.Installed {
+	if len(r.Clients)+len(r.Dependencies) > 0 || r.Installed || r.Revision != "" {
 		picked := shellescape.Quote("^" + regexp.QuoteMeta(r.Case) + "$")
 		switch {
 		case r.Installed:
@@ -87,6 +92,9 @@ func (r Replay) String() string {
 			words = append(words, "go tool", command, "-own -packages", shellescape.Quote(r.Package))
 		default:
 			words = append(words, "go tool", command, "-packages", shellescape.Quote(r.Package))
+		}
+		if r.Revision != "" {
+			words = append(words, "-at", shellescape.Quote(r.Revision))
 		}
 		for _, c := range r.Clients {
 			words = append(words, "-client", shellescape.Quote(c))

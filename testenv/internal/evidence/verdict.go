@@ -49,6 +49,8 @@ const (
 	// or was not healed.
 	NotStarted  ReasonKind = "broker-not-started"
 	FaultFailed ReasonKind = "fault-failed"
+	// FaultNotMet is a fault that took effect, but not on the client under test.
+	FaultNotMet ReasonKind = "fault-not-met"
 	// ProofFailed is a fault of which is not known whether it took effect: what should have
 	// shown it failed itself.
 	ProofFailed ReasonKind = "proof-failed"

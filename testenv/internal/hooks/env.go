@@ -37,6 +37,25 @@ type Env interface {
 	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
 	// unproven is not nil, they have not taken effect, and the test ends.
 	RecordFaults(name string, unproven error)
+	// BeforeFault runs a step on the test's goroutine before the next fault is injected.
+	BeforeFault(step func())
+	// RequireMeeting leaves the case without a verdict if its client does not meet a fault.
+	RequireMeeting()
+	// AwaitMeeting gives the client time to notice the latest fault.
+	AwaitMeeting()
+	// HitBrokers reports whether a fault so far has hit the processes or the disks of brokers.
+	HitBrokers() bool
+	// WithWitness replaces the witness with an independent one until restore is called. While no fault is active,
+	// the brokers have to pass their readiness probes too. A nil probe is no witness.
+	WithWitness(claim string, probe func(context.Context) error) (restore func())
+	// Reject ends the test with the verdict environment, because the case has made a mistake.
+	Reject(format string, args ...any)
+	// Test returns the test that the Env reports to.
+	Test() testing.TB
+	// HasFailures reports whether a check has failed, even if the case continues.
+	HasFailures() bool
+	// Scaled applies BROKERFAULT_SCALE.
+	Scaled(time.Duration) time.Duration
 }
 
 // Result is that of a check. It has passed if Err is nil.

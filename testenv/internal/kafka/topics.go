@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -96,6 +97,18 @@ func Leads(ctx context.Context, address, version, topic string, partition int32)
 		return err
 	}
 	return kerr.ErrorForCode(response.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
+}
+
+// TopicID returns the ID of a topic (KIP-516, from Kafka 2.8 on), or zero if the broker does not know the topic.
+func TopicID(ctx context.Context, address, topic string) (id [16]byte, err error) {
+	response, err := RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 10, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	if err != nil {
+		return id, fmt.Errorf("look up the ID of topic %q: %w", topic, err)
+	}
+	for _, t := range response.(*kmsg.MetadataResponse).Topics {
+		id = t.TopicID
+	}
+	return id, nil
 }
 
 // FindPartition returns what a broker knows of a partition, or nil if it does not know it.

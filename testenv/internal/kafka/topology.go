@@ -110,3 +110,14 @@ func (t Topology) checkSettings(version string, id int) error {
 	}
 	return nil
 }
+
+// Reauthenticates reports whether the settings limit the sessions of authenticated clients (KIP-368), for all
+// listeners or for one.
+func (t Topology) Reauthenticates() bool {
+	for key, value := range t.Config {
+		if strings.HasSuffix(key, "connections.max.reauth.ms") && value != "" && value != "0" {
+			return true
+		}
+	}
+	return false
+}

@@ -43,6 +43,17 @@ func NodeName(id int) string {
 	return fmt.Sprintf("%s-%d", Broker, id)
 }
 
+// ProxyName returns the name of a proxy's node; id counts from 1. The first is plainly "proxy".
+func ProxyName(id int) string {
+	if id == 1 {
+		return Proxy
+	}
+	return fmt.Sprintf("%s-%d", Proxy, id)
+}
+
+// IsProxy reports whether a node is a proxy.
+func IsProxy(node string) bool { return strings.HasPrefix(node, Proxy) }
+
 // IsBroker reports whether a node is a master or a replica.
 func IsBroker(node string) bool { return strings.HasPrefix(node, Broker) }
 
@@ -54,7 +65,9 @@ type Cluster struct {
 	Bill dist.Bill
 	// Brokers is how many there are, each the master of its own queues.
 	Brokers int
-	// Replicated gives each of them a replica.
+	// Proxies is how many proxies there are; zero is one.
+	Proxies int
+	// Replicated gives each broker a replica.
 	Replicated bool
 	// Config is that of each broker, ProxyConfig that of the proxy.
 	Config, ProxyConfig map[string]string
@@ -85,8 +98,15 @@ func (c Cluster) Nodes() []broker.Node {
 			nodes = append(nodes, c.brokerNode(ReplicaName(id), id))
 		}
 	}
-	return append(nodes, broker.Node{
-		Name: Proxy,
+	for id := 1; id <= max(1, c.Proxies); id++ {
+		nodes = append(nodes, c.proxyNode(ProxyName(id)))
+	}
+	return nodes
+}
+
+func (c Cluster) proxyNode(name string) broker.Node {
+	return broker.Node{
+		Name: name,
 		Bill: c.Bill,
 		Ports: []broker.Port{
 			{Name: GRPCPort, Inside: 8081, Client: true, Everywhere: true},
@@ -96,7 +116,7 @@ func (c Cluster) Nodes() []broker.Node {
 		// The proxy exits if the name server does not answer its first request, including the
 		// connection, within three seconds. No setting changes that (DefaultAdminService).
 		GivesUp: "create system broadcast topic",
-	})
+	}
 }
 
 func (c Cluster) brokerNode(name string, id int) broker.Node {

@@ -19,7 +19,9 @@ const Readiness = "brokerfault-ready"
 type Probes struct {
 	broker.View
 
-	Brokers    int
+	Brokers int
+	// Proxies is how many proxies there are; zero is one.
+	Proxies    int
 	Replicated bool
 	// Login is the harness's own.
 	Login Login
@@ -49,7 +51,14 @@ func (p Probes) PrepareProxy(ctx context.Context) error {
 
 // Ready is the readiness probe. Concurrent calls would receive each other's messages.
 func (p Probes) Ready(ctx context.Context) error {
-	err := errors.Join(p.Handshake(ctx, NameServer, NamesPort, RemotingHandshake), p.Handshake(ctx, Proxy, GRPCPort, ProxyHandshake))
+	err := p.Handshake(ctx, NameServer, NamesPort, RemotingHandshake)
+	proxies := broker.Running(p.View, max(1, p.Proxies), ProxyName)
+	if len(proxies) == 0 {
+		proxies = []int{1} // Its handshake fails.
+	}
+	for _, id := range proxies {
+		err = errors.Join(err, p.Handshake(ctx, ProxyName(id), GRPCPort, ProxyHandshake))
+	}
 	for _, id := range p.running() {
 		err = errors.Join(err, p.Handshake(ctx, NodeName(id), RemotingPort, RemotingHandshake))
 	}
@@ -59,12 +68,14 @@ func (p Probes) Ready(ctx context.Context) error {
 	if err := p.HasRoute(ctx, Readiness); err != nil {
 		return err
 	}
-	proxy, err := p.Address(Proxy, GRPCPort)
-	if err != nil {
-		return err
-	}
-	if err := RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: p.Brokers, Login: p.Login}); err != nil {
-		return fmt.Errorf("send and receive through the proxy: %w", err)
+	for _, id := range proxies {
+		proxy, err := p.Address(ProxyName(id), GRPCPort)
+		if err != nil {
+			return err
+		}
+		if err := RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: p.Brokers, Login: p.Login}); err != nil {
+			return fmt.Errorf("send and receive through the %s: %w", ProxyName(id), err)
+		}
 	}
 	for _, id := range p.runningReplicas() {
 		if slices.Contains(p.running(), id) {

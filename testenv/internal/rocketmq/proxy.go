@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 )
 
@@ -96,7 +97,7 @@ type ProxyClient struct {
 
 // Connect makes a client, which connects with its first call.
 func Connect(address string, to Destination) (*ProxyClient, error) {
-	conn, err := rawgrpc.Dial(address)
+	conn, err := rawgrpc.Dial(address, grpc.WithContextDialer(dial.TCP))
 	if err != nil {
 		return nil, fmt.Errorf("make a connection: %w", err)
 	}

@@ -28,17 +28,21 @@ func Advertised(l broker.Launch) string {
 
 // Inspector returns the inspector of the name server's link. inner sees the rewritten responses.
 func (r Routes) Inspector(inner link.Inspector) link.Inspector {
-	var pairs []string
-	for advertised, address := range r {
-		pairs = append(pairs, strconv.Quote(advertised), strconv.Quote(address))
-	}
-	addresses := strings.NewReplacer(pairs...)
+	return CurrentRoutes(func() Routes { return r }, inner)
+}
+
+// CurrentRoutes is [Routes.Inspector] for routes that may change while a connection is open.
+func CurrentRoutes(current func() Routes, inner link.Inspector) link.Inspector {
 	return rewrite.Responses(inner, func(frame []byte) []byte {
 		if len(frame) < 8 {
 			return frame
 		}
 		body := min(len(frame), 8+int(binary.BigEndian.Uint32(frame[4:])&0xffffff))
-		text := addresses.Replace(string(frame[body:]))
+		var pairs []string
+		for advertised, address := range current() {
+			pairs = append(pairs, strconv.Quote(advertised), strconv.Quote(address))
+		}
+		text := strings.NewReplacer(pairs...).Replace(string(frame[body:]))
 		return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(body-4+len(text))), frame[4:body], []byte(text))
 	})
 }

@@ -126,7 +126,7 @@ func proxyDefaults(at broker.Site) map[string]string {
 	return map[string]string{
 		"rocketMQClusterName":        ClusterName,
 		"namesrvAddr":                at.Peer(NameServer, NamesPort),
-		"localServeAddr":             hostOf(at.Peer(Proxy, GRPCPort)),
+		"localServeAddr":             hostOf(at.Peer(at.Node, GRPCPort)),
 		"grpcServerPort":             strconv.Itoa(at.Port(GRPCPort)),
 		"remotingListenPort":         strconv.Itoa(at.Port(proxyRemotingPort)),
 		"useEndpointPortFromRequest": "true",

@@ -29,6 +29,9 @@ type run struct {
 	wantsAll bool
 }
 
+// IsUsers reports whether the test is in another module than this one.
+func IsUsers() bool { return ownPackage() == "" }
+
 // OmitsCase returns why this run leaves out a case of one of this repository's scenario packages, or nothing.
 func OmitsCase(name string) (reason string) { return currentRun().omitsCase(name) }
 

@@ -110,7 +110,7 @@ const (
 	Committed
 	// Resumed says that Actor joins an empty group whose committed offsets are Offsets.
 	Resumed
-	// Floor says that the group must never go back behind the latest Committed.
+	// Floor says that the group must never go back behind Offsets or, without those, behind the latest Committed.
 	Floor
 	// HandledElsewhere says that a member of the harness has handled Span.
 	HandledElsewhere

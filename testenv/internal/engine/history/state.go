@@ -119,7 +119,9 @@ func (s *State) Apply(e Event) {
 	case Committed:
 		s.Commits = append(s.Commits, Commit{e.Seq, e.Offsets})
 	case Floor:
-		if n := len(s.Commits); n > 0 {
+		if e.Offsets != nil {
+			s.Floor = Commit{e.Seq, e.Offsets}
+		} else if n := len(s.Commits); n > 0 {
 			s.Floor = Commit{e.Seq, s.Commits[n-1].Offsets}
 		}
 	case Resumed:

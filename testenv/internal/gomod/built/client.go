@@ -45,6 +45,37 @@ func libraryOf(pkg string) string {
 	return ""
 }
 
+// Module returns the path by which a case names the client of the symbol: its module, or its package if that is part
+// of the service. It is empty if the symbol is no function.
+func (c Client) Module() string {
+	if module := libraryOf(c.pkg); module != "" || c.pkg == "" {
+		return module
+	}
+	g, _ := load()
+	if module := g.moduleOf(c.pkg); g.sources[module].Version != "" {
+		return module
+	}
+	return c.pkg
+}
+
+// Broker returns the broker that the client, or each library under it, is for. It is empty if that is unknown.
+func (c Client) Broker() string {
+	modules := []string{c.Path}
+	for _, d := range c.Under("") {
+		modules = append(modules, d.Module)
+	}
+	var brokers []string
+	for _, l := range library.All {
+		if slices.ContainsFunc(modules, func(m string) bool { return library.Current(m) == l.Module }) && !slices.Contains(brokers, l.Broker) {
+			brokers = append(brokers, l.Broker)
+		}
+	}
+	if len(brokers) != 1 {
+		return ""
+	}
+	return brokers[0]
+}
+
 // Validate returns an error if the path and the symbol belong to different libraries.
 func (c Client) Validate() error {
 	if named, actual := libraryOf(c.Path), libraryOf(c.pkg); named != "" && actual != "" && named != actual {

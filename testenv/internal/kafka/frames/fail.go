@@ -19,14 +19,17 @@ const (
 
 // Editor returns the editor of requests that makes them fail for a selection of partitions. The
 // failure must be valid.
-func (f Failure) Editor(partition int) framing.Editor {
-	e := &editor{Failure: f}
+func (f Failure) Editor(partition int) framing.Editor { return f.editorOf(Topic{}, partition) }
+
+func (f Failure) editorOf(topic Topic, partition int) framing.Editor {
+	e := &editor{Failure: f, topic: topic}
 	e.partition.Store(int64(partition))
 	return e.edit
 }
 
 type editor struct {
 	Failure
+	topic     Topic
 	partition atomic.Int64
 	// leaders has those that a rejection names, by partition.
 	leaders []Leader
@@ -95,16 +98,19 @@ func (e *editor) targets(response kmsg.Response) []reflect.Value {
 	top := fieldsOf(response)
 	switch {
 	case e.Key == kmsg.Metadata && !e.OfPartition():
-		return children("Topics", top)
+		return e.topic.partsOf(response)
 	case e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && e.Code != unknownTopicID && response.GetVersion() >= 2,
 		e.Key == kmsg.Fetch && e.Code == serverError,
 		e.Code == unknownFetchSession, e.Code == invalidFetchEpoch, !top.FieldByName("Topics").IsValid():
+		if e.topic.Name != "" && len(e.topic.partsOf(response)) == 0 {
+			return nil
+		}
 		if batched := slices.Concat(children("Groups", top), children("Coordinators", top)); len(batched) > 0 {
 			return batched
 		}
 		return []reflect.Value{top}
 	}
-	return slices.DeleteFunc(partitionsOf(response), func(p reflect.Value) bool { return !e.hits(p) })
+	return slices.DeleteFunc(e.topic.partitionsOf(response), func(p reflect.Value) bool { return !e.hits(p) })
 }
 
 // reject keeps the request, or its selected partitions, from the broker.
@@ -112,7 +118,7 @@ func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 	rejection, forwards := x.request.ResponseKind(), false
 	if !fieldsOf(rejection).FieldByName("Topics").IsValid() {
 		e.spoil(x, rejection)
-	} else if slices.ContainsFunc(partitionsOf(x.request), e.hits) {
+	} else if slices.ContainsFunc(e.topic.partitionsOf(x.request), e.hits) {
 		forwards = e.split(x.request, rejection)
 	} else {
 		return nil
@@ -149,7 +155,7 @@ func (e *editor) split(request kmsg.Request, rejection kmsg.Response) (remains b
 		for _, p := range all {
 			code := e.Code
 			switch {
-			case e.hits(p):
+			case e.topic.is(topic) && e.hits(p):
 			case e.Key == kmsg.AddPartitionsToTxn: // it adds all partitions or none
 				code = notAttempted
 			default:

@@ -61,6 +61,17 @@ func (x *exchange) decodeResponse(frame []byte) kmsg.Response {
 	return response
 }
 
+// decodeAlone decodes a response without its request. It returns nil for an invalid frame, and for a version that
+// kmsg does not know.
+func decodeAlone(frame []byte, f framing.Frame) kmsg.Response {
+	request := kmsg.RequestForKey(int16(f.Type))
+	if request == nil || f.Version > int(request.MaxVersion()) || len(frame) < responseBytes {
+		return nil
+	}
+	request.SetVersion(int16(f.Version))
+	return (&exchange{request: request}).decodeResponse(frame)
+}
+
 func (x *exchange) encodeResponse(response kmsg.Response) []byte {
 	var tags []byte
 	if x.request.IsFlexible() {
@@ -90,6 +101,9 @@ func fieldsOf(message any) reflect.Value { return reflect.ValueOf(message).Elem(
 // children returns the elements of a field of each struct that has it.
 func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 	for _, s := range structs {
+		if s.Kind() != reflect.Struct { // Some messages list names.
+			continue
+		}
 		if list := s.FieldByName(field); list.IsValid() {
 			for i := range list.Len() {
 				all = append(all, list.Index(i))
@@ -99,10 +113,7 @@ func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 	return all
 }
 
-func partitionsOf(message any) []reflect.Value {
-	top := fieldsOf(message)
-	return children("Partitions", children("Topics", append(children("Groups", top), top)...)...)
-}
+func partitionsOf(message any) []reflect.Value { return Topic{}.partitionsOf(message) }
 
 // allPartitions reports whether a request has partitions, and all of them meet a condition.
 func allPartitions(request kmsg.Request, meets func(reflect.Value) bool) bool {

@@ -3,6 +3,8 @@ package frames
 import (
 	"encoding/binary"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
@@ -22,7 +24,12 @@ func protocol() (up, down framing.Reader) {
 }
 
 // connection has the requests that its responses are found by.
-type connection struct{ requests framing.Requests }
+type connection struct {
+	// requests has the key and the version of each request, as key*mostVersion + version.
+	requests framing.Requests
+	// handshakes counts the SaslHandshake requests. A second one begins a reauthentication (KIP-368).
+	handshakes int
+}
 
 func (c *connection) readRequest(b []byte) (framing.Frame, error) {
 	if err := check(b, requestBytes); err != nil {
@@ -35,9 +42,13 @@ func (c *connection) readRequest(b []byte) (framing.Frame, error) {
 	if len(b) < requestBytes {
 		return framing.Frame{}, framing.ErrIncomplete
 	}
-	key := int(binary.BigEndian.Uint16(b[4:]))
-	c.requests.Sent(int32(binary.BigEndian.Uint32(b[8:])), key)
-	return framing.Frame{Type: key, Bytes: frameBytes(b)}, nil
+	key, version := int(binary.BigEndian.Uint16(b[4:])), int(binary.BigEndian.Uint16(b[6:]))
+	c.requests.Sent(int32(binary.BigEndian.Uint32(b[8:])), key*mostVersion+version)
+	if key == int(kmsg.SASLHandshake) {
+		c.handshakes++
+	}
+	reauthenticates := key == int(kmsg.SASLAuthenticate) && c.handshakes > 1
+	return framing.Frame{Type: key, Bytes: frameBytes(b), Version: version, Reauthenticates: reauthenticates}, nil
 }
 
 func (c *connection) readResponse(b []byte) (framing.Frame, error) {
@@ -47,7 +58,11 @@ func (c *connection) readResponse(b []byte) (framing.Frame, error) {
 	if len(b) < responseBytes {
 		return framing.Frame{}, framing.ErrIncomplete
 	}
-	return framing.Frame{Type: c.requests.Answered(int32(binary.BigEndian.Uint32(b[4:]))), Bytes: frameBytes(b)}, nil
+	frame := framing.Frame{Type: framing.Unknown, Bytes: frameBytes(b)}
+	if request := c.requests.Answered(int32(binary.BigEndian.Uint32(b[4:]))); request != framing.Unknown {
+		frame.Type, frame.Version = request/mostVersion, request%mostVersion
+	}
+	return frame, nil
 }
 
 // check returns an error if these first bytes cannot begin a frame with a header of this length.

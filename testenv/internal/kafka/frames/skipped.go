@@ -22,9 +22,9 @@ type Skipped struct {
 	counts map[string]int
 }
 
-// Editor is [Failure.Editor], and counts the requests that it has to pass on.
-func (s *Skipped) Editor(f Failure, partition int) framing.Editor {
-	edit := f.Editor(partition)
+// Editor is [Failure.Editor] for a topic, and counts the requests that it has to pass on.
+func (s *Skipped) Editor(f Failure, topic Topic, partition int) framing.Editor {
+	edit := f.editorOf(topic, partition)
 	return func(frame []byte, take func() bool) *framing.Outcome {
 		outcome := edit(frame, take)
 		if outcome == nil {

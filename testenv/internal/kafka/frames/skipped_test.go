@@ -19,7 +19,7 @@ func TestSkippedRequestsAreCountedWithTheirReason(t *testing.T) {
 		"they are v99, which this build's kmsg cannot decode": {noCoordinator, &kmsg.HeartbeatRequest{Version: 99}},
 	} {
 		var skipped Skipped
-		edit := skipped.Editor(Failure{Key: kmsg.Key(c.request.Key()), Code: c.code}, AllPartitions)
+		edit := skipped.Editor(Failure{Key: kmsg.Key(c.request.Key()), Code: c.code}, Topic{}, AllPartitions)
 		frame := encode(withPartitions(c.request, 0))
 		require.Nil(t, edit(frame, always))
 		require.Nil(t, edit(frame, always))
@@ -29,7 +29,7 @@ func TestSkippedRequestsAreCountedWithTheirReason(t *testing.T) {
 
 func TestRequestThatIsNotTheSelectedOneIsNotSkipped(t *testing.T) {
 	var skipped Skipped
-	edit := skipped.Editor(Failure{Key: kmsg.Heartbeat, Code: noCoordinator}, AllPartitions)
+	edit := skipped.Editor(Failure{Key: kmsg.Heartbeat, Code: noCoordinator}, Topic{}, AllPartitions)
 	require.Nil(t, edit(encode(&kmsg.HeartbeatRequest{Version: 4}), func() bool { return false }))
 	require.Empty(t, skipped.String())
 }

@@ -1,6 +1,58 @@
 package frames
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"reflect"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+)
+
+// Topic is a topic as frames name it: by its name or, in newer versions, by its ID (KIP-516).
+type Topic struct {
+	// Name is empty for any topic.
+	Name string
+	// ID is zero if it is unknown.
+	ID [16]byte
+}
+
+// HasTopics reports whether the requests with a key, or their responses, list topics.
+func HasTopics(key int16) bool {
+	request := kmsg.RequestForKey(key)
+	return request != nil && fieldsOf(request).FieldByName("Topics").IsValid()
+}
+
+// InRequest is the condition that a request lists the topic.
+func (t Topic) InRequest(frame []byte, _ framing.Frame) bool {
+	request := Request(frame)
+	return request != nil && len(t.partsOf(request)) > 0
+}
+
+// InResponse is the condition that a response lists the topic.
+func (t Topic) InResponse(frame []byte, f framing.Frame) bool {
+	response := decodeAlone(frame, f)
+	return response != nil && len(t.partsOf(response)) > 0
+}
+
+// partsOf returns the entries for the topic in a request or a response.
+func (t Topic) partsOf(message any) []reflect.Value {
+	top := fieldsOf(message)
+	return slices.DeleteFunc(children("Topics", append(children("Groups", top), top)...), func(entry reflect.Value) bool { return !t.is(entry) })
+}
+
+func (t Topic) partitionsOf(message any) []reflect.Value {
+	return children("Partitions", t.partsOf(message)...)
+}
+
+// is reports whether an entry of a list of topics is about this one.
+func (t Topic) is(entry reflect.Value) bool {
+	if t.Name == "" || entry.Kind() != reflect.Struct {
+		return t.Name == ""
+	}
+	name, id := reflect.Indirect(entry.FieldByName("Topic")), entry.FieldByName("TopicID")
+	return name.IsValid() && name.String() == t.Name || id.IsValid() && !id.IsZero() && id.Interface() == any(t.ID)
+}
 
 // RequestedTopics returns the topics that a metadata request names, and nil for any other frame.
 func RequestedTopics(frame []byte) (topics []string) {

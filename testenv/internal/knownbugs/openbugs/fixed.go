@@ -25,9 +25,9 @@ var fixes = sync.OnceValue(func() (fixes []Fix) {
 // Fix is a finding of faultgate audit that a release fixes, with the check of a claim that shows it.
 type Fix struct {
 	Module  string           `json:"module"`
-	Claim   string           `json:"claim"`
-	Check   string           `json:"check"`
-	Symptom evidence.Symptom `json:"symptom"`
+	Claim   string           `json:"claim,omitempty"`
+	Check   string           `json:"check,omitempty"`
+	Symptom evidence.Symptom `json:"symptom,omitempty"`
 	// Oldest is the oldest release that may have the bug.
 	Oldest string `json:"oldest"`
 	// Finding is the bug's ID.

@@ -15,8 +15,7 @@ const Limit = 5 * time.Second
 // Within connects. The deadline of the connection is that of the context, but no later than the
 // limit.
 func Within(ctx context.Context, address string, limit time.Duration) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := TCP(ctx, address)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}

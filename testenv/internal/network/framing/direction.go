@@ -43,9 +43,11 @@ type direction struct {
 	// dropped.
 	left    int
 	swallow bool
-	// whole collects the current frame, whose type is frameType. It is nil while a frame is streamed.
-	whole     []byte
-	frameType int
+	// whole collects the current frame. It is nil while a frame is streamed.
+	whole []byte
+	frame Frame
+	// undecided says that the rules decide on the current frame once it is collected.
+	undecided bool
 	// ended says that nothing more is passed on.
 	ended bool
 }
@@ -102,26 +104,46 @@ func (d *direction) Pass(data []byte) {
 		case err != nil:
 			d.conn.foreign.Store(true)
 		default:
-			d.left = frame.Bytes
-			if rule := d.conn.rules.decide(frame.Type, d.is); rule != nil {
-				flush()
-				d.act(rule)
-			}
-			if !d.swallow && d.wantsWhole(frame.Type) {
-				d.swallow, d.whole, d.frameType = true, []byte{}, frame.Type
-			}
+			d.beginFrame(frame, flush)
 		}
 	}
 	flush()
 }
 
+// beginFrame applies the rules to a frame, or begins to collect it.
+func (d *direction) beginFrame(frame Frame, flush func()) {
+	d.left, d.frame, d.undecided = frame.Bytes, frame, d.conn.rules.inspects(frame, d.is)
+	if !d.undecided {
+		if rule := d.conn.rules.decide(nil, frame, d.is); rule != nil {
+			flush()
+			d.act(rule)
+		}
+	}
+	if !d.swallow && (d.undecided || d.wantsWhole(frame.Type)) {
+		d.swallow, d.whole = true, []byte{}
+	}
+}
+
 // endFrame edits a collected frame, and sends the replies that have waited for its end.
 func (d *direction) endFrame(flush func()) {
-	if d.whole != nil {
-		d.edit(d.frameType, d.whole)
-		d.whole = nil
+	if d.whole != nil && (!d.undecided || d.decideOnWhole()) {
+		d.edit(d.frame.Type, d.whole)
 	}
+	d.whole = nil
 	d.sendReplies(flush)
+}
+
+// decideOnWhole applies the rules to a collected frame, and reports whether it passes.
+func (d *direction) decideOnWhole() bool {
+	d.swallow = false
+	if rule := d.conn.rules.decide(d.whole, d.frame, d.is); rule != nil {
+		d.act(rule)
+	}
+	counter, counts := d.conn.Conn.(link.ErrorCounter)
+	if isError := d.conn.rules.isError.Load(); counts && !d.swallow && d.is == link.Down && isError != nil && (*isError)(d.whole, d.frame) {
+		counter.CountError()
+	}
+	return !d.swallow
 }
 
 func (d *direction) sendReplies(flush func()) {

@@ -67,6 +67,9 @@ func (d *direction) edit(frameType int, frame []byte) {
 		return
 	}
 	for _, rule := range d.conn.rules.editors(frameType, d.is) {
+		if !rule.match.admits(frame, d.frame) {
+			continue
+		}
 		take := func() bool {
 			taken := rule.selects()
 			if taken {

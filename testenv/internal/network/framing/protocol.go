@@ -24,6 +24,10 @@ type Frame struct {
 	Type int
 	// Bytes is the length of the whole frame, with its size.
 	Bytes int
+	// Version is that of the request that the frame is or responds to, if the protocol has versions.
+	Version int
+	// Reauthenticates says that the frame belongs to a second or later authentication of its connection.
+	Reauthenticates bool
 }
 
 // What a Reader returns instead of a frame.

@@ -18,6 +18,7 @@ type Rules struct {
 	lock     sync.Mutex
 	active   atomic.Pointer[[]*Rule] // replaced, never changed
 	seen     [2][Types]atomic.Int64  // by link.Direction
+	isError  atomic.Pointer[Condition]
 }
 
 // New returns an empty set of rules, which only counts the frames of a protocol.
@@ -36,6 +37,32 @@ type Match struct {
 	Nth int64
 	// First selects only so many frames, if Nth is zero.
 	First int64
+	// Where selects only the frames that meet a condition, so they are collected before they pass. Nil selects all.
+	Where Condition
+}
+
+// Condition gets a whole frame, which it must not change, and what its beginning has said.
+type Condition func(whole []byte, f Frame) bool
+
+// maxErrorBytes is the size above which a frame carries records, and is not searched for errors.
+const maxErrorBytes = 64 << 10
+
+// CountErrors makes the links count the frames to clients that meet a condition, as their error responses.
+func (r *Rules) CountErrors(isError Condition) { r.isError.Store(&isError) }
+
+// inspects reports whether a frame has to be collected before the rules can decide on it.
+func (r *Rules) inspects(f Frame, d link.Direction) bool {
+	if d == link.Down && f.Bytes <= maxErrorBytes && r.isError.Load() != nil {
+		return true
+	}
+	return slices.ContainsFunc(*r.active.Load(), func(rule *Rule) bool {
+		return rule.match.Where != nil && rule.match.Type == f.Type && rule.match.Direction == d
+	})
+}
+
+// admits reports whether a frame meets the match's condition. whole is nil if the frame began before the rule did.
+func (m Match) admits(whole []byte, f Frame) bool {
+	return m.Where == nil || whole != nil && m.Where(whole, f)
 }
 
 // last returns the number of the last frame that is selected, or zero if there is no last one.
@@ -157,8 +184,9 @@ func (r *Rules) change(change func([]*Rule) []*Rule) {
 	r.active.Store(&next)
 }
 
-// decide counts a frame and returns the rule that acts on it, or nil.
-func (r *Rules) decide(frameType int, d link.Direction) *Rule {
+// decide counts a frame and returns the rule that acts on it, or nil. whole is nil unless the frame was collected.
+func (r *Rules) decide(whole []byte, f Frame, d link.Direction) *Rule {
+	frameType := f.Type
 	if frameType < 0 || frameType >= Types {
 		return nil
 	}
@@ -168,7 +196,7 @@ func (r *Rules) decide(frameType int, d link.Direction) *Rule {
 		if rule.match.Type != frameType || rule.match.Direction != d || rule.action.editor != nil {
 			continue
 		}
-		if rule.selects() && acts == nil {
+		if rule.match.admits(whole, f) && rule.selects() && acts == nil {
 			acts = rule
 		}
 	}

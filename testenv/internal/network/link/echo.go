@@ -34,7 +34,7 @@ func (l *Link) Echo(ctx context.Context, n int64) (time.Duration, error) {
 		}
 	})
 	target := func() (string, error) { return listener.Addr().String(), nil }
-	if s := l.admit(near, target, nil); s != nil {
+	if s := l.admit(near, l.countersFor(true), target, nil); s != nil {
 		defer s.abort()
 	}
 	begin := time.Now()

@@ -29,10 +29,11 @@ var errNoTarget = errors.New("link has no target yet")
 
 // Link forwards connections from its address to a target.
 type Link struct {
-	name   string
-	host   host
-	counts counters
-	shape  atomic.Pointer[shape]
+	name    string
+	host    host
+	counts  counters
+	clients clientCounters
+	shape   atomic.Pointer[shape]
 	// swallowing is indexed by Direction.
 	swallowing [2]atomic.Bool
 	// reading is closed while the link reads from clients. Nil is the same.
@@ -168,7 +169,7 @@ func (l *Link) Close() error {
 	return l.closeError
 }
 
-func (l *Link) accept(client *net.TCPConn) {
+func (l *Link) accept(client *net.TCPConn, own bool) {
 	l.counts.accepted.Add(1)
 	to := cmp.Or(l.host.redirect.Load(), l)
 	to.mu.Lock()
@@ -177,12 +178,12 @@ func (l *Link) accept(client *net.TCPConn) {
 		target = to.settling(target, to.settled)
 	}
 	to.mu.Unlock()
-	l.admit(client, target, inspect)
+	l.admit(client, l.countersFor(own), target, inspect)
 }
 
 // admit registers a connection before its target is dialled, so that a Cut during the dial resets
 // it. A refused connection has no session.
-func (l *Link) admit(client *net.TCPConn, target func() (string, error), inspect Inspector) *session {
+func (l *Link) admit(client *net.TCPConn, counts *clientCounters, target func() (string, error), inspect Inspector) *session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cut || l.refusing || l.closed {
@@ -190,11 +191,12 @@ func (l *Link) admit(client *net.TCPConn, target func() (string, error), inspect
 			l.counts.touched.Add(1)
 		}
 		l.counts.refused.Add(1)
+		counts.lost.Add(1)
 		reset(client)
 		return nil
 	}
 	s := newSession(l, client)
-	s.relayed = l.relayed
+	s.relayed, s.clients = l.relayed, counts
 	l.sessions[s] = struct{}{}
 	l.worker.Go(func() {
 		defer l.forget(s)

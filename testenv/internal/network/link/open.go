@@ -62,6 +62,7 @@ func (s *session) hangUp() bool {
 		return false
 	}
 	s.link.counts.touched.Add(1)
+	s.countLoss()
 	s.end() // what a delay holds back is dropped
 	_ = s.client.CloseWrite()
 	_ = s.target.CloseWrite()

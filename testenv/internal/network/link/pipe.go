@@ -66,6 +66,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 	for {
 		n, err := source.Read(buffer)
 		if p.direction == Up {
+			p.session.clients.sent.Add(int64(n))
 			p.session.awaitReading()
 		}
 		if p.session.ended.Load() {
@@ -87,6 +88,9 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 		}
 		p.ended.Store(true)
 		unheard := p.swallows(0)
+		if !unheard {
+			p.session.countLoss()
+		}
 		if !unheard && !errors.Is(err, io.EOF) {
 			p.session.abort()
 		}
@@ -138,6 +142,7 @@ func (o *outlet) Pass(data []byte) {
 	link := o.pipe.session.link
 	if link.shape.Load().active() {
 		link.counts.touched.Add(int64(len(data)))
+		o.pipe.session.clients.withheld.Add(int64(len(data)))
 		if o.finish == nil {
 			o.send, o.finish = o.pipe.startChain(o.send)
 		}
@@ -164,6 +169,9 @@ func (p *pipe) writer(destination *net.TCPConn) func([]byte) {
 		p.passed.Add(int64(len(data)))
 		if n, err := destination.Write(data); err != nil {
 			p.passed.Add(int64(n - len(data)))
+			if p.direction == Down { // The client has left.
+				p.session.counted.Store(true)
+			}
 			if !p.session.ended.Load() {
 				p.session.abort()
 			}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	harnessdial "github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 // portState is the outcome of a dial.
@@ -27,18 +29,20 @@ type port struct {
 	socket
 	address *net.TCPAddr
 	state   portState
-	handle  func(*net.TCPConn)
+	handle  func(client *net.TCPConn, own bool)
+	harness *harnessdial.Listener
 	loop    sync.WaitGroup
 	// ipv6 is the same port on ::1, or nil.
 	ipv6 *port
 }
 
-func openPort(number int, handle func(*net.TCPConn)) (*port, error) {
+func openPort(number int, handle func(*net.TCPConn, bool)) (*port, error) {
 	listener, err := listen(number)
 	if err != nil {
 		return nil, err
 	}
 	p := &port{socket: socket{listener: listener}, address: listener.Addr().(*net.TCPAddr), handle: handle}
+	p.harness = harnessdial.Listen(p.address.String())
 	p.loop.Go(p.accept)
 	return p, nil
 }
@@ -76,7 +80,7 @@ func (p *port) accept() {
 		var failure net.Error
 		switch {
 		case err == nil:
-			p.handle(client)
+			p.handle(client, p.harness.IsOwn(client))
 		case errors.Is(err, net.ErrClosed), errors.As(err, &failure) && failure.Timeout():
 			return
 		default:
@@ -91,6 +95,7 @@ func (p *port) close() error {
 	}
 	p.stopAccepting()
 	p.release()
+	p.harness.Close()
 	if err := p.listener.Close(); !errors.Is(err, net.ErrClosed) {
 		return err
 	}

@@ -20,6 +20,9 @@ type session struct {
 	// silent says that both directions are swallowed for good, and ended that both
 	// connections were closed by the link.
 	silent, ended atomic.Bool
+	// clients counts what happens to the session, and counted says that its end needs no counting any more.
+	clients *clientCounters
+	counted atomic.Bool
 
 	mu      sync.Mutex
 	target  *net.TCPConn
@@ -93,6 +96,7 @@ func (s *session) abort(counts ...*atomic.Int64) bool {
 		return false
 	}
 	s.aborted = true
+	s.countLoss()
 	for _, count := range counts {
 		count.Add(1)
 	}

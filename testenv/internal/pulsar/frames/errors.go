@@ -152,3 +152,8 @@ func rejection(command int, requestID, code uint64) (r wire.Command) {
 	r.Fields = r.WithUint(wire.RequestID[r.Type], requestID)
 	return r
 }
+
+// IsError is the condition that the broker rejects a command, or closes a producer or a consumer.
+func IsError(_ []byte, f framing.Frame) bool {
+	return f.Type == types["ERROR"] || f.Type == types["SEND_ERROR"] || f.Type == types["CLOSE_PRODUCER"] || f.Type == types["CLOSE_CONSUMER"]
+}

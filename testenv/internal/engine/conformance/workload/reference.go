@@ -18,7 +18,7 @@ type Store interface {
 	String() string
 	// Append stores values in a partition. It is called concurrently.
 	Append(ctx context.Context, partition int, values []string) error
-	// Read returns the records of a partition, at least up to the value last. It omits aborted records.
+	// Read returns the records of a partition, at least up to the value last, which may be empty. It omits aborted records.
 	Read(ctx context.Context, partition int, last string) ([]Record, error)
 }
 

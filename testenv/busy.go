@@ -1,0 +1,255 @@
+package testenv
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	// startLimit is the budget of a busy client's start. Before the first fault, a wait gets three times as much.
+	startLimit = 15 * time.Second
+	// usualOutage is how long Survives leaves a fault active after the client has met it.
+	usualOutage = 2 * time.Second
+	// idleFor is how long the client is idle before the fault of an idle round.
+	idleFor = 500 * time.Millisecond
+)
+
+// BusyClient is a client that the harness calls again and again until the test ends. [Env.Busy] returns one.
+type BusyClient struct {
+	env   *Env
+	open  func() (Probe, io.Closer, error)
+	calls *calls
+	// rounds is zero for the default.
+	rounds int
+	// retire stops the calls and closes the client, so that the witness can take its place.
+	retire  func(ctx context.Context)
+	witness *witness
+}
+
+// Closer returns an [io.Closer] for a client whose Close returns nothing, or has another name:
+//
+//	testenv.Closer(client.Close)
+func Closer[F func() | func() error](closeClient F) io.Closer {
+	if plain, is := any(closeClient).(func()); is {
+		return closerFunc(func() error { plain(); return nil })
+	}
+	return closerFunc(any(closeClient).(func() error))
+}
+
+type closerFunc func() error
+
+func (f closerFunc) Close() error { return f() }
+
+// Busy opens the client under test, and keeps it in use until the test ends. open returns one call of a new client,
+// such as a send, and what closes that client, which may be nil. It is tried again if it returns an error.
+//
+// The harness makes one call after another, 20 ms apart, and Busy returns once they succeed steadily. A call's
+// context has no deadline, so a call that blocks forever is a stall: add the timeout that your service has. After a
+// failure, the harness closes the client and calls open again, and that fresh client is the witness. A later
+// [Env.Witness] replaces it.
+//
+// From then on, the client has to meet each fault, as in an [Incident].
+func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyClient {
+	e.t.Helper()
+	if open == nil {
+		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
+	}
+	c := &BusyClient{env: e, open: open, calls: new(calls), retire: func(context.Context) {}}
+	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(), ofBusy: true}
+	e.busy, e.requiresMeeting = append(e.busy, c), true
+	c.takeWitness()
+	started := c.starter(c.calls, &c.retire)
+	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
+		if err := started(); err != nil {
+			return err
+		}
+		return c.calls.steady(ctx)
+	})
+	c.calls.setBaseline()
+	return c
+}
+
+// starter returns a function that opens a client and starts its calls, unless it has succeeded before.
+func (c *BusyClient) starter(record *calls, retire *func(context.Context)) func() error {
+	e, started := c.env, false
+	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
+	return func() error {
+		lock.Lock()
+		defer lock.Unlock()
+		if started {
+			return nil
+		}
+		call, client, err := c.open()
+		if err != nil {
+			return fmt.Errorf("open the client: %w", err)
+		}
+		closeClient := sync.OnceFunc(func() {
+			if client != nil {
+				_ = client.Close() // The case is about the calls.
+			}
+		})
+		e.CloseAtEnd("a busy client", closeClient)
+		if call == nil {
+			return Permanent(toDo("return a call from the function of Busy"))
+		}
+		ctx, stop := context.WithCancel(e.ctx)
+		*retire = func(ctx context.Context) {
+			stop()
+			// A client that is stuck may finish neither its call nor its Close.
+			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, record.returned)
+			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, func(context.Context) error { closeClient(); return nil })
+		}
+		record.observeFromNow()
+		e.work.Go(func() { record.run(ctx, call) })
+		started = true
+		return nil
+	}
+}
+
+// freshClient returns the probe of the witness. The client under test goes first, because it may hold an exclusive
+// subscription or the partitions of its group.
+func (c *BusyClient) freshClient() Probe {
+	record := new(calls)
+	started := c.starter(record, new(func(context.Context)))
+	var retired sync.Once
+	return func(ctx context.Context) error {
+		retired.Do(func() { c.retire(ctx) })
+		if err := started(); err != nil {
+			return err
+		}
+		return record.steady(ctx)
+	}
+}
+
+// takeWitness makes this client's witness that of the next wait, unless the case has registered its own.
+func (c *BusyClient) takeWitness() {
+	if e := c.env; e.witness == nil || e.witness.ofBusy {
+		e.witness = c.witness
+	}
+}
+
+// Rounds returns the same client, for which [BusyClient.Survives] injects its faults n times. The client is busy
+// in the odd rounds and idle in the even ones. Use many rounds for a race, and one for a fault that takes long.
+func (c *BusyClient) Rounds(n int) *BusyClient {
+	c.env.t.Helper()
+	if n < 1 {
+		c.env.endUnproven(evidence.BadScenario, "Rounds(%d): it takes a number from 1 on", n)
+	}
+	repeated := *c
+	repeated.rounds = n
+	return &repeated
+}
+
+// Survives injects one fault after another, and requires after each that the client [BusyClient.Recovers] within
+// the budget. A fault that needs healing is healed two seconds after the client has met it, unless it is
+// [Fault.Lasting] or has a duration from [Fault.For].
+//
+// Some bugs need a call in progress, and others an idle connection. So if all faults are those of the network, of
+// frames or of processes, a second round follows, in which the calls pause until the fault is over or its proof
+// needs them. [BusyClient.Rounds] changes the number of rounds.
+func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
+	e := c.env
+	e.t.Helper()
+	if len(faults) == 0 {
+		e.endUnproven(evidence.BadScenario, "Survives needs a fault; after a fault that you inject yourself, call Recovers")
+	}
+	rounds := c.rounds
+	switch {
+	case rounds > 1 && slices.ContainsFunc(faults, func(f Fault) bool { return f.lasting }):
+		e.endUnproven(evidence.BadScenario, "Rounds(%d): a lasting fault cannot be repeated", rounds)
+	case rounds > 0:
+	case slices.ContainsFunc(faults, func(f Fault) bool { return !f.isRepeatable() }):
+		rounds = 1
+	default:
+		rounds = 2
+	}
+	for round := 1; round <= rounds; round++ {
+		idle := round%2 == 0
+		if rounds > 1 {
+			e.Note("round %d of %d: the client is %s", round, rounds, map[bool]string{false: "busy", true: "idle"}[idle])
+		}
+		for _, f := range faults {
+			if c.hasFailed() {
+				return
+			}
+			c.undergo(f, idle)
+			c.Recovers(budget)
+		}
+	}
+}
+
+// hasFailed reports whether the witness has replaced the client. The case may continue after a listed failure.
+func (c *BusyClient) hasFailed() bool { return c.witness.asked }
+
+// undergo injects a fault, and heals it if it needs that.
+func (c *BusyClient) undergo(f Fault, idle bool) {
+	e := c.env
+	e.t.Helper()
+	if idle {
+		c.calls.setPaused(true)
+		defer c.calls.setPaused(false)
+		// A call that waits for a message may not return, and the client is then as idle as it gets.
+		_, _ = poll.Until(e.ctx, poll.Options{Budget: e.scaled(steadyFor)}, c.calls.returned)
+		e.pause(idleFor)
+		f.Bites = c.resumingAfterFailure(f.Bites)
+	}
+	injected := e.Inject(f)
+	if idle {
+		injected.meeting.awaited = true
+	}
+	if !injected.healed && !f.lasting {
+		e.awaitMeeting()
+		injected.Last(usualOutage)
+		injected.Heal()
+	}
+}
+
+// resumingAfterFailure returns a proof that ends the client's pause if it fails, since it may need a request.
+func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
+	if proof == nil {
+		return nil
+	}
+	return func(ctx context.Context) error {
+		err := proof(ctx)
+		if err != nil {
+			c.calls.setPaused(false)
+		}
+		return err
+	}
+}
+
+// Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls
+// of the next two seconds. The budget counts as that of [Env.Recovers] does. If the client has not met the latest
+// fault yet, it first gets ten seconds to do so.
+func (c *BusyClient) Recovers(budget time.Duration) {
+	e := c.env
+	e.t.Helper()
+	if c.hasFailed() {
+		return
+	}
+	if !e.recoveryStart.IsZero() && e.awaitMeeting() {
+		e.startRecovery("wait for the client to meet the fault")
+	}
+	c.takeWitness()
+	c.calls.observeFromNow()
+	check := e.Named("client/recovers")
+	check.steadySince = c.calls.streakBegan
+	check.Recovers("the same client works steadily again", budget, c.calls.steady)
+}
+
+// NeverFailed checks that no call has failed since [Env.Busy] returned. It is for a client that has to hide a fault
+// from its callers.
+func (c *BusyClient) NeverFailed() {
+	c.env.t.Helper()
+	if !c.hasFailed() {
+		c.takeWitness()
+		c.env.Named("client/never-fails").Check("no call fails", c.calls.neverFailed)
+	}
+}

@@ -1,0 +1,193 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	// callPause is the time between two calls of a busy client.
+	callPause = 20 * time.Millisecond
+	// A client is steady once all its calls have succeeded for steadyFor, and there were at least steadyCalls.
+	steadyFor   = 2 * time.Second
+	steadyCalls = 3
+	// slowMargin is how much longer than twice the longest call before the fault a call takes that counts as slow.
+	slowMargin = 2 * time.Second
+)
+
+// calls makes one call of a client after another, and keeps their outcomes.
+type calls struct {
+	mu sync.Mutex
+	// pending is when the call in progress began, or zero.
+	pending time.Time
+	// from is when the observation began. Calls that began earlier are no part of a streak.
+	from time.Time
+	// streak is the number of the latest calls that have succeeded. since is when the first of them returned, and
+	// latest when the last one did.
+	streak        int
+	since, latest time.Time
+	// err is the latest error, and fatal one after which no further call is made.
+	err, fatal error
+	// failed and slow count calls since the baseline. first is the first error since then.
+	failed, slow int
+	first        error
+	// longest is the longest call so far, and slowFrom the duration from which a call is slow. It is zero before the baseline.
+	longest, slowFrom time.Duration
+	paused            bool
+}
+
+// run returns when ctx has ended and the last call has returned.
+func (c *calls) run(ctx context.Context, call Probe) {
+	for ctx.Err() == nil {
+		if c.begin() {
+			err := callOnce(ctx, call)
+			if !c.finish(err, ctx.Err() != nil) {
+				return
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(callPause):
+		}
+	}
+}
+
+// callOnce returns the call's own error, or a permanent one if it panics or ends its goroutine.
+func callOnce(ctx context.Context, call Probe) (err error) {
+	_, broken := poll.Until(context.WithoutCancel(ctx), poll.Options{Budget: math.MaxInt64 / 4}, func(context.Context) error {
+		err = call(ctx)
+		return nil
+	})
+	if broken != nil {
+		return Permanent(broken)
+	}
+	return err
+}
+
+// begin reports whether a call is due, and notes its start.
+func (c *calls) begin() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.paused {
+		c.pending = time.Now()
+	}
+	return !c.paused
+}
+
+// finish notes the end of a call, and reports whether further calls follow.
+func (c *calls) finish(err error, canceled bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	began, now := c.pending, time.Now()
+	c.pending = time.Time{}
+	if canceled {
+		return false
+	}
+	c.longest = max(c.longest, now.Sub(began))
+	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
+		c.slow++
+	}
+	switch {
+	case err != nil:
+		c.streak, c.err = 0, err
+		c.failed++
+		if c.first == nil {
+			c.first = err
+		}
+	case !began.Before(c.from):
+		c.streak, c.latest = c.streak+1, now
+		if c.streak == 1 {
+			c.since = now
+		}
+	}
+	if poll.IsStopped(err) {
+		c.fatal = err
+	}
+	return c.fatal == nil
+}
+
+// observeFromNow begins a new streak.
+func (c *calls) observeFromNow() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.from, c.streak, c.err = time.Now(), 0, nil
+}
+
+// setBaseline forgets the failures of the client's start.
+func (c *calls) setBaseline() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed, c.first, c.slowFrom = 0, nil, 2*c.longest+slowMargin
+}
+
+func (c *calls) setPaused(paused bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused = paused
+}
+
+// returned is the probe that no call is in progress.
+func (c *calls) returned(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.pending.IsZero() {
+		return errCallHangs
+	}
+	return nil
+}
+
+var errCallHangs = errors.New("a call has not returned")
+
+// steady is the probe that the current streak is long enough.
+func (c *calls) steady(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch waiting := time.Since(c.pending); {
+	case c.fatal != nil:
+		return c.fatal
+	case c.streak >= steadyCalls && c.latest.Sub(c.since) >= steadyFor:
+		return nil
+	case !c.pending.IsZero() && waiting > steadyFor && c.streak == 0 && c.err != nil:
+		return fmt.Errorf("%w for %v; the one before it failed: %w", errCallHangs, waiting.Round(time.Second), c.err)
+	case !c.pending.IsZero() && waiting > steadyFor:
+		return fmt.Errorf("%w for %v", errCallHangs, waiting.Round(time.Second))
+	case c.streak == 0 && c.err != nil:
+		return c.err
+	case c.err != nil:
+		return fmt.Errorf("calls succeed, but not for %v in a row; the latest failure: %w", steadyFor, c.err)
+	}
+	return fmt.Errorf("fewer than %d calls in %v have succeeded so far", steadyCalls, steadyFor)
+}
+
+// streakBegan returns when the first call of the current streak returned.
+func (c *calls) streakBegan() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.since
+}
+
+// troubles returns how many calls have failed, and how many were slow, including one that is in progress.
+func (c *calls) troubles() (failed, slow int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.slowFrom > 0 && !c.pending.IsZero() && time.Since(c.pending) > c.slowFrom {
+		return c.failed, c.slow + 1
+	}
+	return c.failed, c.slow
+}
+
+// neverFailed is the probe that no call has failed since the baseline.
+func (c *calls) neverFailed(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.first == nil {
+		return nil
+	}
+	return WithSymptom(Violation, fmt.Errorf("%s failed, the first with: %w", plural(int64(c.failed), "call"), c.first))
+}

@@ -1,0 +1,49 @@
+package testenv
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestIncidentDerivesItsCase(t *testing.T) {
+	const issue = "https://example.com/incidents/17"
+	d, _ := scenario(t, func(tb testing.TB) { Incident(tb, issue, kgo.NewClient, Case{Claim: "it recovers"}) })
+	want := map[string]string{"case": "testenv/double", "claim": "it recovers", "issue": issue, "client": "github.com/twmb/franz-go", "broker": "kafka"}
+	assert.Subset(t, d.attrs, want)
+	assert.Regexp(t, `^v1\.`, d.attrs["client_version"])
+
+	d, _ = scenario(t, func(tb testing.TB) { Incident(tb, "", Program("kafkajs")) })
+	assert.Equal(t, "kafkajs", d.attrs["client"])
+
+	d, _ = scenario(t, func(tb testing.TB) { Incident(tb, issue, "sarama") })
+	d.requireVerdict(t, "environment")
+	assert.Contains(t, d.attrs["reason"], "the client of Incident is a string")
+}
+
+func TestNameOfATestBecomesWords(t *testing.T) {
+	for name, want := range map[string]string{
+		"TestScalerFollowsItsCoordinator": "scaler follows its coordinator",
+		"TestSendsAfterATLSRenewal":       "sends after atls renewal",
+		"TestBrokerIsKilledInARow/acks=1": "broker is killed in a row acks 1",
+		"TestKeepsIDsOfS3Objects":         "keeps ids of s3 objects",
+		"Test_lost_order#01":              "lost order 01",
+		"Test":                            "test",
+	} {
+		assert.Equal(t, want, strings.Join(wordsOf(name), " "), name)
+	}
+}
+
+func TestSecondClusterHasItsOwnNameAndNoSecondSetting(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		p := plan{name: "echo", version: "1", setting: "BROKERFAULT_ECHO=1"}
+		first, second := e.acquire(p), e.acquire(p)
+		assert.Equal(t, "the links to echo are cut", first.Cut().Name)
+		assert.Equal(t, "the links to echo (cluster 2) are cut", second.Cut().Name)
+		assert.Equal(t, 1, strings.Count(e.replay(), "BROKERFAULT_ECHO"))
+	})
+	d.requireVerdict(t, "environment")
+}

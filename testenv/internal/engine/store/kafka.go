@@ -1,0 +1,73 @@
+// Package store has one topic and one group of each broker, as its reference client writes and reads them. The
+// suites' drivers and package numbered share it. No connection passes through the links.
+package store
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+)
+
+// KafkaClient returns a reference client that is closed when the test ends. It is idempotent where the brokers
+// allow that, because its duplicate would hide that a consumer has skipped the other copy.
+func KafkaClient(env *testenv.Env, k *testenv.Kafka) *reference.Client {
+	client := &reference.Client{Brokers: k.AdminAddresses, Legacy: k.Before(0, 10), Idempotent: !k.Before(0, 11)}
+	env.CloseAtEnd("the reference client", client.Close)
+	return client
+}
+
+// Kafka is a topic and a consumer group.
+type Kafka struct {
+	Client       *reference.Client
+	Topic, Group string
+	Form         traffic.Form
+}
+
+func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
+
+// Append stores values without keys.
+func (s Kafka) Append(ctx context.Context, partition int, values []string) error {
+	records := make([]reference.Record, len(values))
+	for i, v := range values {
+		records[i].Value = s.Form.Stored(v)
+	}
+	return s.AppendRecords(ctx, partition, records)
+}
+
+// AppendRecords stores records in batches that stay below the broker's size limit, however the client encodes values.
+func (s Kafka) AppendRecords(ctx context.Context, partition int, records []reference.Record) error {
+	for batch := range slices.Chunk(records, 500) {
+		if _, err := s.Client.Append(ctx, s.Topic, partition, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Read implements [workload.Store].
+func (s Kafka) Read(ctx context.Context, partition int, last string) (records []workload.Record, err error) {
+	markerWait := 15 * time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		markerWait = min(markerWait, time.Until(deadline)/4)
+	}
+	all, err := s.Client.Read(ctx, s.Topic, partition, markerWait)
+	for _, r := range all {
+		records = append(records, workload.Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
+	}
+	// The high watermark of a new leader may lag.
+	if err == nil && last != "" && !slices.ContainsFunc(records, func(r workload.Record) bool { return r.Value == last }) {
+		err = fmt.Errorf("record %.20s is not readable", last)
+	}
+	return records, err
+}
+
+// Committed returns the group's committed offset of each partition, or -1 where it has none.
+func (s Kafka) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	return s.Client.Committed(ctx, s.Group, s.Topic, partitions)
+}

@@ -1,0 +1,100 @@
+package store
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+)
+
+// TokenLife outlasts any test.
+const TokenLife = 24 * time.Hour
+
+// PulsarClient returns a reference client that is disconnected when the test ends.
+func PulsarClient(env *testenv.Env, p *testenv.Pulsar) *reference.Client {
+	_, hosts, _ := strings.Cut(p.ServiceURL(), "://")
+	client := &reference.Client{
+		Brokers: strings.Split(hosts, ","), Resolve: p.Bypass,
+		Credentials: func() (*tls.Config, string) { return p.TLSConfig(), p.Token(TokenLife) },
+	}
+	env.CloseAtEnd("the reference client", client.Disconnect)
+	return client
+}
+
+// Pulsar is a topic and a subscription.
+type Pulsar struct {
+	Broker *testenv.Pulsar
+	Client *reference.Client
+	// Topic is a whole name, such as "persistent://public/default/orders".
+	Topic, Subscription string
+	Partitioned         bool
+	Form                traffic.Form
+}
+
+func (s Pulsar) String() string {
+	return fmt.Sprintf("topic %q, subscription %q", s.Topic, s.Subscription)
+}
+
+// Partition returns the name of a partition, which is the topic's own if it has no partitions.
+func (s Pulsar) Partition(p int) string {
+	if !s.Partitioned {
+		return s.Topic
+	}
+	return fmt.Sprintf("%s-partition-%d", s.Topic, p)
+}
+
+// Append stores each value as an entry.
+func (s Pulsar) Append(ctx context.Context, partition int, values []string) error {
+	entries := make([]wire.Entry, len(values))
+	for i, v := range values {
+		entries[i].Payloads = [][]byte{s.Form.Stored(v)}
+	}
+	return s.Client.Append(ctx, s.Partition(partition), entries...)
+}
+
+// PulsarOffset orders the entries of a partition. The messages of a batch share one.
+func PulsarOffset(ledger, entry int64) int64 { return ledger*1_000_000 + entry }
+
+// Read implements [workload.Store].
+func (s Pulsar) Read(ctx context.Context, partition int, _ string) ([]workload.Record, error) {
+	messages, err := s.Client.Read(ctx, s.Partition(partition))
+	records := make([]workload.Record, len(messages))
+	for i, m := range messages {
+		records[i] = workload.Record{Offset: PulsarOffset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)}
+	}
+	return records, err
+}
+
+// Committed returns the positions after the subscription's mark-delete positions. It asks for each
+// partition, because a broker that is asked for all of them makes the same requests to itself.
+func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	offsets := make([]int64, partitions)
+	for p := range offsets {
+		var stats struct {
+			Cursors map[string]struct{ MarkDeletePosition string }
+		}
+		path := "/admin/v2/" + strings.Replace(s.Partition(p), "://", "/", 1) + "/internalStats"
+		if err := s.Broker.Admin(ctx, http.MethodGet, path, nil, &stats); err != nil {
+			return nil, err
+		}
+		cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
+		if !ok {
+			continue
+		}
+		var ledger, entry int64
+		if _, err := fmt.Sscanf(cursor.MarkDeletePosition, "%d:%d", &ledger, &entry); err != nil {
+			return nil, fmt.Errorf("read the position %q: %w", cursor.MarkDeletePosition, err)
+		}
+		offsets[p] = PulsarOffset(ledger, entry+1)
+	}
+	return offsets, nil
+}

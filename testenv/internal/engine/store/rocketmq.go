@@ -1,0 +1,96 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+// RocketMQServer returns a client of the node behind a client address. A restart may change where that is.
+func RocketMQServer(r *testenv.RocketMQ, link string) rocketmq.Server {
+	s := rocketmq.Server{Limit: 20 * time.Second}
+	s.Address, _ = r.Bypass(link) // A node that is down has none, and the request fails.
+	s.Login.AccessKey, s.Login.SecretKey = r.Credentials()
+	return s
+}
+
+// RocketMQ is a topic and a group. Its partitions are the queues of the first master, then those of the second, and so on.
+type RocketMQ struct {
+	// Master returns a client of the master with an ID.
+	Master       func(id int) rocketmq.Server
+	Topic, Group string
+	// Queues is their number on each master.
+	Queues int
+	FIFO   bool
+	Form   traffic.Form
+	// OnRead, if it is not nil, gets each message that is read back.
+	OnRead func(rocketmq.Message)
+}
+
+func (s RocketMQ) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
+
+func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
+	return s.Master(1 + partition/s.Queues), partition % s.Queues
+}
+
+// Append implements [workload.Store]. The messages of one queue of a FIFO topic form one message group.
+func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
+	bodies, group := make([][]byte, len(values)), ""
+	for i, v := range values {
+		bodies[i] = s.Form.Stored(v)
+	}
+	if s.FIFO {
+		group = fmt.Sprint("reference-", partition)
+	}
+	server, queue := s.locate(partition)
+	return server.Send(ctx, s.Topic, queue, group, bodies)
+}
+
+// Read implements [workload.Store]. With an empty last, it returns what the queue has now.
+func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records []workload.Record, err error) {
+	// The broker adds a message to its queue shortly after the acknowledgement.
+	for !slices.ContainsFunc(records, func(r workload.Record) bool { return last != "" && r.Value == last }) {
+		server, queue := s.locate(partition)
+		messages, err := server.Read(ctx, s.Topic, queue, int64(len(records)))
+		switch {
+		case err != nil:
+			return nil, err
+		case len(messages) == 0 && last == "":
+			return records, nil
+		case len(messages) == 0:
+			time.Sleep(20 * time.Millisecond)
+		}
+		for _, m := range messages {
+			records = append(records, workload.Record{Offset: int64(len(records)), Value: s.Form.Value([]byte(m.Body))})
+			if s.OnRead != nil {
+				s.OnRead(m)
+			}
+		}
+	}
+	return records, nil
+}
+
+// Committed returns the group's offset of each queue, or -1 where it has none. For a gRPC consumer, the broker
+// advances it when it delivers a message.
+func (s RocketMQ) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	offsets := make([]int64, partitions)
+	for p := range offsets {
+		server, queue := s.locate(p)
+		offset, err := server.ConsumerOffset(ctx, s.Group, s.Topic, queue)
+		switch {
+		case errors.Is(err, rocketmq.ErrNoOffset):
+			offset = -1
+		case err != nil:
+			return nil, err
+		}
+		offsets[p] = offset
+	}
+	return offsets, nil
+}

@@ -1,0 +1,96 @@
+package numbered
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+// backend is a created topic, with what its broker guarantees.
+type backend struct {
+	store interface {
+		workload.Store
+		Committed(ctx context.Context, partitions int) ([]int64, error)
+	}
+	partitions int
+	// anyOrder says that the broker delivers in no order.
+	anyOrder bool
+	// deduplicates says that a producer can keep its retries from being stored twice without any setting of the broker.
+	deduplicates bool
+	// keepsCommits says that commits outlast a fault of the broker's processes.
+	keepsCommits bool
+	// hidesDelivered says that the broker delivers a message again only after a time, if its first delivery was lost.
+	hidesDelivered bool
+}
+
+func create(env *testenv.Env, broker any, spec Spec, form traffic.Form) (backend, error) {
+	if _, is := broker.(*testenv.RocketMQ); spec.FIFO && !is {
+		return backend{}, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
+	}
+	switch b := broker.(type) {
+	case *testenv.Kafka:
+		return createOnKafka(env, b, spec, form)
+	case *testenv.Pulsar:
+		return createOnPulsar(env, b, spec, form)
+	}
+	return createOnRocketMQ(env, broker.(*testenv.RocketMQ), spec, form)
+}
+
+func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form) (backend, error) {
+	b := backend{partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true}
+	b.store = store.Kafka{Client: store.KafkaClient(env, k), Topic: spec.Name, Group: spec.Group, Form: form}
+	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
+}
+
+// keeper is a subscription that acknowledges nothing, so that the broker keeps all messages for the checks.
+const keeper = "brokerfault-keeper"
+
+func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic.Form) (backend, error) {
+	topic := spec.Name
+	if !strings.Contains(topic, "/") {
+		topic = "public/default/" + topic
+	}
+	if !strings.Contains(topic, "://") {
+		topic = "persistent://" + topic
+	}
+	s := store.Pulsar{Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group, Partitioned: spec.Partitions > 0, Form: form}
+	b := backend{store: s, partitions: max(1, spec.Partitions)}
+	if s.Partitioned {
+		if err := p.CreatePartitionedTopic(env.Context(), topic, spec.Partitions); err != nil {
+			return b, err
+		}
+	}
+	return b, p.CreateSubscription(env.Context(), topic, keeper)
+}
+
+func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form traffic.Form) (backend, error) {
+	ctx, topic := env.Context(), testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
+	if spec.FIFO {
+		topic.Type = "FIFO"
+	}
+	err := errors.Join(r.CreateTopic(ctx, topic), r.CreateGroup(ctx, testenv.RocketMQGroup{Name: spec.Group, Orderly: spec.FIFO, Backoff: time.Second}))
+	if err != nil {
+		return backend{}, err
+	}
+	masters, err := store.RocketMQServer(r, r.NameServerAddress()).Route(ctx, spec.Name)
+	pools := make([]rocketmq.Pool, len(masters))
+	for i := range pools {
+		env.CloseAtEnd("the reference client", pools[i].Close)
+	}
+	master := func(id int) rocketmq.Server {
+		server := store.RocketMQServer(r, r.NodeAddress(id))
+		server.Pool = &pools[id-1]
+		return server
+	}
+	return backend{
+		store:      store.RocketMQ{Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form},
+		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: true,
+	}, err
+}

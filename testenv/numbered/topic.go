@@ -1,0 +1,244 @@
+package numbered
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+const (
+	// feedInterval is the time between two messages of a partition.
+	feedInterval = 50 * time.Millisecond
+	// maxPartitions and maxAppend bound the work of the reference client.
+	maxPartitions, maxAppend = 100, 100_000
+)
+
+// Spec describes a topic, and what its clients promise. The zero value is one partition with unique names, whose
+// messages arrive at least once and in order.
+type Spec struct {
+	// Name is that of the topic, which must not exist yet. Empty is a unique one.
+	Name string
+	// Group is the consumer group or the subscription that reads the topic. Empty is a unique one.
+	Group string
+	// Partitions is their number, up to 100, or that of the queues on each RocketMQ master. Zero is one, and on Pulsar
+	// a topic without partitions.
+	Partitions int
+	// FIFO creates a FIFO topic and an orderly group on RocketMQ, which otherwise promises no order.
+	FIFO bool
+	// AnyOrder allows any order, as for a pool of workers. It is implied for Pulsar's shared subscriptions.
+	AnyOrder bool
+	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
+	// handle a message again only if the fault can have interrupted its commit.
+	Repeats bool
+	// ExactlyOnce allows no duplicates.
+	ExactlyOnce bool
+	// Encode returns the value of the message with a number, and Decode returns the number. Nil for both stores the
+	// number as text.
+	Encode func(number string) []byte
+	Decode func(value []byte) (number string, err error)
+}
+
+// Broker is a running broker of any kind.
+type Broker interface {
+	*testenv.Kafka | *testenv.Pulsar | *testenv.RocketMQ
+}
+
+// Topic is a topic of numbered messages. Any goroutine may call Handled, Send, Next, Read and Committed. The other
+// methods are for the test's goroutine.
+type Topic struct {
+	// Name and Group are for the client under test.
+	Name, Group string
+
+	env      *testenv.Env
+	spec     Spec
+	form     traffic.Form
+	backend  backend
+	history  *history.History
+	messages *workload.Topic
+	report   report.Reporter
+	commits  *commits
+
+	// partitionOf has the partition of each message that Feed has appended, and reached has the partitions of which
+	// the handler has got one.
+	partitionOf, reached sync.Map
+	callers              callers
+	feeding, checked     bool
+	// positionAtFault is the group's committed position when the first fault began.
+	positionAtFault []int64
+	// used says that the client under test has sent or handled a message.
+	used atomic.Bool
+}
+
+// NewTopic creates a topic, and on RocketMQ its group. From then on, the client has to meet each fault, as in a
+// [testenv.Incident]. The case has to end with [Topic.RequireHandled] or [Topic.RequireStored].
+func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
+	private := hooks.Of(env)
+	test := private.Test()
+	test.Helper()
+	spec.Name, spec.Group = cmp.Or(spec.Name, env.UniqueName("orders")), cmp.Or(spec.Group, env.UniqueName("billing"))
+	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: traffic.Form{Encode: spec.Encode, Decode: spec.Decode}}
+	switch {
+	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
+		private.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
+	case spec.Repeats && spec.ExactlyOnce:
+		private.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
+	case t.form.Value(t.form.Stored("17")) != "17":
+		private.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
+	}
+	var err error
+	if t.backend, err = create(env, broker, spec, t.form); err != nil {
+		private.Reject("create the numbered topic: %v", err)
+	}
+	// A reader's promise is that each message comes once.
+	t.history = history.New(history.Promises{Strict: true, Repeats: spec.Repeats, Reader: spec.ExactlyOnce})
+	t.messages = &workload.Topic{Store: t.backend.store, History: t.history}
+	t.messages.SetPartitions(t.backend.partitions)
+	t.report = report.Reporter{T: test, Env: env, History: t.history}
+	t.commits = &commits{read: t.Committed}
+	private.KeepHistory(t.history)
+	private.RequireMeeting()
+	private.BeforeFault(t.prepareForFault)
+	env.Go(func(ctx context.Context) { t.commits.watch(ctx, t.used.Load) })
+	test.Cleanup(func() {
+		if t.used.Load() && !t.checked && !test.Failed() && !test.Skipped() && !private.HasFailures() {
+			private.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
+		}
+	})
+	return t
+}
+
+// Feed makes the reference client append twenty messages a second to each partition, until the test ends. No
+// network fault hits the reference client. The first fault waits until [Topic.Handled] has seen every partition.
+func (t *Topic) Feed() {
+	if t.feeding {
+		return
+	}
+	t.feeding = true
+	for p := range t.messages.Partitions() {
+		t.env.Go(func(ctx context.Context) {
+			for ; ctx.Err() == nil; workload.Sleep(ctx, feedInterval) {
+				message := t.messages.Issue(history.Reference, 1)
+				t.partitionOf.Store(message.First, p)
+				_ = t.messages.AppendTo(ctx, p, message) // The broker may be down. The checks go by what is stored.
+			}
+		})
+	}
+}
+
+// Append makes the reference client append n messages to each partition now, up to 100,000.
+func (t *Topic) Append(n int) {
+	t.report.T.Helper()
+	if n < 1 || n > maxAppend {
+		hooks.Of(t.env).Reject("Append(%d): it takes 1 to %d", n, maxAppend)
+	}
+	t.withReference(func(ctx context.Context) error {
+		_, err := t.messages.AppendToAll(ctx, n)
+		return err
+	})
+}
+
+// Handled notes that the handler under test has processed a message, and returns its number. value is the message's
+// value, or its number as text. The result is zero for a value that nobody sent, which fails [Topic.RequireHandled].
+func (t *Topic) Handled(value []byte) int {
+	t.used.Store(true)
+	id, _ := t.history.Deliver(0, t.form.Value(value))
+	if id == 0 {
+		return 0
+	}
+	t.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
+	if partition, fed := t.partitionOf.Load(id); fed {
+		t.reached.Store(partition, true)
+	}
+	return int(id)
+}
+
+// Send gives the value of a new message to the producer under test, and returns its error. If that is nil, the message
+// has to be stored. Otherwise it may be stored or not. Calls that do not overlap have to be stored in order.
+func (t *Topic) Send(send func(value []byte) error) error {
+	caller := t.callers.take()
+	defer t.callers.release(caller)
+	value, done := t.issue(caller)
+	err := send(value)
+	done(err)
+	return err
+}
+
+// Next is [Topic.Send] for an asynchronous producer. Call done with the result of the send, if there ever is one. The
+// messages have to be stored in the order of the calls of Next.
+func (t *Topic) Next() (value []byte, done func(error)) { return t.issue(0) }
+
+func (t *Topic) issue(caller int) (value []byte, done func(error)) {
+	t.used.Store(true)
+	message := t.messages.Issue(caller, 1)
+	return t.form.Stored(message.First.String()), func(err error) {
+		if err != nil {
+			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
+			return
+		}
+		t.history.Append(history.Event{Kind: history.Acknowledged, Span: message})
+	}
+}
+
+// Read returns the values that each partition has now, in order. With Spec.Decode, those are what it returns. To
+// check a service that forwards messages, pass the values of its output topic to the Handled of its input topic.
+func (t *Topic) Read(ctx context.Context) ([][]string, error) {
+	values := make([][]string, t.messages.Partitions())
+	for p := range values {
+		records, err := t.backend.store.Read(ctx, p, "")
+		if err != nil {
+			return nil, evidence.OfHarness(fmt.Errorf("read partition %d of %q: %w", p, t.Name, err))
+		}
+		for _, r := range records {
+			values[p] = append(values[p], r.Value)
+		}
+	}
+	return values, nil
+}
+
+// Committed returns the group's position in each partition, below which all messages are committed. It is zero or
+// less where the group has none. On Pulsar it is the ledger times a million plus the entry. For RocketMQ's gRPC
+// consumers it advances with each delivery, and does not wait for the acknowledgement.
+func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
+	offsets, err := t.backend.store.Committed(ctx, t.messages.Partitions())
+	if err != nil {
+		return nil, evidence.OfHarness(fmt.Errorf("read the position of %q: %w", t.Group, err))
+	}
+	return offsets, nil
+}
+
+// callers numbers the concurrent calls of Send from 1. A number is used again once its call has returned.
+type callers struct {
+	mu    sync.Mutex
+	inUse map[int]bool
+}
+
+func (c *callers) take() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.inUse == nil {
+		c.inUse = map[int]bool{}
+	}
+	n := 1
+	for c.inUse[n] {
+		n++
+	}
+	c.inUse[n] = true
+	return n
+}
+
+func (c *callers) release(n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.inUse, n)
+}

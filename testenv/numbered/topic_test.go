@@ -1,0 +1,228 @@
+package numbered_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/apache/pulsar-client-go/pulsar/log"
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/apache/rocketmq-clients/golang/v5/credentials"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// attributes is a test that keeps what its case reports.
+type attributes struct {
+	testing.TB
+	values map[string]string
+}
+
+func (a attributes) Attr(key, value string) { a.values[key] = value }
+
+// expectation is the check that a case has to fail, with the client at fault. The zero value has to pass.
+type expectation struct {
+	check   string
+	symptom testenv.Symptom
+	says    string
+}
+
+// run lists the expected failure as an open bug, so any other result fails the test.
+func (want expectation) run(t *testing.T, name string, client any, c testenv.Case, steps func(*testenv.Env)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		reported := map[string]string{}
+		if want.check != "" {
+			c.KnownBad = []testenv.Combination{{Check: want.check, Symptom: want.symptom, Open: "on purpose"}}
+		}
+		t.Run("case", func(t *testing.T) { steps(testenv.Incident(attributes{t, reported}, "", client, c)) })
+		assert.Empty(t, reported["warnings"])
+		if want.check != "" {
+			assert.Equal(t, "client", reported["at_fault"], reported["reason"])
+			assert.Contains(t, reported["reason"], want.says)
+		}
+	})
+}
+
+var concurrent = testenv.Case{Concurrent: true}
+
+func consumeKafka(env *testenv.Env, kafka *testenv.Kafka, topic *numbered.Topic, handle func(*kgo.Record), options ...kgo.Opt) error {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(topic.Group), kgo.ConsumeTopics(topic.Name),
+		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Second))...)
+	if err != nil {
+		return err
+	}
+	env.CloseAtEnd("the consumer", client.Close)
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(handle)
+		}
+	})
+	return nil
+}
+
+func TestKafkaConsumerMeetsTheFaultsOfItsGroup(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, fault := range map[string]func(*testenv.Kafka, *numbered.Topic) testenv.Fault{
+		"rebalance": func(k *testenv.Kafka, topic *numbered.Topic) testenv.Fault {
+			return k.Rebalance(topic.Group).For(time.Second)
+		},
+		"eviction":    func(k *testenv.Kafka, topic *numbered.Topic) testenv.Fault { return k.EvictMembers(topic.Group) },
+		"coordinator": func(k *testenv.Kafka, topic *numbered.Topic) testenv.Fault { return k.MoveCoordinator(topic.Group) },
+		"leaders":     func(k *testenv.Kafka, topic *numbered.Topic) testenv.Fault { return k.MoveLeaders(topic.Name) },
+		"one topic": func(k *testenv.Kafka, topic *numbered.Topic) testenv.Fault {
+			return k.Lose(testenv.KafkaResponses(kmsg.Fetch.Int16()).Of(topic.Name).Only(1)).For(time.Second)
+		},
+	} {
+		c := concurrent
+		if name == "coordinator" {
+			c = testenv.Case{Shares: true}
+		}
+		expectation{}.run(t, name, kgo.NewClient, c, func(env *testenv.Env) {
+			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
+			// It begins at the end, so it misses the first messages.
+			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { orders.Handled(r.Value) }, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())))
+			orders.Feed()
+			env.Inject(fault(kafka, orders))
+			orders.RequireHandled(time.Minute)
+		})
+	}
+}
+
+func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		expectation
+		spec   numbered.Spec
+		handle func(topic *numbered.Topic, value string)
+	}{
+		"loss": {expectation{"consumer/complete", testenv.Loss, "not handled: 8 "}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
+			if value != "8" {
+				topic.Handled([]byte(value))
+			}
+		}},
+		"order": {expectation{"consumer/order", testenv.Order, "delivered before 8"}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
+			topic.Handled([]byte(cmp.Or(map[string]string{"8": "9", "9": "8"}[value], value)))
+		}},
+		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: 8 "}, numbered.Spec{ExactlyOnce: true}, func(topic *numbered.Topic, value string) {
+			topic.Handled([]byte(value))
+			if value == "8" {
+				topic.Handled([]byte(value))
+			}
+		}},
+	} {
+		tt.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
+			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+			orders := numbered.NewTopic(env, kafka, tt.spec)
+			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { tt.handle(orders, string(r.Value)) }))
+			orders.Append(1)
+			orders.RequireHandled(time.Minute)
+			env.Inject(kafka.Latency(10 * time.Millisecond).Lasting())
+			orders.Append(10)
+			orders.RequireHandled(15 * time.Second)
+		})
+	}
+}
+
+func TestProducerThatHidesAnErrorLosesMessages(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, want := range map[string]expectation{"correct": {}, "hides errors": {"topic/no-loss", testenv.Loss, ""}} {
+		want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
+			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+			producer := env.Busy(func() (testenv.Probe, io.Closer, error) {
+				client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic(orders.Name),
+					kgo.RecordRetries(0), kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(100*time.Millisecond))
+				return func(ctx context.Context) error {
+					return orders.Send(func(value []byte) error {
+						err := client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr()
+						if want.check != "" && errors.Is(err, kerr.NotEnoughReplicas) {
+							return nil
+						}
+						return err
+					})
+				}, testenv.Closer(client.Close), err
+			})
+			producer.Survives(time.Minute, kafka.Fail(testenv.KafkaRequests(kmsg.Produce.Int16()).Of(orders.Name), kerr.NotEnoughReplicas.Code))
+			orders.RequireStored()
+		})
+	}
+}
+
+func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		expectation
+		ack func(pulsar.Consumer, pulsar.MessageID) error
+	}{
+		"cumulative":      {expectation{}, pulsar.Consumer.AckIDCumulative},
+		"only watermarks": {expectation{"consumer/delivers-once", testenv.Duplicates, "never advanced"}, pulsar.Consumer.AckID},
+	} {
+		tt.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
+			broker := env.StartPulsar(testenv.PulsarSpec{})
+			rows := numbered.NewTopic(env, broker, numbered.Spec{})
+			client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.DefaultNopLogger()})
+			require.NoError(t, err)
+			env.CloseAtEnd("the client", client.Close)
+			consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: rows.Name, SubscriptionName: rows.Group})
+			require.NoError(t, err)
+			env.Go(func(ctx context.Context) {
+				for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
+					if rows.Handled(m.Payload())%10 == 0 {
+						_ = tt.ack(consumer, m.ID()) // A later one makes up for it.
+					}
+				}
+			})
+			rows.Feed()
+			env.Inject(broker.Unreachable().For(2 * time.Second))
+			rows.RequireHandled(time.Minute)
+		})
+	}
+}
+
+func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
+	tier.Harness(t)
+	t.Setenv("rocketmq.client.logRoot", t.TempDir())
+	rmq.ResetLogger()
+	env := testenv.Incident(t, "", rmq.NewSimpleConsumer)
+	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{})
+	consumer, err := rmq.NewSimpleConsumer(
+		&rmq.Config{Endpoint: broker.Endpoint(), ConsumerGroup: orders.Group, Credentials: &credentials.SessionCredentials{}},
+		rmq.WithSimpleAwaitDuration(5*time.Second), rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{orders.Name: rmq.SUB_ALL}))
+	require.NoError(t, err)
+	require.NoError(t, consumer.Start())
+	env.CloseAtEnd("the consumer", func() { _ = consumer.GracefulStop() })
+	env.Go(func(ctx context.Context) {
+		for ; ctx.Err() == nil; <-time.After(20 * time.Millisecond) {
+			messages, _ := consumer.Receive(ctx, 32, 10*time.Second) // It fails during the fault.
+			for _, m := range messages {
+				orders.Handled(m.GetBody())
+				_ = consumer.Ack(ctx, m) // The message comes again.
+			}
+		}
+	})
+	orders.Feed()
+	env.Inject(broker.MoveBroker(2))
+	orders.RequireHandled(90 * time.Second)
+	values, err := orders.Read(env.Context())
+	require.NoError(t, err)
+	require.Len(t, values, 2)
+	assert.NotEmpty(t, values[1])
+}
