@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,15 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &fixes))
 	assert.Equal(t, docgen.FixedBugs(db), fixes, regenerate)
+	var recognizable []openbugs.Recognizable
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/openbugs/recognizable.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &recognizable))
+	assert.Equal(t, docgen.RecognizableBugs(db), recognizable, regenerate)
+	for _, bug := range recognizable {
+		_, err := regexp.Compile(bug.Signature)
+		assert.NoError(t, err, bug.Finding)
+	}
 	var bugs []episodebugs.Bug
 	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs/episodebugs.json")
 	require.NoError(t, err)

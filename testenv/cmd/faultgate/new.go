@@ -13,21 +13,22 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
-const newHelp = `Without flags, new writes faultgate.yaml, a commented start for faultgate service (docs/service.md).
-
-With --client, it writes tests that run all claims and the sweep, into any package of any module.
-They run as they are; then call your wrapper in them (docs/conformance.md). The clients are
+const newHelp = `With --issue or --claim, new writes the skeleton of a case: a client that is kept busy, and a fault. It compiles,
+and fails at the call that you fill in (docs/writing-cases.md). --client names the library, which is one of
   %s
+In a checkout of brokerfault, --package and --name are enough for a case.
+
+With --client alone, it writes tests that run all claims and the sweep, into any package of any module.
+They run as they are; then call your wrapper in them (docs/conformance.md).
 
 With --trial, it writes one trial or schedule as a standalone case. The case uses the client of the
 package's sweep or exploration, or the library that --client names.
 
-Otherwise it writes the skeleton of a case into a scenario package of this checkout. The skeleton
-compiles, and fails at the first step to fill in (docs/writing-cases.md).`
+Without flags, it writes faultgate.yaml, a commented start for faultgate service (docs/service.md).`
 
-const newExamples = `  faultgate new --client github.com/IBM/sarama --name orders-bus
-  faultgate new --trial start.offset-fetch.not-coordinator.once
-  faultgate new --package kafkatxn --name unconfirmed-commit`
+const newExamples = `  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
+  faultgate new --client github.com/IBM/sarama --name orders-bus
+  faultgate new --trial start.offset-fetch.not-coordinator.once`
 
 func newNew() *cobra.Command {
 	var k scaffold.Case
@@ -39,11 +40,12 @@ func newNew() *cobra.Command {
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			switch test := (scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial}); {
+			test := scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial, Issue: k.Issue, Claim: k.Claim}
+			switch {
 			case c.Flags().NFlag() == 0:
 				return newServiceFile(c)
-			case client+trial != "" && k.Issue+k.Claim != "":
-				return errors.New("--issue and --claim do not go with --client or --trial, whose claims are predefined")
+			case trial != "" && test.IsCase():
+				return errors.New("--issue and --claim do not go with --trial, whose claim is predefined")
 			case trial != "":
 				return newTrialTest(c, test)
 			case client != "":
@@ -59,7 +61,7 @@ func newNew() *cobra.Command {
 			}
 			if !isBelow(root, ".") {
 				return fmt.Errorf("without --client it writes into the scenario packages of brokerfault, in its checkout, %s: for a case in a module of your own, "+
-					"copy one of the files that docs/writing-cases.md names under 'In your own repository'; --client writes a test of your client here", root)
+					"name the library with --client, and the incident with --issue or --claim", root)
 			}
 			k.Root = root
 			written, err := k.Write()
@@ -77,7 +79,7 @@ func newNew() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go")
 	f.StringVar(&trial, "trial", "", "the name of a trial as sweep prints it, or a schedule as explore does")
-	f.StringVar(&k.Package, "package", "", "the scenario package; with --client or --trial the directory of any package, by default this one")
+	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one; without --client or --trial, a scenario package")
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")
@@ -88,13 +90,12 @@ func newNew() *cobra.Command {
 const nextSteps = `%[1]s is in %[2]s. It compiles, and fails with what is to do first.
 
 Next:
-  1. Fill it in from top to bottom, and run it each time:
+  1. Fill in the call and the fault, and run it:
        go test -count=1 -v -run '^%[3]s$' ./%[4]s
-  2. Name the test after its claim.
-  3. See it red: with a version that has the fault, or, where there is none, with a Heal that does nothing:
+  2. See it red with a version that has the bug:
        go tool faultgate run -case '^%[4]s/%[5]s$' -client MODULE=VERSION
-  4. List what was run in KnownBad and KnownGood, and run all of it:
+  3. List what was run in KnownBad and KnownGood, and run all of it:
        go tool faultgate controls -case '^%[4]s/%[5]s$'
-  5. Update the table in docs/reference/cases.md; until then TestCaseTable fails, as it should:
+  4. Update the table in docs/reference/cases.md; until then TestCaseTable fails, as it should:
        go generate ./testenv/cmd/faultgate
 `

@@ -66,7 +66,10 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 	}
 	steps = append(steps, fmt.Sprintf("go test -count=1 -timeout 30m -v -run '^%s$' %s", w.Test, shellescape.Quote(pkg)))
 	next := nextClientSteps
-	if t.Trial == "" {
+	switch {
+	case t.IsCase():
+		next += aboutCases
+	case t.Trial == "":
 		next += aboutClientTests
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), next, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "))
@@ -125,6 +128,12 @@ func pinService(c *cobra.Command, tests, owner *pins.Module, client string) erro
 const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 
   %[3]s
+`
+
+const aboutCases = `
+It fails until you fill in the call. Then see it red on the code that had the incident:
+
+  go tool faultgate run -own -at REVISION
 `
 
 const aboutClientTests = `

@@ -28,8 +28,8 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  go test ")
 	assert.Contains(t, out, "\n  replace example.com/pulsarcases => ..\n")
 
-	_, words := says(t, exitUsage, "new", "-client", "sarama", "-claim", "it sends")
-	assert.Contains(t, words, "--issue and --claim do not go with --client")
+	_, words := says(t, exitUsage, "new", "-trial", "produce.not-leader-or-follower.once", "-claim", "it sends")
+	assert.Contains(t, words, "--issue and --claim do not go with --trial")
 	t.Chdir(t.TempDir())
 	_, words = says(t, exitUsage, "new", "-client", "sarama")
 	assert.Contains(t, words, "there is no go.mod here or above")

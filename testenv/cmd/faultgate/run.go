@@ -22,6 +22,8 @@ type run struct {
 	dependencies     []string
 	parallel         int
 	shard            string
+	// at is the git revision of the service's code, or empty for the working tree.
+	at string
 	// sweep restricts the run to sweeps. It is nil for the command run.
 	sweep *suite.Sweep
 	// episodes restricts it to explorations instead. It is nil except for the command explore.
@@ -34,11 +36,13 @@ func newRun() *cobra.Command {
 		Use:   "run [flags] [-- go test flags]",
 		Short: "run cases and print a verdict table",
 		Example: `  faultgate run -case leader-killed
-  faultgate run -case 'self-heal$' -client github.com/apache/pulsar-client-go=v0.18.0,v0.21.0`,
+  faultgate run -case 'self-heal$' -client github.com/apache/pulsar-client-go=v0.18.0,v0.21.0
+  faultgate run -own -at v1.4.0`,
 		Args: noArguments,
 		RunE: r.run,
 	}
 	r.addFlags(c)
+	c.Flags().StringVar(&r.at, "at", "", "with --own: run today's tests against the service's code and client versions of this git revision")
 	c.Flags().StringVar(&r.shard, "shard", "", "which part of a plan this is, as plan prints it, so that merge notices missing parts")
 	return c
 }
@@ -83,9 +87,19 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 			return err
 		}
 	}
+	if r.at != "" && !r.own {
+		return errors.New("--at needs --own: brokerfault's cases do not run your code")
+	}
 	s, err := r.suite(c, goTestFlags)
 	if err != nil {
 		return err
+	}
+	if r.at != "" {
+		remove, err := comparison.MoveToRevision(c.Context(), s, sets, r.at)
+		if err != nil {
+			return unresolved(c, fmt.Errorf("--at: %w", err))
+		}
+		defer remove()
 	}
 	if r.sweep != nil {
 		s = s.Sweeping(*r.sweep)

@@ -118,6 +118,12 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 	if dirs == nil {
 		dirs = []string{dir}
 	}
+	return deployedIn(ctx, s, own, here, dirs, here)
+}
+
+// deployedIn returns the clients of the services in dirs, as the side of a module has them. here is the module that
+// the command runs in.
+func deployedIn(ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module) (Deployed, error) {
 	tested := library.Paths()
 	if own {
 		s.Untidy = true
@@ -126,7 +132,7 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 			return !suite.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
 		})...)
 	}
-	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, here)
+	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, side)
 	var builds Deployed
 	for _, ch := range changes {
 		_, known := library.Of(ch.module())

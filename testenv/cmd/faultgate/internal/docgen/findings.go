@@ -157,3 +157,18 @@ func FixedBugs(db findings.Database) (fixes []openbugs.Fix) {
 	}
 	return fixes
 }
+
+// RecognizableBugs returns the bugs of clients that the failure of a user's case can be matched with.
+func RecognizableBugs(db findings.Database) (bugs []openbugs.Recognizable) {
+	for _, p := range db {
+		for _, f := range p.Findings {
+			if p.Module != "" && f.Reproduced() && len(f.Reports)+len(f.Signature) > 0 {
+				bugs = append(bugs, openbugs.Recognizable{
+					Fix:     openbugs.Fix{Module: p.Module, Oldest: f.OldestSuspect(), Finding: f.ID(), Title: f.Title, Fixed: f.Fixed, Upgrade: p.Recommended},
+					Reports: f.Reports, Signature: f.Signature,
+				})
+			}
+		}
+	}
+	return bugs
+}

@@ -79,6 +79,9 @@ type Finding struct {
 
 	// Reports are the URLs of public reports. Empty in findings.yaml takes the cases' issues.
 	Reports []string
+	// Signature is a regular expression for the error, or the name of the function that hangs, by which the failure of a
+	// user's case is recognized as this bug. Without it, only a case whose issue is one of Reports is.
+	Signature string
 	// Benchmark makes the bug an entry of the detection benchmark.
 	Benchmark *Pair
 

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,7 +42,15 @@ type ClientTest struct {
 	Name string
 	// Trial is the valid name of the only trial to run. Empty runs all claims and the sweep.
 	Trial string
+	// Issue or Claim makes it the skeleton of a case, whose name is Name.
+	Issue, Claim string
 }
+
+// IsCase reports whether the test is the skeleton of a case.
+func (c ClientTest) IsCase() bool { return c.Issue+c.Claim != "" }
+
+// harness is the module path of brokerfault.
+var harness = strings.TrimSuffix(reflect.TypeFor[Case]().PkgPath(), "/testenv/cmd/faultgate/internal/scaffold")
 
 // WrittenTest is a test that was written: its path and its name.
 type WrittenTest struct{ File, Test string }
@@ -53,7 +62,7 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	name := cmp.Or(c.Name, evidence.LibraryName(module))
-	if err := checkName(name, "a client", "orders-bus"); err != nil {
+	if err := checkName(name, "a client", "orders-bus"); err != nil && !c.IsCase() {
 		return WrittenTest{}, err
 	}
 	if err := checkPath(c.Dir); err != nil {
@@ -62,6 +71,10 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	in, err := packageName(c.Dir)
 	if err != nil {
 		return WrittenTest{}, err
+	}
+	if c.IsCase() {
+		s, err := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}.writeInto(c.Dir, harness, module)
+		return WrittenTest{s.File, s.Test}, err
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}
 	if c.Trial != "" {

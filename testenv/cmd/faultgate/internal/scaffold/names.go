@@ -5,7 +5,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -75,17 +74,6 @@ func (t taken) read(file *ast.File, in string) {
 		}
 		return true
 	})
-}
-
-// local are names that the skeletons use within their tests.
-const local = " t env s p c kafka client producer committed streams fault "
-
-// free is a name for a variable of the package that says nothing else there.
-func (t taken) free(name string) string {
-	for t.names[name] != "" || token.IsKeyword(name) || types.Universe.Lookup(name) != nil || strings.Contains(local, " "+name+" ") {
-		name += "Case"
-	}
-	return name
 }
 
 // camel is UnconfirmedCommit, or unconfirmedCommit.

@@ -2,7 +2,7 @@ package scaffold
 
 import (
 	"bytes"
-	"embed"
+	_ "embed" // for case.tmpl
 	"errors"
 	"fmt"
 	"go/format"
@@ -12,38 +12,48 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
 	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-//go:embed skeletons/*.tmpl
-var skeletons embed.FS
+//go:embed case.tmpl
+var caseText string
 
-var templates = template.Must(template.ParseFS(skeletons, "skeletons/*.tmpl"))
+var caseTemplate = template.Must(template.New("case").Parse(caseText))
 
-// Packages are the scenario packages that there is a skeleton for.
-func Packages() []string {
-	var all []string
-	for _, t := range templates.Templates() {
-		all = append(all, strings.TrimSuffix(t.Name(), ".tmpl"))
-	}
-	slices.Sort(all)
-	return all
+// entryPoints has the package, below its module, and the function by which a case names each library.
+var entryPoints = map[string]struct{ alias, pkg, symbol string }{
+	"franz-go":           {"", "/pkg/kgo", "kgo.NewClient"},
+	"sarama":             {"", "", "sarama.NewClient"},
+	"kafka-go":           {"", "", "kafka.NewReader"},
+	"confluent-kafka-go": {"", "/kafka", "kafka.NewProducer"},
+	"pulsar-client-go":   {"", "/pulsar", "pulsar.NewClient"},
+	"rocketmq-clients":   {"rmq ", "", "rmq.NewProducer"},
+	"rocketmq-client-go": {"rocketmq ", "", "rocketmq.NewProducer"},
 }
 
-// Case is a case to be written.
+// brokerTerms has each broker's name in package testenv, and the method that returns its address.
+var brokerTerms = map[string]struct{ name, address string }{
+	"kafka": {"Kafka", "Addresses"}, "pulsar": {"Pulsar", "ServiceURL"}, "rocketmq": {"RocketMQ", "Endpoint"},
+}
+
+// Case is a case to be written into a scenario package of a checkout.
 type Case struct {
 	// Root is the directory of the checkout.
 	Root string
-	// Package is one of Packages.
+	// Package is a directory of the checkout whose name begins with a broker's.
 	Package string
 	// Name is the case's name within its package: "unconfirmed-commit".
 	Name string
 	// Issue is the URL of the public report; empty where there is none.
 	Issue string
-	// Claim is what must hold; empty leaves it to be done.
+	// Claim is what must hold; empty derives it from the test's name.
 	Claim string
 }
 
@@ -55,10 +65,7 @@ type Skeleton struct {
 	Case, Test string
 }
 
-const (
-	longestName = 60
-	claimToDo   = "to do: a sentence that says what must hold"
-)
+const longestName = 60
 
 var nameForm = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
@@ -73,48 +80,59 @@ func checkName(name, of, example string) error {
 
 // Write checks the case and writes its skeleton. It never replaces a file.
 func (c Case) Write() (Skeleton, error) {
-	if err := c.check(); err != nil {
-		return Skeleton{}, err
+	i := slices.IndexFunc(library.All, func(l library.Library) bool { return strings.HasPrefix(c.Package, l.Broker) })
+	if i < 0 || filepath.Base(c.Package) != c.Package {
+		return Skeleton{}, fmt.Errorf("%q is not a scenario package, whose name begins with kafka, pulsar or rocketmq; elsewhere, name the library with --client", c.Package)
 	}
-	module, err := checkout(c.Root)
+	harness, err := checkout(c.Root)
 	if err != nil {
 		return Skeleton{}, err
 	}
 	dir := filepath.Join(c.Root, c.Package)
+	if _, err := readPackage(dir); err != nil {
+		return Skeleton{}, err
+	}
+	return c.writeInto(dir, harness, library.All[i].Module)
+}
+
+// writeInto writes the skeleton of a case about a library. harness is the module path of brokerfault.
+func (c Case) writeInto(dir, harness, module string) (Skeleton, error) {
+	if err := c.check(); err != nil {
+		return Skeleton{}, err
+	}
 	s := Skeleton{
 		File: filepath.Join(dir, strings.ReplaceAll(c.Name, "-", "")+"_test.go"),
 		Case: c.Package + "/" + c.Name,
 		Test: "Test" + camel(c.Name, true),
 	}
-	there, err := readPackage(dir)
-	if err != nil {
-		return Skeleton{}, err
-	}
+	there, _ := readPackage(dir) // A new package has no names.
 	if file := there.texts[s.Case]; file != "" {
 		return Skeleton{}, fmt.Errorf("the case %s is there already, in %s", s.Case, file)
 	}
 	if file := there.names[s.Test]; file != "" {
 		return Skeleton{}, fmt.Errorf("%s has a %s already: give the case another name", file, s.Test)
 	}
-	claim := strings.Join(strings.Fields(c.Claim), " ")
-	if claim == "" {
-		claim = claimToDo
+	lib, _ := library.Of(module)
+	entry, broker := entryPoints[evidence.LibraryName(module)], brokerTerms[lib.Broker]
+	if lib.Package == "rocketmqclients" { // It speaks the remoting protocol.
+		broker.address = "NameServerAddress"
 	}
-	text, err := render(c.Package, map[string]string{
-		"Module": module, "Var": there.free(camel(c.Name, false)), "Test": s.Test,
-		"Name": s.Case, "Claim": claim, "Issue": c.Issue,
+	text, err := render(map[string]string{
+		"Package": c.Package, "Harness": harness, "Import": entry.alias + strconv.Quote(module+entry.pkg), "Symbol": entry.symbol,
+		"Broker": broker.name, "Address": broker.address,
+		"Test": s.Test, "Name": s.Case, "Claim": strings.Join(strings.Fields(c.Claim), " "), "Issue": c.Issue,
 	})
 	if err != nil {
 		return Skeleton{}, err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return Skeleton{}, fmt.Errorf("make the package's directory: %w", err)
 	}
 	return s, create(s.File, text)
 }
 
 // check looks at what needs no file.
 func (c Case) check() error {
-	if !slices.Contains(Packages(), c.Package) {
-		return fmt.Errorf("there is no beginning of a case for the package %q, only for %s: take one of these, or copy a case of the package", c.Package, strings.Join(Packages(), ", "))
-	}
 	if err := checkName(c.Name, "a case", "unconfirmed-commit"); err != nil {
 		return err
 	}
@@ -142,14 +160,14 @@ func checkout(root string) (module string, err error) {
 	return modfile.ModulePath(text), nil
 }
 
-func render(name string, values map[string]string) ([]byte, error) {
+func render(values map[string]string) ([]byte, error) {
 	var b bytes.Buffer
-	if err := templates.ExecuteTemplate(&b, name+".tmpl", values); err != nil {
-		return nil, fmt.Errorf("write the skeleton of %s: %w", name, err)
+	if err := caseTemplate.Execute(&b, values); err != nil {
+		return nil, fmt.Errorf("write the skeleton: %w", err)
 	}
 	text, err := format.Source(b.Bytes())
 	if err != nil {
-		return nil, fmt.Errorf("write the skeleton of %s: %w", name, err)
+		return nil, fmt.Errorf("write the skeleton: %w", err)
 	}
 	return text, nil
 }

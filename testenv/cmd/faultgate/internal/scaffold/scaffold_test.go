@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
@@ -37,61 +39,34 @@ func copied(t *testing.T, packages ...string) string {
 	return root
 }
 
-// goCommand runs the go command in this checkout, as if the skeletons were in it.
-func goCommand(t *testing.T, overlay, verb string, args ...string) (string, error) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{verb, "-overlay=" + overlay}, args...)...)
-	cmd.Dir = suite
-	cmd.Env = append(os.Environ(), "GOWORK=off", "BROKERFAULT_LIST=", "BROKERFAULT_REQUIRE=1")
-	out, err := cmd.CombinedOutput()
-	return string(out), err
-}
-
-func TestEachSkeletonCompilesAndFailsWithItsFirstToDoBeforeABrokerStarts(t *testing.T) {
+func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	tier.Harness(t)
-	require.Equal(t, []string{"kafkametadata", "kafkatxn", "pulsarquota", "rocketmqpop"}, Packages())
-	root := copied(t, Packages()...)
-	replaced := map[string]string{}
+	clients, err := filepath.Abs(filepath.Join(suite, "testenv/clients"))
+	require.NoError(t, err)
+	dir, replaced := t.TempDir(), map[string]string{}
 	var packages []string
-	for _, p := range Packages() {
-		written, err := Case{Root: root, Package: p, Name: "not-yet-written-7", Issue: "https://example.com/1", Claim: "a \"quoted\"\n claim"}.Write()
+	for i, lib := range library.All {
+		pkg := fmt.Sprint("skeleton", i)
+		written, err := ClientTest{Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: "not-yet-written-7", Claim: "a \"quoted\"\n claim"}.Write()
 		require.NoError(t, err)
-		require.Equal(t, Skeleton{filepath.Join(root, p, "notyetwritten7_test.go"), p + "/not-yet-written-7", "TestNotYetWritten7"}, written)
-		name, err := filepath.Abs(filepath.Join(suite, p, filepath.Base(written.File)))
-		require.NoError(t, err)
-		replaced[name] = written.File
-		packages = append(packages, "./"+p)
+		require.Equal(t, WrittenTest{filepath.Join(dir, pkg, "notyetwritten7_test.go"), "TestNotYetWritten7"}, written)
+		replaced[filepath.Join(clients, pkg, "case_test.go")], packages = written.File, append(packages, "./"+pkg)
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
 	require.NoError(t, err)
-	overlay := filepath.Join(root, "overlay.json")
+	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
+	build := exec.CommandContext(t.Context(), "go", append([]string{"test", "-c", "-vet=off", "-overlay=" + overlay, "-o", dir + "/bin/"}, packages...)...)
+	build.Dir = clients
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 
-	out, err := goCommand(t, overlay, "vet", packages...)
-	require.NoError(t, err, out)
-	out, err = goCommand(t, overlay, "test", append([]string{"-count=1", "-v", "-run=^TestNotYetWritten7$"}, packages...)...)
-	require.Error(t, err, out)
-	require.Equal(t, len(packages), strings.Count(out, "--- FAIL: TestNotYetWritten7"), out)
-	require.Equal(t, len(packages), strings.Count(out, "verdict environment\n"), out)
-	require.Contains(t, out, `a "quoted" claim`)
-	for _, line := range strings.Split(out, "\n") {
-		if strings.Contains(line, "reason ") {
-			require.Contains(t, line, "to do: healthy: ")
-		}
-	}
-	require.NotContains(t, out, "starting")
-}
-
-func TestEveryPhaseIsToDo(t *testing.T) {
-	for _, p := range Packages() {
-		text, err := skeletons.ReadFile("skeletons/" + p + ".tmpl")
-		require.NoError(t, err)
-		rest := string(text)
-		for _, phase := range []string{"healthy", "fault", "proof", "heal", "observe", "recover", "read back"} {
-			_, after, found := strings.Cut(rest, `testenv.ToDo("`+phase+": ")
-			require.True(t, found, "%s has no %s, or not in this place", p, phase)
-			rest = after
-		}
+	run := exec.CommandContext(t.Context(), filepath.Join(dir, "bin", "skeleton0.test"), "-test.v")
+	run.Dir = dir
+	out, err = run.CombinedOutput()
+	require.Error(t, err, "%s", out)
+	for _, text := range []string{"verdict environment\n", `a "quoted" claim`, "to do: return the call", "broker kafka\n"} {
+		require.Contains(t, string(out), text)
 	}
 }
 
@@ -102,8 +77,8 @@ func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 		change func(*Case)
 		want   string
 	}{
-		"a package without cases":      {func(c *Case) { c.Package = "testenv" }, `for the package "testenv", only for kafkametadata, kafkatxn, pulsarquota, rocketmqpop: take one of these`},
-		"a package elsewhere":          {func(c *Case) { c.Package = "../kafkatxn" }, "there is no beginning of a case for the package"},
+		"a package without cases":      {func(c *Case) { c.Package = "testenv" }, `"testenv" is not a scenario package`},
+		"a package elsewhere":          {func(c *Case) { c.Package = "../kafkatxn" }, "is not a scenario package"},
 		"an upper-case name":           {func(c *Case) { c.Name = "Unseen" }, `"Unseen" is no name of a case`},
 		"a name with its package":      {func(c *Case) { c.Name = "kafkatxn/unseen" }, "is no name of a case"},
 		"a name with an underscore":    {func(c *Case) { c.Name = "un_seen" }, "is no name of a case"},
@@ -133,14 +108,4 @@ func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 	require.NoError(t, err)
 	_, err = good.Write()
 	require.ErrorContains(t, err, "the case kafkatxn/unseen is there already, in unseen_test.go")
-}
-
-func TestVariableOfACaseIsNoOtherName(t *testing.T) {
-	there, err := readPackage(filepath.Join(suite, "kafkatxn"))
-	require.NoError(t, err)
-	for name, want := range map[string]string{
-		"unseen": "unseen", "scene": "sceneCase", "select": "selectCase", "len": "lenCase", "time": "timeCase", "fault": "faultCase", "hanging": "hangingCase",
-	} {
-		require.Equal(t, want, there.free(name))
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // ClientsInSource returns the clients that the cases are about, as the source of the tests names and imports
@@ -32,6 +33,15 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 					clients = append(append(clients, path), src.builtOn(path)...)
 				}
 			}
+		}
+	}
+	for _, path := range src.incidents {
+		switch p := src.imported[path]; {
+		case p.Module == nil || pins.IsBrokerfault(p.Module.Path):
+		case p.isLocal(): // It may be the service's wrapper.
+			clients = append(clients, src.builtOn(path)...)
+		case IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
+			clients = append(append(clients, p.Module.Path), src.builtOn(p.Module.Path)...)
 		}
 	}
 	slices.Sort(clients)

@@ -31,6 +31,8 @@ type source struct {
 	declared map[string]declarations
 	// imported are the packages that the tests are built of, by import path.
 	imported map[string]listedPackage
+	// incidents are the imports of the test packages that call testenv.Incident, which names its client by a function.
+	incidents []string
 	// built has the names of those that are built on testenv.
 	built map[string]string
 }
@@ -59,7 +61,7 @@ func (p listedPackage) isLocal() bool {
 }
 
 // harnessPackage matches the packages whose tests use testenv to test the harness, and have no cases.
-var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(internal/|cmd/|servicetest$)`)
+var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(internal/|cmd/|servicetest$|numbered$)`)
 
 // read asks the go command for the packages and what they import.
 func (s *Suite) read(ctx context.Context) (*source, error) {
@@ -111,7 +113,10 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 			if err != nil {
 				return nil, fmt.Errorf("read the tests of %s: %w", p.ForTest, err)
 			}
-			mentions[p.ForTest] = mentions[p.ForTest] || bytes.Contains(text, []byte(s.Named))
+			mentions[p.ForTest] = mentions[p.ForTest] || bytes.Contains(text, []byte(s.Named)) || derivesName(text, p.ForTest, s.Named)
+			if bytes.Contains(text, []byte("Incident(")) {
+				src.incidents = append(src.incidents, p.Imports...)
+			}
 			if bytes.Contains(text, []byte(".Attr(")) {
 				recording[p.ForTest] = true
 			}
@@ -148,6 +153,11 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 		src.packages = some
 	}
 	return src, nil
+}
+
+// derivesName reports whether a file may have an incident whose name, which begins with its package's, has a text.
+func derivesName(file []byte, pkg, named string) bool {
+	return bytes.Contains(file, []byte("Incident(")) && strings.Contains(packagename.Of(pkg)+"/", named)
 }
 
 // isConformanceSuite reports whether a package is one of brokerfault's own, which name the cases of their callers.

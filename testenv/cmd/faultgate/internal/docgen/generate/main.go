@@ -91,6 +91,7 @@ func generateFindings(context.Context) error {
 func writeFindings(db findings.Database) error {
 	errs := []error{
 		writeRecord(root+"testenv/internal/knownbugs/openbugs/fixed.json", docgen.FixedBugs(db)),
+		writeRecord(root+"testenv/internal/knownbugs/openbugs/recognizable.json", docgen.RecognizableBugs(db)),
 		writeRecord(root+"testenv/internal/knownbugs/episodebugs/episodebugs.json", docgen.EpisodeBugs(db)),
 		docgen.Marked("docs/reference/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
 	}
