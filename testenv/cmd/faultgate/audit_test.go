@@ -96,8 +96,8 @@ func TestAuditOfThreeClientsIsShortAndOmitsNoConfirmedBug(t *testing.T) {
 	assert.LessOrEqual(t, otherLines, 40, "the summaries and the reported bugs fit on a screen")
 }
 
-func TestAuditChapterShowsRealOutput(t *testing.T) {
-	page, err := os.ReadFile(root + "docs/reference/audit.md")
+func TestManualShowsRealOutputOfAudit(t *testing.T) {
+	page, err := os.ReadFile(root + "docs/running.md")
 	require.NoError(t, err)
 	_, example, _ := strings.Cut(string(page), "\n$ faultgate ")
 	example, _, _ = strings.Cut(example, "...\n")

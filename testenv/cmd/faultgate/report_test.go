@@ -110,14 +110,14 @@ func TestDashIsStdoutForEveryFlagOfAFile(t *testing.T) {
 	module(t, leavesATimeline)
 	out, _ := says(t, results.ExitFailed, "run", "-json")
 	require.NoError(t, os.WriteFile("run.json", []byte(out), 0o600))
-	for flag, begins := range map[string]string{"-markdown": "| case |", "-html": "<!doctype html>", "-junit": "<?xml "} {
+	for flag, begins := range map[string]string{"-markdown": "| verdict |", "-html": "<!doctype html>", "-junit": "<?xml "} {
 		for _, args := range [][]string{{"run", flag, "-"}, {"merge", flag, "-", "run.json"}} {
 			out, _ := says(t, results.ExitFailed, args...)
 			assert.Equal(t, begins, strings.ToLower(out[:min(len(out), len(begins))]), "%v: nothing else is printed", args)
 		}
 	}
 	out, words := says(t, results.ExitOK, "report", "-markdown", "-", "run.json")
-	assert.Contains(t, out, "| case |")
+	assert.Contains(t, out, "| verdict |")
 	assert.NotContains(t, words, "wrote")
 	for _, args := range [][]string{
 		{"run", "-json", "-html", "-"}, {"run", "-junit", "-", "-markdown", "-"}, {"merge", "-junit", "-", "-markdown", "-", "run.json"},
