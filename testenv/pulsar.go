@@ -18,7 +18,7 @@ import (
 type PulsarSpec struct {
 	// Version is any that Maven Central has; empty is BROKERFAULT_PULSAR, else 3.0.2.
 	Version string
-	// Image is an image of yours that the broker runs from, laid out as apachepulsar/pulsar: see docs/brokers.md.
+	// Image is an image of yours that the broker runs from, laid out as apachepulsar/pulsar: see docs/reference/brokers.md.
 	// Version may then be empty. It requires containers.
 	Image string
 	// Brokers is the number of brokers in a cluster, which also has a ZooKeeper and bookies, each in its own

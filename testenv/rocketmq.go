@@ -27,7 +27,7 @@ type RocketMQSpec struct {
 	// Version is any from 5.1 on that Maven Central has; empty is BROKERFAULT_ROCKETMQ, else
 	// 5.5.1. Of 5.5.1 the broker alone is taken, over name server and proxy 5.5.0.
 	Version string
-	// Image is an image of yours that all nodes run from, laid out as apache/rocketmq: see docs/brokers.md.
+	// Image is an image of yours that all nodes run from, laid out as apache/rocketmq: see docs/reference/brokers.md.
 	// Version may then be empty. It requires containers.
 	Image string
 	// BrokerVersion is that of the broker alone, as half-way through a rolling

@@ -6,7 +6,7 @@
 //		return episode.Producer{Enqueue: bus.Publish, Close: bus.Close}, err
 //	}
 //
-// A function that is nil is never called. A promise that is false is not checked. docs/explore.md has the checks.
+// A function that is nil is never called. A promise that is false is not checked. docs/reference/explore.md has the checks.
 package episode
 
 import (

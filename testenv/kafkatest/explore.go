@@ -15,7 +15,7 @@ import (
 // in "Explore".
 //
 // Episodes use [Client.API], and where that has no constructor, Produce, Transact and Consume. They need Kafka 1.0,
-// and a client without a fixed topic or group. See docs/explore.md.
+// and a client without a fixed topic or group. See docs/reference/explore.md.
 //
 // With schedules it replays only those, unless BROKERFAULT_EXPLORE_BUDGET or BROKERFAULT_TRIALS is set.
 func Explore(t *testing.T, c Client, schedules ...string) {

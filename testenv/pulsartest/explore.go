@@ -18,7 +18,7 @@ import (
 // in "Explore".
 //
 // Episodes use [Client.API], and where that has no constructor, Produce and Consume. Their topics have two
-// partitions and deduplication. See docs/explore.md.
+// partitions and deduplication. See docs/reference/explore.md.
 //
 // With schedules it replays only those, unless BROKERFAULT_EXPLORE_BUDGET or BROKERFAULT_TRIALS is set.
 func Explore(t *testing.T, c Client, schedules ...string) {

@@ -16,7 +16,7 @@ import (
 // every trial. A fault-free run finds the commands. Call it in a test function whose name ends in Sweep.
 //
 // trials are names or patterns, such as "reconnect.subscribe.*"; none is all single faults.
-// BROKERFAULT_TRIALS overrides them. See docs/sweep.md.
+// BROKERFAULT_TRIALS overrides them. See docs/reference/sweep.md.
 func Sweep(t *testing.T, c Client, trials ...string) {
 	t.Helper()
 	c.sweep().Test(t, c.subject(), trials)

@@ -19,7 +19,7 @@ const episodePatience = 75 * time.Second
 // in "Explore".
 //
 // Episodes use [Client.API], and where that has no constructor, Produce and Consume. A Transactor gets a topic of the
-// type TRANSACTION, and one value at a time. A client with Remoting needs [Client.Instances]. See docs/explore.md.
+// type TRANSACTION, and one value at a time. A client with Remoting needs [Client.Instances]. See docs/reference/explore.md.
 //
 // With schedules it replays only those, unless BROKERFAULT_EXPLORE_BUDGET or BROKERFAULT_TRIALS is set.
 func Explore(t *testing.T, c Client, schedules ...string) {

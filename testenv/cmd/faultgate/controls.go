@@ -117,7 +117,8 @@ func runControls(c *cobra.Command, s *suite.Suite, cases results.Catalogue, repl
 	for _, g := range groups {
 		running.Go(func() error {
 			g.report = results.NewReport()
-			if g.report.Interrupted = ctx.Err() != nil; !g.report.Interrupted {
+			g.report.Interrupted = ctx.Err() != nil
+			if !g.report.Interrupted {
 				g.report = g.run(ctx, s)
 			}
 			return g.report.Refused()

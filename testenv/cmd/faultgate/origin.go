@@ -37,7 +37,8 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 			values = several.GetSlice()
 		}
 		for _, v := range values {
-			if words = append(words, "-"+f.Name); f.Value.Type() != "bool" {
+			words = append(words, "-"+f.Name)
+			if f.Value.Type() != "bool" {
 				words = append(words, v)
 			}
 		}

@@ -192,7 +192,8 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 		return nil, err
 	}
 	var preferred []string
-	if s.Libraries = modules; len(modules) == 0 {
+	s.Libraries = modules
+	if len(modules) == 0 {
 		preferred = suite.Set{Clients: slices.Concat(deployed...)}.Modules()
 	}
 	cases, err := r.cataloguePreferring(c, s, preferred)
@@ -200,11 +201,13 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 		return nil, err
 	}
 	if r.episodes != nil {
-		if cases = cases.Explorations(); len(cases) == 0 {
+		cases = cases.Explorations()
+		if len(cases) == 0 {
 			return nil, exitNothing(c, errors.New("no selected test runs episodes: add one that calls Explore of kafkatest, pulsartest or rocketmqtest"))
 		}
 	} else if r.sweep != nil {
-		if cases = slices.DeleteFunc(cases.Sweeps(), results.Entry.IsExploration); len(cases) == 0 {
+		cases = slices.DeleteFunc(cases.Sweeps(), results.Entry.IsExploration)
+		if len(cases) == 0 {
 			return nil, exitNothing(c, errors.New("no selected test is a sweep: add one that calls Sweep of kafkatest, pulsartest or rocketmqtest"))
 		}
 	}

@@ -61,7 +61,8 @@ func Parse(reproduced, reported string, cases []Case) (Database, error) {
 		p.tested = p.testedVersions(cases)
 		slices.SortStableFunc(p.Findings, func(a, b *Finding) int { return ByImpact(a.Impact, b.Impact) })
 		for _, f := range p.Findings {
-			if f.fixDerived = f.Fixed == ""; f.fixDerived {
+			f.fixDerived = f.Fixed == ""
+			if f.fixDerived {
 				f.Fixed = f.firstFixed()
 			}
 			if len(f.Reports) == 0 {

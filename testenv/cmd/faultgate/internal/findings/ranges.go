@@ -42,7 +42,8 @@ func (f *Finding) Range() string {
 	first, last := -1, -1
 	for i, v := range releases {
 		if f.Affects(v).Known() {
-			if last = i; first < 0 {
+			last = i
+			if first < 0 {
 				first = i
 			}
 		}

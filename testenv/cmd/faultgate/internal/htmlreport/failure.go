@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
@@ -39,6 +40,9 @@ func failuresOf(p Page, cases []section) (cards []failure, more int) {
 		}
 		if f.Change != nil {
 			card.Chart = chartOfChange(f.Change)
+			if f.Change.Kind == gate.Regressed {
+				card.Class = bad // also for a warning, which blocks if only the head has it
+			}
 		}
 		if i := slices.IndexFunc(cases, func(s section) bool { return s.Name == f.Cell.Case }); i >= 0 {
 			card.Section = cases[i].ID

@@ -156,12 +156,14 @@ func picked(flags []string, names ...string) []string {
 	var some []string
 	for i, f := range flags {
 		name, _, whole := strings.Cut(strings.TrimLeft(f, "-"), "=")
-		if name = strings.TrimPrefix(name, "test."); name == "args" {
+		name = strings.TrimPrefix(name, "test.")
+		if name == "args" {
 			break
 		} else if !slices.Contains(names, name) || !strings.HasPrefix(f, "-") {
 			continue
 		}
-		if some = append(some, f); !whole && i+1 < len(flags) {
+		some = append(some, f)
+		if !whole && i+1 < len(flags) {
 			some = append(some, flags[i+1])
 		}
 	}
