@@ -1,9 +1,7 @@
 package servicetest
 
 import (
-	"cmp"
 	"encoding/base64"
-	"encoding/json"
 	"net/url"
 	"regexp"
 	"slices"
@@ -15,19 +13,31 @@ import (
 // any log, and is hidden only after the name of its variable.
 const minSecret = 4
 
-// secret is a form in which the value of a variable, or a part of it, may be printed.
+// secret is the value of a variable, or a part of it.
 type secret struct{ text, variable string }
 
 // secrets hides the values of the service's variables in text that the service has produced. Nil hides nothing.
 type secrets struct {
-	// long is sorted by length, the longest first.
-	long     []secret
-	replacer *strings.Replacer
-	short    []*regexp.Regexp
+	// long has the secrets by their first byte.
+	long  [256][]secret
+	short []*regexp.Regexp
 }
 
-// credential finds the passwords in a URL, a connection string or a list of options, which may be printed alone.
-var credential = regexp.MustCompile(`(?i)://[^:/@]*:([^@]+)@|(?:pass\w*|pwd|secret\w*|token|key)["']?\s*[=:]\s*["']?([^\s"';&,]+)`)
+const credentialName = `(?i)(?:pass\w*|pwd|secret\w*|token|key)["']?\s*[=:]\s*`
+
+// credentials find the passwords in a value, which may be printed alone. Where a password ends depends on the
+// format, so several patterns may match.
+var credentials = []*regexp.Regexp{
+	// A URL, or the DSN of MySQL. The password ends at the next @, or at the last.
+	regexp.MustCompile(`://[^:/@]*:([^@]+)@`), regexp.MustCompile(`://[^:/@]*:(.+)@`), regexp.MustCompile(`^[^:/@]*:(.+)@`),
+	regexp.MustCompile(`[\s="'][^\s:/@]*:(\S+)@`),
+	// A token as the user of a URL, and Oracle's user/password@host.
+	regexp.MustCompile(`://([^:/@]{16,})@`), regexp.MustCompile(`(?:^|:)\w+/([^\s/]+)@`),
+	// Options, in quotes or up to a separator.
+	regexp.MustCompile(credentialName + `"((?:\\.|[^"\\])+)"`), regexp.MustCompile(credentialName + `'((?:\\.|''|[^'\\])+)'`),
+	regexp.MustCompile(credentialName + `\{([^}]+)\}`), regexp.MustCompile(credentialName + `["']?([^\s"';&,]+)`),
+	regexp.MustCompile(credentialName + `([^\s"']\S*)`), regexp.MustCompile(credentialName + `([^\s"';][^;\n]*)`),
+}
 
 // newSecrets takes variables as NAME=VALUE. The values of placeholders are the test's own, and no secrets.
 func newSecrets(env []string) *secrets {
@@ -40,17 +50,11 @@ func newSecrets(env []string) *secrets {
 				`(\b`+quotePattern(name)+`["']?\s*(?:=>|[=:])\s*["']?)`+quotePattern(value)))
 		}
 		for _, literal := range literals {
-			for _, text := range printedForms(literal) {
-				s.long = append(s.long, secret{text, name})
+			for _, text := range secretParts(literal) {
+				s.long[text[0]] = append(s.long[text[0]], secret{text, name})
 			}
 		}
 	}
-	slices.SortStableFunc(s.long, func(a, b secret) int { return cmp.Compare(len(b.text), len(a.text)) })
-	var pairs []string
-	for _, one := range s.long {
-		pairs = append(pairs, one.text, one.mask())
-	}
-	s.replacer = strings.NewReplacer(pairs...)
 	return s
 }
 
@@ -58,31 +62,29 @@ func quotePattern(text string) string { return regexp.QuoteMeta(strings.ToValidU
 
 func (s secret) mask() string { return "${" + s.variable + "}" }
 
-// printedForms returns a value, its lines and its passwords, each also as the usual encodings print it.
-func printedForms(value string) (forms []string) {
+// secretParts returns a value, its lines and its passwords, each also in Base64.
+func secretParts(value string) (all []string) {
 	parts := append(strings.Split(value, "\n"), value)
-	for _, match := range credential.FindAllStringSubmatch(value, -1) {
-		decoded, _ := url.PathUnescape(match[1])
-		parts = append(parts, match[1], match[2], decoded)
+	for _, pattern := range credentials {
+		for _, match := range pattern.FindAllStringSubmatch(value, -1) {
+			// The service prints the password as it has decoded it. A decoder that fails returns nothing.
+			ofPath, _ := url.PathUnescape(match[1])
+			ofQuery, _ := url.QueryUnescape(match[1])
+			ofJSON, _ := strconv.Unquote(`"` + match[1] + `"`)
+			parts = append(parts, match[1], ofPath, ofQuery, ofJSON, unescapeQuotes.Replace(match[1]))
+		}
 	}
-	for _, part := range parts {
-		if len(strings.TrimSpace(part)) < minSecret {
-			continue
+	slices.Sort(parts)
+	for _, part := range slices.Compact(parts) {
+		if trimmed := strings.TrimSpace(part); len(trimmed) >= minSecret {
+			all = append(append(all, part, trimmed), inBase64(part)...)
 		}
-		inJSON, _ := json.Marshal(part) // A string always has one.
-		for _, quoted := range []string{string(inJSON), strconv.Quote(part), strconv.QuoteToASCII(part)} {
-			forms = append(forms, quoted[1:len(quoted)-1])
-		}
-		escaped := strings.ReplaceAll(part, `\`, `\\`)
-		forms = append(forms, part, strings.TrimSpace(part), escaped, url.QueryEscape(part), url.PathEscape(part))
-		for _, quote := range []string{`\'`, `''`, `'\''`, `'"'"'`} { // Python, SQL and YAML, and two of shells
-			forms = append(forms, strings.ReplaceAll(part, "'", quote), strings.ReplaceAll(escaped, "'", quote))
-		}
-		forms = append(forms, inBase64(part)...)
 	}
-	slices.Sort(forms)
-	return slices.Compact(forms)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
+
+var unescapeQuotes = strings.NewReplacer(`\'`, `'`, `''`, `'`, `\\`, `\`)
 
 // inBase64 returns the encodings of a value alone, and what they have at any place in a longer text, such as the
 // "user:password" of HTTP's basic authentication. There, the first and last characters depend on the neighbors.
@@ -102,31 +104,47 @@ func inBase64(value string) (forms []string) {
 }
 
 // hide replaces each value with ${NAME}.
-func (s *secrets) hide(text string) string {
+func (s *secrets) hide(text string) string { return s.replace(text, false) }
+
+// hideInExcerpt is hide for a text that may end in the middle of a value.
+func (s *secrets) hideInExcerpt(text string) string { return s.replace(text, true) }
+
+func (s *secrets) replace(text string, mayBeCut bool) string {
 	if s == nil {
 		return text
 	}
-	text = s.replacer.Replace(text)
+	var hidden strings.Builder
+	for text != "" {
+		found, size := s.longestAt(text, mayBeCut)
+		if size == 0 {
+			hidden.WriteByte(text[0])
+			text = text[1:]
+			continue
+		}
+		hidden.WriteString(found.mask())
+		text = text[size:]
+	}
+	text = hidden.String()
 	for _, pattern := range s.short {
 		text = pattern.ReplaceAllString(text, "${1}***")
 	}
 	return text
 }
 
-// hideInExcerpt is hide for a text that may end in the middle of a value.
-func (s *secrets) hideInExcerpt(text string) string {
-	if s == nil {
-		return text
-	}
-	text = s.hide(text)
-	for _, one := range s.long {
-		for n := min(len(one.text), len(text)); n >= minSecret; n-- {
-			if before, isCut := strings.CutSuffix(text, one.text[:n]); isCut {
-				return before + one.mask()
+// longestAt returns the secret that covers most of the beginning of a text, and how many bytes that is.
+func (s *secrets) longestAt(text string, mayBeCut bool) (found secret, size int) {
+	try := func(first byte) {
+		for _, one := range s.long[first] {
+			if n := printedLength(text, one.text, mayBeCut); n > size {
+				found, size = one, n
 			}
 		}
 	}
-	return text
+	try(text[0])
+	for _, e := range escapesAt(text) {
+		try(e.plain[0])
+	}
+	return found, size
 }
 
 // Redact returns a text with ${NAME} in place of the values in Env, as the reports and logs of [Test] have it.

@@ -3,11 +3,18 @@ package servicetest
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"html"
+	"math/rand/v2"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf16"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -40,6 +47,69 @@ func TestValueIsHiddenInLongerBase64AndInSingleQuotes(t *testing.T) {
 		assert.Contains(t, hidden.hide(base64.StdEncoding.EncodeToString([]byte(user+token+"\n"))), "${TOKEN}", user)
 	}
 	assert.Equal(t, "'${ODD}' '${ODD}'", hidden.hide(`'a"b\' \\c' 'a"b'"'"' \c'`))
+}
+
+// encoders print a text as libraries do.
+var encoders = []func(string) string{
+	url.QueryEscape, url.PathEscape, html.EscapeString, strconv.Quote, strconv.QuoteToASCII,
+	func(text string) string { return url.UserPassword("", text).String() },
+	func(text string) string { return url.QueryEscape(url.PathEscape(text)) },
+	func(text string) string { return strconv.Quote(strconv.QuoteToASCII(text)) },
+	func(text string) string {
+		encoded, _ := json.Marshal(text)
+		return strings.ReplaceAll(string(encoded), "/", `\/`)
+	},
+}
+
+// escapeAtRandom stands for any other library: it chooses anew for each character.
+func escapeAtRandom(random *rand.Rand, text string) string {
+	var printed strings.Builder
+	for _, c := range text {
+		switch style := random.IntN(4); style {
+		case 0, 1:
+			for _, b := range []byte(string(c)) {
+				fmt.Fprintf(&printed, []string{"%%%02X", "%%%02x"}[style], b)
+			}
+		case 2:
+			for _, unit := range utf16.AppendRune(nil, c) {
+				fmt.Fprintf(&printed, `\u%04x`, unit)
+			}
+		default:
+			printed.WriteRune(c)
+		}
+	}
+	return printed.String()
+}
+
+func TestPasswordIsHiddenWhicheverCharactersAreEscaped(t *testing.T) {
+	random, alphabet := rand.New(rand.NewPCG(1, 2)), []rune(`aZ25 @$/\=+%&<'"!*~:;ä€😀`)
+	for range 500 {
+		password := "Q"
+		for range 3 + random.IntN(12) {
+			password += string(alphabet[random.IntN(len(alphabet))])
+		}
+		password += "W"
+		printed := []string{escapeAtRandom(random, password)}
+		for _, encode := range encoders {
+			printed = append(printed, encode(password))
+		}
+		inURL := url.URL{Scheme: "postgres", User: url.UserPassword("app", password), Host: "db"}
+		for _, value := range []string{password, inURL.String(), "app:" + password + "@tcp(db:3306)/shop", "host=db password=" + strconv.Quote(password)} {
+			hidden := newSecrets([]string{"V=" + value})
+			for _, text := range printed {
+				require.Equal(t, "${V}", strings.Trim(hidden.hide(text), `\":`), "%s in %s, printed as %s", password, value, text)
+			}
+		}
+	}
+}
+
+func TestPasswordOfAConnectionStringIsHiddenAlone(t *testing.T) {
+	for value, password := range map[string]string{
+		"app:s3cr/t@x@tcp({brokers})/shop": "s3cr/t@x", "jdbc:oracle:thin:app/tiger-7@db": "tiger-7", "Server=db;Password=two words;": "two words",
+		`password='it\'s one' host=db`: "it's one", "Pwd={A;b;c};": "A;b;c", "-dsn=app:hunter2@/shop": "hunter2",
+	} {
+		assert.Equal(t, "denied: ${V}.", newSecrets([]string{"V=" + value}).hide("denied: "+password+"."), value)
+	}
 }
 
 func TestErrorsQuoteNoValueOfAVariable(t *testing.T) {
