@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hamba/avro/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/avro"
 )
 
 const orderSchema = `{"type": "record", "name": "Order", "fields": [
@@ -39,9 +39,38 @@ func TestTemplateBecomesTheAvroThatALibraryReads(t *testing.T) {
 	message, err := encodeAvro(schema, `{"id": "a", "count": 7, "price": 1.5, "state": "NEW", "tags": {}, "hash": "xy", "raw": "z", "next": {"id": "b"}}`)
 	require.NoError(t, err)
 	var got order
-	require.NoError(t, avro.Unmarshal(schema, message, &got))
+	_, err = schema.Decode(message, &got)
+	require.NoError(t, err)
 	defaults := order{ID: "b", Count: -3, State: "PAID", Tags: map[string][]bool{"a": {true}}, Hash: [2]byte{0xff, 'a'}, Raw: []byte{0xfe}}
 	assert.Equal(t, order{"a", 7, 1.5, "NEW", map[string][]bool{}, [2]byte{'x', 'y'}, []byte("z"), &defaults}, got)
+}
+
+func TestAvroSchemaMayReferToOtherFilesAndDefaultToAnyBranch(t *testing.T) {
+	s := valid()
+	s.Dir, s.Schema = t.TempDir(), "order.avsc"
+	for name, text := range map[string]string{
+		"order.avsc": `{"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "id", "type": ["null", "string"]},
+			{"name": "note", "type": ["string", "null"], "default": null}, {"name": "price", "type": "Money"},
+			{"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}}]}`,
+		"a.avsc": `{"type": "record", "name": "shop.Money", "fields": [{"name": "currency", "type": "iso.Currency"}]}`,
+		"b.avsc": `{"type": "enum", "name": "Currency", "namespace": "iso", "symbols": ["EUR", "USD"]}`,
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(s.Dir, name), []byte(text), 0o600))
+	}
+	s.Message = `{"id": "{id}", "price": {"currency": "USD"}, "at": 2}`
+	parsed, err := s.parse()
+	require.NoError(t, err)
+	for _, id := range []string{`"a"`, `{"string": "a"}`} {
+		message, err := parsed.schema.encode(strings.Replace(s.Message, `"{id}"`, id, 1))
+		require.NoError(t, err)
+		assert.Equal(t, "\x02\x02a\x02\x02\x04", string(message))
+	}
+	_, err = avro.Parse(parsed.schema.main.Schema)
+	require.NoError(t, err, "the registered schema needs no other")
+
+	require.NoError(t, os.Remove(filepath.Join(s.Dir, "b.avsc")))
+	_, err = s.parse()
+	assert.ErrorContains(t, err, `"iso.Currency", and no .avsc file beside it`)
 }
 
 func TestTemplateThatDoesNotFitTheSchemaIsAMistake(t *testing.T) {
@@ -49,12 +78,12 @@ func TestTemplateThatDoesNotFitTheSchemaIsAMistake(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte("\ufeff"+orderSchema), 0o600))
 	for message, says := range map[string]string{
 		`{"id": "{id}"`:                   "not valid JSON",
-		`{"id": {id}}`:                    "field id: expected a value of the type string",
-		`{"id": "a", "count": {id}}`:      "field count: expected a value of the type int",
+		`{"id": {id}}`:                    "field id: expected string",
+		`{"id": "a", "count": {id}}`:      "overflows int32",
 		`{"id": "a", "price": {id}}`:      "in a string",
-		`{"id": "{id}", "total": 1}`:      `Order has no field "total"`,
-		`{"id": "{id}", "next": {}}`:      "the field id is missing",
-		`{"id": "{id}", "state": "LOST"}`: `expected one of ["NEW" "PAID"]`,
+		`{"id": "{id}", "total": 1}`:      `has no field "total"`,
+		`{"id": "{id}", "next": {}}`:      `missing required field "id"`,
+		`{"id": "{id}", "state": "LOST"}`: `unknown enum symbol "LOST"`,
 	} {
 		s := valid()
 		s.Schema, s.Message = file, message
@@ -68,28 +97,26 @@ func FuzzEncodedTemplateCanBeDecoded(f *testing.F) {
 	schema := avro.MustParse(orderSchema)
 	f.Fuzz(func(t *testing.T, text string) {
 		if message, err := encodeAvro(schema, text); err == nil {
-			assert.NoError(t, avro.Unmarshal(schema, message, new(order)))
+			_, err = schema.Decode(message, new(order))
+			assert.NoError(t, err)
 		}
 	})
 }
 
-func TestRegistryReturnsWhatWasRegistered(t *testing.T) {
-	g, err := listenAsRegistry(t.Context())
+func TestRegistryRespondsAsSerializersExpect(t *testing.T) {
+	g, err := listenAsRegistry(t.Context(), nil)
 	require.NoError(t, err)
 	defer g.server.Close()
 	const a = `"schema":"{\"type\": \"int\"}"`
 	for _, step := range [][3]string{
-		{"POST /subjects/a/versions", "{" + a + "}", `200 {` + a + `,"subject":"a","id":1,"version":1}`},
-		{"POST /subjects/a/versions", `{"schema":"x","schemaType":"PROTOBUF"}`, `"id":2,"version":2}`},
-		{"POST /subjects/b/versions", `{"schema":"{\"type\":\"int\"}"}`, `"subject":"b","id":1,"version":1}`},
-		{"GET /schemas/ids/1", "", `200 {` + a + `}`},
-		{"GET /schemas/ids/3", "", `404 {"error_code":40403`},
-		{"GET /subjects/a/versions/latest", "", `"schemaType":"PROTOBUF","subject":"a","id":2`},
-		{"GET /subjects/a/versions/3", "", "40402"},
-		{"POST /subjects/a", "{" + a + "}", `"id":1,"version":1}`},
-		{"POST /subjects/b", `{"schema":"x"}`, "40403"},
-		{"POST /subjects/c", "{" + a + "}", "40401"},
-		{"POST /subjects/a/versions", "{", "422"},
+		// kafkajs registers a schema with these three requests.
+		{"GET /config/a", "", "404 "},
+		{"POST /subjects/a/versions", "{" + a + "}", `"id":1`},
+		{"PUT /config/a", `{"compatibility":"BACKWARD"}`, "200 "},
+		{"GET /schemas/ids/1", "", `"guid":`},
+		{"GET /subjects/a/versions", "", "200 [1]"},
+		{"POST /compatibility/subjects/a/versions/latest", "{" + a + "}", `"is_compatible":true`},
+		{"GET /config", "", `200 {"compatibilityLevel"`},
 	} {
 		method, path, _ := strings.Cut(step[0], " ")
 		request, err := http.NewRequest(method, g.url+path, strings.NewReader(step[1]))

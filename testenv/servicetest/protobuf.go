@@ -2,22 +2,25 @@ package servicetest
 
 import (
 	"context"
+	_ "embed"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bufbuild/protocompile"
+	"github.com/twmb/franz-go/pkg/sr"
+	"golang.org/x/tools/txtar"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
@@ -31,13 +34,13 @@ func (s *spec) readProtobuf(file, name string) (*schema, error) {
 				path = findImport(s.inDir(file), imported)
 			}
 			if path == "" {
-				return nil, fmt.Errorf("%s: %w", imported, fs.ErrNotExist)
+				return builtIn(imported)
 			}
 			text, err := s.readSchemaFile(path)
 			if err == nil {
 				texts[imported] = text
 			}
-			return io.NopCloser(strings.NewReader(text)), err
+			return io.NopCloser(strings.NewReader(edition2024.ReplaceAllString(text, "${1}2023"))), err
 		},
 	})}
 	files, err := compiler.Compile(context.Background(), filepath.Base(file))
@@ -53,7 +56,7 @@ func (s *spec) readProtobuf(file, name string) (*schema, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("the schema %q has no message %q; it has %.300s", file, name, fmt.Sprint(names))
 	}
-	found := &schema{selector: messageIndexes(all[at]), encode: func(text string) ([]byte, error) {
+	found := &schema{descriptors: map[string]string{}, selector: messageIndexes(all[at]), encode: func(text string) ([]byte, error) {
 		message := dynamicpb.NewMessage(all[at])
 		if err := (protojson.UnmarshalOptions{Resolver: files.AsResolver()}).Unmarshal([]byte(text), message); err != nil {
 			return nil, err
@@ -62,6 +65,21 @@ func (s *spec) readProtobuf(file, name string) (*schema, error) {
 	}}
 	found.main = found.describe(files[0], texts)
 	return found, nil
+}
+
+// edition2024 is compiled as 2023, the latest that the compiler knows. Both encode messages alike.
+var edition2024 = regexp.MustCompile(`(?m)^(\s*edition\s*=\s*["'])2024`)
+
+//go:embed builtin.txtar
+var builtInFiles []byte
+
+// builtIn opens a file that every serializer of Confluent has.
+func builtIn(name string) (io.ReadCloser, error) {
+	files, err := txtar.FS(txtar.Parse(builtInFiles))
+	if err != nil {
+		return nil, err
+	}
+	return files.Open(name)
 }
 
 // findImport looks beside a file and in the directories above it, one of which is the root of the imports.
@@ -88,11 +106,20 @@ func messagesIn(messages protoreflect.MessageDescriptors) (all []protoreflect.Me
 	return append(all, nested...)
 }
 
-// messageIndexes returns the path to a message in its file, as Confluent's wire format has it.
+// messageIndexes returns the path to a message in its file, as Confluent's wire format has it. It counts the
+// messages of the text, as the Java serializer does, and not the entries of maps.
 func messageIndexes(message protoreflect.Descriptor) []byte {
 	var path []int
 	for d := message; d.Parent() != nil; d = d.Parent() {
-		path = slices.Insert(path, 0, d.Index())
+		index := d.Index()
+		if parent, isNested := d.Parent().(protoreflect.MessageDescriptor); isNested {
+			for i := range d.Index() {
+				if parent.Messages().Get(i).IsMapEntry() {
+					index--
+				}
+			}
+		}
+		path = slices.Insert(path, 0, index)
 	}
 	if slices.Equal(path, []int{0}) { // The first message has a short form.
 		return []byte{0}
@@ -106,31 +133,38 @@ func messageIndexes(message protoreflect.Descriptor) []byte {
 
 // describe returns a file as the registry has it, and adds its imports to the schema. Every client has the standard
 // imports, which texts lacks.
-func (s *schema) describe(file protoreflect.FileDescriptor, texts map[string]string) registered {
-	type reference struct {
-		Name    string `json:"name"`
-		Subject string `json:"subject"`
-		Version int    `json:"version"`
-	}
-	var references []reference
+func (s *schema) describe(file protoreflect.FileDescriptor, texts map[string]string) sr.Schema {
+	described := sr.Schema{Schema: texts[file.Path()], Type: sr.TypeProtobuf}
 	for i := range file.Imports().Len() {
 		imported := file.Imports().Get(i).FileDescriptor
 		if _, isOwn := texts[imported.Path()]; !isOwn {
 			continue
 		}
-		references = append(references, reference{imported.Path(), imported.Path(), 1})
-		if !slices.ContainsFunc(s.imports, func(other registered) bool { return other.Subject == imported.Path() }) {
-			described := s.describe(imported, texts)
-			s.imports = append(s.imports, described)
+		described.References = append(described.References, sr.SchemaReference{Name: imported.Path(), Subject: imported.Path(), Version: 1})
+		if !slices.ContainsFunc(s.imports, func(other sr.SubjectSchema) bool { return other.Subject == imported.Path() }) {
+			one := sr.SubjectSchema{Subject: imported.Path(), Schema: s.describe(imported, texts)}
+			s.imports = append(s.imports, one)
 		}
 	}
-	// Neither of these values can fail to encode.
-	descriptor, _ := proto.Marshal(protodesc.ToFileDescriptorProto(file))
-	described := registered{
-		Schema: texts[file.Path()], SchemaType: "PROTOBUF", Subject: file.Path(), serialized: base64.StdEncoding.EncodeToString(descriptor),
-	}
-	if references != nil {
-		described.References, _ = json.Marshal(references)
-	}
+	descriptor := protodesc.ToFileDescriptorProto(file)
+	moveMapEntriesLast(descriptor.GetMessageType())
+	encoded, _ := proto.Marshal(descriptor) // A descriptor that was compiled is valid.
+	s.descriptors[described.Schema] = base64.StdEncoding.EncodeToString(encoded)
 	return described
+}
+
+// moveMapEntriesLast makes [messageIndexes] hold for clients that count the messages of a descriptor.
+func moveMapEntriesLast(messages []*descriptorpb.DescriptorProto) {
+	for _, m := range messages {
+		var declared, entries []*descriptorpb.DescriptorProto
+		for _, nested := range m.GetNestedType() {
+			if nested.GetOptions().GetMapEntry() {
+				entries = append(entries, nested)
+			} else {
+				declared = append(declared, nested)
+			}
+		}
+		moveMapEntriesLast(declared)
+		m.NestedType = slices.Concat(declared, entries)
+	}
 }

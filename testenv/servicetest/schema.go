@@ -2,19 +2,24 @@ package servicetest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/sr"
 )
 
 // schema turns the JSON of a message into its binary form.
 type schema struct {
 	encode func(text string) ([]byte, error)
 	// main is what the registry has for the input topics, and imports what that refers to, each under its subject.
-	main    registered
-	imports []registered
+	main    sr.Schema
+	imports []sr.SubjectSchema
+	// descriptors has each Protobuf file as a descriptor in Base64, by its text.
+	descriptors map[string]string
 	// selector follows the schema's ID in Confluent's wire format.
 	selector []byte
 }
@@ -36,7 +41,7 @@ func (s *spec) readSchema() (err error) {
 		return err
 	}
 	id := newIDPrefix().id(1)
-	message, err := s.schema.encode(values{"id": id, "key": keyName(0)}.expand(s.Message))
+	message, err := s.schema.encode(expand(s.Message, func(name string) string { return cmp.Or(values{"id": id, "key": keyName(0)}[name], name) }))
 	if err != nil {
 		return fmt.Errorf("the message template does not fit the schema: %w", err)
 	}
@@ -54,27 +59,34 @@ func (s *spec) readSchemaFile(file string) (string, error) {
 // startRegistry registers the schema for the input topics, under the subjects of Confluent's TopicNameStrategy.
 func (r *run) startRegistry() {
 	r.t.Helper()
-	g, err := listenAsRegistry(r.env.Context())
+	var descriptors map[string]string
+	if r.schema != nil {
+		descriptors = r.schema.descriptors
+	}
+	g, err := listenAsRegistry(r.env.Context(), descriptors)
 	r.must(err)
 	r.env.CloseAtEnd("the schema registry", func() { _ = g.server.Close() })
 	r.registryURL = g.url
 	if r.schema != nil {
-		r.wirePrefix = r.schema.register(g, r.names.inputs)
+		r.wirePrefix, err = r.schema.register(g, r.names.inputs)
+		r.must(err)
 	}
 }
 
 // register returns what begins a message in Confluent's wire format.
-func (s *schema) register(g *registry, topics []string) (wirePrefix []byte) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for _, imported := range s.imports {
-		g.add(imported.Subject, imported)
+func (s *schema) register(g *registry, topics []string) (wirePrefix []byte, err error) {
+	all := slices.Clone(s.imports)
+	for _, topic := range topics {
+		all = append(all, sr.SubjectSchema{Subject: topic + "-value", Schema: s.main})
 	}
 	var id int
-	for _, topic := range topics {
-		id = g.add(topic+"-value", s.main).ID
+	for _, one := range all {
+		id, _, err = g.RegisterSchema(one.Subject, one.Schema)
+		if err != nil {
+			return nil, fmt.Errorf("register the schema as %q: %w", one.Subject, err)
+		}
 	}
-	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), s.selector...)
+	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), s.selector...), nil
 }
 
 // encode returns a message as the input gets it.
