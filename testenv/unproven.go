@@ -8,6 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // recordEnding keeps the first reason for which the test has ended early.
@@ -60,6 +61,8 @@ func (e *Env) endIfUnproven(claim string, err error) {
 		e.endUnproven(evidence.DiskFull, "%s: %v", claim, err)
 	case e.injected == 0 && evidence.IsOfHarness(err):
 		e.endUnproven(evidence.HarnessFailed, "%s: %v; no fault had been injected yet", claim, err)
+	case !e.judging() && errors.As(err, new(*poll.NotWithin)):
+		e.endUnproven(evidence.BeforeFault, "%s: %v; no fault had been injected yet; on a slow machine, set BROKERFAULT_SCALE=2", claim, err)
 	case !e.judging():
 		e.endUnproven(evidence.BeforeFault, "%s: %v; no fault had been injected yet", claim, err)
 	}

@@ -22,7 +22,7 @@ type Accepted struct {
 // acceptable are the checks that can fail after a fault.
 var acceptable = []string{
 	check.OutputNoLoss.ID, check.OutputTimely.ID, check.OutputNoDuplicates.ID, check.OutputOrder.ID, check.ServiceResumes.ID,
-	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID,
+	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID, check.ServiceState.ID,
 }
 
 func (s *spec) checkAccepted() error {

@@ -16,8 +16,11 @@ type broker interface {
 	// prepare creates the topics and the group, as they are for a service that has been deployed for a while.
 	prepare(ctx context.Context, n names) error
 	// store appends messages to the partition of a key.
-	store(ctx context.Context, topic string, key int, messages [][]byte) error
-	follow(topic string, partitions int, prefix idPrefix) reader
+	store(ctx context.Context, topic string, key int, messages []message) error
+	// follow reads a topic with scanners like the given one.
+	follow(topic string, partitions int, like scanner) reader
+	// partitions returns the number that follow needs for a topic that the service has created.
+	partitions(ctx context.Context, topic string) int
 	// witness stores and reads a message as a new client would.
 	witness(ctx context.Context) error
 	// requested returns the topics and groups that the service has asked for, and canonical a topic's name in that form.
@@ -31,6 +34,8 @@ type broker interface {
 	// evict removes the members that were killed, which saves waiting for their session timeout.
 	evict(ctx context.Context, n names) error
 
+	// writes returns how many requests with messages the service has sent.
+	writes() int
 	// frames returns a fault of the service's requests.
 	frames(frameFault) testenv.Fault
 	// kill returns the fault of a crash of the node that stores the messages.

@@ -2,8 +2,11 @@ package servicetest
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
@@ -26,6 +29,14 @@ type clues struct {
 	// confirmed is how the service confirms an input that has no offsets: "acknowledged". Empty is unknown.
 	confirmed string
 
+	// retrying says that the service was still writing near the end of a fault that rejected all writes.
+	retrying bool
+
+	// warmUp is the latest message before the first fault.
+	warmUp history.ID
+	// elsewhere has the missing messages that are in a topic which the test was not told of, with its name.
+	elsewhere map[history.ID]string
+
 	// written has the messages that were ever seen in the output.
 	written map[history.ID]bool
 }
@@ -46,40 +57,93 @@ func (r *run) noteEnd() {
 	if p, isPulsar := r.broker.(*pulsarBroker); isPulsar && p.redelivers(ctx, r.names) {
 		r.clues.confirmed = "acknowledged"
 	}
-	var all []int64
+	r.clues.committed, _ = r.committedOffsets(ctx) // Without them, a loss has no named cause.
+}
+
+// committedOffsets returns the group's offsets by stream of the input.
+func (r *run) committedOffsets(ctx context.Context) (all []int64, err error) {
+	if r.names.group == "" {
+		return nil, errors.ErrUnsupported
+	}
 	for _, topic := range r.names.inputs {
 		offsets, err := r.broker.committed(ctx, r.names.group, topic)
 		if err != nil {
-			return // A loss then has no named cause.
+			return nil, err
 		}
 		all = append(all, offsets...)
 	}
-	r.clues.committed = all
+	return all, nil
 }
 
-// explain adds the cause to the error about a lost message, if the clues show one. input has the messages of the
+// findElsewhere looks for missing messages in the other topics that the service has used, and returns their names as
+// -dead-letter takes them. A topic that has messages from before the first fault is skipped: all messages pass
+// through it, so it says nothing about the missing ones.
+func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
+	ctx, cancel := context.WithTimeout(r.env.Context(), r.scaled(30*time.Second))
+	defer cancel()
+	found := map[history.ID]string{}
+	for _, topic := range r.otherTopics() {
+		seen, err := r.broker.follow(topic, r.broker.partitions(ctx, topic), scanner{prefix: r.prefix})(ctx)
+		if err != nil {
+			r.env.Note("look for the missing messages in %s: %s", r.secrets.hide(topic), r.secrets.hide(err.Error()))
+			continue
+		}
+		// The last messages of the warm-up may have met the fault.
+		early := slices.DeleteFunc(slices.Collect(maps.Keys(seen.copies)), func(n int) bool { return n > int(r.clues.warmUp) })
+		if len(early) > int(r.clues.warmUp)/4 {
+			continue
+		}
+		if len(r.names.inputs) > 0 && !r.isFixed(r.inTopics) {
+			topic = strings.Replace(topic, r.broker.canonical(r.names.inputs[0]), "{in}", 1)
+		}
+		for _, id := range missing {
+			if seen.copies[int(id)] > 0 {
+				found[id] = r.secrets.hide(topic)
+			}
+		}
+	}
+	return found
+}
+
+// firstLost returns the first missing message that is in no other topic either, or else the first.
+func (c clues) firstLost(missing []history.ID) history.ID {
+	return missing[max(0, slices.IndexFunc(missing, func(id history.ID) bool { return c.elsewhere[id] == "" }))]
+}
+
+// explain adds the cause to the error about missing messages, if the clues show one. input has the messages of the
 // input topics.
-func (c clues) explain(err error, id history.ID, input []sighting) error {
+func (c clues) explain(err error, missing []history.ID, input []sighting) error {
+	id, subject := c.firstLost(missing), "the first message"
+	if len(c.elsewhere) > 0 {
+		topics := slices.Compact(slices.Sorted(maps.Values(c.elsewhere)))
+		err = fmt.Errorf("%w; the service has written %d of them to %s", err, len(c.elsewhere), strings.Join(topics, " and "))
+		subject = "the first of the others"
+	}
 	because := func(cause, fix, format string, args ...any) error {
 		return &evidence.CausedError{Err: fmt.Errorf("%w; %s", err, fmt.Sprintf(format, args...)), Cause: cause, Fix: fix}
 	}
-	const confirmLater = "confirm a message only after the write of its output has succeeded"
+	// The run cannot see whether commits are automatic, or whether the service has a store of its own.
+	const confirmLater = " only after the write of its output has succeeded; if the service stores the message in between, " +
+		"as an outbox does, delete it there only after that write"
 	at := slices.IndexFunc(input, func(s sighting) bool { return s.n == int(id) })
 	switch {
+	case c.elsewhere[id] != "":
+		return &evidence.CausedError{Err: err, Cause: "detour through " + c.elsewhere[id], Fix: fmt.Sprintf(
+			"if the service retries messages from that topic, raise -recovery above its delay; if they stay there, add -dead-letter '%s'", c.elsewhere[id])}
 	case c.written[id]:
-		return fmt.Errorf("%w; the first was in the output, and has disappeared from it", err)
+		return fmt.Errorf("%w; %s was in the output, and has disappeared from it", err, subject)
 	case c.oneWay:
 		return because("one-way sends", "wait for the broker's response to each send: a one-way send cannot fail",
 			"the service's sends are one-way")
 	case id <= c.rejected && !c.exited:
 		return because("dropped write", "retry a failed write until it succeeds, or exit without confirming the message",
-			"writes failed during the fault, and that of the first was never retried after it")
+			"all writes failed during the fault, and the service did not write %s after it", subject)
 	case id > c.ended:
 	case at >= 0 && c.committed != nil && input[at].offset < c.committed[input[at].stream]:
-		return because("early commit", confirmLater+", and turn automatic commits off",
+		return because("early commit", "commit the offset of a message"+confirmLater,
 			"offset %d of partition %d was committed before its output was written", input[at].offset, input[at].stream%keys)
 	case c.confirmed != "":
-		return because("early acknowledgement", confirmLater, "the first was %s before its output was written", c.confirmed)
+		return because("early acknowledgement", "confirm a message"+confirmLater, "%s was %s before its output was written", subject, c.confirmed)
 	}
 	return err
 }

@@ -20,7 +20,7 @@ import (
 
 // claim is a fault that a service has to withstand. Its steps run between the warm-up and the checks of the output.
 type claim struct {
-	// when may have {outage}, for the duration of the long outage.
+	// when may have {outage}, for the duration of the long outage, and {outages}, for those of the claim outage.
 	name, when string
 	// broker limits the claim to one kind of broker. Empty is all.
 	broker  string
@@ -47,7 +47,7 @@ const (
 
 // claims are in the order in which they start. The first also finds mistakes, and the slow ones follow it.
 var claims = []claim{
-	{name: "outage", when: "all connections are reset and refused for {outage}", steps: outage},
+	{name: "outage", when: "all connections are reset and refused for {outages}", steps: outage},
 	{name: "writes-rejected", when: "the output rejects all writes for {outage}", applies: writesCanFail, steps: rejectOutput},
 	{name: "broker-killed", when: "the only broker is killed, and restarted after {outage}", cluster: exclusive, steps: killBroker},
 	{
@@ -191,13 +191,21 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
 		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
 	}
-	when := values{"outage": s.Outage.String()}.expand(c.when)
+	var outages []string
+	for _, length := range s.outageLengths() {
+		outages = append(outages, length.String())
+	}
+	when := values{"outage": s.Outage.String(), "outages": strings.Join(outages, " and then for ")}.expand(c.when)
+	promise := "every accepted message reaches the output"
+	if s.Verify != "" {
+		promise = "the verify command passes for all accepted messages"
+	}
 	if (s.TLS || s.Auth != "") && c.cluster == shared {
 		// Only the private links of a suite's concurrent case decrypt TLS, which the faults of requests need.
 		concurrent = true
 	}
 	env := testenv.New(hooks.Suite{TB: t}, testenv.Case{
-		Name: path.Join(in, c.name, s.Name), Claim: "when " + when + ", it resumes, and every accepted message reaches the output",
+		Name: path.Join(in, c.name, s.Name), Claim: "when " + when + ", it resumes, and " + promise,
 		Broker: s.Broker, Client: testenv.Program(s.Name), Help: help, Shares: true, Concurrent: concurrent && c.cluster == shared,
 		KnownBad: s.knownBad(c),
 	})
@@ -207,5 +215,5 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	reportRequests()
 	worked()
 	c.steps(r)
-	r.verify()
+	r.checkResult()
 }

@@ -16,17 +16,21 @@ import (
 )
 
 // input hands messages of one caller to the service. It returns nil if all are accepted.
-type input func(ctx context.Context, caller int, messages [][]byte) error
+type input func(ctx context.Context, caller int, messages []message) error
 
 // postTo returns the input of a service with an HTTP endpoint.
 func postTo(url string, client *http.Client, hidden *secrets) input {
-	return func(ctx context.Context, _ int, messages [][]byte) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0]))
+	return func(ctx context.Context, _ int, messages []message) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0].value))
 		if err != nil {
 			return err
 		}
-		if request.Header.Set("Content-Type", "text/plain"); json.Valid(messages[0]) {
+		request.Header.Set("Content-Type", "text/plain")
+		if json.Valid(messages[0].value) {
 			request.Header.Set("Content-Type", "application/json")
+		}
+		for _, h := range messages[0].headers {
+			request.Header.Set(h[0], h[1])
 		}
 		response, err := client.Do(request)
 		if err != nil {
@@ -64,7 +68,7 @@ type feed struct {
 	callers int
 	// batch is how many messages the input takes in one call.
 	batch   int
-	message func(id history.ID, caller int) []byte
+	message func(id history.ID, caller int) message
 	history *history.History
 
 	mu sync.Mutex
@@ -115,7 +119,7 @@ func (f *feed) tick(caller int) {
 // send makes one call if messages are due, and reports whether they were accepted.
 func (f *feed) send(ctx context.Context, caller int) bool {
 	var ids []history.ID
-	var messages [][]byte
+	var messages []message
 	f.mu.Lock()
 	for ; f.due[caller] >= 1 && len(ids) < f.batch; f.due[caller]-- {
 		id := f.history.Send(caller, 1).First
@@ -139,11 +143,16 @@ func (f *feed) send(ctx context.Context, caller int) bool {
 	defer f.mu.Unlock()
 	f.calls--
 	if ctx.Err() == nil {
-		if f.lastError = err; err != nil && !f.held {
+		f.lastError = err
+		if err != nil && !f.held {
 			f.due[caller] = 1 // The next tick tries a new message, whatever the rate.
 		}
 	}
 	return err == nil
+}
+
+func (f *feed) callerOf(id history.ID) int {
+	return history.Query(f.history, func(s *history.State) int { return s.Record(id).Caller })
 }
 
 // repeat has messages sent once more, before any new one. The history does not record that.
@@ -151,7 +160,7 @@ func (f *feed) repeat(ids []history.ID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range ids {
-		caller := history.Query(f.history, func(s *history.State) int { return s.Record(id).Caller })
+		caller := f.callerOf(id)
 		f.repeats[caller] = append(f.repeats[caller], id)
 	}
 }
@@ -161,7 +170,7 @@ func (f *feed) sendRepeat(ctx context.Context, caller int) bool {
 	f.mu.Lock()
 	ids := f.repeats[caller]
 	f.mu.Unlock()
-	if len(ids) == 0 || f.input(ctx, caller, [][]byte{f.message(ids[0], caller)}) != nil {
+	if len(ids) == 0 || f.input(ctx, caller, []message{f.message(ids[0], caller)}) != nil {
 		return false
 	}
 	f.mu.Lock()
@@ -222,7 +231,8 @@ func (f *feed) burst() { f.sendNow(0) }
 func (f *feed) sendNow(n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.held = false; n == 0 {
+	f.held = false
+	if n == 0 {
 		n = f.burstSize
 	}
 	for caller := range f.callers {

@@ -63,6 +63,8 @@ type scanner struct {
 	into   *sightings
 	stream int
 	offset int64
+	// keep gets each record of a topic, unless it is nil.
+	keep func(key, value []byte)
 
 	// carry has the last bytes of the record, which may begin an ID, and head the first ones.
 	carry, head []byte
@@ -108,8 +110,16 @@ func (s *scanner) endRecord() {
 	s.carry, s.head, s.found = nil, s.head[:0], nil
 }
 
-// record scans a whole record, such as the key and the value of a message.
-func (s *scanner) record(parts ...[]byte) {
-	s.scan(bytes.Join(parts, []byte(" ")))
+// of returns a scanner like this one for a partition.
+func (s *scanner) of(partition int, into *sightings) *scanner {
+	return &scanner{prefix: s.prefix, keep: s.keep, into: into, stream: partition}
+}
+
+// record scans a whole record of a topic.
+func (s *scanner) record(key, value []byte) {
+	if s.keep != nil {
+		s.keep(key, value)
+	}
+	s.scan(slices.Concat(value, []byte(" "), key))
 	s.endRecord()
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 const pullLimit = 30 * time.Minute
@@ -43,15 +44,19 @@ func (s *spec) checkImage() error {
 	return nil
 }
 
-// getImage pulls the image if the engine lacks it.
+// getImage pulls the image if the engine lacks it, after a test of the route from containers to the links.
 func (s *spec) getImage() (*container.Image, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), pullLimit)
 	defer cancel()
 	if err := container.Answers(ctx); err != nil {
 		return nil, errors.New("the image needs a container engine on this machine: start Docker, or set DOCKER_HOST to its socket")
 	}
-	engine, err := container.New(ctx, container.Options{})
+	set, _ := settings.FromEnvironment() // New has checked them
+	engine, err := container.New(ctx, container.Options{Base: set.BaseImage})
 	if err != nil {
+		return nil, err
+	}
+	if err := engine.CheckHostNetwork(ctx); err != nil {
 		return nil, err
 	}
 	return engine.Image(ctx, s.Image)
@@ -65,7 +70,7 @@ func (r *run) inContainer(i *instance) {
 	r.must(err)
 	data, user := i.values["dir"], ""
 	if r.uses["dir"] || r.out.shape == viaFile { // This user could not read or remove the files of another.
-		user = fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())
+		user = image.HostUser()
 	}
 	i.execute = func(c supervisor.Command, log, stdout io.Writer) (*process, error) {
 		if err := errors.Join(shareFiles(i.dir), os.Chmod(data, 0o777)); err != nil {

@@ -81,11 +81,14 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 	return nil
 }
 
-func (k *kafkaBroker) store(ctx context.Context, topic string, key int, messages [][]byte) error {
+func (k *kafkaBroker) store(ctx context.Context, topic string, key int, messages []message) error {
 	for batch := range slices.Chunk(messages, 10) { // ten of the largest stay below the broker's limit
 		records := make([]reference.Record, len(batch))
 		for i, m := range batch {
-			records[i] = reference.Record{Key: []byte(keyName(key)), Value: m}
+			records[i] = reference.Record{Key: []byte(keyName(key)), Value: m.value}
+			for _, h := range m.headers {
+				records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
+			}
 		}
 		if _, err := k.reference.Append(ctx, topic, key, records); err != nil {
 			return err
@@ -94,14 +97,14 @@ func (k *kafkaBroker) store(ctx context.Context, topic string, key int, messages
 	return nil
 }
 
-func (k *kafkaBroker) follow(topic string, partitions int, prefix idPrefix) reader {
+func (k *kafkaBroker) follow(topic string, partitions int, like scanner) reader {
 	seen, tails := &sightings{}, make([]reference.Tail, partitions)
 	return func(ctx context.Context) (*sightings, error) {
 		for p := range tails {
-			s := &scanner{prefix: prefix, into: seen, stream: p}
+			s := like.of(p, seen)
 			if err := k.reference.Follow(ctx, topic, p, &tails[p], func(r reference.Record) {
 				s.offset = r.Offset
-				s.record(r.Value, r.Key)
+				s.record(r.Key, r.Value)
 			}); err != nil {
 				return nil, err
 			}
@@ -109,6 +112,18 @@ func (k *kafkaBroker) follow(topic string, partitions int, prefix idPrefix) read
 		return seen, nil
 	}
 }
+
+func (k *kafkaBroker) partitions(ctx context.Context, topic string) (n int) {
+	for ; ; n++ {
+		if _, err := k.Leader(ctx, topic, n); err != nil {
+			return n
+		}
+	}
+}
+
+func (k *kafkaBroker) writes() int { return k.Requests(kmsg.Produce.Int16()) }
+
+func (k *kafkaBroker) fetches() int { return k.Requests(kmsg.Fetch.Int16()) }
 
 func (k *kafkaBroker) witness(ctx context.Context) error { return roundTrip(ctx, k, k.witnessTopic) }
 
@@ -211,9 +226,9 @@ func (k *kafkaBroker) placeOffsets(ctx context.Context) error {
 
 // hasWritten returns the probe that the service has written a new message, and committed it if it has a group.
 func (k *kafkaBroker) hasWritten(n names, sent int) testenv.Probe {
-	writes := k.Requests(kmsg.Produce.Int16())
+	writes := k.writes()
 	return func(ctx context.Context) error {
-		if k.Requests(kmsg.Produce.Int16()) == writes {
+		if k.writes() == writes {
 			return errors.New("the service has not written")
 		}
 		if len(n.inputs) == 0 || n.group == "" {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"flag"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -25,6 +27,8 @@ type tail struct {
 	mu      sync.Mutex
 	text    []byte
 	written int
+	// sentAt has the size of the log at the time at which each message was first sent.
+	sentAt map[history.ID]int
 }
 
 const tailBytes = 1 << 20
@@ -50,36 +54,93 @@ func (t *tail) size() int {
 // terminalCommand matches the control sequences of ECMA-48, such as colors.
 var terminalCommand = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
 
-func (t *tail) String() string {
+func (t *tail) String() string { return t.between(0, math.MaxInt) }
+
+// between returns the lines that were written while the log grew from one size to another, if it still has them.
+func (t *tail) between(from, to int) string {
 	t.mu.Lock()
-	text := string(t.text)
+	startOfLine := func(size int) int {
+		if size >= t.written {
+			return len(t.text)
+		}
+		return bytes.LastIndexByte(t.text[:max(0, size-t.written+len(t.text))], '\n') + 1
+	}
+	text := string(t.text[startOfLine(min(from, to)):startOfLine(to)])
 	t.mu.Unlock()
 	return t.secrets.hideInExcerpt(terminalCommand.ReplaceAllString(text, ""))
 }
 
-// lastLines returns the end of the log for a message. Of an indented block, such as a stack, it has only the heading.
+// mark records that a message is being sent.
+func (t *tail) mark(id history.ID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.sentAt == nil {
+		t.sentAt = map[history.ID]int{}
+	}
+	if _, isRepeated := t.sentAt[id]; !isRepeated {
+		t.sentAt[id] = t.written
+	}
+}
+
+const excerptLines = 6
+
+// shortLine returns a line as an excerpt shows it. Of an indented block, such as a stack, that has only the heading.
+func shortLine(line string) (short string, isShown bool) {
+	const maxBytes = 240
+	short = strings.ToValidUTF8(strings.TrimRight(line[:min(len(line), maxBytes)], "\r"), "?")
+	return short, strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "\t")
+}
+
+var trouble = regexp.MustCompile(`(?i)error|fail|exception|warn|timed? ?out|refused|reject`)
+
+// around returns the excerpt about a missing message, from the lines between its sending and a size of the log. It
+// begins at the last line with the message's ID, or else at the first that reports trouble.
+func (t *tail) around(id history.ID, prefix idPrefix, end int) string {
+	t.mu.Lock()
+	from := t.sentAt[id]
+	t.mu.Unlock()
+	name := prefix.id(int(id))
+	lines := strings.Split(t.between(from, end), "\n")
+	first := max(0, slices.IndexFunc(lines, trouble.MatchString))
+	for i, line := range lines {
+		if strings.Contains(line, name) {
+			first = i
+		}
+	}
+	var shown []string
+	for _, line := range lines[first:] {
+		if short, isShown := shortLine(line); isShown && len(shown) < excerptLines {
+			shown = append(shown, short)
+		}
+	}
+	if len(shown) == 0 {
+		return "the service has logged nothing between the sending of " + name + " and the end of its recovery"
+	}
+	return "the service's log after " + name + " was sent:\n" + strings.Join(shown, "\n")
+}
+
+// lastLines returns the end of the log for a message.
 func (t *tail) lastLines() string {
-	const maxLines, maxLineBytes = 6, 240
 	var lines []string
 	for _, line := range slices.Backward(strings.Split(t.String(), "\n")) {
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
 			lines = nil // Go prints the cause before the stacks.
 		}
-		if len(lines) < maxLines && strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "\t") {
-			lines = append(lines, strings.ToValidUTF8(strings.TrimRight(line[:min(len(line), maxLineBytes)], "\r"), "?"))
+		if short, isShown := shortLine(line); isShown && len(lines) < excerptLines {
+			lines = append(lines, short)
 		}
 	}
 	slices.Reverse(lines)
 	return cmp.Or(strings.Join(lines, "\n"), "(empty)")
 }
 
-// reportLog shows the end of the service's log with a failure. It is no part of the reason, which has one line.
+// reportLog shows a part of the service's log with a failure. It is no part of the reason, which has one line.
 func (r *run) reportLog() {
 	log := r.instances[0].log
 	if log.size() == 0 {
 		return
 	}
-	excerpt := "the service's log ends with:\n" + log.lastLines()
+	excerpt := cmp.Or(r.excerpt, "the service's log ends with:\n"+log.lastLines())
 	if os.Getenv(evidence.ServiceCommand) != "" {
 		r.t.Attr(evidence.ServiceLogAttr, strconv.Quote(excerpt))
 	} else if r.t.Failed() {

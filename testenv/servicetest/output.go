@@ -91,7 +91,7 @@ func scanFile(name string, s *scanner) error {
 	return err
 }
 
-// commandLimit is how long the output command may run.
+// commandLimit is how long the output command and the verify command may run.
 const commandLimit = 30 * time.Second
 
 // readCommand runs a shell command that prints the output. pipes is a private directory.
@@ -102,13 +102,8 @@ func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *se
 		if err != nil {
 			return nil, err
 		}
-		defer p.kill()
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(commandLimit):
-			return nil, fmt.Errorf("the output command has not ended within %v", commandLimit)
-		case <-p.ended:
+		if err := p.await(ctx, commandLimit); err != nil {
+			return nil, fmt.Errorf("the output command: %w", err)
 		}
 		// grep reports that it found nothing with status 1, and no message.
 		if p.Err() != nil && (p.status() != "exit status 1" || stderr.String() != "") {

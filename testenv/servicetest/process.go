@@ -2,6 +2,7 @@ package servicetest
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
@@ -114,6 +115,19 @@ func (p *process) hasEnded() bool {
 func (p *process) kill() {
 	_ = p.Signal(syscall.SIGKILL) // It fails only if the supervisor or the engine has exited, which ends the process too
 	<-p.ended
+}
+
+// await returns an error unless the process exits within a limit. It has ended in either case.
+func (p *process) await(ctx context.Context, limit time.Duration) error {
+	defer p.kill()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(limit):
+		return fmt.Errorf("it has not ended within %v", limit)
+	case <-p.ended:
+		return nil
+	}
 }
 
 func (p *process) status() string {

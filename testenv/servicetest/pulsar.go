@@ -93,19 +93,23 @@ func partitionOf(topic string, partition int) string {
 	return fmt.Sprintf("%s-partition-%d", wire.FullName(topic), partition)
 }
 
-func (p *pulsarBroker) store(ctx context.Context, topic string, key int, messages [][]byte) error {
+func (p *pulsarBroker) store(ctx context.Context, topic string, key int, messages []message) error {
 	entries := make([]wire.Entry, len(messages))
 	for i, m := range messages {
-		entries[i] = wire.Entry{Key: keyName(key), Payloads: [][]byte{m}}
+		entries[i] = wire.Item{Key: keyName(key), Payload: m.value, Properties: m.headers}.Alone()
 	}
 	return p.reference.Append(ctx, partitionOf(topic, key), entries...)
 }
 
-func (p *pulsarBroker) follow(topic string, partitions int, prefix idPrefix) reader {
-	seen, cursors := &sightings{}, make([]*reference.Cursor, partitions)
+func (p *pulsarBroker) follow(topic string, partitions int, like scanner) reader {
+	seen, cursors := &sightings{}, make([]*reference.Cursor, max(partitions, 1))
 	var reading sync.Mutex
 	for partition := range cursors {
-		cursors[partition] = p.reference.Cursor(partitionOf(topic, partition))
+		name := partitionOf(topic, partition)
+		if partitions == 0 {
+			name = wire.FullName(topic)
+		}
+		cursors[partition] = p.reference.Cursor(name)
 	}
 	p.env.CloseAtEnd("the reader of "+topic, func() {
 		reading.Lock()
@@ -119,9 +123,9 @@ func (p *pulsarBroker) follow(topic string, partitions int, prefix idPrefix) rea
 		defer reading.Unlock()
 		for partition, c := range cursors {
 			messages, err := c.Next(ctx)
-			s := &scanner{prefix: prefix, into: seen, stream: partition}
+			s := like.of(partition, seen)
 			for _, m := range messages {
-				s.record(m.Payload)
+				s.record([]byte(m.Key), m.Payload)
 			}
 			if err != nil {
 				return nil, err
@@ -130,6 +134,15 @@ func (p *pulsarBroker) follow(topic string, partitions int, prefix idPrefix) rea
 		return seen, nil
 	}
 }
+
+// partitions returns zero for a topic that is not partitioned.
+func (p *pulsarBroker) partitions(ctx context.Context, topic string) int {
+	var metadata struct{ Partitions int }
+	_ = p.Admin(ctx, http.MethodGet, "/admin/v2/"+strings.Replace(wire.FullName(topic), "://", "/", 1)+"/partitions", nil, &metadata)
+	return metadata.Partitions
+}
+
+func (p *pulsarBroker) writes() int { return p.Count(testenv.PulsarFromClients("SEND")) }
 
 func (p *pulsarBroker) witness(ctx context.Context) error {
 	topic := wire.FullName(p.env.UniqueName("witness"))

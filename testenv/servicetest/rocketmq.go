@@ -31,8 +31,9 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	config["messageDelayLevel"] = fmt.Sprintf("%ds %[1]ds %[1]ds", backoff/time.Second)
 	r := &rocketMQBroker{RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig, ACL: s.Auth != ""}), env: env}
 	r.remoting, r.backoff = s.uses["nameserver"], backoff
+	r.fifo = s.Ordered && !r.remoting
 	env.CloseAtEnd("the reference client", r.pool.Close)
-	if r.fifo = s.Ordered && !r.remoting; !r.remoting {
+	if !r.remoting {
 		// The proxy would keep a message invisible for hours if its response never reached a push consumer.
 		r.Intercept().Add(&testenv.RelayRule{Method: rocketmq.ReceiveMessage, Times: -1, Rewrite: func(request []byte) []byte {
 			return rocketmq.WithoutRenewal(request, rocketmq.InvisibleTime)
@@ -70,8 +71,10 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 		if err := r.CreateGroup(ctx, testenv.RocketMQGroup{Name: n.group, Orderly: r.fifo, Backoff: r.backoff}); err != nil {
 			return err
 		}
-		topics[deadLetterQueue(n.group)] = n.outPartitions // It is read before the broker would create it.
-		if r.remoting {                                    // The first heartbeat would create it, and the consumer would find it up to 50 s later.
+		// The test reads the dead-letter queue before the broker would create it.
+		topics[deadLetterQueue(n.group)] = n.outPartitions
+		if r.remoting {
+			// The first heartbeat would create this topic, and the consumer would find it up to 50 s later.
 			topics["%RETRY%"+n.group] = 1
 		}
 	}
@@ -89,14 +92,21 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 
 func deadLetterQueue(group string) string { return "%DLQ%" + group }
 
-func (r *rocketMQBroker) store(ctx context.Context, topic string, key int, messages [][]byte) error {
-	if r.fifo {
-		return r.server().Send(ctx, topic, key, keyName(key), messages)
+func (r *rocketMQBroker) store(ctx context.Context, topic string, key int, messages []message) error {
+	batch := make([]rocketmq.Message, len(messages))
+	for i, m := range messages {
+		batch[i] = rocketmq.Message{Body: string(m.value), Properties: map[string]string{}}
+		if r.fifo {
+			batch[i].Group = keyName(key)
+		}
+		for _, h := range m.headers {
+			batch[i].Properties[h[0]] = h[1]
+		}
 	}
-	return r.server().Send(ctx, topic, key, "", messages)
+	return r.server().SendMessages(ctx, topic, key, batch)
 }
 
-func (r *rocketMQBroker) follow(topic string, queues int, prefix idPrefix) reader {
+func (r *rocketMQBroker) follow(topic string, queues int, like scanner) reader {
 	seen, next := &sightings{}, make([]int64, queues)
 	return func(ctx context.Context) (*sightings, error) {
 		for queue := range next {
@@ -104,15 +114,31 @@ func (r *rocketMQBroker) follow(topic string, queues int, prefix idPrefix) reade
 			if err != nil {
 				return nil, err
 			}
-			s := &scanner{prefix: prefix, into: seen, stream: queue}
+			s := like.of(queue, seen)
 			for i, m := range messages {
 				s.offset = next[queue] + int64(i)
-				s.record([]byte(m.Body))
+				s.record(nil, []byte(m.Body))
 			}
 			next[queue] += int64(len(messages))
 		}
 		return seen, nil
 	}
+}
+
+// partitions returns the number of queues that a topic has by default. A queue that does not exist is empty.
+func (*rocketMQBroker) partitions(context.Context, string) int { return 8 }
+
+// sendRequest returns the name of the request that stores messages, and of the error of a busy broker.
+func (r *rocketMQBroker) sendRequest() (send, busy string) {
+	if r.remoting {
+		return "SEND_MESSAGE", "SYSTEM_BUSY"
+	}
+	return rocketmq.SendMessage, "INTERNAL_SERVER_ERROR"
+}
+
+func (r *rocketMQBroker) writes() int {
+	send, _ := r.sendRequest()
+	return r.Seen(testenv.RocketMQRequests(send))
 }
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
@@ -162,17 +188,14 @@ func (r *rocketMQBroker) committed(ctx context.Context, group, topic string) (of
 
 // sendsOneWay reports whether the service has sent messages, and none has got a response.
 func (r *rocketMQBroker) sendsOneWay() bool {
-	return r.remoting && r.Seen(testenv.RocketMQRequests("SEND_MESSAGE")) > 0 && r.Seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
+	return r.remoting && r.writes() > 0 && r.Seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
 }
 
 // evict has nothing to do: a member leaves with its connection.
 func (*rocketMQBroker) evict(context.Context, names) error { return nil }
 
 func (r *rocketMQBroker) frames(f frameFault) testenv.Fault {
-	send, busy := rocketmq.SendMessage, "INTERNAL_SERVER_ERROR"
-	if r.remoting {
-		send, busy = "SEND_MESSAGE", "SYSTEM_BUSY"
-	}
+	send, busy := r.sendRequest()
 	switch {
 	case f == rejectWrites:
 		return r.Fail(testenv.RocketMQRequests(send), busy)

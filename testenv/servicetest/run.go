@@ -42,6 +42,8 @@ type run struct {
 	prefix  idPrefix
 	history *history.History
 	report  report.Reporter
+	// shared has the values of the placeholders that are the same for all instances and messages.
+	shared values
 	// dir has the service's directory, and what belongs to the test.
 	dir string
 
@@ -51,9 +53,13 @@ type run struct {
 	// output and deadLetters read the messages that the service has written, and stored the topics of the input.
 	output, deadLetters, stored reader
 	// reading admits one reader of the output, since a probe may outlast its wait.
-	reading  sync.Mutex
-	stdout   *collector
-	callback *callback
+	reading sync.Mutex
+	// outputErr is the first error in writing the file {output}. reading guards it.
+	outputErr error
+	// onlyState says that the output does not have the ID of each message, so that the verify command decides.
+	onlyState bool
+	stdout    *collector
+	callback  *callback
 	// registryURL is empty unless the service gets it. wirePrefix then begins each message that has a schema.
 	registryURL string
 	wirePrefix  []byte
@@ -66,6 +72,8 @@ type run struct {
 	// connections is how many were open after the warm-up.
 	connections int
 	clues       clues
+	// excerpt is the part of the log that a failure shows. Empty is its end.
+	excerpt string
 	// listed has the accepted failures of the claim.
 	listed []testenv.Combination
 }
@@ -99,7 +107,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 		r.must(err)
 		env.CloseAtEnd("the server of the output", func() { _ = r.callback.server.Close() })
 	}
-	if r.names.group == "" { // The next claim does not know the group either, and would wait for the killed member.
+	if !s.uses["group"] { // The next claim may not know the group yet, and would wait for the killed member.
 		env.CloseAtEnd("the service's group", func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			defer cancel()
@@ -110,9 +118,16 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 		r.startRegistry()
 	}
 	r.stdout = &collector{prefix: r.prefix}
+	r.shared = values{"group": r.names.group, "registry": r.registryURL, "dir": filepath.Join(r.dir, "data")}
+	for at, t := range r.topics() {
+		r.shared[t.placeholder] = r.names.all()[at]
+	}
+	if r.callback != nil {
+		r.shared["out"] = r.callback.url
+	}
 	first := r.newInstance()
 	r.output = r.newOutput(first)
-	r.stored, r.deadLetters = r.follow(r.names.inputs, keys), r.follow(r.deadLetterTopics(), r.names.outPartitions)
+	r.stored, r.deadLetters = r.follow(r.names.inputs, keys, nil), r.follow(r.deadLetterTopics(), r.names.outPartitions, nil)
 	r.feed = r.newFeed(first)
 	// Cleanups run in reverse, so the Env has not reported yet.
 	t.Cleanup(func() {
@@ -158,16 +173,11 @@ func (r *run) newInstance() *instance {
 	number := len(r.instances) + 1
 	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{secrets: r.secrets}}
 	r.must(os.Mkdir(i.dir, 0o700))
-	v := values{
-		"group": r.names.group, "registry": r.registryURL,
-		"dir": filepath.Join(r.dir, "data"), "instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config)),
-	}
-	for at, t := range r.topics() {
-		v[t.placeholder] = r.names.all()[at]
-	}
+	v := values{"instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config))}
+	maps.Copy(v, r.shared)
 	maps.Copy(v, r.broker.addresses())
 	for _, name := range ports {
-		if r.uses[name] || slices.Contains(placeholdersIn(r.in.target, r.out.target), name) {
+		if r.uses[name] || slices.Contains(placeholdersIn(r.in.target, r.out.target, r.Verify), name) {
 			port, err := freePort(r.env.Context())
 			r.must(err)
 			v[name] = port
@@ -184,8 +194,6 @@ func (r *run) newInstance() *instance {
 		i.command.Stdin = i.stdin.path
 	}
 	switch r.out.shape {
-	case viaHTTP:
-		v["out"] = r.callback.url
 	case viaFile:
 		v["out"] = r.inDir(v.expand(r.out.target))
 	case viaStdio:
@@ -250,7 +258,9 @@ func freePort(ctx context.Context) (port string, err error) {
 func (r *run) newOutput(first *instance) reader {
 	switch r.out.shape {
 	case viaTopic:
-		return r.follow(r.names.outputs, r.names.outPartitions)
+		return r.follow(r.names.outputs, r.names.outPartitions, r.keepOutput())
+	case nowhere:
+		return new(collector).read
 	case viaHTTP:
 		return r.callback.read
 	case viaStdio:
@@ -264,17 +274,23 @@ func (r *run) newOutput(first *instance) reader {
 		}
 		return readFiles(r.prefix, patterns)
 	}
-	script := expand(r.out.target, func(name string) string { return shellescape.Quote(first.values[name]) })
-	return readCommand(r.prefix, supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: first.command.Env}, r.dir, r.secrets)
+	return readCommand(r.prefix, r.shellCommand(r.out.target, first.values), r.dir, r.secrets)
+}
+
+// shellCommand returns a script of the user, which runs in the directory and with the variables of the service.
+func (r *run) shellCommand(template string, v values) supervisor.Command {
+	script := expand(template, func(name string) string { return shellescape.Quote(v[name]) })
+	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: r.instances[0].command.Env}
 }
 
 func (r *run) newFeed(first *instance) *feed {
-	f := &feed{callers: r.callers(), batch: 1, history: r.history, message: func(id history.ID, caller int) []byte {
-		return r.encode(values{"id": r.prefix.id(int(id)), "key": keyName(caller % keys)}.expand(r.Message))
+	f := &feed{callers: r.callers(), batch: 1, history: r.history, message: func(id history.ID, caller int) message {
+		first.log.mark(id)
+		return r.newMessage(id, caller)
 	}}
 	switch r.in.shape {
 	case viaTopic:
-		f.batch, f.input = maxBurst, func(ctx context.Context, caller int, messages [][]byte) error {
+		f.batch, f.input = maxBurst, func(ctx context.Context, caller int, messages []message) error {
 			return r.broker.store(ctx, r.names.inputs[caller/keys], caller%keys, messages)
 		}
 	case viaHTTP:
@@ -282,7 +298,9 @@ func (r *run) newFeed(first *instance) *feed {
 		r.env.CloseAtEnd("the HTTP client", client.CloseIdleConnections)
 		f.input = postTo(first.values["in"], client, r.secrets)
 	default:
-		f.input = func(_ context.Context, _ int, messages [][]byte) error { return first.stdin.writeLine(messages[0]) }
+		f.input = func(_ context.Context, _ int, messages []message) error {
+			return first.stdin.writeLine(messages[0].value)
+		}
 	}
 	return f
 }
@@ -290,10 +308,10 @@ func (r *run) newFeed(first *instance) *feed {
 // roundTrip stores a message in a topic of one partition, and reads it.
 func roundTrip(ctx context.Context, b broker, topic string) error {
 	prefix := newIDPrefix()
-	if err := b.store(ctx, topic, 0, [][]byte{[]byte(prefix.id(1))}); err != nil {
+	if err := b.store(ctx, topic, 0, []message{{value: []byte(prefix.id(1))}}); err != nil {
 		return err
 	}
-	for read := b.follow(topic, 1, prefix); ; sleep(ctx, pollInterval) {
+	for read := b.follow(topic, 1, scanner{prefix: prefix}); ; sleep(ctx, pollInterval) {
 		if seen, err := read(ctx); err != nil || len(seen.list) > 0 {
 			return cmp.Or(err, ctx.Err())
 		}

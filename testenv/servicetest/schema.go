@@ -45,7 +45,7 @@ func (s *spec) readSchema() (err error) {
 	if err != nil {
 		return fmt.Errorf("the message template does not fit the schema: %w", err)
 	}
-	if !bytes.Contains(message, []byte(id)) {
+	if slices.Contains(placeholdersIn(s.Message), "id") && s.Verify == "" && !bytes.Contains(message, []byte(id)) {
 		return errors.New(`the message template has no "{id}" in a string, and a number is not found in binary output`)
 	}
 	return nil

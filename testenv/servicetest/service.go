@@ -12,7 +12,7 @@
 //
 // # Placeholders
 //
-// These are replaced in Command, Env, the Config file, an input URL, Ready, and an output file or command:
+// These are replaced in Command, Env, the Config file, an input URL, Ready, Verify, and an output file or command:
 //
 //	{brokers}            Kafka's addresses with commas between, Pulsar's service URL, or RocketMQ's gRPC endpoint
 //	{nameserver}         RocketMQ's name server, for a remoting client
@@ -87,7 +87,15 @@ type Service struct {
 	//   - "file:PATH", which may have the patterns of [filepath.Match];
 	//   - "http", for requests to the URL {out};
 	//   - "command:SCRIPT", a shell command that prints all that is stored.
+	//
+	// It may be empty with Verify. The name of a topic may have {in}, as "{in}.reply" does.
 	Out string
+	// Verify is a shell command that checks the state of the service, or empty. It runs before the first fault and
+	// after the recovery, until it exits with 0 or Recovery is over. Its standard input, and the file {accepted}, have
+	// a line of JSON for each accepted message, with "id", "key", "topic" and "value". The file {uncertain} has the
+	// messages that an input URL did not accept, and {output} the records of the output topics. If the output lacks
+	// IDs before any fault, as that of a counter does, only this command decides.
+	Verify string
 	// MoreIn and MoreOut are up to eight further topics each, if In or Out is one. Every input gets messages, and
 	// each of these has to reach one of the outputs.
 	MoreIn, MoreOut []string
@@ -99,8 +107,12 @@ type Service struct {
 	// Group is the consumer group or subscription. If it is empty, {group} begins with "service".
 	Group string
 	// Message is the template of a message, of at most 64 KiB. {id} is a number of 15 digits, which has to be
-	// in the output as text. {key} is one of three keys. Empty is {"id":"{id}"}.
+	// in the output as text. {key} is one of three keys. The placeholders of the topics and the group work too.
+	// Empty is {"id":"{id}"}.
 	Message string
+	// Headers are those of each message, as NAME=VALUE with the placeholders of Message, of at most 16 KiB in all.
+	// Pulsar and RocketMQ get them as properties.
+	Headers []string
 	// Schema is the file of an Avro or Protobuf schema, of at most 1 MiB, or empty. "order.proto#Refund" selects
 	// another message than the first. Message is then JSON that is sent in binary, in Confluent's wire format if the
 	// service gets {registry}. {id} has to be in a string.
@@ -152,6 +164,8 @@ const (
 	viaStdio
 	viaFile
 	viaCommand
+	// nowhere is the output of a service that only the verify command checks.
+	nowhere
 )
 
 // endpoint is an input or an output. target is the topic, or a template of the URL, file or command.
@@ -239,7 +253,7 @@ func (s Service) parse() (*spec, error) {
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
 		return nil, fmt.Errorf("invalid group name %q", s.Group)
 	}
-	s.Name = s.CaseName()
+	s.Name, s.Verify = s.CaseName(), strings.TrimSpace(s.Verify)
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
 	s.Recovery, s.Grace = cmp.Or(s.Recovery, 90*time.Second), cmp.Or(s.Grace, 30*time.Second)
 	s.Startup, s.Outage = cmp.Or(s.Startup, 2*time.Minute), cmp.Or(s.Outage, DefaultOutage)
@@ -247,7 +261,7 @@ func (s Service) parse() (*spec, error) {
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
 		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkImage, p.parseTopics, p.parseSecurity,
-		p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
+		p.checkHeaders, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -326,6 +340,8 @@ func (s *spec) parseInput() (err error) {
 
 func (s *spec) parseOutput() (err error) {
 	switch kind, target, _ := strings.Cut(s.Out, ":"); {
+	case s.Out == "" && s.Verify != "":
+		s.out = endpoint{shape: nowhere}
 	case s.Out == "stdout":
 		s.out = endpoint{shape: viaStdio}
 	case s.Out == "http":
@@ -345,13 +361,20 @@ func (s *spec) parseOutput() (err error) {
 
 func (s *spec) parseTopic(role, text, others string) (endpoint, error) {
 	name := strings.TrimPrefix(text, "topic:")
-	if !topicNames[s.Broker].MatchString(name) {
+	example := name
+	if role != "input" && s.in.shape == viaTopic {
+		example = strings.Replace(name, "{in}", s.in.target, 1)
+	}
+	if !topicNames[s.Broker].MatchString(example) {
 		return endpoint{}, fmt.Errorf("invalid %s %q: it is the name of a topic, %s", role, text, others)
 	}
 	return endpoint{viaTopic, name}, nil
 }
 
+var keptBrokers = regexp.MustCompile(`[${]\{brokers\}`)
+
 func (s *spec) checkTemplates() error {
+	const configTemplate = "the config template"
 	known := s.placeholders()
 	for i, variable := range s.Env { // These errors must not quote a value.
 		name, value, found := strings.Cut(variable, "=")
@@ -371,25 +394,34 @@ func (s *spec) checkTemplates() error {
 	}{
 		{"the command", s.args, known, s.uses},
 		{"the environment", s.Env, known, s.uses},
-		{"the config template", []string{s.config}, without(known, "config"), s.uses},
+		{configTemplate, []string{s.config}, without(known, "config"), s.uses},
 		{"the input", []string{s.in.target}, ports, map[string]bool{}},
 		{"the readiness URL", []string{s.Ready}, ports, map[string]bool{}},
 		{"the output", []string{s.out.target}, without(known, "out"), map[string]bool{}},
-		{"the message", []string{s.Message}, []string{"id", "key"}, map[string]bool{}},
+		{"the message", []string{s.Message}, s.messagePlaceholders(), map[string]bool{}},
+		{"a header", s.Headers, s.messagePlaceholders(), map[string]bool{}},
+		{"the verify command", []string{s.Verify}, append(s.verifyPlaceholders(), known...), map[string]bool{}},
 	} {
 		for _, name := range placeholdersIn(t.texts...) {
-			if t.uses[name] = true; !slices.Contains(t.known, name) {
+			t.uses[name] = true
+			if !slices.Contains(t.known, name) {
 				return fmt.Errorf(`%s has the unknown placeholder {%s}: use {%s}, or write \{%[2]s} to keep the text`, t.what, name, strings.Join(t.known, "}, {"))
 			}
 		}
+		// A configuration may have templates of its own, such as the {Port} of a logger.
+		if typed, meant := misspelledIn(append(slices.Clip(t.known), "dead_letter"), t.texts...); typed != "" && t.what != configTemplate {
+			return fmt.Errorf(`%s has %s, which is no placeholder: write {%s}, or \%[2]s to keep the text`, t.what, typed, meant)
+		}
 	}
 	switch {
-	case !slices.Contains(placeholdersIn(s.Message), "id"):
+	case !slices.Contains(placeholdersIn(append([]string{s.Message}, s.Headers...)...), "id") && s.Verify == "":
 		return errors.New("the message template lacks {id}, by which a message is found in the output")
 	case len(s.Message) > maxMessageBytes:
 		return errors.New("the message template is larger than 64 KiB")
 	case s.in.shape == viaStdio && strings.Contains(s.Message, "\n"):
 		return errors.New("the message template has several lines, but stdin takes one message a line")
+	case !s.uses["brokers"] && !s.uses["nameserver"] && keptBrokers.MatchString(fmt.Sprint(s.args, s.Env, s.config)):
+		return errors.New("the service is not told where the broker is: a $ or a second pair of braces keeps {brokers} as text, so leave that out")
 	case !s.uses["brokers"] && !s.uses["nameserver"]:
 		return errors.New("the service is not told where the broker is: put {brokers} into an argument, a variable or the config template")
 	case s.Config != "" && !s.uses["config"]:

@@ -23,25 +23,46 @@ func (r *run) warmUp() {
 	s := &startup{run: r, bytes: r.broker.links().BytesFromClients(), suspicions: map[string]*suspicion{}, staleRecords: -1}
 	r.launch(first)
 	s.began = time.Now()
-	var feeding sync.WaitGroup
-	r.feed.start(r.env.Context(), &feeding)
-	r.env.CloseAtEnd("the feed", func() {
-		if first.stdin != nil {
-			first.stdin.end()
-		}
-		feeding.Wait()
-	})
-	r.await(check.ServiceStarts.Within(r.Startup+max(r.Recovery, check.ServiceStarts.Limit)), s.probe)
-	// A consumer may start at the end of its topic.
-	r.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, Span: history.Span{First: 1, N: r.history.Len()}})
-	r.adoptGroup()
-	r.feed.fitTo(r.measureThroughput())
-	r.report.Conclude(check.ServiceStarts, s.exited())
-	r.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), cmp.Or(s.passesAll(), s.exited()))
+	if r.Verify == "" {
+		s.awaitIDs()
+	} else {
+		s.awaitState()
+	}
 	if rocket, isRocketMQ := r.broker.(*rocketMQBroker); isRocketMQ {
 		r.clues.oneWay = rocket.sendsOneWay()
 	}
+	r.clues.warmUp = history.ID(r.history.Len())
 	_, r.connections = r.broker.links().ConnectionCounts()
+}
+
+func (r *run) startFeed() {
+	var feeding sync.WaitGroup
+	r.feed.start(r.env.Context(), &feeding)
+	r.env.CloseAtEnd("the feed", func() {
+		if stdin := r.instances[0].stdin; stdin != nil {
+			stdin.end()
+		}
+		feeding.Wait()
+	})
+}
+
+// holdFeed returns when no message is being sent any more.
+func (r *run) holdFeed() {
+	r.feed.hold()
+	_ = r.allow(r.scaled(r.limit), r.feed.drained)
+}
+
+// awaitIDs is the warm-up of a service whose output has the ID of each message.
+func (s *startup) awaitIDs() {
+	s.t.Helper()
+	s.startFeed()
+	s.await(check.ServiceStarts.Within(s.Startup+max(s.Recovery, check.ServiceStarts.Limit)), s.probe)
+	// A consumer may start at the end of its topic.
+	s.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, Span: history.Span{First: 1, N: s.history.Len()}})
+	s.adoptGroup()
+	s.feed.fitTo(s.measureThroughput())
+	s.report.Conclude(check.ServiceStarts, s.exited())
+	s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), cmp.Or(s.passesAll(), s.exited()))
 }
 
 // passesAll returns an error unless a burst reaches the output whole. A later gap would otherwise be blamed on a fault.
@@ -49,13 +70,16 @@ func (s *startup) passesAll() error {
 	s.t.Helper()
 	s.feed.burst()
 	_ = s.allow(s.scaled(10*time.Second), s.feed.drained)
-	if s.Filters {
-		return s.fansOut(s.mustRead())
-	}
 	asOf := s.history.Now()
-	output := s.awaitOutput(asOf)
+	if !s.Filters {
+		s.awaitOutput(asOf)
+	}
+	if s.merges(asOf) {
+		return errMerges
+	}
+	output := s.mustRead()
 	gaps := s.report.Describe(s.gaps(output, asOf))
-	if gaps == nil {
+	if gaps == nil || s.Filters {
 		return s.fansOut(output)
 	}
 	advice := "name each topic that the service writes to with -out or -dead-letter"
@@ -65,22 +89,34 @@ func (s *startup) passesAll() error {
 	return fmt.Errorf("%w; %s, or use -filters if it drops messages on purpose", gaps, advice)
 }
 
-// adoptGroup takes the group from the service's requests if none was named. Like a group that is prepared, it has
-// committed offsets before the first fault.
-func (r *run) adoptGroup() {
+// groupsLikeOurs returns the service's groups whose names contain that of the test's, which may be empty. Frameworks
+// extend the name that they are given: NestJS appends -server.
+func (r *run) groupsLikeOurs() []string {
 	_, groups := r.broker.requested()
-	if r.names.group != "" || r.in.shape != viaTopic || len(groups) != 1 {
+	return slices.DeleteFunc(groups, func(group string) bool { return !strings.Contains(group, r.names.group) })
+}
+
+// adoptGroup takes the group from the service's requests if it is not the one that was prepared. Of several, that is
+// the one that commits offsets of the input. Like a prepared group, it has them before the first fault.
+func (r *run) adoptGroup() {
+	groups := r.groupsLikeOurs()
+	if r.in.shape != viaTopic || len(groups) == 0 || slices.Contains(groups, r.names.group) {
 		return
 	}
-	r.names.group = groups[0]
-	if k, isKafka := r.broker.(*kafkaBroker); isKafka {
-		_ = r.allow(commitInterval, func(ctx context.Context) error {
-			offsets, err := k.committed(ctx, r.names.group, r.names.inputs[0])
-			if err == nil && slices.Contains(offsets, -1) {
-				return errors.New("a partition has no committed offset")
+	if len(groups) == 1 {
+		r.names.group = groups[0]
+	}
+	k, isKafka := r.broker.(*kafkaBroker)
+	if !isKafka {
+		return
+	}
+	for began := time.Now(); time.Since(began) < commitInterval && r.env.Context().Err() == nil; r.pause(pollInterval) {
+		for _, group := range groups {
+			if offsets, err := k.committed(r.env.Context(), group, r.names.inputs[0]); err == nil && !slices.Contains(offsets, -1) {
+				r.names.group = group
+				return
 			}
-			return err
-		})
+		}
 	}
 }
 
@@ -237,7 +273,8 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 	}
 	// The lines of a start are no evidence, so there has to be about one record for each message.
 	if n := output.anonymous - s.staleRecords; n >= 50 && n >= s.history.Len()/2 {
-		return s.suspect("id", idleFor/2, fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps", s.prefix.id(1), output.example))
+		return s.suspect("id", idleFor/2, fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
+			"or check its state with -verify", s.prefix.id(1), output.example))
 	}
 	if output.anonymous > s.staleRecords {
 		return s.suspect("empty", s.Recovery/2, fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
@@ -263,7 +300,7 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 }
 
 func (s *startup) firstMessage() string {
-	return s.secrets.hide(values{"id": s.prefix.id(1), "key": keyName(0)}.expand(s.Message))
+	return s.secrets.hide(s.messageValues(1, 0).expand(s.Message))
 }
 
 func (s *startup) address() string {
@@ -274,10 +311,10 @@ func (s *startup) address() string {
 }
 
 // otherTopics returns the topics that the service has asked for, and that the test does not know.
-func (s *startup) otherTopics() []string {
-	requested, _ := s.broker.requested()
+func (r *run) otherTopics() []string {
+	requested, _ := r.broker.requested()
 	return slices.DeleteFunc(requested, func(t string) bool {
-		return slices.ContainsFunc(s.names.all(), func(known string) bool { return t == s.broker.canonical(known) })
+		return slices.ContainsFunc(r.names.all(), func(known string) bool { return t == r.broker.canonical(known) })
 	})
 }
 
@@ -298,7 +335,7 @@ func (s *startup) wrongTopic() error {
 }
 
 func (s *startup) wrongGroup() error {
-	if _, groups := s.broker.requested(); s.names.group != "" && len(groups) > 0 && !slices.Contains(groups, s.names.group) {
+	if _, groups := s.broker.requested(); len(groups) > 0 && len(s.groupsLikeOurs()) == 0 {
 		return fmt.Errorf("the service uses the group %q, not %q: pass it {group}, or name its fixed group",
 			s.secrets.hide(groups[0]), s.secrets.hide(s.names.group))
 	}

@@ -7,8 +7,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
@@ -69,7 +67,7 @@ func (r *run) last(f fault, d time.Duration) {
 	}
 }
 
-// backsOff lets a fault last, and checks the rate of attempts. A busy machine only lowers it.
+// backsOff lets a fault last and heals it, and checks the rate of attempts. A busy machine only lowers it.
 func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() int) {
 	r.t.Helper()
 	const perSecond, perMessage = 200, 10
@@ -94,18 +92,43 @@ func (r *run) openConnections() int {
 	return open
 }
 
-// forOutage puts the duration of the long outage into a fault's name, which reports show.
-func (r *run) forOutage(f testenv.Fault) testenv.Fault {
-	f.Name += " for " + r.Outage.String()
+// lasting puts a duration into a fault's name, which reports show.
+func lasting(d time.Duration, f testenv.Fault) testenv.Fault {
+	f.Name += " for " + d.String()
 	return f
 }
 
+// briefOutage ends before the sessions of most consumers do.
+const briefOutage = 10 * time.Second
+
+// outageLengths returns the durations of the claim outage. In a long one the session expires, and the broker delivers
+// again what the service has dropped. A brief one lets the service commit it.
+func (s *spec) outageLengths() []time.Duration {
+	if s.Outage <= briefOutage {
+		return []time.Duration{s.Outage}
+	}
+	return []time.Duration{s.Outage, briefOutage}
+}
+
 func outage(r *run) {
+	for i, length := range r.outageLengths() {
+		if i > 0 {
+			healedAt := r.history.Now()
+			r.resumes()
+			// A message that is missing has to be committed before the next outage could bring it back.
+			_ = r.allow(commitInterval, r.hasAll(healedAt))
+		}
+		r.cutFor(length)
+	}
+}
+
+func (r *run) cutFor(length time.Duration) {
+	r.t.Helper()
 	slow := r.inject(r.broker.links().Latency(latency))
 	r.loadAndWait()
-	cut := r.inject(r.forOutage(r.broker.links().Cut()))
+	cut := r.inject(lasting(length, r.broker.links().Cut()))
 	r.heal(slow)
-	r.backsOff(cut, r.Outage, "connections", r.dials)
+	r.backsOff(cut, length, "connections", r.dials)
 	if r.out.shape == viaTopic {
 		r.noteFailedWrites()
 	}
@@ -145,7 +168,7 @@ func silenceConnections(r *run) {
 func killBroker(r *run) {
 	slow := r.inject(r.broker.links().Latency(latency))
 	r.loadAndWait()
-	killed := r.inject(r.forOutage(r.broker.kill()))
+	killed := r.inject(lasting(r.Outage, r.broker.kill()))
 	r.heal(slow)
 	r.last(killed, r.Outage)
 	r.heal(killed)
@@ -159,17 +182,23 @@ func rejectOutput(r *run) {
 	if k, isKafka := r.broker.(*kafkaBroker); isKafka && r.names.group != "" {
 		defer k.keepSessions(r.env.Context(), r.names.group)()
 	}
-	if r.callback != nil {
-		rejected := r.inject(r.underLoad(r.forOutage(r.callback.reject("the output responds with 503", true))))
-		r.backsOff(rejected, r.Outage, "requests", func() int { return int(r.callback.requests.Load()) })
-		return
+	var reject testenv.Fault
+	writes, attempts, what := r.broker.writes, r.dials, "connections"
+	switch {
+	case r.callback != nil:
+		reject = r.callback.reject("the output responds with 503", true)
+		writes = func() int { return int(r.callback.requests.Load()) }
+		attempts, what = writes, "requests"
+	case r.Broker == "kafka":
+		attempts, what = writes, "produce requests"
+		fallthrough
+	default:
+		reject = r.broker.frames(rejectWrites)
 	}
-	rejected := r.inject(r.underLoad(r.forOutage(r.broker.frames(rejectWrites))))
-	if k, isKafka := r.broker.(*kafkaBroker); isKafka {
-		r.backsOff(rejected, r.Outage, "produce requests", func() int { return k.Requests(kmsg.Produce.Int16()) })
-		return
-	}
-	r.backsOff(rejected, r.Outage, "connections", r.dials)
+	rejected := r.inject(r.underLoad(lasting(r.Outage, reject)))
+	isRetrying := r.watchRetries(writes)
+	r.backsOff(rejected, r.Outage, what, attempts)
+	r.clues.retrying = isRetrying()
 }
 
 func loseResponses(r *run) {

@@ -3,9 +3,11 @@ package servicetest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // maxTopics is how many inputs, and how many outputs, have a placeholder.
@@ -13,6 +15,9 @@ const maxTopics = 9
 
 // topic is the name that the user has given, with its placeholder.
 type topic struct{ name, placeholder string }
+
+// followsInput reports whether the service derives the name from that of its input, as in {in}.reply.
+func (t topic) followsInput() bool { return strings.Contains(t.name, "{in}") }
 
 // parseTopics lists the topics of the input and of the output.
 func (s *spec) parseTopics() (err error) {
@@ -33,6 +38,8 @@ func (s *spec) parseTopics() (err error) {
 	for i, t := range all {
 		first := slices.IndexFunc(all, func(other topic) bool { return other.name == t.name })
 		switch {
+		case t.name == "{in}":
+			return errors.New("the topic {in} is both input and output")
 		case first == i:
 		case first < len(s.inTopics) && i >= len(s.inTopics):
 			return fmt.Errorf("the topic %q is both input and output", t.name)
@@ -68,7 +75,10 @@ func (s *spec) topics() []topic { return slices.Concat(s.inTopics, s.outTopics, 
 
 // isFixed reports whether the service is not told one of the names. They all stay as given then.
 func (s *spec) isFixed(topics []topic) bool {
-	return slices.ContainsFunc(topics, func(t topic) bool { return !s.uses[t.placeholder] })
+	inMessages := placeholdersIn(append([]string{s.Message}, s.Headers...)...)
+	return slices.ContainsFunc(topics, func(t topic) bool {
+		return !s.uses[t.placeholder] && !t.followsInput() && !slices.Contains(inMessages, t.placeholder)
+	})
 }
 
 // callers is the number of senders. Each has one key of one input.
@@ -99,17 +109,18 @@ func (n names) topics() map[string]int {
 func (r *run) chooseNames() {
 	choose := func(topics []topic) (chosen []string) {
 		for _, t := range topics {
-			if !r.isFixed(topics) {
+			switch {
+			case t.followsInput():
+				t.name = strings.Replace(t.name, "{in}", r.names.inputs[0], 1)
+			case !r.isFixed(topics):
 				t.name = r.env.UniqueName(t.name)
 			}
 			chosen = append(chosen, t.name)
 		}
 		return chosen
 	}
-	r.names = names{
-		inputs: choose(r.inTopics), outputs: choose(r.outTopics), deadLetters: choose(r.deadTopics),
-		group: r.Group, outPartitions: keys,
-	}
+	r.names = names{inputs: choose(r.inTopics), group: r.Group, outPartitions: keys}
+	r.names.outputs, r.names.deadLetters = choose(r.outTopics), choose(r.deadTopics)
 	if r.Ordered { // Partitions have no common order.
 		r.names.outPartitions = 1
 	}
@@ -127,10 +138,15 @@ func (r *run) deadLetterTopics() []string {
 }
 
 // follow reads several topics as one. Partition p of topic i is the stream i*keys+p.
-func (r *run) follow(topics []string, partitions int) reader {
+// keep gets each record once, unless it is nil.
+func (r *run) follow(topics []string, partitions int, keep func(topic string, key, value []byte)) reader {
 	var readers []reader
 	for _, topic := range topics {
-		readers = append(readers, r.broker.follow(topic, partitions, r.prefix))
+		like := scanner{prefix: r.prefix}
+		if keep != nil {
+			like.keep = func(key, value []byte) { keep(topic, key, value) }
+		}
+		readers = append(readers, r.broker.follow(topic, partitions, like))
 	}
 	return func(ctx context.Context) (*sightings, error) {
 		all := &sightings{}

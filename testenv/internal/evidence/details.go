@@ -28,25 +28,50 @@ type Span struct {
 	ToMS   int64  `json:"to_ms"`
 }
 
-// FaultNames lists the faults in one line. Of many it names the last few.
+// FaultNames lists the faults in one line, in their order. Those that repeat in a row are named once, with a count.
+// Of many it names the last few.
 func (d Details) FaultNames() string {
-	const maxNames = 3
-	var names []string
-	counts := map[string]int{}
+	const maxEntries = 8
+	var names, entries []string
 	for _, f := range d.Faults {
-		if counts[f.Name]++; counts[f.Name] == 1 {
-			names = append(names, f.Name)
+		names = append(names, f.Name)
+	}
+	var faults []int // in each entry
+	for len(names) > 0 {
+		length, times := repetition(names)
+		entry := strings.Join(names[:length], ", then ")
+		switch {
+		case length > 1:
+			entry += fmt.Sprintf(" (%d times in turn)", times)
+		case times > 1:
+			entry += fmt.Sprintf(" (%d times)", times)
+		}
+		entries, faults, names = append(entries, entry), append(faults, length*times), names[length*times:]
+	}
+	if cut := len(entries) - maxEntries; cut > 1 {
+		earlier := 0
+		for _, n := range faults[:cut] {
+			earlier += n
+		}
+		entries = append([]string{fmt.Sprintf("%d earlier faults", earlier)}, entries[cut:]...)
+	}
+	return cmp.Or(strings.Join(entries, "; then "), d.FaultsAtCrash)
+}
+
+// repetition returns the length of the shortest sequence that repeats at the beginning of names, and how many times it
+// occurs in a row. Both are 1 if none does.
+func repetition(names []string) (length, times int) {
+	const maxLength = 3
+	for length := 1; length <= maxLength; length++ {
+		times := 1
+		for (times+1)*length <= len(names) && slices.Equal(names[:length], names[times*length:(times+1)*length]) {
+			times++
+		}
+		if times > 1 {
+			return length, times
 		}
 	}
-	for i, name := range names {
-		if n := counts[name]; n > 1 {
-			names[i] = fmt.Sprintf("%s (%d times)", name, n)
-		}
-	}
-	if earlier := len(names) - maxNames; earlier > 1 {
-		names = append([]string{fmt.Sprintf("%d earlier faults", earlier)}, names[earlier:]...)
-	}
-	return cmp.Or(strings.Join(names, "; then "), d.FaultsAtCrash)
+	return 1, 1
 }
 
 // Details returns the series and the faults so far.

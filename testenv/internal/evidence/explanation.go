@@ -191,7 +191,7 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	FaultNotMet:   {"the case: its fault did not reach its client", ""},
 	ProofFailed:   {"the test or its environment: the fault could not be verified", ""},
 	HarnessFailed: {"the test environment: the reference client failed, as it may on an overloaded machine", "run the test again, with fewer others at a time"},
-	BeforeFault:   {"unknown: it failed on a healthy broker", "check the client's configuration; on a slow machine set BROKERFAULT_SCALE=2"},
+	BeforeFault:   {"unknown: it failed on a healthy broker", "check the client's configuration"},
 	BrokerExited:  {"the test environment: the broker exited unexpectedly", "run faultgate doctor"},
 	DiskFull:      {"the test environment: a disk is full", ""},
 	OutOfTime:     {"the time limit of go test", "raise -timeout"},

@@ -2,3 +2,13 @@ package evidence
 
 // ServiceLogAttr is the attribute with the end of a service's log, as a quoted Go string that keeps its lines.
 const ServiceLogAttr = "service_log"
+
+// The counts by which a claim of a service says what it has not tested.
+const (
+	// StillRetrying is 1 if the service had given up no write by the end of a fault that rejected all of them.
+	StillRetrying = "still retrying"
+	// OutageNeeded is then an outage in seconds that outlasts the default retries of its library, if those are known.
+	OutageNeeded = "outage needed in seconds"
+	// OnlyVerified is 1 if the output lacked IDs before any fault, so that only the verify command has decided.
+	OnlyVerified = "only verified"
+)

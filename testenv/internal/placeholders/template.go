@@ -8,7 +8,7 @@ import (
 )
 
 // Pattern also matches the forms that other programs expand, and the escaped one.
-var Pattern = regexp.MustCompile(`\{\{[a-z][a-z0-9_]*\}\}|[$\\]?\{[a-z][a-z0-9_]*\}`)
+var Pattern = regexp.MustCompile(`\{\{[a-z][a-z0-9_]*\}\}|\$?\{[a-z][a-z0-9_]*\}|\\\{[A-Za-z][\w-]*\}`)
 
 // Expand replaces the placeholders of a template. Values are not expanded again.
 func Expand(template string, value func(name string) string) string {

@@ -33,6 +33,10 @@ var (
 		ID: "service/connections", Text: "open connections do not pile up", Limit: LingerLimit, Symptom: evidence.Violation,
 		Doc: "Open connections to the broker grow neither with each outage nor with the number of messages.",
 	})
+	ServiceState = define(Check{
+		ID: "service/state", Text: "the verify command passes", Symptom: evidence.Violation,
+		Doc: "After a fault, the command of `-verify` passes for all accepted messages within `-recovery`. No message is sent meanwhile.",
+	})
 	OutputNoLoss = define(Check{
 		ID: "output/no-loss", Text: "every accepted message is in the output", Symptom: evidence.Loss, Rule: unlessExcused(lost),
 		Finding: "missing, although later messages have arrived",

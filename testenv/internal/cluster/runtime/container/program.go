@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -29,6 +30,7 @@ type Image struct {
 	// id stays the same if the tag is moved during a test.
 	id         string
 	stopSignal string
+	rootless   bool
 }
 
 // Image returns an image, and pulls it if the engine does not have it.
@@ -41,11 +43,24 @@ func (r *Runtime) Image(ctx context.Context, ref string) (*Image, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inspect the image %q: %w", ref, err)
 	}
-	image := &Image{runtime: r, id: id}
+	engine, err := r.engine.Info(ctx, client.InfoOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("inspect the engine: %w", err)
+	}
+	image := &Image{runtime: r, id: id, rootless: isRootless(engine.Info)}
 	if info.Config != nil {
 		image.stopSignal = info.Config.StopSignal
 	}
 	return image, nil
+}
+
+// HostUser returns the user of a container whose files belong to the user of this process. A rootless engine maps
+// root to that user, and any other ID to a subordinate one.
+func (i *Image) HostUser() string {
+	if i.rootless {
+		return "0:0"
+	}
+	return fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())
 }
 
 // Program is what an image's entry point is started with.
@@ -57,6 +72,9 @@ type Program struct {
 	// User replaces the image's user, unless it is empty.
 	User           string
 	Stdout, Stderr io.Writer
+	// entrypoint replaces that of the image, and network the host network, unless they are empty.
+	entrypoint []string
+	network    container.NetworkMode
 }
 
 // Process is a container in the network of this machine, where it reaches the links on loopback.
@@ -79,14 +97,14 @@ func (i *Image) Start(program Program) (*Process, error) {
 		image: i, done: make(chan struct{}),
 		name: fmt.Sprintf("brokerfault-%s-service-%d", strings.TrimPrefix(r.session.ID, "session-"), programs.Add(1)),
 	}
-	host := &container.HostConfig{NetworkMode: "host"}
+	host := &container.HostConfig{NetworkMode: cmp.Or(program.network, "host")}
 	for _, dir := range program.Dirs {
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: dir, Target: dir})
 	}
 	// The engine keeps no log, which would have the secrets that the program prints.
 	host.LogConfig.Type = "none"
 	_, err := r.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: p.name, HostConfig: host, Config: &container.Config{
-		Image: i.id, Cmd: program.Args, Env: program.Env, User: program.User,
+		Image: i.id, Entrypoint: program.entrypoint, Cmd: program.Args, Env: program.Env, User: program.User,
 		Labels:      map[string]string{supervisor.Label: r.session.ID},
 		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 	}})

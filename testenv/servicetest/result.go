@@ -31,6 +31,12 @@ func (r *run) resumes() {
 	if r.resumed {
 		return
 	}
+	if r.onlyState {
+		r.checkState()
+		r.resumed = true
+		r.env.RecordRecovery(check.ServiceState.Text, r.limit)
+		return
+	}
 	backlog, c := r.newCatchUp(), check.ServiceResumes
 	r.feed.sendNow(1)
 	r.resumed = r.await(c.Within(r.limit), func(ctx context.Context) error {
@@ -60,17 +66,32 @@ func (r *run) resumes() {
 	}
 }
 
-// verify applies the checks that end each claim. The feed continues, so that a service fills its batches.
-func (r *run) verify() {
+// checkResult applies the checks that end each claim.
+func (r *run) checkResult() {
 	r.t.Helper()
 	r.resumes()
 	r.staysUp()
+	if r.onlyState {
+		r.connectionsStayFew()
+	} else {
+		r.checkOutput()
+	}
+	if r.Verify != "" {
+		r.checkState()
+	}
+	r.noteUntestedRetries()
+}
+
+// checkOutput looks for the IDs in the output. The feed continues, so that a service fills its batches.
+func (r *run) checkOutput() {
+	r.t.Helper()
 	asOf := r.history.Now()
 	r.excuseInput(asOf)
 	unaided := r.awaitOutput(asOf)
-	r.connectionsBelow(2*r.connections+30, r.connections)
+	r.connectionsStayFew()
 	r.clues.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
 	final := unaided
+	logEnd := r.instances[0].log.size()
 	if len(r.missing(unaided, asOf)) > 0 {
 		r.redeliver(asOf)
 		final = r.mustRead()
@@ -86,6 +107,9 @@ func (r *run) verify() {
 	if r.DeadLetter != "" || len(final.deadLetters) > 0 {
 		r.env.RecordCount("dead letters", len(final.deadLetters))
 	}
+	if len(final.deadLetters) > 0 || len(r.missing(final, asOf)) > 0 { // It has given messages up.
+		r.clues.retrying = false
+	}
 	output := check.Record(r.history, asOf, final.all())
 	for _, c := range []check.Check{check.OutputNoLoss, check.OutputNoDuplicates, check.OutputOrder} {
 		if c.When != nil && !check.Query(output, c.When) {
@@ -94,12 +118,16 @@ func (r *run) verify() {
 		result := output.Evaluate(c)
 		err := r.report.Describe(result)
 		if err != nil && c.ID == check.OutputNoLoss.ID {
-			err = clues.explain(err, result.Violations[0].ID, input)
+			lost := r.missing(final, asOf)
+			clues.elsewhere = r.findElsewhere(lost)
+			err = clues.explain(err, lost, input)
+			r.excerpt = r.instances[0].log.around(clues.firstLost(lost), r.prefix, logEnd)
 		}
 		if !r.report.ConcludeAt(c, &result, err) || c.ID != check.OutputNoLoss.ID {
 			continue
 		}
 		if late := r.report.Describe(r.gaps(unaided, asOf)); late != nil {
+			r.excerpt = r.instances[0].log.around(r.missing(unaided, asOf)[0], r.prefix, logEnd)
 			r.report.Conclude(check.OutputTimely, fmt.Errorf("they arrived only after a restart: %w", late))
 		}
 	}
@@ -119,6 +147,11 @@ func (r *run) staysUp() {
 	if !r.report.Conclude(check.ServiceStaysUp, r.crashLoop()) {
 		r.giveUp(check.ServiceStaysUp)
 	}
+}
+
+func (r *run) connectionsStayFew() {
+	r.t.Helper()
+	r.connectionsBelow(2*r.connections+30, r.connections)
 }
 
 func (r *run) connectionsBelow(limit, usual int) {

@@ -1,0 +1,74 @@
+package container
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/system"
+	"github.com/moby/moby/client"
+)
+
+func isRootless(engine system.Info) bool {
+	return slices.Contains(engine.SecurityOptions, "name=rootless")
+}
+
+// CheckHostNetwork returns an error, which says what to change, if a container in the host network does not reach the
+// loopback of this machine. An engine in a virtual machine or in a user namespace may have a loopback of its own.
+//
+// A user's image may have no shell, so the base image makes the connection. It is pulled only for an engine that is
+// in doubt, and nothing is checked if that fails.
+func (r *Runtime) CheckHostNetwork(ctx context.Context) error { return r.checkRoute(ctx, "host") }
+
+func (r *Runtime) checkRoute(ctx context.Context, network container.NetworkMode) error {
+	engine, err := r.engine.Info(ctx, client.InfoOptions{})
+	if err != nil {
+		return fmt.Errorf("inspect the engine: %w", err)
+	}
+	host, _ := os.Hostname() // Without it, the engine is in doubt.
+	if _, err := r.engine.ImageInspect(ctx, r.base); err != nil && engine.Info.Name == host && !isRootless(engine.Info) {
+		return nil
+	}
+	if base, err := r.Image(ctx, r.base); err == nil && base.missesLoopback(ctx, network) {
+		return fmt.Errorf("a container does not reach the loopback of this machine, where the broker listens: %s, or test the program without -image",
+			hostNetworkAdvice(engine.Info))
+	}
+	return nil
+}
+
+// missesLoopback reports whether a container has tried to connect to a port of this process, and failed.
+func (i *Image) missesLoopback(ctx context.Context, network container.NetworkMode) bool {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return false
+	}
+	defer l.Close()
+	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+	p, err := i.Start(Program{
+		entrypoint: []string{"bash", "-c", "(: </dev/tcp/127.0.0.1/" + port + ") || exit 7"}, network: network, Stdout: io.Discard, Stderr: io.Discard,
+	})
+	if err != nil {
+		return false
+	}
+	defer context.AfterFunc(ctx, func() { _ = p.Signal(syscall.SIGKILL) })()
+	return p.Err() != nil && p.Err().Error() == "exit status 7"
+}
+
+func hostNetworkAdvice(engine system.Info) string {
+	switch {
+	case strings.Contains(engine.OperatingSystem, "Docker Desktop"):
+		return "enable host networking in Docker Desktop (Settings, Resources, Network)"
+	case isRootless(engine):
+		return "upgrade rootless Docker to its latest release, or use an engine that runs as root"
+	case strings.HasPrefix(engine.Name, "colima"):
+		return "run faultgate inside Colima's virtual machine (colima ssh)"
+	}
+	return "run faultgate on the machine of the engine"
+}

@@ -1,0 +1,69 @@
+package servicetest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+)
+
+// message is what the input gets.
+type message struct {
+	value []byte
+	// headers are pairs of a name and a value.
+	headers [][2]string
+}
+
+// messagePlaceholders returns the names that have a value in a message and its headers.
+func (s *spec) messagePlaceholders() []string {
+	names := []string{"id", "key", "group"}
+	for _, t := range s.topics() {
+		names = append(names, t.placeholder)
+	}
+	if s.out.shape == viaHTTP {
+		names = append(names, "out")
+	}
+	return names
+}
+
+var headerName = regexp.MustCompile(`^[[:graph:]]+$`)
+
+func (s *spec) checkHeaders() error {
+	if len(s.Headers) > 0 && s.in.shape == viaStdio {
+		return errors.New("stdin has no headers")
+	}
+	const maxHeaderBytes = 16 << 10 // RocketMQ has room for 32 KiB.
+	if len(strings.Join(s.Headers, "")) > maxHeaderBytes {
+		return errors.New("the headers are larger than 16 KiB")
+	}
+	for i, header := range s.Headers {
+		name, value, found := strings.Cut(header, "=")
+		fitsHTTP := httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
+		if !found || !headerName.MatchString(name) || s.in.shape == viaHTTP && !fitsHTTP {
+			return fmt.Errorf("header %d is invalid: write NAME=VALUE", i+1)
+		}
+	}
+	return nil
+}
+
+// messageValues returns the values of the placeholders in a message.
+func (r *run) messageValues(id history.ID, caller int) values {
+	v := maps.Clone(r.shared)
+	v["id"], v["key"] = r.prefix.id(int(id)), keyName(caller%keys)
+	return v
+}
+
+func (r *run) newMessage(id history.ID, caller int) message {
+	v := r.messageValues(id, caller)
+	m := message{value: r.encode(v.expand(r.Message))}
+	for _, header := range r.Headers {
+		name, value, _ := strings.Cut(header, "=")
+		m.headers = append(m.headers, [2]string{name, v.expand(value)})
+	}
+	return m
+}

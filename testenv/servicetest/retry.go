@@ -1,0 +1,51 @@
+package servicetest
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// deliveryTimeouts are how long libraries retry a write by default, by a part of the name that they give the broker.
+// The bindings of librdkafka have its message.timeout.ms, and Java's client has delivery.timeout.ms.
+var deliveryTimeouts = map[string]time.Duration{
+	"rdkafka": 300 * time.Second, "confluent-kafka": 300 * time.Second, "apache-kafka-java": 120 * time.Second,
+}
+
+// watchRetries follows a fault that begins now and rejects all writes for the long outage. After it, isRetrying
+// reports whether the service has written in its second half.
+func (r *run) watchRetries(writes func() int) (isRetrying func() bool) {
+	counts := make(chan int, 2)
+	for _, at := range []time.Duration{r.Outage / 2, r.Outage - r.Outage/20} {
+		time.AfterFunc(at, func() { counts <- writes() })
+	}
+	return func() bool {
+		halfway, nearTheEnd := <-counts, <-counts
+		return nearTheEnd > halfway
+	}
+}
+
+// noteUntestedRetries records that a service which has lost nothing may only not have given up yet.
+func (r *run) noteUntestedRetries() {
+	if !r.clues.retrying || len(r.instances[0].exitsSince(time.Time{})) > 0 {
+		return
+	}
+	r.env.Note("the service was still retrying when the fault ended, so what it does with a write that it gives up was not tested")
+	r.env.RecordCount(evidence.StillRetrying, 1)
+	if outage := outageThatOutlasts(r.env.Observed(string(observed.Library))); r.out.shape == viaTopic && outage > r.Outage {
+		r.env.RecordCount(evidence.OutageNeeded, int(outage.Seconds()))
+	}
+}
+
+// outageThatOutlasts returns an outage in which the libraries give up a write by default, or zero if that is not known.
+func outageThatOutlasts(libraries []string) (outage time.Duration) {
+	for name, timeout := range deliveryTimeouts {
+		if slices.ContainsFunc(libraries, func(library string) bool { return strings.Contains(library, name) }) {
+			outage = max(outage, timeout+10*time.Second)
+		}
+	}
+	return outage
+}

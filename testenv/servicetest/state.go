@@ -1,0 +1,316 @@
+package servicetest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// verifyInterval is the pause between two runs of the verify command.
+const verifyInterval = time.Second
+
+// verifyPlaceholders returns the names of the files that only the verify command gets.
+func (s *spec) verifyPlaceholders() []string {
+	if s.out.shape == viaTopic {
+		return []string{"accepted", "uncertain", "output"}
+	}
+	return []string{"accepted", "uncertain"}
+}
+
+func (r *run) verifyFile(placeholder string) string {
+	return filepath.Join(r.dir, placeholder+".jsonl")
+}
+
+// sentLine is a line of {accepted} or {uncertain}.
+type sentLine struct {
+	ID    string `json:"id"`
+	Key   string `json:"key"`
+	Topic string `json:"topic,omitempty"`
+	Value string `json:"value"`
+}
+
+// outputLine is a line of {output}.
+type outputLine struct {
+	Topic  string `json:"topic"`
+	Key    string `json:"key"`
+	Value  string `json:"value"`
+	Base64 []byte `json:"value_base64"`
+}
+
+// keepOutput returns the function that appends a record of the output to {output}, or nil if nothing reads that file.
+func (r *run) keepOutput() func(topic string, key, value []byte) {
+	r.t.Helper()
+	if !slices.Contains(placeholdersIn(r.Verify), "output") {
+		return nil
+	}
+	file, err := os.Create(r.verifyFile("output"))
+	r.must(err)
+	r.env.CloseAtEnd("the copy of the output", func() { _ = file.Close() })
+	lines := json.NewEncoder(file)
+	return func(topic string, key, value []byte) {
+		r.outputErr = cmp.Or(r.outputErr, lines.Encode(outputLine{topic, string(key), string(value), value}))
+	}
+}
+
+func (r *run) sentLine(id history.ID, caller int) sentLine {
+	v := r.messageValues(id, caller)
+	line := sentLine{ID: v["id"], Key: v["key"], Value: v.expand(r.Message)}
+	if r.in.shape == viaTopic {
+		line.Topic = r.names.inputs[caller/keys]
+	}
+	return line
+}
+
+// sent returns the messages that the service has to have handled, and those that it may have. A topic leaves no
+// doubt: the service gets what is stored there, whatever the sender was told.
+func (r *run) sent(ctx context.Context) (accepted, uncertain []sentLine, err error) {
+	if r.in.shape == viaTopic {
+		stored, err := r.stored(ctx)
+		if err != nil {
+			return nil, nil, fmt.Errorf("read the input: %w", err)
+		}
+		for _, s := range stored.list {
+			accepted = append(accepted, r.sentLine(history.ID(s.n), s.stream))
+		}
+		return accepted, nil, nil
+	}
+	for id := range history.Query(r.history, (*history.State).All).IDs() {
+		line := r.sentLine(id, r.feed.callerOf(id))
+		if r.isAccepted(id) {
+			accepted = append(accepted, line)
+		} else {
+			uncertain = append(uncertain, line)
+		}
+	}
+	return accepted, uncertain, nil
+}
+
+func (r *run) isAccepted(id history.ID) bool {
+	return history.Query(r.history, func(s *history.State) bool {
+		outcome, _ := s.Outcome(id)
+		return outcome == history.Acknowledged
+	})
+}
+
+func writeLines(path string, lines []sentLine) error {
+	var text bytes.Buffer
+	for _, line := range lines {
+		_ = json.NewEncoder(&text).Encode(line) // Strings always have an encoding.
+	}
+	return os.WriteFile(path, text.Bytes(), 0o600)
+}
+
+// errNoCommand is the error of a verify command that the shell cannot start.
+var errNoCommand = errors.New("the verify command cannot run")
+
+// runVerify runs the verify command once. invented messages are added to the accepted ones.
+func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
+	accepted, uncertain, err := r.sent(ctx)
+	if err == nil {
+		err = errors.Join(writeLines(r.verifyFile("accepted"), append(accepted, invented...)), writeLines(r.verifyFile("uncertain"), uncertain))
+	}
+	if err == nil && r.out.shape == viaTopic { // Reading extends {output}.
+		_, err = r.read(ctx)
+		r.reading.Lock()
+		err = cmp.Or(err, r.outputErr)
+		r.reading.Unlock()
+	}
+	if err != nil {
+		return evidence.OfHarness(err)
+	}
+	v := maps.Clone(r.instances[0].values)
+	for _, name := range r.verifyPlaceholders() {
+		v[name] = r.verifyFile(name)
+	}
+	command, printed := r.shellCommand(r.Verify, v), &tail{secrets: r.secrets}
+	command.Stdin = v["accepted"]
+	p, err := launch(command, r.dir, printed, nil)
+	if err != nil {
+		return evidence.OfHarness(err)
+	}
+	if err := p.await(ctx, r.scaled(commandLimit)); err != nil {
+		return fmt.Errorf("the verify command: %w", err)
+	}
+	lines := strings.ReplaceAll(printed.lastLines(), "\n", " | ")
+	switch status := p.status(); {
+	case p.Err() == nil:
+		return nil
+	case status == "exit status 126", status == "exit status 127":
+		return fmt.Errorf("%w: %s", errNoCommand, lines)
+	default:
+		return fmt.Errorf("the verify command ends with %s for %d accepted messages: %s", status, len(accepted), lines)
+	}
+}
+
+// handledInput returns the sum of the group's committed offsets, or zero if that is not known.
+func (r *run) handledInput(ctx context.Context) (sum int64) {
+	offsets, _ := r.committedOffsets(ctx)
+	for _, offset := range offsets {
+		sum += max(offset, 0)
+	}
+	return sum
+}
+
+// settles holds the feed, and returns nil once the verify command has passed so many times in a row. It returns the
+// command's error if the group has committed nothing more for the claim's limit, or as soon as abort has an error.
+func (r *run) settles(passes int, abort func() error) error {
+	r.holdFeed()
+	ctx, handled, progressed := r.env.Context(), int64(0), time.Now()
+	for passed := 0; ; r.pause(verifyInterval) {
+		err := r.runVerify(ctx)
+		if err == nil {
+			passed++
+			if passed == passes {
+				return nil
+			}
+			continue
+		}
+		passed = 0
+		if now := r.handledInput(ctx); now > handled {
+			handled, progressed = now, time.Now()
+		}
+		if ctx.Err() != nil || errors.Is(err, errNoCommand) || abort() != nil || time.Since(progressed) > r.scaled(r.limit) {
+			return cmp.Or(abort(), err)
+		}
+	}
+}
+
+// accepts returns the probe that each key has an accepted message that is newer than those so far.
+func (r *run) accepts() testenv.Probe {
+	mark := r.history.Len()
+	return func(context.Context) error {
+		callers := map[int]bool{}
+		for id := history.ID(mark + 1); int(id) <= r.history.Len(); id++ {
+			if r.isAccepted(id) {
+				callers[r.feed.callerOf(id)] = true
+			}
+		}
+		if len(callers) < r.callers() {
+			return fmt.Errorf("the input is not accepted: %w", cmp.Or(r.feed.rejection(), errors.New("it has not responded")))
+		}
+		return nil
+	}
+}
+
+// checkState checks that the verify command passes after the latest fault, with messages that were sent after it.
+// It has to pass twice, since a count that grows too far is right for a moment.
+func (r *run) checkState() {
+	r.t.Helper()
+	accepts := r.accepts()
+	r.feed.sendNow(1)
+	if !r.await(check.ServiceResumes.Within(r.limit), accepts) {
+		r.giveUp(check.ServiceResumes)
+	}
+	err := r.settles(2, r.crashLoop)
+	r.feed.sendNow(1)
+	if !r.report.Conclude(check.ServiceStaysUp, r.crashLoop()) {
+		r.giveUp(check.ServiceStaysUp)
+	}
+	if !r.report.Conclude(check.ServiceState, err) {
+		r.giveUp(check.ServiceState)
+	}
+}
+
+// awaitState is the warm-up of a service with a verify command. It also finds out whether the output has each ID.
+func (s *startup) awaitState() {
+	s.t.Helper()
+	// A consumer may start at the end of its topic, and a count that lacks the first messages would never be right.
+	if s.in.shape == viaTopic {
+		s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(s.consumes))
+		s.pause(s.scaled(2 * time.Second)) // It subscribes to one partition after the other.
+	}
+	accepts := s.accepts()
+	s.startFeed()
+	s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(accepts))
+	passes := check.ServiceStarts.Saying("the verify command passes before the fault")
+	s.report.Conclude(passes, s.settlesAfter(minBurst))
+	s.adoptGroup()
+
+	const sample = 30
+	began := time.Now()
+	s.report.Conclude(passes, s.settlesAfter(sample))
+	s.feed.fitTo(sample / time.Since(began).Seconds())
+	if s.broker.links().BytesFromClients() == s.bytes {
+		s.report.Conclude(check.ServiceStarts, errors.New("the verify command passes, but the service has not connected to the broker of the test"))
+	}
+
+	s.onlyState = s.out.shape == nowhere || s.allow(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
+	switch {
+	case !s.onlyState:
+		s.report.Conclude(check.ServiceStarts, s.fansOut(s.mustRead()))
+	case s.out.shape != nowhere:
+		s.env.Note("the output lacks IDs before any fault, so only the verify command decides")
+		s.env.RecordCount(evidence.OnlyVerified, 1)
+		fallthrough
+	default:
+		s.report.Conclude(check.ServiceStarts.Saying("the verify command can fail"), s.noticesLoss())
+	}
+	s.feed.sendNow(1)
+}
+
+// afterStart returns a probe that also looks for the mistakes of a start.
+func (s *startup) afterStart(probe testenv.Probe) testenv.Probe {
+	return func(ctx context.Context) error {
+		if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
+			return testenv.Permanent(err)
+		}
+		if err := cmp.Or(s.ready(ctx), probe(ctx)); err != nil {
+			return s.starting(cmp.Or(s.wrongTopic(), err))
+		}
+		return nil
+	}
+}
+
+// consumes succeeds once the service has asked for messages.
+func (s *startup) consumes(ctx context.Context) error {
+	_, groups := s.broker.requested()
+	k, isKafka := s.broker.(*kafkaBroker)
+	switch {
+	case isKafka && k.fetches() > 0, !isKafka && len(groups) > 0:
+		return nil
+	case s.hasMembers(func(n int) bool { return n > 0 })(ctx) == nil && len(groups) == 0: // TLS hides the requests.
+		return nil
+	case s.broker.links().BytesFromClients() == s.bytes:
+		return fmt.Errorf("the service has not connected to %s", s.address())
+	}
+	return errors.New("the service has not asked for messages")
+}
+
+// settlesAfter sends so many messages of each key, and waits for the verify command.
+func (s *startup) settlesAfter(messages int) error {
+	s.feed.sendNow(messages)
+	_ = s.allow(s.scaled(s.limit), s.feed.drained)
+	err := s.settles(1, s.exited)
+	if wrong := s.wrongTopic(); err != nil && wrong != nil {
+		return fmt.Errorf("%w; %w", err, wrong)
+	}
+	return cmp.Or(err, s.wrongGroup())
+}
+
+// noticesLoss returns an error if the verify command passes for messages that the service has never got. As the only
+// check, it would pass a service that has stopped.
+func (s *startup) noticesLoss() error {
+	var invented []sentLine
+	for i := range 10 * s.callers() {
+		invented = append(invented, s.sentLine(history.ID(s.history.Len()+1+i), i%s.callers()))
+	}
+	if s.runVerify(s.env.Context(), invented...) == nil {
+		return errors.New("it also passes for messages that were never sent, so it would not notice a loss: " +
+			"have it compare the state with the messages on its standard input")
+	}
+	return nil
+}
