@@ -2,7 +2,10 @@ package servicetest
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -22,15 +25,47 @@ func TestOnlyWhatTheCluesShowIsACause(t *testing.T) {
 		{clues{ended: 7, committed: []int64{0, 3, 0}, written: map[history.ID]bool{7: true}}, "", "disappeared"},
 		{clues{ended: 7, confirmed: "acknowledged"}, "early acknowledgement", "was acknowledged before"},
 		{clues{ended: 6, confirmed: "acknowledged"}, "", ""},
-		{clues{rejected: 7}, "dropped write", "never retried"},
+		{clues{rejected: 7}, "dropped write", "did not write the first message after it"},
+		{clues{rejected: 7, elsewhere: map[history.ID]string{7: "{in}-retry"}}, "detour through {in}-retry", "written 1 of them to {in}-retry"},
 		{clues{rejected: 6}, "", ""},
 		{clues{rejected: 7, exited: true}, "", ""},
 		{clues{rejected: 7, oneWay: true}, "one-way sends", "one-way"},
 	} {
-		err := c.clues.explain(errors.New("missing"), 7, input)
+		err := c.clues.explain(errors.New("missing"), []history.ID{7}, input)
 		var f evidence.FailedCheck
 		f.AdoptCause(err)
 		assert.Equal(t, c.cause, f.Cause, c.clues)
 		assert.ErrorContains(t, err, c.says)
 	}
+}
+
+func TestMessageInAnotherTopicDoesNotHideALoss(t *testing.T) {
+	var f evidence.FailedCheck
+	f.AdoptCause(clues{rejected: 8, elsewhere: map[history.ID]string{7: "retries"}}.explain(errors.New("missing"), []history.ID{7, 8}, nil))
+	assert.Equal(t, "dropped write", f.Cause)
+}
+
+func TestHintOfAnEarlyCommitAllowsForAnOutbox(t *testing.T) {
+	var f evidence.FailedCheck
+	f.AdoptCause(clues{ended: 7, committed: []int64{1}}.explain(errors.New("missing"), []history.ID{7}, []sighting{{n: 7}}))
+	assert.Contains(t, f.Hint, "outbox")
+	assert.NotContains(t, f.Hint, "automatic")
+}
+
+func TestAdvisedOutageOutlastsTheLibrary(t *testing.T) {
+	assert.Equal(t, 310*time.Second, outageThatOutlasts([]string{"apache-kafka-java 4.0.0", "confluent-kafka-python 2.16.2"}))
+	assert.Zero(t, outageThatOutlasts([]string{"kgo 1.22"}))
+}
+
+func TestExcerptIsFromTheTimeOfTheLoss(t *testing.T) {
+	const prefix idPrefix = "700000000"
+	log := &tail{}
+	fmt.Fprintln(log, "error at the start")
+	log.mark(1)
+	log.mark(2)
+	fmt.Fprint(log, strings.Repeat("busy\n", 20)+"write failed\n"+strings.Repeat("busy\n", 20)+"dropped "+prefix.id(2)+"\n")
+	end := log.size()
+	fmt.Fprintln(log, "restarted")
+	assert.Contains(t, log.around(1, prefix, end), "was sent:\nwrite failed\nbusy")
+	assert.Equal(t, "the service's log after 700000000000002 was sent:\ndropped 700000000000002", log.around(2, prefix, end))
 }

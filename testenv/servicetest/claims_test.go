@@ -85,6 +85,7 @@ type expectation struct {
 	fails, cause     string // fails is the first failed check, as "loss in output/no-loss"
 	mistake, setting string // parts of the reason for no verdict, and of the details
 	says             string // a part of the reason for a failure
+	reports          string // a pattern of the attributes of a claim that holds
 	green            bool   // the test passes although a check fails
 	full             bool
 }
@@ -92,6 +93,11 @@ type expectation struct {
 func bug(name string) []string { return []string{"-bug=" + name} }
 
 func filters(s *Service) { s.Filters, s.Recovery = true, 30*time.Second }
+
+// sameCount compares the counter's latest total with the number of accepted messages.
+const sameCount = `n=$(grep -o 'total [0-9]*' {output} | cut -c7- | sort -n | tail -1); echo counted $n; [ "$n" -eq $(wc -l) ]`
+
+func verified(command string) func(*Service) { return func(s *Service) { s.Verify = command } }
 
 func secured(auth string, tls bool, flags ...string) func(*Service) {
 	return func(s *Service) { s.Auth, s.TLS, s.Command = auth, tls, append(s.Command, flags...) }
@@ -125,6 +131,23 @@ var expectations = []expectation{
 	{name: "filter", claim: "sigkill-during-outage", flags: []string{"-sevens=drop"}, adjust: filters},
 	{name: "quiet start", claim: "responses-lost", flags: []string{"-delay=12s"}},
 	{name: "readiness URL", claim: "responses-lost", in: endpointURL, flags: []string{"-delay=2s"}, adjust: func(s *Service) { s.Ready = endpointURL + "/ready" }},
+	{name: "group with a suffix", claim: "second-instance", flags: []string{"-group={group}-server"}},
+	{name: "request and reply", claim: "responses-lost", out: "{in}.reply", flags: []string{"-out=unused", "-reply"}, adjust: func(s *Service) {
+		s.Headers = []string{"reply-to={out}"}
+	}},
+	{name: "still retrying", claim: "writes-rejected", reports: evidence.StillRetrying},
+	{name: "retry topic", claim: "writes-rejected", out: "http", flags: []string{"-retries={in}-retry"}, fails: lost, cause: "detour through {in}-retry"},
+	{name: "both outages", claim: "outage", adjust: func(s *Service) { s.Outage = 11 * time.Second }, reports: `(?s)"name":"[^"]*for 11s".*"name":"[^"]*for 10s"`},
+	{name: "counter", claim: "outage", flags: []string{"-count"}, adjust: filters, mistake: "the service merges messages"},
+	{name: "counter with verify", claim: "sigkill-during-outage", flags: []string{"-count"}, adjust: verified(sameCount), reports: evidence.OnlyVerified},
+	{name: "counter that forgets", claim: "sigkill-during-outage", flags: append(bug("forgets"), "-count"), adjust: verified(sameCount),
+		fails: "violation in service/state", says: "accepted messages: counted"},
+	{name: "verify without an output", claim: "sigkill-during-outage", out: "command:", flags: []string{"-out={dir}/rows"}, adjust: func(s *Service) {
+		s.Out, s.Verify = "", `for id in $(cut -d'"' -f4); do grep -q $id {dir}/rows || exit; done`
+	}},
+	{name: "verify beside IDs, HTTP input", claim: "sigterm", in: endpointURL,
+		adjust: verified(`[ -f {uncertain} ] && ! cut -d'"' -f4 | grep -vxF "$(grep -o '[0-9]\{15\}' {output})"`)},
+	{name: "verify that cannot fail", claim: "outage", flags: []string{"-count"}, adjust: verified("true"), mistake: "messages that were never sent"},
 	{name: "accepted stall", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("service/resumes"), green: true},
 	{name: "other failure accepted", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("output/no-loss")},
 
@@ -215,6 +238,7 @@ func (e expectation) test(t *testing.T) {
 	default:
 		assert.Equal(t, "recovered", attrs["verdict"], attrs["reason"])
 		assert.Contains(t, attrs["details"], e.setting)
+		assert.Regexp(t, e.reports, fmt.Sprint(attrs))
 		if e.setting != "" {
 			assert.NotEmpty(t, attrs[evidence.TraitsAttr], "the fields of the requests are reported")
 		}

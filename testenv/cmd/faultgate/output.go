@@ -157,7 +157,7 @@ func ofReport(r *results.Report) shown {
 // withoutText omits the terminal's table, which is costly for a large report.
 func withoutText(r *results.Report) shown {
 	return shown{
-		result: r, page: &htmlreport.Page{Report: r, Lead: strings.Join(render.Overview(r), ". ")},
+		result: r, page: &htmlreport.Page{Report: r, Lead: strings.Join(render.Overview(r), "\n")},
 		markdown: func() string { return render.ReportMarkdown(r) },
 		junit:    func(w io.Writer) error { return junitxml.Write(w, r) },
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ type serviceCommand struct {
 	service                  servicetest.Service
 	broker, base, baseBroker string
 	parallel                 int
-	strict                   bool
+	strict, onlyCheck        bool
 	in, out, env             []string
 	// file is the path of faultgate.yaml or empty, and fileCommand the command in it.
 	file        string
@@ -43,7 +44,7 @@ func newService() *cobra.Command {
 		Short: "test a program as it is deployed, in any language",
 		Long: "service starts a broker and the program, feeds it numbered messages during faults of both, and checks\n" +
 			"that every accepted message reaches the output. It needs neither a go.mod nor Go.\n" +
-			"It needs --broker, --in, --out and the program or --image, or a file with them, which faultgate new writes.\n\n" +
+			"It needs --broker, --in, --out or --verify, and the program or --image. faultgate new writes a file for them.\n\n" +
 			"Arguments, --env, --config, --in and --out may have placeholders: {brokers}, {in}, {out}, {group},\n" +
 			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, {registry}, and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
@@ -67,13 +68,16 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
 	f.StringArrayVar(&s.in, "in", nil, "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
 	f.StringArrayVar(&s.out, "out", nil, "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; repeat it for more topics")
+	f.StringVar(&v.Verify, "verify", "", "a shell command that checks the service's state after each recovery; it reads the accepted messages as lines of JSON, and fails the claim by its exit code")
+	f.BoolVar(&s.onlyCheck, "check", false, "only validate the flags and the file, and print how they are read; no broker is started")
 	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a topic in which a message is not lost either")
 	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
 	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
-	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}")
+	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}, {in} and {out}")
+	f.StringArrayVar(&v.Headers, "header", nil, "a header of each message: NAME=VALUE, with the placeholders of --message")
 	f.StringVar(&v.Schema, "schema", "", "an Avro or Protobuf schema (order.avsc, order.proto, order.proto#Refund) by which --message is encoded; with {registry}, in Confluent's wire format")
 	f.BoolVar(&v.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
 	f.StringVar(&v.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
@@ -114,14 +118,17 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 		return fmt.Errorf("%s has no command and no image, and no command follows --", s.file)
 	case s.strict && s.base == "" && s.baseBroker == "" && c.Flags().Changed("strict"):
 		return errors.New("--strict is for a comparison: add --base or --base-broker")
-	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0:
-		return errors.New("--broker, --in and --out are needed; faultgate service --help has an example")
+	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0 && v.Verify == "":
+		return errors.New("--broker, --in and --out are needed, or --verify in place of --out; faultgate service --help has an example")
 	case s.parallel < 0 || s.parallel == 0 && c.Flags().Changed("parallel"):
 		return fmt.Errorf("--parallel %d: it takes a number from 1 on", s.parallel)
 	case min(v.Recovery, v.Grace, v.Startup, v.Outage) <= 0:
 		return errors.New("--recovery, --grace, --startup and --outage take a positive duration, such as 45s")
 	}
-	v.In, v.MoreIn, v.Out, v.MoreOut = s.in[0], s.in[1:], s.out[0], s.out[1:]
+	v.In, v.MoreIn = s.in[0], s.in[1:]
+	if len(s.out) > 0 {
+		v.Out, v.MoreOut = s.out[0], s.out[1:]
+	}
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
 	s.display = s.newDisplay(c)
 	head, err := s.newRun(c, "--broker", s.broker, deployment{v.Image, command})
@@ -130,6 +137,9 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	if err := errors.Join(s.check(), s.spareFile()); err != nil {
 		return err
+	}
+	if s.onlyCheck {
+		return s.printReading(c, head.Service)
 	}
 	if s.base != "" || s.baseBroker != "" {
 		return s.compare(c, head)
@@ -160,10 +170,10 @@ func (s *serviceCommand) withNotes(result shown) shown {
 	if len(s.notes) == 0 {
 		return result
 	}
-	notes, markdown := strings.Join(s.notes, "; "), result.markdown
+	notes, markdown := strings.Join(s.notes, "\n"), result.markdown
 	result.text = notes + "\n\n" + result.text
-	result.markdown = func() string { return notes + "\n\n" + markdown() }
-	result.page.Lead = strings.TrimPrefix(result.page.Lead+". "+notes, ". ")
+	result.markdown = func() string { return strings.Join(s.notes, "\n\n") + "\n\n" + markdown() }
+	result.page.Lead = strings.TrimPrefix(result.page.Lead+"\n"+notes, "\n")
 	return result
 }
 
@@ -173,11 +183,16 @@ type deployment struct {
 	command []string
 }
 
+var versionWithoutEquals = regexp.MustCompile(`^(kafka|pulsar|rocketmq)[:@ -]+v?(\d+\.[\d.]+)$`)
+
 // newRun returns the run of a deployment on a broker, or what is wrong with them.
 func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deployment) (run servicerun.Run, err error) {
 	run = servicerun.Run{
 		Service: s.service, Parallel: s.parallel, Artifacts: s.artifacts, Finished: s.display.Report,
 		Command: s.replayLine(c, broker, []string{evidence.ClaimInCommand}, d),
+	}
+	if m := versionWithoutEquals.FindStringSubmatch(broker); m != nil {
+		return run, fmt.Errorf("%s %q: write %s=%s", flag, broker, m[1], m[2])
 	}
 	name, release, chosen := strings.Cut(broker, "=")
 	run.Service.Broker, run.Service.Image, run.Service.Command = name, d.image, d.command
@@ -219,6 +234,9 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 		if held := run.RepeatAlone(ctx, doubtful, report); len(held) > 0 {
 			s.note("%s held only when repeated alone, so the machine may be overloaded (-parallel)", strings.Join(held, ", "))
 		}
+	}
+	for _, note := range servicerun.Untested(report) {
+		s.note("%s", note)
 	}
 	return report
 }

@@ -101,7 +101,7 @@ func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	assert.Subset(t, names, []string{"r.md", "r.html", "r.xml", "service.log", "timeline.json"})
 }
 
-// manualCommand returns the arguments of the SQLite example in docs/service.md, and changes to a copy of its directory.
+// manualCommand returns the arguments of the SQLite example in docs/reference/service.md, and changes to a copy of its directory.
 func manualCommand(t *testing.T, flags ...string) []string {
 	t.Helper()
 	tier.Harness(t)
@@ -110,7 +110,7 @@ func manualCommand(t *testing.T, flags ...string) []string {
 	if exec.Command("sh", "-c", "python3 -c 'import kafka' && sqlite3 -version").Run() != nil {
 		t.Skip("the example needs sqlite3 and python3-kafka")
 	}
-	page, err := os.ReadFile(root + "docs/service.md")
+	page, err := os.ReadFile(root + "docs/reference/service.md")
 	require.NoError(t, err)
 	program, err := os.ReadFile(root + "docs/sqliteservice/store.py")
 	require.NoError(t, err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	_ "embed"
 	"errors"
@@ -13,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/shlex"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
@@ -67,14 +65,17 @@ func (s *serviceCommand) applyFile(c *cobra.Command, text []byte) error {
 	if err != nil {
 		return err
 	}
-	keys := slices.DeleteFunc(flagNames(c), func(name string) bool { return name == "file" || name == "help" })
-	return eachKey(document, append(keys, "command", "accept"), func(key string, value *yaml.Node) (err error) {
+	keys := slices.DeleteFunc(flagNames(c), func(name string) bool { return name == "file" || name == "help" || name == "check" })
+	keys = append(keys, "command", "accept")
+	return eachKey(document, keys, func(key string, value *yaml.Node) (err error) {
 		switch {
 		case isBlank(value):
 		case key == "command":
 			s.fileCommand, err = commandOf(value)
 		case key == "env":
-			s.service.Env, err = variablesOf(value)
+			s.service.Env, err = pairsOf(key, value, keys)
+		case key == "header" && !c.Flags().Changed(key):
+			s.service.Headers, err = pairsOf(key, value, keys)
 		case key == "accept":
 			s.service.Accepted, err = acceptedOf(value)
 		case !c.Flags().Changed(key):
@@ -82,104 +83,6 @@ func (s *serviceCommand) applyFile(c *cobra.Command, text []byte) error {
 		}
 		return err
 	})
-}
-
-func parseYAML(text []byte) (*yaml.Node, error) {
-	if len(text) > maxServiceFileBytes {
-		return nil, errors.New("it is larger than 1 MiB")
-	}
-	var found *yaml.Node
-	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
-		var document yaml.Node
-		switch err := decoder.Decode(&document); {
-		case errors.Is(err, io.EOF) && found == nil:
-			return nil, errors.New("it is empty; faultgate new writes a start")
-		case errors.Is(err, io.EOF):
-			return found, nil
-		case err != nil:
-			problem := quotedAnchor.ReplaceAllString(strings.TrimPrefix(err.Error(), "yaml: "), "anchor")
-			return nil, fmt.Errorf("%s; save it as UTF-8, indent with spaces, and put a value with { or * in single quotes", problem)
-		case isBlank(document.Content[0]):
-		case found != nil:
-			return nil, atLine(document.Content[0], "a second document; a file describes one service")
-		default:
-			found = document.Content[0]
-		}
-	}
-}
-
-// quotedAnchor matches what the parser quotes of a value that begins with an asterisk.
-var quotedAnchor = regexp.MustCompile(`anchor '.*'`)
-
-func atLine(n *yaml.Node, format string, args ...any) error {
-	return fmt.Errorf("line %d: %s", n.Line, fmt.Sprintf(format, args...))
-}
-
-func resolved(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return n.Alias
-	}
-	return n
-}
-
-func isBlank(n *yaml.Node) bool {
-	return n.ShortTag() == "!!null" || n.ShortTag() == "!!str" && strings.TrimSpace(n.Value) == ""
-}
-
-// eachKey visits a mapping in its order. Nil keys allows any.
-func eachKey(n *yaml.Node, keys []string, visit func(key string, value *yaml.Node) error) error {
-	if n.Kind != yaml.MappingNode {
-		return atLine(n, "expected lines of the form KEY: VALUE")
-	}
-	seen := map[string]bool{}
-	for pair := range slices.Chunk(n.Content, 2) {
-		key := pair[0].Value
-		if seen[key] {
-			return atLine(pair[0], "the key %.40q is repeated; write several values as a list", key)
-		}
-		seen[key] = true
-		if keys != nil && !slices.Contains(keys, key) {
-			if near := nearest(key, keys); near != "" {
-				return atLine(pair[0], "unknown key %q; did you mean %q?", key, near)
-			}
-			return atLine(pair[0], "unknown key %.40q; the keys are %s", key, strings.Join(keys, ", "))
-		}
-		if err := visit(key, resolved(pair[1])); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// textOf returns a value as it is written, so 1.10 and 007 stay. YAML reads a bare {brokers} as a mapping.
-func textOf(n *yaml.Node) (string, error) {
-	switch n = resolved(n); {
-	case n.ShortTag() == "!!null":
-		return "", nil
-	case n.Kind == yaml.ScalarNode && n.Style&yaml.TaggedStyle == 0:
-		return n.Value, nil
-	case n.Kind == yaml.MappingNode && n.Style == yaml.FlowStyle && len(n.Content) == 2 && n.Content[1].ShortTag() == "!!null":
-		return "{" + n.Content[0].Value + "}", nil
-	}
-	return "", atLine(n, "expected one value; put a text that begins with {, [ or ! in single quotes")
-}
-
-// textsOf returns the items of a list, or a single value.
-func textsOf(n *yaml.Node) (texts []string, err error) {
-	items := []*yaml.Node{n}
-	if n.Kind == yaml.SequenceNode {
-		items = n.Content
-	}
-	for _, item := range items {
-		text, err := textOf(item)
-		if err != nil {
-			return nil, err
-		}
-		if item.ShortTag() != "!!null" {
-			texts = append(texts, text)
-		}
-	}
-	return texts, nil
 }
 
 var yamlBooleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
@@ -207,31 +110,60 @@ func setFlag(f *pflag.Flag, n *yaml.Node) error {
 	return err
 }
 
-func commandOf(n *yaml.Node) ([]string, error) {
+func commandOf(n *yaml.Node) (words []string, err error) {
+	if n.Kind == yaml.SequenceNode {
+		for _, item := range n.Content {
+			text, err := textOf(item)
+			if err != nil {
+				return nil, err
+			}
+			// In a command, null and ~ are words. Only an item without any text is none.
+			if n := resolved(item); n.ShortTag() != "!!null" || n.Value != "" {
+				words = append(words, cmp.Or(text, n.Value))
+			}
+		}
+		return words, nil
+	}
 	if n.Kind != yaml.ScalarNode {
 		return textsOf(n)
 	}
-	words, err := shlex.Split(n.Value)
+	words, err = splitCommand(n.Value)
+	if len(words) > 0 && n.Style == 0 && beginsWord(strings.TrimPrefix(n.LineComment, "#")) && strings.HasPrefix(words[len(words)-1], "-") {
+		err = errors.New("a # in the command begins a comment: write the command as a list with that word in quotes, or put a space after the #")
+	}
 	if err != nil {
-		return nil, atLine(n, "the command has an unclosed quote")
+		return nil, atLine(n, "%v", err)
 	}
 	return words, nil
 }
 
-// variablesOf takes a mapping, or a list of NAME=VALUE.
-func variablesOf(n *yaml.Node) (variables []string, err error) {
-	if n.Kind != yaml.MappingNode {
+// severalPairs matches lines of NAME=VALUE without dashes, which YAML joins into one text.
+var severalPairs = regexp.MustCompile(`\n[\w.-]+=| [A-Z_][A-Z0-9_]*=`)
+
+// pairsOf returns the variables or headers of a mapping, or of a list of NAME=VALUE. keys are those of the file.
+func pairsOf(key string, n *yaml.Node, keys []string) (pairs []string, err error) {
+	isQuoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0
+	isMapping := func(item *yaml.Node) bool { return resolved(item).Kind == yaml.MappingNode }
+	switch {
+	case n.Kind == yaml.ScalarNode && !isQuoted && severalPairs.MatchString(n.Value), n.Kind == yaml.SequenceNode && slices.ContainsFunc(n.Content, isMapping):
+		return nil, atLine(n, `%s takes lines of the form "NAME: VALUE", or of the form "- NAME=VALUE"`, key)
+	case n.Kind != yaml.MappingNode:
 		return textsOf(n)
 	}
 	err = eachKey(n, nil, func(name string, value *yaml.Node) error {
-		if name == "<<" {
-			return atLine(value, "merge keys are not supported")
-		}
 		text, err := textOf(value)
-		variables = append(variables, name+"="+text)
+		switch {
+		case name == "<<":
+			return atLine(value, "merge keys are not supported")
+		// A variable such as group may well get a placeholder.
+		case slices.Contains(keys, name) && !strings.Contains(text, "{"):
+			return atLine(value, `%q is a key of the file, so do not indent it under %s; if it does belong there, write a list of "- NAME=VALUE"`, name, key)
+		case value.ShortTag() != "!!null":
+			pairs = append(pairs, name+"="+text)
+		}
 		return err
 	})
-	return variables, err
+	return pairs, err
 }
 
 func acceptedOf(n *yaml.Node) (all []servicetest.Accepted, err error) {
@@ -239,12 +171,17 @@ func acceptedOf(n *yaml.Node) (all []servicetest.Accepted, err error) {
 		return nil, atLine(n, "accept takes a list, whose items have claim, check and reason")
 	}
 	for _, item := range n.Content {
-		if item = resolved(item); isBlank(item) {
+		item = resolved(item)
+		if isBlank(item) {
 			continue
 		}
 		var a servicetest.Accepted
 		fields := map[string]*string{"claim": &a.Claim, "check": &a.Check, "reason": &a.Reason}
 		if err := eachKey(item, []string{"claim", "check", "reason"}, func(key string, value *yaml.Node) error {
+			if key == "reason" && value.Kind == yaml.ScalarNode && !isBlank(value) { // It is prose, with any quotes.
+				a.Reason = strings.TrimSpace(value.Value)
+				return nil
+			}
 			text, err := textOf(value)
 			*fields[key] = strings.TrimSpace(text)
 			return err

@@ -1,4 +1,5 @@
 # Run with: faultgate service -f faultgate.yaml
+# Add -check to see how this file is read, without a broker.
 # The keys are the flags of faultgate service -help, and a flag overrides its key.
 # The service runs in the directory of this file.
 
@@ -24,6 +25,8 @@ group: billing
 
 # A message that the service accepts. {id} has to reach the output.
 message: '{"id":"{id}"}'
+# header:
+#   reply-to: '{out}'
 # To send it as Avro or Protobuf. For Confluent's wire format, also pass the service {registry}.
 # schema: order.avsc
 
@@ -34,6 +37,9 @@ message: '{"id":"{id}"}'
 # What the service promises beyond losing nothing.
 # exactly-once: true
 # ordered: true
+
+# A shell command that checks the service's state after each fault. It reads the accepted messages as lines of JSON.
+# verify: python3 verify.py {dir}
 
 # Failures that you know of. They are reported, and only others fail the run.
 # accept:

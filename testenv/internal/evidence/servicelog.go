@@ -6,9 +6,9 @@ const ServiceLogAttr = "service_log"
 // The counts by which a claim of a service says what it has not tested.
 const (
 	// StillRetrying is 1 if the service had given up no write by the end of a fault that rejected all of them.
-	StillRetrying = "still retrying"
+	StillRetrying = "still_retrying"
 	// OutageNeeded is then an outage in seconds that outlasts the default retries of its library, if those are known.
-	OutageNeeded = "outage needed in seconds"
+	OutageNeeded = "outage_needed_s"
 	// OnlyVerified is 1 if the output lacked IDs before any fault, so that only the verify command has decided.
-	OnlyVerified = "only verified"
+	OnlyVerified = "only_verified"
 )

@@ -72,6 +72,9 @@ func kafkaSource() source {
 		records := client.PollFetches(ctx).Records()
 		for _, r := range records {
 			messages = append(messages, string(r.Value))
+			if *reply && len(r.Headers) > 0 {
+				*out = string(r.Headers[0].Value)
+			}
 		}
 		return messages, func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
@@ -82,7 +85,7 @@ func kafkaSource() source {
 }
 
 func kafkaSink() sink {
-	options := []kgo.Opt{kgo.DefaultProduceTopic(*out), kgo.ProducerLinger(0)}
+	options := []kgo.Opt{kgo.ProducerLinger(0)}
 	switch *bug {
 	case "acks-1":
 		options = append(options, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
@@ -93,8 +96,8 @@ func kafkaSink() sink {
 	return func(messages []string) error {
 		var records []*kgo.Record
 		for _, m := range messages {
-			record := kgo.StringRecord(m)
-			if strings.HasSuffix(m, `7"}`) {
+			record := &kgo.Record{Topic: *out, Value: []byte(m)}
+			if *sevens != "" && strings.HasSuffix(m, `7"}`) {
 				record.Topic = *sevens
 			}
 			if record.Topic != "drop" {
@@ -109,5 +112,16 @@ func kafkaSink() sink {
 		case <-time.After(15 * time.Second):
 			return errors.New("the broker has not acknowledged the records")
 		}
+	}
+}
+
+// parkOnFailure moves the messages of a failed write to a topic, where they wait for a retry that is far off.
+func parkOnFailure(write sink) sink {
+	client := newKafka(kgo.DefaultProduceTopic(*retries), kgo.AllowAutoTopicCreation())
+	return func(messages []string) error {
+		if write(messages) == nil {
+			return nil
+		}
+		return client.ProduceSync(context.Background(), kgo.StringRecord(strings.Join(messages, " "))).FirstErr()
 	}
 }

@@ -26,6 +26,9 @@ var (
 	dir     = flag.String("dir", "", "where the lock file is")
 	bug     = flag.String("bug", "", "the mistake")
 	sevens  = flag.String("sevens", "", "the Kafka topic for the messages whose ID ends with 7, or drop")
+	retries = flag.String("retries", "", "the Kafka topic for the messages whose write has failed")
+	reply   = flag.Bool("reply", false, "write to the Kafka topic in the first header of the latest message")
+	count   = flag.Bool("count", false, "write only the number of distinct messages so far, with the last message of each batch")
 	delay   = flag.Duration("delay", 0, "how long the start takes")
 	schema  = flag.Bool("schema", false, "give Pulsar's consumer a schema")
 
@@ -64,6 +67,12 @@ func main() {
 		defer os.Remove(*dir + "/lock")
 	}
 	write := newSink()
+	if *retries != "" {
+		write = parkOnFailure(write)
+	}
+	if *count {
+		write = counter(write)
+	}
 	switch {
 	case *in == "stdin":
 		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
@@ -117,7 +126,8 @@ func deliver(ctx context.Context, write sink, messages []string) bool {
 		if err == nil {
 			return true
 		}
-		if log.Print(err); *bug == "drops-failed" {
+		log.Print(err)
+		if *bug == "drops-failed" {
 			return true
 		}
 	}

@@ -24,7 +24,7 @@ type Page struct {
 	// leaves both to the report.
 	Title string
 	Code  int
-	// Lead is a sentence below it, or empty.
+	// Lead has the lines below it, or is empty.
 	Lead string
 	// Comparison is set if the report has the runs of a base and a head.
 	Comparison *gate.Comparison

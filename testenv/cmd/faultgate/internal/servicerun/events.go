@@ -28,6 +28,9 @@ type converter struct {
 // marker begins the lines that package testing prints itself.
 const marker = "\x16"
 
+// unmark removes the ^O and ^N around an error, which Go 1.27 adds, and the ^[ that escapes such a byte in the output.
+var unmark = strings.NewReplacer("\x1b\x1b", "\x1b", "\x1b\x0f", "\x0f", "\x1b\x0e", "\x0e", "\x0f", "", "\x0e", "")
+
 var result = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
 
 func (c *converter) emit(e event) {
@@ -38,7 +41,7 @@ func (c *converter) emit(e event) {
 func (c *converter) line(line string) {
 	before, text, isEvent := strings.Cut(line, marker)
 	if before != "" {
-		c.emit(event{Action: "output", Output: before})
+		c.emit(event{Action: "output", Output: unmark.Replace(before)})
 	}
 	if !isEvent {
 		return
