@@ -60,12 +60,12 @@ func TestAdvisedOutageOutlastsTheLibrary(t *testing.T) {
 func TestExcerptIsFromTheTimeOfTheLoss(t *testing.T) {
 	const prefix idPrefix = "700000000"
 	log := &tail{}
-	fmt.Fprintln(log, "error at the start")
+	_, _ = fmt.Fprintln(log, "error at the start")
 	log.mark(1)
 	log.mark(2)
-	fmt.Fprint(log, strings.Repeat("busy\n", 20)+"write failed\n"+strings.Repeat("busy\n", 20)+"dropped "+prefix.id(2)+"\n")
+	_, _ = fmt.Fprint(log, strings.Repeat("busy\n", 20)+"write failed\n"+strings.Repeat("busy\n", 20)+"dropped "+prefix.id(2)+"\n")
 	end := log.size()
-	fmt.Fprintln(log, "restarted")
+	_, _ = fmt.Fprintln(log, "restarted")
 	assert.Contains(t, log.around(1, prefix, end), "was sent:\nwrite failed\nbusy")
 	assert.Equal(t, "the service's log after 700000000000002 was sent:\ndropped 700000000000002", log.around(2, prefix, end))
 }

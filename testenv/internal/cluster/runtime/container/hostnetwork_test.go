@@ -15,6 +15,7 @@ func TestContainerWithALoopbackOfItsOwnIsFound(t *testing.T) {
 	tier.Harness(t)
 	r, err := New(t.Context(), Options{Base: os.Getenv("BROKERFAULT_BASE_IMAGE")})
 	if err == nil {
+		defer r.engine.Close()
 		_, err = r.Image(t.Context(), r.base)
 	}
 	if err != nil {
