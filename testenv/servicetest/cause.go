@@ -32,8 +32,8 @@ type clues struct {
 	// retrying says that the service was still writing near the end of a fault that rejected all writes.
 	retrying bool
 
-	// warmUp is the latest message before the first fault.
-	warmUp history.ID
+	// early has the messages that were in the output before the first fault.
+	early []history.ID
 	// elsewhere has the missing messages that are in a topic which the test was not told of, with its name.
 	elsewhere map[history.ID]string
 
@@ -76,8 +76,8 @@ func (r *run) committedOffsets(ctx context.Context) (all []int64, err error) {
 }
 
 // findElsewhere looks for missing messages in the other topics that the service has used, and returns their names as
-// -dead-letter takes them. A topic that has messages from before the first fault is skipped: all messages pass
-// through it, so it says nothing about the missing ones.
+// -dead-letter takes them. A topic that has most messages from before the first fault is skipped: messages
+// always pass through it, so it says nothing about the missing ones.
 func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 	ctx, cancel := context.WithTimeout(r.env.Context(), r.scaled(30*time.Second))
 	defer cancel()
@@ -88,9 +88,8 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 			r.env.Note("look for the missing messages in %s: %s", r.secrets.hide(topic), r.secrets.hide(err.Error()))
 			continue
 		}
-		// The last messages of the warm-up may have met the fault.
-		early := slices.DeleteFunc(slices.Collect(maps.Keys(seen.copies)), func(n int) bool { return n > int(r.clues.warmUp) })
-		if len(early) > int(r.clues.warmUp)/4 {
+		early := slices.DeleteFunc(slices.Clone(r.clues.early), func(id history.ID) bool { return seen.copies[int(id)] == 0 })
+		if len(early) > len(r.clues.early)/2 {
 			continue
 		}
 		if len(r.names.inputs) > 0 && !r.isFixed(r.inTopics) {

@@ -69,7 +69,7 @@ type Service struct {
 	// optional, and replaces the image's command as it does in docker run.
 	Image string
 	// Env has variables, as NAME=VALUE, on top of those of this process or the image. Reports and logs have
-	// ${NAME} in place of a value, also where the service prints it.
+	// ${NAME} in place of a value, also where the service prints it. There may be 1,000, of 256 KiB with Command.
 	Env []string
 	// Dir is the program's working directory. Empty is the current one.
 	Dir string
@@ -153,6 +153,8 @@ const DefaultOutage = 130 * time.Second
 const (
 	maxFileBytes    = 1 << 20
 	maxMessageBytes = 64 << 10
+	// These bound the time to find secrets in a log.
+	maxCommandBytes, maxVariables = 256 << 10, 1000
 )
 
 // shape is a kind of input or output.
@@ -241,6 +243,8 @@ func (s Service) parse() (*spec, error) {
 		return nil, fmt.Errorf("unknown broker %q: it is kafka, pulsar or rocketmq", s.Broker)
 	case s.Image == "" && (len(s.Command) == 0 || s.Command[0] == ""):
 		return nil, errors.New("the service has no command")
+	case len(s.Env) > maxVariables || len(strings.Join(slices.Concat(s.Command, s.Env), " ")) > maxCommandBytes:
+		return nil, errors.New("the command and its variables are larger than 256 KiB, or there are more than 1,000 variables: use a config file")
 	case s.Recovery < 0 || s.Grace < 0 || s.Startup < 0 || s.Outage < 0:
 		return nil, errors.New("a duration cannot be negative")
 	case s.Image == "" && containerClient.MatchString(strings.Join(s.Command, " ")):

@@ -50,6 +50,7 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 		"larger than 1 MiB":                                        func(s *Service) { s.Config = filepath.Join(dir, "large") },
 		"larger than 64 KiB":                                       func(s *Service) { s.Message = "{id}" + strings.Repeat("x", maxMessageBytes) },
 		"not told where the broker is":                             func(s *Service) { s.Command[1] = "localhost" },
+		"more than 1,000 variables":                                func(s *Service) { s.Env = make([]string, maxVariables+1) },
 		"keeps {brokers} as text":                                  func(s *Service) { s.Command[1] = "${brokers}" },
 		"has {IN}, which is no placeholder: write {in}":            func(s *Service) { s.Command[2] = "{IN}" },
 		"write {dead_letter}":                                      func(s *Service) { s.Env = []string{"DLQ={dead-letter}"} },

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -31,7 +32,9 @@ func (r *run) warmUp() {
 	if rocket, isRocketMQ := r.broker.(*rocketMQBroker); isRocketMQ {
 		r.clues.oneWay = rocket.sendsOneWay()
 	}
-	r.clues.warmUp = history.ID(r.history.Len())
+	r.reading.Lock()
+	r.clues.early = slices.Collect(maps.Keys(r.clues.written))
+	r.reading.Unlock()
 	_, r.connections = r.broker.links().ConnectionCounts()
 }
 
