@@ -15,4 +15,7 @@
 // After a group's coordinator has moved, the client looks for the new one (FindCoordinator). If a commit waits for the
 // result, the next commit cancels it. Releases before v1.15.4 cancel FindCoordinator as well, which fails a heartbeat
 // that waits for the same result. The client takes this for its own shutdown and never rejoins (twmb/franz-go#650).
+//
+// With AutoCommitMarks, a service may mark a record after its partition was revoked. Releases before v1.22.3 commit that
+// mark, which takes the group's position back (redpanda-data/connect#4477).
 package kafkaconsumer

@@ -24,7 +24,6 @@ const (
 // BusyClient is a client that the harness calls again and again until the test ends. [Env.Busy] returns one.
 type BusyClient struct {
 	env   *Env
-	open  func() (Probe, io.Closer, error)
 	calls *calls
 	// rounds is zero for the default.
 	rounds int
@@ -52,8 +51,8 @@ func (f closerFunc) Close() error { return f() }
 //
 // The harness makes one call after another, 20 ms apart, and Busy returns once they succeed steadily. A call's
 // context has no deadline, so a call that blocks forever is a stall: add the timeout that your service has. After a
-// failure, the harness closes the client and calls open again, and that fresh client is the witness. A later
-// [Env.Witness] replaces it.
+// failure, the harness closes the client and calls open again, and that fresh client is the witness.
+// [BusyClient.Witness] or a later [Env.Witness] replaces it.
 //
 // From then on, the client has to meet each fault, as in an [Incident].
 func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyClient {
@@ -61,11 +60,11 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	if open == nil {
 		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
-	c := &BusyClient{env: e, open: open, calls: new(calls), retire: func(context.Context) {}}
-	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(), ofBusy: true}
+	c := &BusyClient{env: e, calls: new(calls), retire: func(context.Context) {}}
+	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
 	e.busy, e.requiresMeeting = append(e.busy, c), true
 	c.takeWitness()
-	started := c.starter(c.calls, &c.retire)
+	started := c.starter(open, c.calls, &c.retire)
 	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
 		if err := started(); err != nil {
 			return err
@@ -77,7 +76,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 }
 
 // starter returns a function that opens a client and starts its calls, unless it has succeeded before.
-func (c *BusyClient) starter(record *calls, retire *func(context.Context)) func() error {
+func (c *BusyClient) starter(open func() (Probe, io.Closer, error), record *calls, retire *func(context.Context)) func() error {
 	e, started := c.env, false
 	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
 	return func() error {
@@ -86,7 +85,7 @@ func (c *BusyClient) starter(record *calls, retire *func(context.Context)) func(
 		if started {
 			return nil
 		}
-		call, client, err := c.open()
+		call, client, err := open()
 		if err != nil {
 			return fmt.Errorf("open the client: %w", err)
 		}
@@ -115,9 +114,9 @@ func (c *BusyClient) starter(record *calls, retire *func(context.Context)) func(
 
 // freshClient returns the probe of the witness. The client under test goes first, because it may hold an exclusive
 // subscription or the partitions of its group.
-func (c *BusyClient) freshClient() Probe {
+func (c *BusyClient) freshClient(open func() (Probe, io.Closer, error)) Probe {
 	record := new(calls)
-	started := c.starter(record, new(func(context.Context)))
+	started := c.starter(open, record, new(func(context.Context)))
 	var retired sync.Once
 	return func(ctx context.Context) error {
 		retired.Do(func() { c.retire(ctx) })
@@ -126,6 +125,16 @@ func (c *BusyClient) freshClient() Probe {
 		}
 		return record.steady(ctx)
 	}
+}
+
+// Witness replaces the constructor of the fresh client. It is for a bug that a fresh client with the same settings
+// would have too, so that nobody would be blamed. claim says what differs: "a producer of the other proxy sends".
+func (c *BusyClient) Witness(claim string, open func() (call Probe, client io.Closer, err error)) {
+	c.env.t.Helper()
+	if open == nil {
+		c.env.endUnproven(evidence.BadScenario, "Witness needs a function that opens a client")
+	}
+	c.witness.claim, c.witness.probe = claim, c.freshClient(open)
 }
 
 // takeWitness makes this client's witness that of the next wait, unless the case has registered its own.

@@ -51,13 +51,22 @@ func (i *Injected) settle() {
 	m.settled, m.met, m.idle = true, len(seen) > 0, m.isIdle()
 	switch {
 	case m.met:
-		e.say("client", "%s: the client %s", i.fault.Name, strings.Join(seen, ", and "))
+		e.say("client", "%s: the client %s", i.fault.Name, joinClauses(seen))
 	case m.mayHaveDialed():
 		m.met = true
 		e.say("client", "%s: the client connected only afterwards, and the links cannot see its earlier dials", i.fault.Name)
 	default:
 		e.say("client", "%s: the links saw no effect on the client", i.fault.Name)
 	}
+}
+
+// joinClauses returns "a, b, and c".
+func joinClauses(clauses []string) string {
+	last := len(clauses) - 1
+	if last == 0 {
+		return clauses[0]
+	}
+	return strings.Join(clauses[:last], ", ") + ", and " + clauses[last]
 }
 
 // settleEarlierFaults is called before a fault is injected. A fault that no wait has followed yet shares its effects

@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         runtime: [process, container]
-        package: [pulsarquota, pulsarexclusive, pulsarconsumer, pulsarproducer, pulsarsecurity, pulsartxn, kafkatxn, kafkametadata, kafkaproducer, kafkaconsumer, kafkaaccess, kafkasecurity, rocketmqpop, rocketmqlogin, kafkatest, pulsartest, rocketmqtest, kafkaclients, rocketmqclients]
+        package: [pulsarquota, pulsarexclusive, pulsarconsumer, pulsarproducer, pulsarsecurity, pulsartxn, kafkatxn, kafkametadata, kafkaproducer, kafkaconsumer, kafkaaccess, kafkasecurity, rocketmqpop, rocketmqlogin, rocketmqproxy, kafkatest, pulsartest, rocketmqtest, kafkaclients, rocketmqclients]
         # The packages that are not at the top of the root module.
         include:
           - {package: kafkatest, parent: testenv/}

@@ -1,9 +1,10 @@
-// Package kafkaorders is the example in docs/writing-cases.md: a case of one's own, as it stands in any
+// Package kafkaorders has the examples in docs/writing-cases.md: cases of one's own, as they stand in any
 // repository.
 package kafkaorders
 
 import (
 	"context"
+	"io"
 	"testing"
 	"time"
 
@@ -13,26 +14,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-func TestClientSendsAgainAfterItsBrokerWasKilled(t *testing.T) {
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaorders/broker-killed",
-		Claim:  "the same client sends again after its broker was killed",
-		Broker: "kafka",
-		Client: testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient},
-	})
+func TestBrokerKilled(t *testing.T) {
+	env := testenv.Incident(t, "https://example.com/incidents/17", kgo.NewClient)
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	require.NoError(t, kafka.CreateTopic(env.Context(), "orders", 1))
-	newSender := func() testenv.Probe {
+	producer := env.Busy(func() (testenv.Probe, io.Closer, error) {
 		client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic("orders"))
-		require.NoError(t, err)
-		env.CloseAtEnd("a client", client.Close)
-		return func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr() }
-	}
-	sends := newSender()
-	env.Witness("an unused client sends", newSender()) // decides who is at fault after a failure
-
-	env.Within("the client sends before the fault", 10*time.Second, sends)
-	killed := env.Inject(kafka.Kill())
-	killed.Heal() // starts the broker again, on its data
-	env.Recovers("the same client sends again", 30*time.Second, sends)
+		send := func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr() }
+		return send, testenv.Closer(client.Close), err
+	})
+	producer.Survives(30*time.Second, kafka.Kill())
 }

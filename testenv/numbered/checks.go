@@ -67,11 +67,11 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		private.Reject("RequireHandled(%v): the budget must be positive", budget)
 	}
 	private.AwaitMeeting()
-	topic, complete := t.awaitHandled(budget)
+	topic, took, complete := t.awaitHandled(budget)
 	if complete {
-		t.env.RecordRecovery(check.ConsumerComplete.Text, budget)
+		private.RecordRecovery(hooks.Recovery{Claim: check.ConsumerComplete.Text, At: time.Now(), Reading: took, Limit: private.Scaled(budget)})
 		t.awaitCommits(handledUpTo(topic))
-		topic, _ = t.awaitHandled(budget)
+		topic, _, _ = t.awaitHandled(budget)
 	}
 	if topic == nil {
 		return
@@ -90,17 +90,18 @@ func (t *Topic) deliversInAnyOrder() bool {
 }
 
 // awaitHandled reads the topic, and reports whether all its messages are handled within the budget.
-func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, complete bool) {
+func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took time.Duration, complete bool) {
 	t.report.T.Helper()
 	if topic = t.readBack(t.messages.Read); topic == nil {
-		return nil, false
+		return nil, 0, false
 	}
-	limit := hooks.Of(t.env).Scaled(budget)
+	limit, began := hooks.Of(t.env).Scaled(budget), time.Now()
 	t.await(limit, func() bool { return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 })
+	took = min(limit, time.Since(began))
 	c, result := check.ConsumerComplete, topic.Evaluate(check.ConsumerComplete)
 	err := t.report.Describe(result)
 	if err == nil {
-		return topic, t.report.ConcludeAt(c, &result, nil)
+		return topic, took, t.report.ConcludeAt(c, &result, nil)
 	}
 	err = fmt.Errorf("after %v, %w", limit, err)
 	c.Symptom = evidence.Stall
@@ -110,12 +111,12 @@ func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, complete
 		// The reference client cannot show whether the broker has offered these messages again, so it is no witness.
 		c.Hint = "RocketMQ hides a message whose delivery was lost for its invisible time, which the proxy renews for a push consumer; give the check a longer budget"
 		defer hooks.Of(t.env).WithWitness("", nil)()
-		return topic, t.report.ConcludeAt(c, &result, err)
+		return topic, took, t.report.ConcludeAt(c, &result, err)
 	case skipped && (!t.deliversInAnyOrder() || len(t.commits.behind(handledUpTo(topic))) == 0):
 		c.Symptom, err = evidence.Loss, fmt.Errorf("%w, although later messages were", err)
 	}
 	defer t.takeWitness()()
-	return topic, t.report.ConcludeAt(c, &result, err)
+	return topic, took, t.report.ConcludeAt(c, &result, err)
 }
 
 // hasSkipped reports whether a message is not handled although a later one of its partition is.

@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -219,10 +220,21 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 		}
 	})
 	orders.Feed()
-	env.Inject(broker.MoveBroker(2))
-	orders.RequireHandled(90 * time.Second)
+	env.Inject(broker.Proxy().Cut().For(2 * time.Second))
+	orders.RequireHandled(time.Minute)
 	values, err := orders.Read(env.Context())
 	require.NoError(t, err)
 	require.Len(t, values, 2)
 	assert.NotEmpty(t, values[1])
+
+	former := broker.NodeAddress(2)
+	env.Inject(broker.MoveBroker(2))
+	require.NotEqual(t, former, broker.NodeAddress(2))
+	env.Recovers("the name server leads to the new address", time.Minute, func(ctx context.Context) error {
+		masters, err := rocketmq.Server{Address: broker.NameServerAddress(), Limit: 5 * time.Second}.Route(ctx, orders.Name)
+		if got := masters[rocketmq.BrokerName(2)]; err == nil && got != broker.NodeAddress(2) {
+			err = errors.New("it leads to " + got)
+		}
+		return err
+	})
 }

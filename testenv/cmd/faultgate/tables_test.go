@@ -23,7 +23,7 @@ import (
 // The command is a main package, so only its own test can render its help.
 //go:generate go test -vet=off -run TestCommandTable -update
 
-var update = flag.Bool("update", false, "write the generated parts of README.md, docs and testenv/doc.go")
+var update = flag.Bool("update", false, "write the generated parts of README.md and docs")
 
 // root is the repository's directory.
 const root = "../../../"

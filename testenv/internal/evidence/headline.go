@@ -31,6 +31,7 @@ var headlines = []headline{
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
 	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
+	{Stall, "client/*", "stalled", "the client did not work steadily in time"},
 	{Stall, "producer/*", "stalled", "the producer stopped making progress"},
 	{Stall, "consumer/*", "stalled", "the consumer stopped making progress"},
 	{Stall, "", "stalled", "the expected state was not reached in time"},

@@ -2,11 +2,9 @@ package docgen
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -33,31 +31,28 @@ func (s Section) Write(root string) error {
 	return os.WriteFile(root+s.File, []byte(text), 0o644)
 }
 
-// SettingsSections returns the tables of settings in the docs and in the package comment of testenv.
+// SettingsSections returns the table of settings in the docs.
 func SettingsSections() []Section {
 	rows := [][]string{{"setting", "default", "takes", "does"}}
-	var comment strings.Builder
 	for _, s := range settings.Table {
 		rows = append(rows, []string{"`" + s.Name + "`", s.Default, s.Takes, s.Does})
-		fmt.Fprintf(&comment, "//\t%s (%s)\n//\t\t%s: %s\n", s.Name, cmp.Or(s.Default, "none"), s.Takes, s.Does)
 	}
-	return []Section{
-		Marked("docs/reference/settings.md", "settings", Table(rows)),
-		{"testenv/doc.go", "defaults are in parentheses:\n//\n", "//\n// BROKERFAULT_SCALE multiplies", comment.String()},
-	}
+	return []Section{Marked("docs/reference/settings.md", "settings", Table(rows))}
 }
 
 // ExampleSections returns the Go code of the manual, which is copied from code that is compiled.
 func ExampleSections(root string) ([]Section, error) {
 	scenario, errScenario := lastFunction(root + "docs/kafkaorders/killed_test.go")
+	consumer, errConsumer := lastFunction(root + "docs/kafkaorders/rebalance_test.go")
 	starter, errStarter := adapters.Standalone{
 		Module: "github.com/IBM/sarama", Package: "brokertests", Test: "TestOrdersBus", Name: "orders-bus", Prefix: "ordersBus",
 	}.Starter()
 	return []Section{
 		Marked("docs/writing-cases.md", "case", "```go\n"+scenario+"```\n"),
+		Marked("docs/writing-cases.md", "consumer", "```go\n"+consumer+"```\n"),
 		Marked("README.md", "case", "```go\n"+scenario+"```\n"),
 		Marked("docs/reference/wrappers.md", "starter", "```go\n"+string(starter)+"```\n"),
-	}, errors.Join(errScenario, errStarter)
+	}, errors.Join(errScenario, errConsumer, errStarter)
 }
 
 func lastFunction(file string) (string, error) {

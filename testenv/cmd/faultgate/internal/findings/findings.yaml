@@ -865,6 +865,16 @@
       workaround: >-
         Set `message.timestamp.type=LogAppendTime` on the topic, so that timestamps increase.
 
+    - title: A record that is marked after its partition was revoked rewinds the group
+      cases: [kafkaconsumer/late-mark]
+      impact: duplicates
+      since: v1.20.7
+      description: >-
+        A consumer with `AutoCommitMarks` calls `MarkCommitRecords` for a record whose partition it has lost in a rebalance.
+        The next automatic commit takes that partition back to the record, and its later records are delivered again.
+      workaround: >-
+        Track the partitions in `OnPartitionsRevoked` and `OnPartitionsLost`, and do not mark their records afterwards.
+
     - title: A rack-aware consumer stalls after its preferred replica is killed
       cases: [kafkaconsumer/nearest-killed]
       impact: stall
@@ -1017,6 +1027,10 @@
       impact: stall
       seen: {case: kafkaclients/idle-disconnects/sarama, with: v1.60.0, check: producer/returns, symptom: stall}
       benchmark: {id: sarama-stalled-batch, bad: v1.60.0, fixed: v1.60.1}
+      signature: 'it hangs in sarama\.\(\*syncProducer\)\.SendMessages'
+      reports:
+        - https://github.com/IBM/sarama/issues/3689
+        - https://github.com/influxdata/telegraf/issues/19446
       description: >-
         The connections of an idle producer are closed, as brokers do after `connections.max.idle.ms`. The producer retries
         only the first record of the next batch, and `SendMessages` blocks until something else is sent through the
@@ -1044,6 +1058,16 @@
       workaround: >-
         Shorter network timeouts limit the stall: with 10 s, commits resumed after 58 s. But `Net.ReadTimeout` applies to
         every response, so a rebalance that takes longer fails.
+
+    - title: An admin client keeps asking a group's former coordinator
+      cases: [kafkaclients/admin-coordinator-moved]
+      impact: stall
+      signature: consumer group that is not coordinated by this broker
+      description: >-
+        A group's coordinator moves to another broker while the former one keeps running. `ListConsumerGroupOffsets` of a
+        `ClusterAdmin` then gets `NOT_COORDINATOR` in every call, because the client never looks the coordinator up again.
+      workaround: >-
+        Create a new admin client when a response has `ErrNotCoordinatorForConsumer`.
 
     - title: A consumer group does not consume a topic while one partition has no leader
       cases: [kafkaclients/leaderless-group]
@@ -1561,6 +1585,15 @@
   broker: RocketMQ
   recommended: v5.1.4
   findings:
+    - title: A producer does not fail over to its other proxy
+      cases: [rocketmqproxy/failover]
+      impact: stall
+      description: >-
+        A producer has the addresses of two proxies, and one of them goes down. The client keeps dialing that one, so sends
+        block or fail although the other proxy works.
+      workaround: >-
+        Give the client one address, that of a load balancer in front of the proxies.
+
     - title: GracefulStop blocks during an outage
       cases:
         - rocketmqtest/close-during-outage/rocketmq-clients

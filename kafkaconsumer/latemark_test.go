@@ -1,0 +1,53 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var lateMark = testenv.Case{
+	Name: "kafkaconsumer/late-mark", Claim: "a record that is marked after its partition was revoked does not rewind the group", Concurrent: true,
+	KnownBad: []testenv.Combination{
+		{Client: "v1.21.2", Check: "consumer/no-stale-commit", Symptom: testenv.Duplicates, Evidence: rewinds},
+		{Client: "v1.22.2", Check: "consumer/no-stale-commit", Symptom: testenv.Duplicates, Evidence: rewinds},
+	},
+	KnownGood: []testenv.Combination{{Client: "v1.22.3"}, {Client: "v1.22.4"}},
+}
+
+const rewinds = "the next automatic commit takes the revoked partition back to the offset of the late record"
+
+func TestLateMarkDoesNotRewindTheGroup(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/redpanda-data/connect/pull/4477", kgo.NewClient, lateMark)
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second))
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", client.Close)
+	var late sync.Map // The output acknowledges the first record of each partition late.
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+				orders.Handled(r.Value)
+				if _, isLater := late.LoadOrStore(r.Partition, r); isLater {
+					client.MarkCommitRecords(r)
+				}
+			})
+		}
+	})
+	orders.Feed()
+	rebalance := env.Inject(kafka.Rebalance(orders.Group))
+	late.Range(func(_, r any) bool { client.MarkCommitRecords(r.(*kgo.Record)); return true })
+	rebalance.Last(3 * time.Second)
+	rebalance.Heal()
+	orders.RequireHandled(30 * time.Second)
+}

@@ -1,0 +1,45 @@
+package rocketmqproxy
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/apache/rocketmq-clients/golang/v5/credentials"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+var failover = testenv.Case{
+	Name: "rocketmqproxy/failover", Claim: "the same producer sends steadily while one of two proxies is down", Concurrent: true,
+	KnownBad: []testenv.Combination{{
+		Client: "v5.1.2", Check: "client/recovers", Symptom: testenv.Stall,
+		Evidence: "sends keep dialing the proxy that is down for the 20 s that were watched; a producer of the other proxy sends",
+	}},
+	KnownGood: []testenv.Combination{{Client: "v5.1.3"}, {Client: "v5.1.4"}},
+}
+
+func TestProducerFailsOverToTheOtherProxy(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1055", rmq.NewProducer, failover)
+	broker, topic := env.StartRocketMQ(testenv.RocketMQSpec{Proxies: 2}), env.UniqueName("orders")
+	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Queues: 4}))
+	open := func(endpoints string) (testenv.Probe, io.Closer, error) {
+		p, err := rmq.NewProducer(&rmq.Config{Endpoint: endpoints, Credentials: &credentials.SessionCredentials{}}, rmq.WithTopics(topic))
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(ctx context.Context) error {
+			_, err := p.Send(ctx, &rmq.Message{Topic: topic, Body: []byte("order")})
+			return err
+		}, testenv.Closer(p.GracefulStop), p.Start()
+	}
+	producer := env.Busy(func() (testenv.Probe, io.Closer, error) { return open(broker.Endpoints()) })
+	// A fresh producer of both proxies would have the same bug.
+	producer.Witness("a producer of the second proxy sends", func() (testenv.Probe, io.Closer, error) { return open(strings.Split(broker.Endpoints(), ";")[1]) })
+	producer.Survives(20*time.Second, broker.ProxyNode(1).Cut().Lasting())
+}
