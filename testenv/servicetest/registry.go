@@ -33,19 +33,30 @@ func listenAsRegistry(ctx context.Context, descriptors map[string]string) (*regi
 	return g, nil
 }
 
-// ServeHTTP adds format=serialized, which srfake lacks and Confluent's Python client asks for.
+// ServeHTTP adds what srfake lacks and Confluent's Python client needs: format=serialized, and the GUID of a schema that
+// it has registered.
 func (g *registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	recorded := httptest.NewRecorder()
-	g.Handler().ServeHTTP(recorded, r)
-	body := recorded.Body.Bytes()
-	var fields map[string]any
-	if r.URL.Query().Get("format") == "serialized" && json.Unmarshal(body, &fields) == nil {
-		if text, _ := fields["schema"].(string); g.descriptors[text] != "" {
-			fields["schema"] = g.descriptors[text]
-			body, _ = json.Marshal(fields) // The fields come from JSON.
-		}
+	response, fields := g.respond(r)
+	if text, _ := fields["schema"].(string); r.URL.Query().Get("format") == "serialized" && g.descriptors[text] != "" {
+		fields["schema"] = g.descriptors[text]
 	}
-	maps.Copy(w.Header(), recorded.Header())
-	w.WriteHeader(recorded.Code)
+	if id, hasID := fields["id"].(float64); hasID && r.Method == http.MethodPost && fields["guid"] == nil {
+		_, byID := g.respond(httptest.NewRequestWithContext(r.Context(), http.MethodGet, fmt.Sprintf("/schemas/ids/%.0f", id), nil))
+		fields["guid"] = byID["guid"]
+	}
+	body := response.Body.Bytes()
+	if fields != nil {
+		body, _ = json.Marshal(fields) // The fields come from JSON.
+	}
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
 	_, _ = w.Write(body) // It fails only if the client has gone.
+}
+
+// respond returns the response of srfake, with its fields if it is a JSON object.
+func (g *registry) respond(r *http.Request) (response *httptest.ResponseRecorder, fields map[string]any) {
+	response = httptest.NewRecorder()
+	g.Handler().ServeHTTP(response, r)
+	_ = json.Unmarshal(response.Body.Bytes(), &fields) // Any other response has none.
+	return response, fields
 }
