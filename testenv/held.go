@@ -29,6 +29,13 @@ func (h heldEnv) Ending() string           { return h.e.ending.Reason }
 func (h heldEnv) StartTook() time.Duration { return h.e.timings[starting] }
 func (h heldEnv) LogDir() string           { return h.e.brokers[0].logDir }
 
+func (h heldEnv) Connected() int64 { return h.e.clientCounts().Connected }
+
+func (h heldEnv) Watch(fault any) *hooks.Effects {
+	w := h.e.watchEffects(fault.(Fault))
+	return &hooks.Effects{End: w.noteEnd, Seen: w.seen}
+}
+
 func (h heldEnv) ListenOnIPv6() error {
 	for name, l := range h.e.brokers[0].links {
 		if err := listenOnIPv6(l, h.e.fixedPorts[name]); err != nil {

@@ -53,6 +53,7 @@ func newUp() *cobra.Command {
 	f.IntVar(&s.AdminPort, "admin-port", 0, "the port of Pulsar's HTTP API, such as 8080")
 	f.IntVar(&s.NameServerPort, "nameserver-port", 0, "the port of RocketMQ's name server, such as 9876")
 	f.IntVar(&s.Nodes, "nodes", 1, "the number of brokers")
+	f.IntVar(&s.Proxies, "proxies", 0, "the number of RocketMQ's gRPC proxies; the default is one")
 	f.StringArrayVar(&u.settings, "set", nil, "a setting of the broker: NAME=VALUE; repeat it for more")
 	f.StringSliceVar(&u.topics, "topic", nil, "create these topics: NAME or NAME=PARTITIONS")
 	f.BoolVar(&s.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")

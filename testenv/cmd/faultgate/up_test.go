@@ -222,7 +222,8 @@ func TestUpTellsWhetherACommandFailsOnlyWithFaults(t *testing.T) {
 	code, stderr = run("-fault", fault, "-fault", "cut", "-outage", "1m", "--", os.Args[0], "-test.run=^TestUpSuite$")
 	assert.Equal(t, 1, code)
 	assert.Contains(t, stderr, "fails only with faults")
-	assert.Contains(t, stderr, fault+": ")
+	assert.Contains(t, stderr, fault+": 1 injected, 1 hit")
+	assert.Contains(t, stderr, "cut: the command ended before")
 }
 
 // BenchmarkUp reports what up adds to the start of its broker, and inject to the proof of a fault, in milliseconds.

@@ -19,9 +19,21 @@ type Held interface {
 	ListenOnIPv6() error
 	// Expose returns a stable address for a port that has no link. A zero number is any free port.
 	Expose(node, port string, number int) (address string, err error)
+	// Connected returns how many connections clients have made, without those of the harness.
+	Connected() int64
+	// Watch is called before a testenv.Fault is injected.
+	Watch(fault any) *Effects
 	// Inject applies a testenv.Fault and waits for its proof, which ctx and within limit. Zero is the fault's own limit.
 	// After an error, the fault is undone. heal is nil for a fault that needs no healing.
 	Inject(ctx context.Context, fault any, within time.Duration) (heal func() error, err error)
+}
+
+// Effects watches what one injection does to clients.
+type Effects struct {
+	// End is called before the fault is healed, or when a one-shot fault is over.
+	End func()
+	// Seen returns texts that continue "a client ...". It returns none if no client has met the fault.
+	Seen func() []string
 }
 
 // Hold takes over a new *testenv.Env. Its broker runs in a runtime, unless that is empty, and its links have the

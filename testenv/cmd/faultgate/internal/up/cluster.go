@@ -118,12 +118,12 @@ func startPulsar(env *testenv.Env, held hooks.Held, s Spec) (cluster, error) {
 func startRocketMQ(env *testenv.Env, s Spec) cluster {
 	r := env.StartRocketMQ(testenv.RocketMQSpec{
 		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.settingsWith("autoCreateTopicEnable", "autoCreateSubscriptionGroup"),
-		ACL: s.Auth != "", DataLimit: int64(s.DiskMiB) << 20,
+		Proxies: s.Proxies, ACL: s.Auth != "", DataLimit: int64(s.DiskMiB) << 20,
 	})
 	c := cluster{
 		rocketMQ: r, version: r.Version(), nodes: s.numbered(r.Broker, r.Node),
 		values: func() map[string]string {
-			v := map[string]string{"brokers": r.Endpoint(), "nameserver": r.NameServerAddress()}
+			v := map[string]string{"brokers": r.Endpoints(), "nameserver": r.NameServerAddress()}
 			v["user"], v["password"] = r.Credentials()
 			return v
 		},
@@ -131,6 +131,9 @@ func startRocketMQ(env *testenv.Env, s Spec) cluster {
 			return r.CreateTopic(ctx, testenv.RocketMQTopic{Name: name, Queues: queues})
 		},
 	}
-	c.nodes["proxy"], c.nodes["nameserver"] = r.Proxy(), r.NameServer()
+	c.nodes["nameserver"] = r.NameServer()
+	for i, name := range s.proxies() {
+		c.nodes[name] = r.ProxyNode(i + 1)
+	}
 	return c
 }

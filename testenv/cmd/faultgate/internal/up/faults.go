@@ -9,13 +9,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 )
 
-// scope is what a fault acts on.
+// scope is what a fault acts on. The zero value is the cluster as a whole.
 type scope int
 
 const (
-	ofCluster scope = iota
 	// ofProcess and ofNetwork can be limited to one node.
-	ofProcess
+	ofProcess scope = iota + 1
 	ofNetwork
 	// ofFrames is proven only once a client has sent or been sent such a frame.
 	ofFrames
@@ -119,6 +118,17 @@ var table = slices.Concat([]row{
 		fault: func(t target) testenv.Fault { return t.node.Throttle(t.number(0)) },
 	},
 }, frameRows(), []row{
+	{name: "rebalance", params: []param{groupParam}, brokers: kafkaOnly, fault: ofKafka((*testenv.Kafka).Rebalance), does: "adds a member that reads nothing to a consumer group"},
+	{name: "keep-rebalancing", params: []param{groupParam}, brokers: kafkaOnly, fault: ofKafka((*testenv.Kafka).KeepRebalancing), does: "lets no rebalance of a consumer group finish"},
+	{name: "evict-members", params: []param{groupParam}, brokers: kafkaOnly, oneShot: true, fault: ofKafka((*testenv.Kafka).EvictMembers), does: "removes all members from a consumer group"},
+	{
+		name: "move-coordinator", params: []param{groupParam}, brokers: kafkaOnly, oneShot: true, needs: needsCluster,
+		does: "gives a consumer group another coordinator", fault: ofKafka((*testenv.Kafka).MoveCoordinator),
+	},
+	{
+		name: "move-leaders", params: []param{topicParam}, brokers: kafkaOnly, oneShot: true, needs: needsCluster, does: "gives each partition another leader",
+		fault: func(t target) testenv.Fault { return t.kafka.MoveLeaders(t.text(0)) },
+	},
 	{
 		name: "reassign", params: []param{topicParam, replicasParam}, brokers: kafkaOnly, oneShot: true, needs: needsCluster,
 		does: "moves each partition to the given nodes, such as 2,3/3,1",
@@ -147,6 +157,10 @@ var table = slices.Concat([]row{
 		name: "move-topic", params: []param{topicParam}, brokers: pulsarOnly, oneShot: true, needs: needsCluster, does: "moves a topic to another broker",
 		fault: func(t target) testenv.Fault { return t.pulsar.MoveTopic(t.text(0)) },
 	},
+	{
+		name: "move-broker", params: []param{idParam}, brokers: []string{"rocketmq"}, oneShot: true, restarts: true, does: "restarts a broker at a new address",
+		fault: func(t target) testenv.Fault { return t.rocketMQ.MoveBroker(t.number(0)) },
+	},
 
 	{
 		name: "renew-certificate", brokers: kafkaAndPulsar, oneShot: true, restarts: true, needs: needsTLS, does: "gives the broker a new certificate of the same CA",
@@ -164,6 +178,11 @@ var table = slices.Concat([]row{
 		name: "reject-authentication", brokers: kafkaAndPulsar, restarts: true, does: "rejects the credentials of new connections",
 		needs: need{"-auth with SCRAM or token", func(s Spec) bool { return s.Auth == "token" || strings.HasPrefix(s.Auth, "scram") }},
 		fault: ofEither((*testenv.Kafka).RefuseLogins, (*testenv.Pulsar).RefuseLogins),
+	},
+	{
+		name: "reject-reauthentication", brokers: kafkaOnly, does: "fails the next reauthentication",
+		needs: need{"-auth, -set connections.max.reauth.ms, no -tls", func(s Spec) bool { return s.Auth != "" && !s.TLS && s.Settings["connections.max.reauth.ms"] != "" }},
+		fault: func(t target) testenv.Fault { return t.kafka.RejectReauthentication() },
 	},
 })
 

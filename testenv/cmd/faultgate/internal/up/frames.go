@@ -1,6 +1,7 @@
 package up
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,6 +54,8 @@ func (f frameFault) check(s Spec, r Request) error {
 	switch {
 	case !slices.Contains(types, r.text(0)):
 		return fmt.Errorf("%s has no frames of the type %q: it has %s", s.Broker, r.text(0), strings.Join(types, ", "))
+	case isOfGRPC(s, r) && s.Proxies > 1:
+		return errors.New("faults of gRPC methods need a broker with one proxy")
 	case f.action != "fail" || slices.Contains(codes, r.text(1)):
 		return nil
 	case len(codes) == 0:
@@ -125,7 +128,7 @@ func actOn[Frames, Code any](b framed[Frames, Code], frames Frames, code Code, a
 	return map[string]func(Frames) testenv.Fault{"drop": b.Drop, "lose": b.Lose, "hold": b.Hold, "truncate": b.Truncate}[action](frames)
 }
 
-// isOfGRPC reports whether a checked request selects calls of RocketMQ's proxy.
+// isOfGRPC reports whether a fault of frames selects calls of RocketMQ's proxy.
 func isOfGRPC(s Spec, r Request) bool {
-	return s.Broker == "rocketmq" && r.row().scope == ofFrames && slices.Contains(rocketmq.Methods, r.text(0))
+	return s.Broker == "rocketmq" && slices.Contains(rocketmq.Methods, r.text(0))
 }

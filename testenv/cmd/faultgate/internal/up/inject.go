@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // Code tells the kinds of [Error] apart.
@@ -54,6 +55,9 @@ type Injection struct {
 	ProofMS int64 `json:"proof_ms"`
 	// Values are those of the placeholders, if the fault has changed any.
 	Values map[string]string `json:"values,omitempty"`
+
+	// effects is nil if the request was rejected before anything was applied.
+	effects *hooks.Effects
 }
 
 type activeFault struct {
@@ -108,13 +112,13 @@ func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	}); err != nil {
 		return Injection{}, failure(Invalid, "inject %s: %v", r, err)
 	}
-	began := time.Now()
+	effects, began := b.held.Watch(fault), time.Now()
 	within, _ := time.ParseDuration(r.Within) // Empty is zero.
 	heal, err := b.held.Inject(ctx, fault, within)
 	if err != nil {
-		return Injection{}, failure(NoEffect, "%s did not take effect: %v", r, err)
+		return Injection{effects: effects}, failure(NoEffect, "%s did not take effect: %v", r, err)
 	}
-	result := Injection{Description: fault.Name, Active: heal != nil, ProofMS: time.Since(began).Milliseconds()}
+	result := Injection{Description: fault.Name, Active: heal != nil, ProofMS: time.Since(began).Milliseconds(), effects: effects}
 	if heal != nil {
 		b.mu.Lock()
 		b.active = append(b.active, &activeFault{r, heal})
@@ -130,13 +134,13 @@ func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 // prepare puts a relay in front of RocketMQ's proxy before the first fault that needs one. It is not there from the
 // start, because it hides the faults of the proxy's process from clients.
 func (b *Broker) prepare(ctx context.Context, r Request) {
-	if !isOfGRPC(b.spec, r) || b.intercepts {
+	if r.row().scope != ofFrames || !isOfGRPC(b.spec, r) || b.intercepts {
 		return
 	}
 	b.intercepts = true
 	b.cluster.rocketMQ.Intercept()
 	// Clients reconnect through the relay. An error means that none was connected.
-	_, _ = b.held.Inject(ctx, b.cluster.nodes["proxy"].CloseConnections(), 0)
+	_, _ = b.held.Inject(ctx, b.cluster.rocketMQ.Proxy().CloseConnections(), 0)
 }
 
 // Heal undoes the active faults that have the request's name, arguments and node, as far as it gives them, and returns them.

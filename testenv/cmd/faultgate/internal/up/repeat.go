@@ -4,32 +4,21 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // frameWait is how long a repeating fault waits for a matching frame, before the next fault has its turn.
 const frameWait = "10s"
 
-var errNoClient = errors.New("no client has connected")
+// retryPause follows a fault without effect.
+const retryPause = 100 * time.Millisecond
 
 // Schedule repeats faults, one at a time and in order.
 type Schedule struct {
 	Faults []Request
 	// Lasts is how long each is active, and Gap the time without a fault after it.
 	Lasts, Gap time.Duration
-}
-
-// Tally is what came of one fault of a schedule.
-type Tally struct {
-	Fault Request
-	// Injected counts the times that it took effect, and Hit those of them that clients met.
-	Injected, Hit int
-	// Missed is why the latest attempt without effect had none, or nil.
-	Missed error
 }
 
 // RunWithFaults is [Broker.Run] under a schedule, which begins when the first client connects.
@@ -42,13 +31,13 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 	}
 	running, end := context.WithCancel(ctx)
 	defer end()
-	connected := b.newConnection()
+	connected := b.held.Connected()
 	var unhealed error
 	var repeating sync.WaitGroup
 	repeating.Go(func() {
 		// A fault of frames waits for its frame itself, and must not miss the first.
 		if s.Faults[0].row().scope != ofFrames {
-			_, _ = poll.Until(running, poll.Options{Budget: tokenLife, Every: 2 * time.Millisecond}, connected) // It ends with the command.
+			b.awaitClient(running, connected)
 		}
 		for i := 0; running.Err() == nil && unhealed == nil; i++ {
 			unhealed = b.repeatOnce(running, s, &tallies[i%len(tallies)])
@@ -63,38 +52,43 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 	return code, tallies, cmp.Or(err, unhealed)
 }
 
-// newConnection returns the probe that a connection has been made since this call.
-func (b *Broker) newConnection() poll.Probe {
-	before, _ := b.cluster.nodes[""].ConnectionCounts()
-	return func(context.Context) error {
-		if made, _ := b.cluster.nodes[""].ConnectionCounts(); made == before {
-			return errNoClient
-		}
-		return nil
+// awaitClient returns once clients have made more than so many connections, or ctx has ended.
+func (b *Broker) awaitClient(ctx context.Context, before int64) {
+	for b.held.Connected() == before && ctx.Err() == nil {
+		pause(ctx, time.Millisecond)
 	}
 }
 
+// repeatOnce gives a fault one turn. It returns an error only if the fault cannot be healed.
 func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	r := t.Fault
 	if r.row().scope == ofFrames {
 		r.Within = cmp.Or(r.Within, frameWait)
 	}
 	injection, err := b.Inject(ctx, r)
-	if err != nil {
-		if ctx.Err() == nil {
-			t.Missed = err
-		}
-		pause(ctx, 100*time.Millisecond)
+	if err != nil && ctx.Err() == nil {
+		t.Missed = err
+		pause(ctx, retryPause)
 		return nil
 	}
-	t.Injected++
+	if err != nil {
+		// The command has ended during the proof, possibly because of this fault.
+		if injection.effects != nil && len(injection.effects.Seen()) > 0 {
+			t.add(injection.effects.Seen())
+		}
+		return nil
+	}
 	if injection.Active {
 		pause(ctx, s.Lasts)
-		if _, err := b.Heal(ctx, r); err != nil && ctx.Err() == nil {
-			return err
-		}
+	}
+	injection.effects.End()
+	// Any other error means that nothing is left to heal: the fault is a one-shot, or the command has healed it.
+	_, err = b.Heal(ctx, r)
+	if failed, is := errors.AsType[*Error](err); is && failed.Code == NotHealed && ctx.Err() == nil {
+		return err
 	}
 	pause(ctx, s.Gap)
+	t.add(injection.effects.Seen()) // A client may notice a fault only after its end.
 	return nil
 }
 
@@ -103,24 +97,4 @@ func pause(ctx context.Context, d time.Duration) {
 	case <-time.After(d):
 	case <-ctx.Done():
 	}
-}
-
-// Summary returns the lines that explain a run with faults, after one without faults has passed.
-func Summary(code int, tallies []Tally) (lines []string) {
-	injected := 0
-	for _, t := range tallies {
-		injected += t.Injected
-		switch {
-		case t.Injected > 0:
-			lines = append(lines, fmt.Sprintf("%s: took effect %d times", t.Fault, t.Injected))
-		case t.Missed != nil:
-			lines = append(lines, t.Missed.Error())
-		default:
-			lines = append(lines, fmt.Sprintf("%s: had not taken effect when the command ended", t.Fault))
-		}
-	}
-	if code != 0 {
-		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d", code))
-	}
-	return append(lines, "the command passes with faults too")
 }

@@ -28,7 +28,7 @@ func TestRequestIsReadFromALineAndFromJSON(t *testing.T) {
 	}
 	for _, line := range []string{"kill -node", "kill -nodes 2", "drop-request Produce -only first"} {
 		_, err := ParseRequest(line)
-		assert.Error(t, err, line)
+		require.Error(t, err, line)
 	}
 	for _, body := range []string{`kill`, `{"name":"kill"}`, `{"fault":"kill"}{}`, `{"args":[{}]}`, `[]`} {
 		_, err := readRequest(strings.NewReader(body))

@@ -32,6 +32,8 @@ type Spec struct {
 	Runtime string
 	// Nodes is the number of brokers.
 	Nodes int
+	// Proxies is the number of RocketMQ's gRPC proxies. Zero is one.
+	Proxies int
 	// Ports are those of {brokers}. Further nodes count up from the last. None are any free ports.
 	Ports []int
 	// AdminPort is that of Pulsar's HTTP API, and NameServerPort that of RocketMQ's name server. Zero is any free port.
@@ -62,6 +64,10 @@ func (s Spec) Checked() (_ Spec, err error) {
 		return s, errors.New("--admin-port is for Pulsar")
 	case s.NameServerPort != 0 && s.Broker != "rocketmq":
 		return s, errors.New("--nameserver-port is for RocketMQ")
+	case s.Proxies != 0 && s.Broker != "rocketmq":
+		return s, errors.New("--proxies is for RocketMQ")
+	case s.Proxies < 0 || s.Proxies > maxNodes:
+		return s, fmt.Errorf("--proxies %d: it takes 1 to %d", s.Proxies, maxNodes)
 	case s.ACLs && s.Broker != "kafka":
 		return s, errors.New("--acls is for Kafka")
 	case len(s.Ports) > len(s.links()):
@@ -88,7 +94,10 @@ func (s Spec) Checked() (_ Spec, err error) {
 // links returns the node/port of each address in {brokers}.
 func (s Spec) links() (names []string) {
 	if s.Broker == "rocketmq" {
-		return []string{rocketmq.Proxy + "/" + rocketmq.GRPCPort}
+		for _, proxy := range s.proxies() {
+			names = append(names, proxy+"/"+rocketmq.GRPCPort)
+		}
+		return names
 	}
 	for id := 1; id <= s.Nodes; id++ {
 		if s.Broker == "kafka" {
@@ -96,6 +105,13 @@ func (s Spec) links() (names []string) {
 		} else {
 			names = append(names, s.pulsarTopology().BrokerName(id)+"/"+pulsar.BinaryPort)
 		}
+	}
+	return names
+}
+
+func (s Spec) proxies() (names []string) {
+	for id := 1; id <= max(1, s.Proxies); id++ {
+		names = append(names, rocketmq.ProxyName(id))
 	}
 	return names
 }
@@ -149,7 +165,7 @@ func (s Spec) nodes() (names []string) {
 	}
 	switch {
 	case s.Broker == "rocketmq":
-		return append(names, "proxy", "nameserver")
+		return slices.Concat(names, s.proxies(), []string{"nameserver"})
 	case s.Broker == "pulsar" && s.Nodes > 1:
 		return append(names, "bookie", "zookeeper")
 	}

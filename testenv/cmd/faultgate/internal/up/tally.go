@@ -1,0 +1,55 @@
+package up
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Tally is what came of one fault of a [Schedule].
+type Tally struct {
+	Fault Request
+	// Injected counts the times that it took effect, and Hit those of them that a client met.
+	Injected, Hit int
+	// Effects are those of the latest hit. Each continues "a client ...".
+	Effects []string
+	// Missed is why the latest attempt without effect had none, or nil.
+	Missed error
+}
+
+func (t *Tally) add(effects []string) {
+	if t.Injected++; len(effects) > 0 {
+		t.Hit, t.Effects = t.Hit+1, effects
+	}
+}
+
+func (t *Tally) String() string {
+	switch {
+	case t.Hit > 0:
+		return fmt.Sprintf("%s: %d injected, %d hit; a client %s", t.Fault, t.Injected, t.Hit, strings.Join(t.Effects, ", and "))
+	case t.Injected > 0:
+		return fmt.Sprintf("%s: %d injected, but none hit a client", t.Fault, t.Injected)
+	case t.Missed != nil:
+		return t.Missed.Error()
+	}
+	return fmt.Sprintf("%s: the command ended before it took effect", t.Fault)
+}
+
+// Summary returns the lines that explain a run with faults and its exit code, after a run without faults has passed.
+func Summary(code int, tallies []Tally) (lines []string) {
+	injected, hit := 0, 0
+	for _, t := range tallies {
+		injected, hit, lines = injected+t.Injected, hit+t.Hit, append(lines, t.String())
+	}
+	switch {
+	case code == 0 && hit > 0:
+		return append(lines, "the command passes with faults too")
+	case code == 0:
+		return append(lines, "no fault hit a client, so the command's pass says nothing about faults")
+	case hit > 0:
+		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d", code))
+	case injected > 0: // The links do not see dials that are refused or time out.
+		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d; no fault hit a connection, "+
+			"so either a client could not connect, or the command is flaky", code))
+	}
+	return append(lines, fmt.Sprintf("no fault hit a client, but the second run exited with %d: the command is flaky, or cannot run twice", code))
+}
