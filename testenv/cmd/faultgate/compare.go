@@ -226,20 +226,15 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 	} else if len(plan.Cases.Explorations())+len(plan.Added.Explorations()) > 0 {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}
-	noteUnexecuted, stop := func() {}, func() {}
-	if p.within == 0 { // Coverage takes another build, and a test that is cut off writes none.
-		noteUnexecuted, stop = plan.CoverChanges(c.Context())
-	} else if err := fetchDefaultBrokers(c, s, slices.Concat(plan.Cases, plan.Added)); err != nil {
-		return err
+	if p.within > 0 {
+		if err := fetchDefaultBrokers(c, s, slices.Concat(plan.Cases, plan.Added)); err != nil {
+			return err
+		}
 	}
-	defer stop()
 	plan.Known, plan.Untested = sc.Known, sc.Untested
 	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
 		return err
-	}
-	if !result.Stopped && c.Context().Err() == nil {
-		noteUnexecuted()
 	}
 	return p.printComparison(c, sc, *at, result, both)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -32,9 +33,14 @@ func Close() string { return "unchanged" }
 	})
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "get", clientModule+"@v1.5.0").Run())
 
-	_, words := says(t, results.ExitOK, "compare", "-base", "old.mod")
-	require.Contains(t, words, "no test executed 3 of the 4 changed functions of example.com/client: client.Flush, unused.Send, unused.Flush")
-	require.NotContains(t, words, "warning")
-	_, words = says(t, results.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
-	require.NotContains(t, words, "changed functions", "the user's own measurement takes precedence")
+	for _, flags := range [][]string{nil, {"-within", "1h"}} {
+		out, words := says(t, results.ExitOK, append([]string{"compare", "-base", "old.mod", "-markdown", "report.md"}, flags...)...)
+		require.Contains(t, out, "the tests ran 1 of the 4 changed functions of example.com/client; your own tests (--own) cover the calls that you make\n")
+		require.NotContains(t, words, "warning")
+		report, err := os.ReadFile("report.md")
+		require.NoError(t, err)
+		require.Contains(t, string(report), "that no test ran\n\n- client.Flush\n- unused.Send\n- unused.Flush\n")
+	}
+	out, _ := says(t, results.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
+	require.NotContains(t, out, "changed functions", "the user's own measurement takes precedence")
 }

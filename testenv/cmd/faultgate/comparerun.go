@@ -17,6 +17,7 @@ import (
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
 	plan.Parallel, plan.InCore, plan.NamedBrokers, plan.Strict = p.parallel, p.isRequired, p.namedBrokers, p.strict
+	plan.Covers, plan.Own = true, p.own
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))

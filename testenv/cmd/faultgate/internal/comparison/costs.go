@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 )
@@ -22,27 +22,43 @@ func (p *Plan) comparesCosts() bool {
 	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
 }
 
-// runCosts compares the costs of episodes, unless a regression is certain. It starts nothing after until, if that is set.
-func (r *runner) runCosts(ctx context.Context, until time.Time) error {
-	if r.suspectDir == "" || r.isBlocked() || !until.IsZero() && time.Until(until) < minWindow {
-		return nil
+// queueCosts queues the comparison of the costs of an exploration's episodes. A regression makes it pointless, so it is
+// optional. Without a time limit, it comes last.
+func (r *runner) queueCosts(explored *job) {
+	if r.suspectDir == "" || len(r.announced) > 0 {
+		return
 	}
-	screening, cancel := limited(ctx, until)
-	defer cancel()
-	jobs, err := r.compareCosts(screening, r.suspectDir)
-	for i := range jobs {
-		jobs[i].until = until
+	r.queueOptional(&job{side: &r.Head, group: explored.group, share: 1, cases: explored.cases, screens: true})
+}
+
+// queueOptional queues jobs before the other optional ones, which is last if there are none.
+func (r *runner) queueOptional(jobs ...*job) {
+	r.waiting = slices.Insert(r.waiting, seq.Count(r.waiting, func(j *job) bool { return !j.isOptional() }), jobs...)
+}
+
+// screenCosts is the goroutine of a job that screens. The episodes that remain suspect become trials.
+func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
+	trials, err := r.compareCosts(ctx, s, r.suspectDir)
+	completed := err == nil && ctx.Err() == nil
+	r.events <- func() {
+		r.finish(j, results.NewReport(), false)
+		if err != nil {
+			r.note("the costs of episodes were not compared: %v", err)
+		}
+		if !completed || len(r.announced) > 0 {
+			return
+		}
+		r.costsCompared = len(j.cases)
+		for _, t := range trials {
+			t.group, t.share = j.group, 1
+		}
+		r.queueOptional(trials...)
 	}
-	r.stage(ctx, jobs, r.Parallel)
-	if err == nil && screening.Err() == nil {
-		r.costsCompared = len(r.Cases.Explorations())
-	}
-	return err
 }
 
 // compareCosts takes the suspects that the head's explorations have written to dir through the further runs of package
 // costs. It returns the jobs for those that remain.
-func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
+func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string) ([]*job, error) {
 	for _, side := range []*Side{&r.Base, &r.Head} {
 		suspects, err := r.suspects(dir)
 		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
@@ -56,9 +72,9 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 		if err := os.Mkdir(next, 0o700); err != nil {
 			return nil, err
 		}
-		_, _ = fmt.Fprintln(r.Suite.Stderr, "compare the failures, errors, times and requests of episodes")
+		_, _ = fmt.Fprintln(all.Stderr, "compare the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its own results are not those of the side.
-		s := r.Suite.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
+		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		s.Finished = nil
 		report := s.Run(ctx, side.Set)
 		for _, e := range cases {
@@ -82,7 +98,7 @@ func (r *runner) compareCosts(ctx context.Context, dir string) ([]job, error) {
 }
 
 // suspects returns a job on the head for each exploration that has suspects in dir.
-func (r *runner) suspects(dir string) (jobs []job, err error) {
+func (r *runner) suspects(dir string) (jobs []*job, err error) {
 	for _, e := range r.Cases.Explorations() {
 		suspects, err := costs.Read(dir, e.Case)
 		if err != nil {
@@ -93,7 +109,7 @@ func (r *runner) suspects(dir string) (jobs []job, err error) {
 			trials = append(trials, s.Schedule)
 		}
 		if trials != nil {
-			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+			jobs = append(jobs, &job{side: &r.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 		}
 	}
 	return jobs, nil

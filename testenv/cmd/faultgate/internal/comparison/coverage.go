@@ -3,62 +3,59 @@ package comparison
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
-
-// maxUnexecuted is the most functions of a module that a note names.
-const maxUnexecuted = 30
 
 // changedModule is a module of a client with the functions that the head has changed.
 type changedModule struct {
 	path      string
 	functions []changedcode.Function
+	// err says why they are not known.
+	err error
 }
 
-// CoverChanges makes the head measure the coverage of the clients' changed functions. After the run, note names those
-// that were not executed. No failure of this changes the decision.
-func (p *Plan) CoverChanges(ctx context.Context) (note, remove func()) {
-	unknown := func(what string, err error) {
-		p.note("it is not known which changed functions of %s the tests execute: %v", what, err)
-	}
-	nothing := func() {}
-	if p.Suite.MeasuresCoverage() {
-		return nothing, nothing
-	}
-	dir, remove, err := supervisor.TempDir("", "faultgate-")
-	if err != nil {
-		unknown("the clients", err)
-		return nothing, nothing
-	}
+// coverChanges makes the head write to dir the coverage of the clients' changed functions, and returns those.
+func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedModule) {
 	coverage := &suite.Coverage{Dir: dir}
-	var changed []changedModule
 	for _, head := range p.Head.Clients {
 		functions, err := changedFunctions(ctx, p.Base.Clients, head, dir)
 		if err != nil {
-			unknown(head.Module, err)
-		} else if len(functions) > 0 {
-			changed, p.Head.Coverage = append(changed, changedModule{head.Module, functions}), coverage
-			for _, f := range functions {
-				coverage.Packages = append(coverage.Packages, f.Package())
-			}
+			changed = append(changed, changedModule{path: head.Module, err: err})
+			continue
+		}
+		if len(functions) > 0 {
+			changed, p.Head.Coverage = append(changed, changedModule{path: head.Module, functions: functions}), coverage
+		}
+		for _, f := range functions {
+			coverage.Packages = append(coverage.Packages, f.Package())
 		}
 	}
-	return func() {
-		for _, m := range changed {
-			if left, err := changedcode.Unexecuted(m.functions, coverage.Profiles()); err != nil {
-				unknown(m.path, err)
-			} else {
-				p.note("%s", m.describe(left))
-			}
+	coverage.Packages = slices.Compact(slices.Sorted(slices.Values(coverage.Packages)))
+	return changed
+}
+
+// coverage returns which of the changed functions have run. No failure of this changes the decision.
+func (r *runner) coverage() (all []gate.Coverage) {
+	for _, m := range r.changed {
+		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions)}, m.err
+		var left []changedcode.Function
+		if err == nil {
+			left, err = changedcode.Unexecuted(m.functions, r.Head.Coverage.Profiles())
 		}
-	}, remove
+		if err != nil {
+			c.Unknown = err.Error()
+		}
+		for _, f := range left {
+			c.NotRun = append(c.NotRun, f.Name)
+		}
+		all = append(all, c)
+	}
+	return all
 }
 
 // changedFunctions returns none for a module that the base lacks.
@@ -73,18 +70,4 @@ func changedFunctions(ctx context.Context, base []suite.Client, head suite.Clien
 		return nil, err
 	}
 	return changedcode.Functions(head.Module, before, after)
-}
-
-func (m changedModule) describe(unexecuted []changedcode.Function) string {
-	if len(unexecuted) == 0 {
-		return fmt.Sprintf("the tests entered every changed function of %s (%d)", m.path, len(m.functions))
-	}
-	var names []string
-	for _, f := range unexecuted {
-		names = append(names, f.Name)
-	}
-	if len(names) > maxUnexecuted {
-		names = append(names[:maxUnexecuted], fmt.Sprintf("and %d more", len(names)-maxUnexecuted))
-	}
-	return fmt.Sprintf("no test executed %d of the %d changed functions of %s: %s", len(unexecuted), len(m.functions), m.path, strings.Join(names, ", "))
 }

@@ -20,6 +20,7 @@ import (
 
 const (
 	module = "example.com/client"
+	cpus   = 2
 	limit  = 5 * time.Minute
 	// grace is how long the tests of a machine take to end after an interrupt.
 	grace = 5 * time.Second
@@ -34,6 +35,8 @@ type script struct{ base, head string }
 type machine struct {
 	// takes has the durations of claims. The default is a second.
 	takes map[string]time.Duration
+	// load has the CPUs that a claim keeps busy while it runs. The default is all of them.
+	load map[string]float64
 	// scripts has the claims that do not always pass.
 	scripts map[string]script
 	// listed has the claims that are listed as bad, with their versions. The symptom is a loss, unless stalls is set.
@@ -50,6 +53,12 @@ type machine struct {
 	played           map[string]int
 	running, maxJobs int
 	budget           time.Duration
+	// beside has, for each "SIDE CLAIM", the runs that it has overlapped with. active has those that are running.
+	beside map[string][]string
+	active []string
+	// busy counts the CPU seconds until since.
+	busy  float64
+	since time.Time
 }
 
 var claims = []string{"explore", "sweep", "rare-a", "rare-b", "core-a", "core-b", raceClaim, "feature-codecs", "old-bug"}
@@ -84,15 +93,19 @@ func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration)
 	if m.flags != nil {
 		m.flags(p)
 	}
-	m.played = map[string]int{}
-	r := p.newRunner(ctx, m.execute)
-	r.raced, r.width = p.Cases.Among("p/"+raceClaim+"/c"), 1
+	m.played, m.beside, m.since = map[string]int{}, map[string][]string{}, time.Now()
+	r := p.newRunner(ctx)
+	r.execute, r.cpus = m.execute, &cpuGauge{count: cpus, busy: m.busySeconds}
+	r.raced = p.Cases.Among("p/" + raceClaim + "/c")
+	if p.Within > 0 {
+		r.width = 1
+	}
 	began := time.Now()
-	result, _, _ := r.compare(ctx)
+	result, _ := r.compare(ctx)
 	return result, time.Since(began)
 }
 
-func (m *machine) execute(ctx context.Context, s *suite.Suite, j job) *results.Report {
+func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.Report {
 	m.mu.Lock()
 	m.running++
 	m.maxJobs = max(m.maxJobs, m.running)
@@ -134,9 +147,9 @@ func namesOf(e results.Entry, w suite.Sweep) (names []string) {
 	return []string{e.Case}
 }
 
-func (m *machine) run(ctx context.Context, j job, e results.Entry, name string) results.Cell {
+func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string) results.Cell {
+	defer m.begin(j.side.Name + " " + e.ClaimID)()
 	m.mu.Lock()
-	m.runs = append(m.runs, j.side.Name+" "+e.ClaimID)
 	n := m.played[j.side.Name+name]
 	m.played[j.side.Name+name]++
 	m.mu.Unlock()
@@ -165,6 +178,38 @@ func (m *machine) run(ctx context.Context, j job, e results.Entry, name string) 
 	letters = cmp.Or(letters, ".")
 	m.outcome(&cell, letters[min(n, len(letters)-1)])
 	return cell
+}
+
+// begin records the start of a run, and returns the function that records its end.
+func (m *machine) begin(run string) (end func()) {
+	m.busySeconds()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, other := range m.active {
+		m.beside[run], m.beside[other] = append(m.beside[run], other), append(m.beside[other], run)
+	}
+	m.runs, m.active = append(m.runs, run), append(m.active, run)
+	return func() {
+		m.busySeconds()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		i := slices.Index(m.active, run)
+		m.active = slices.Delete(m.active, i, i+1)
+	}
+}
+
+// busySeconds returns the CPU time so far, plus one so that it is never zero.
+func (m *machine) busySeconds() float64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	load := 0.0
+	for _, run := range m.active {
+		_, claim, _ := strings.Cut(run, " ")
+		load += cmp.Or(m.load[claim], cpus)
+	}
+	m.busy += min(load, cpus) * time.Since(m.since).Seconds()
+	m.since = time.Now()
+	return m.busy + 1
 }
 
 // outcome gives a run the result that a letter stands for. A dot passes.

@@ -2,56 +2,66 @@ package comparison
 
 import (
 	"slices"
-	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// tier is a group of cases in the order of a comparison with a time limit.
+// tier is a row in the order of a comparison.
 type tier struct {
 	name string
 	// has selects the cases. A case belongs to the first tier that has it.
 	has func(*runner, results.Entry) bool
+	// onBase selects the cases that the base runs regardless of the head's results. Nil is none.
+	onBase func(*runner, results.Entry) bool
 	// share is the part of the remaining time that an optional tier may take. Zero is a tier that a decision requires.
 	share float64
-	// bothSides runs the base regardless of the head's results.
-	bothSides bool
+	// alone keeps the first runs of other tiers from running beside this tier, or before its repeats.
+	alone bool
 }
 
-// order has the tiers that are most likely to show a regression for their CPU time first.
-var order = []tier{
-	{name: "cases listed as bad", has: (*runner).isListedForHead},
-	{name: "features", has: func(r *runner, e results.Entry) bool { return e.IsFeature() && !r.raced.Named(e.Case) }, bothSides: true},
+// limitedOrder is that with a time limit: the tiers that are most likely to show a regression for their CPU time
+// come first.
+var limitedOrder = []tier{
+	{name: "cases listed as bad", has: (*runner).isListedForHead, alone: true},
+	{name: "features", has: func(r *runner, e results.Entry) bool { return r.isFeature(e) && !r.raced.Named(e.Case) }, onBase: always},
+	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
 	{name: "race detector", has: func(r *runner, e results.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
 	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
-	{name: "sweep trials", has: func(_ *runner, e results.Entry) bool { return e.IsSweep() && !e.IsExploration() }, share: 0.6},
-	{name: "episodes", has: func(_ *runner, e results.Entry) bool { return e.IsExploration() }, share: 1},
-	{name: "cases of bugs in both versions", has: func(*runner, results.Entry) bool { return true }, share: 1},
+	{name: "sweep trials", has: (*runner).sweeps, share: 0.6},
+	{name: "episodes", has: (*runner).explores, share: 1, alone: true},
+	{name: "cases of bugs in both versions", has: always, share: 1},
 }
 
-const (
-	// reserveShare is the part of the limit in which no optional tier runs, so that a difference can be confirmed.
-	reserveShare = 0.25
-	// minWindow is the least time for which clusters are worth starting, and fairWindow what a tier gets if it can,
-	// whatever its share.
-	minWindow  = 20 * time.Second
-	fairWindow = 45 * time.Second
-	// episodeShare is the part of their window in which episodes are drawn. Replays and costs take the rest.
-	episodeShare = 0.3
-)
-
-// isListedForHead leaves intermittent failures to the core, where they run beside other cases.
-func (r *runner) isListedForHead(e results.Entry) bool {
-	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, r.Head.Set) && r.hasNewBug(e)
+// fullOrder is that without a time limit. Explorations run only as many episodes as the machine has time for, and
+// sweeps get the most verdicts out of one broker.
+var fullOrder = []tier{
+	{name: "first suspects", has: func(r *runner, e results.Entry) bool { return r.FailFast && r.isSuspect(e) }, onBase: (*runner).needsBaseSoon, alone: true},
+	{name: "features", has: (*runner).isFeature, onBase: always},
+	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
+	{name: "episodes", has: (*runner).explores, alone: true},
+	{name: "suspects", has: (*runner).isSuspect, onBase: (*runner).needsBaseSoon},
+	{name: "sweep trials", has: (*runner).sweeps},
+	{name: "other cases", has: always, onBase: (*runner).needsBaseSoon},
 }
 
-// hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
-func (r *runner) hasNewBug(e results.Entry) bool {
-	listed := listedAsBad(e, r.Head.Set) && !listedAsBad(e, r.Base.Set)
-	return slices.Contains(r.Findings.Added, e.Case) || listed && !slices.Contains(r.Findings.Shared, e.Case)
+// costsClaim is the claim whose measurements other tests would disturb.
+const costsClaim = "feature-costs"
+
+func always(*runner, results.Entry) bool { return true }
+
+func (r *runner) isFeature(e results.Entry) bool { return e.IsFeature() && !r.measures(e) }
+func (*runner) measures(e results.Entry) bool    { return e.ClaimID == costsClaim }
+func (*runner) sweeps(e results.Entry) bool      { return e.IsSweep() && !e.IsExploration() }
+func (*runner) explores(e results.Entry) bool    { return e.IsExploration() }
+
+// needsBaseSoon reports whether the base will probably have to run a case. It would get the expected failures anyway,
+// but later, and with new clusters for each few of them.
+func (r *runner) needsBaseSoon(e results.Entry) bool {
+	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.Set))
 }
 
 // isCore takes all selected cases if none is in the core, so that "allow" rests on something.
@@ -67,12 +77,53 @@ func (r *runner) isCore(e results.Entry) bool {
 	return r.InCore(e) && !r.stallsOnBothSides(e)
 }
 
-// stallsOnBothSides reports whether a case is known to wait out a deadline with either version. It takes long, and
-// shows little.
-func (r *runner) stallsOnBothSides(e results.Entry) bool {
-	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool {
-		return c.Symptom != "" && c.Symptom != evidence.Stall
-	})
-	listed := listedAsBad(e, r.Head.Set) && listedAsBad(e, r.Base.Set)
-	return r.Base.Code == r.Head.Code && (listed || slices.Contains(r.Findings.Shared, e.Case))
+// group is a tier with its cases.
+type group struct {
+	tier
+	cases results.Catalogue
+}
+
+// groups sorts the cases into the tiers of the comparison's order, and leaves out the tiers without any.
+func (r *runner) groups() (groups []*group) {
+	order, left := fullOrder, slices.Concat(r.Cases, r.Added)
+	if r.Within > 0 {
+		order = limitedOrder
+	}
+	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e results.Entry) bool { return !e.IsFeature() && r.InCore(e) })
+	for _, t := range order {
+		g := &group{tier: t, cases: seq.Filter(left, func(e results.Entry) bool { return t.has(r, e) })}
+		left = seq.Filter(left, func(e results.Entry) bool { return !g.cases.Named(e.Case) })
+		if len(g.cases) > 0 {
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
+// firstRuns returns the jobs for some cases of a group.
+func (r *runner) firstRuns(g *group, cases results.Catalogue) []*job {
+	added := seq.Filter(cases, func(e results.Entry) bool { return r.Added.Named(e.Case) })
+	onHead := seq.Filter(cases, func(e results.Entry) bool { return !added.Named(e.Case) })
+	onBase := seq.Filter(onHead, func(e results.Entry) bool { return g.onBase != nil && g.onBase(r, e) })
+	paired := r.Within == 0 && r.Parallel > 1 && r.Base.Cache == nil && len(onBase) == len(onHead)
+	return r.separateRaces(
+		job{side: &r.Head, group: g, share: g.share, cases: onHead, paired: paired},
+		job{side: &r.Base, group: g, share: g.share, cases: onBase, paired: paired},
+		job{side: &r.Head, group: g, share: g.share, cases: added, added: true},
+	)
+}
+
+// limit returns the time limit as the gate takes it, or nil.
+func (r *runner) limit() *gate.Limit {
+	if r.Within == 0 {
+		return nil
+	}
+	l := &gate.Limit{Within: r.Within}
+	for _, g := range r.planned {
+		l.Groups = append(l.Groups, gate.Group{Name: g.name, Cases: g.cases, Required: g.share == 0, BothSides: g.onBase != nil})
+	}
+	if r.suspectDir != "" {
+		l.Costs = len(r.Cases.Explorations())
+	}
+	return l
 }

@@ -1,7 +1,6 @@
 package comparison
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -35,7 +34,11 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 		{Case: "passes", Client: module}, listed("open", ">=v1.0.0", false), listed("new", ">=v1.1.0", false), listed("flaky", ">=v1.1.0", true),
 	}}
 	on := func(side *Side) (names []string) {
-		for _, j := range slices.Concat(p.stages()...) {
+		r, jobs := p.newRunner(t.Context()), []*job{}
+		for _, g := range r.groups() {
+			jobs = append(jobs, r.firstRuns(g, g.cases)...)
+		}
+		for _, j := range jobs {
 			for _, e := range j.cases {
 				if j.side == side {
 					names = append(names, e.Case)
@@ -48,14 +51,4 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 	require.Equal(t, []string{"new", "open"}, on(&p.Base))
 	p.FailFast = true
 	require.Equal(t, []string{"new", "flaky", "open"}, on(&p.Base))
-}
-
-func TestExplorationsHaveTheMachineToThemselves(t *testing.T) {
-	exploration := results.Entry{Case: "kafkatest/explore/franz-go"}
-	for _, failFast := range []bool{false, true} {
-		p := &Plan{Parallel: 2, FailFast: failFast, Cases: results.Catalogue{{Case: "kafkatest/sweep/franz-go"}, exploration, {Case: "kafkatxn/zombie"}}}
-		explores := func(j job) bool { return j.cases.Named(exploration.Case) }
-		stages := slices.DeleteFunc(p.stages(), func(jobs []job) bool { return !slices.ContainsFunc(jobs, explores) })
-		require.Equal(t, [][]job{{{side: &p.Head, cases: results.Catalogue{exploration}}}}, stages)
-	}
 }

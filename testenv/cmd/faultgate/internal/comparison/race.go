@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
@@ -33,19 +34,19 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 	return raced
 }
 
-// separateRaces gives each run of a case with the race detector a job. The detector reports a race once in a process,
-// and fails all tests that are running.
-func (r *runner) separateRaces(jobs []job) (separated []job) {
+// separateRaces gives each run of a case with the race detector a job, and drops the jobs without cases. The detector
+// reports a race once in a process, and fails all tests that are running.
+func (r *runner) separateRaces(jobs ...job) (separated []*job) {
 	for _, j := range jobs {
-		cases := j.cases
-		j.cases = slices.DeleteFunc(slices.Clone(cases), func(e results.Entry) bool { return r.raced.Named(e.Case) })
-		separated = append(separated, j)
-		for _, e := range cases {
-			if r.raced.Named(e.Case) {
-				one := j
-				one.cases, one.race, one.times = results.Catalogue{e}, true, min(j.times, 1)
-				separated = append(separated, slices.Repeat([]job{one}, max(j.times, 1))...)
-			}
+		raced := seq.Filter(j.cases, func(e results.Entry) bool { return r.raced.Named(e.Case) })
+		j.cases = seq.Filter(j.cases, func(e results.Entry) bool { return !raced.Named(e.Case) })
+		if len(j.cases) > 0 {
+			separated = append(separated, &j)
+		}
+		for _, e := range slices.Repeat(raced, max(j.times, 1)) {
+			one := j
+			one.cases, one.race, one.times = results.Catalogue{e}, true, min(j.times, 1)
+			separated = append(separated, &one)
 		}
 	}
 	return separated

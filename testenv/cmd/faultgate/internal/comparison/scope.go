@@ -148,17 +148,13 @@ func (sc *Scope) Unchanged() (same suite.Set, err error) {
 }
 
 // builtAnyway returns the releases with which the comparison builds all tests in the ordinary way, or nil.
-// Without --within, the head is built for coverage, and the base of --quick only as needed.
+// The head is built for coverage, and the base of --quick without --within only as needed.
 func (sc *Scope) builtAnyway() (clients []suite.Client) {
 	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
-		side := ch.base
-		if sc.Within > 0 {
-			side = ch.head
-		}
-		if sc.Quick && sc.Within == 0 || slices.ContainsFunc(side, func(d dependency) bool { return d.Release == "" }) {
+		if sc.Quick && sc.Within == 0 || slices.ContainsFunc(ch.base, func(d dependency) bool { return d.Release == "" }) {
 			return nil
 		}
-		clients = append(clients, side.clients()...)
+		clients = append(clients, ch.base.clients()...)
 	}
 	return clients
 }

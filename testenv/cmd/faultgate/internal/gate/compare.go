@@ -86,10 +86,12 @@ type Comparison struct {
 	Known
 	// Limit is nil unless the comparison had a time limit.
 	Limit *TimeLimit `json:"time_limit,omitempty"`
+	// Coverage has the modules with changed functions.
+	Coverage []Coverage `json:"coverage,omitempty"`
 	// Needs are the runs that the decision still takes.
 	Needs Needs `json:"-"`
 
-	interrupted bool
+	interrupted, own bool
 	// tentative are the cases with a trait that seems to differ, and needs repeats.
 	tentative []string
 }

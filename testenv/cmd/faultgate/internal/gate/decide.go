@@ -16,6 +16,8 @@ type Results struct {
 	BaseCompleted, HeadCompleted map[string]bool
 	// CostsCompared counts the explorations whose costs were compared.
 	CostsCompared int
+	// Coverage is that of the [Comparison].
+	Coverage []Coverage
 }
 
 // Policy is all that a decision depends on apart from the results.
@@ -24,6 +26,8 @@ type Policy struct {
 	Base, Head string
 	// Quick lets a case hold without a run on the base, unless [results.Cell.NeedsBase] says otherwise.
 	Quick bool
+	// Own reports whether the cases are the user's.
+	Own bool
 	// Strict and Known are those of the [Comparison].
 	Strict bool
 	Known  Known
@@ -66,6 +70,7 @@ func Decide(r Results, p Policy) *Comparison {
 		c.Needs = c.needs(r, p)
 		return c
 	}
+	c.Coverage, c.own = r.Coverage, p.Own
 	if p.Limit != nil {
 		c.endAtLimit(*p.Limit)
 		c.Limit = c.account(r, *p.Limit)

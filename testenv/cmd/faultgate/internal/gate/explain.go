@@ -16,11 +16,15 @@ func (c *Comparison) Title() string {
 	return c.Decision() + ": " + cmp.Or(c.Subject, c.Base+" → "+c.Head)
 }
 
-// Remarks returns a line for what a time limit left out, for each untested client, and for the libraries under each wrapper.
+// Remarks returns a line for what a time limit left out, for the changed functions that were run, for each untested
+// client, and for the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
 	if c.Limit != nil {
 		lines = append(lines, c.Limit.String())
+	}
+	if text := c.coverageLine(); text != "" {
+		lines = append(lines, text)
 	}
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))

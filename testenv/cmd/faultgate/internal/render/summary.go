@@ -21,9 +21,9 @@ type Section struct {
 // ChangesHeading is that of the differences that are no regressions.
 const ChangesHeading = "what changes for you"
 
-// Sections returns the lists that are not empty: what was known beforehand, and then the changes.
+// Sections returns the lists that are not empty: what was known beforehand, the changes, and what was not run.
 func Sections(c *gate.Comparison) []Section {
-	return append(knownSections(c.Known), changeSections(c)...)
+	return slices.Concat(knownSections(c.Known), changeSections(c), coverageSections(c))
 }
 
 func knownSections(k gate.Known) []Section {
@@ -45,6 +45,16 @@ func changeSections(c *gate.Comparison) []Section {
 		}
 	}
 	return []Section{{ChangesHeading, lines, 12}}
+}
+
+// coverageSections are for files. A terminal gets only their counts, which are among the remarks.
+func coverageSections(c *gate.Comparison) (sections []Section) {
+	for _, m := range c.Coverage {
+		if len(m.NotRun) > 0 {
+			sections = append(sections, Section{"changed functions of " + m.Module + " that no test ran", m.NotRun, 12})
+		}
+	}
+	return sections
 }
 
 func texts[T fmt.Stringer](items []T) (lines []string) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,23 +40,22 @@ func (s *Suite) MeasuresCoverage() bool {
 	})
 }
 
-// coverFlags returns the function that returns the flags for the next go test. They name only packages that
-// the tests are built from, because the go command warns about any other.
-func (s *Suite) coverFlags(ctx context.Context, env []string, c *Coverage) func() []string {
-	var linked []string
-	if c != nil {
-		quiet := *s
-		quiet.Stderr = io.Discard
-		args := slices.Concat([]string{"list", "-e", "-deps", "-test", "-f={{.ImportPath}}"}, picked(s.Flags, "tags"), s.Packages)
-		listed, _ := quiet.goCommandIn(ctx, env, args...) // go test reports what is wrong
-		linked = slices.DeleteFunc(strings.Fields(listed), func(p string) bool { return !slices.Contains(c.Packages, p) })
+// flags returns those for the next go test. They always name all packages, so that no test binary is linked again.
+func (c *Coverage) flags() []string {
+	if c == nil {
+		return nil
 	}
-	return func() []string {
-		if len(linked) == 0 {
-			return nil
-		}
-		return []string{"-coverpkg=" + strings.Join(linked, ","), "-coverprofile=" + c.profile(c.runs.Add(1))}
-	}
+	return []string{"-coverpkg=" + strings.Join(c.Packages, ","), "-coverprofile=" + c.profile(c.runs.Add(1))}
+}
+
+var unlinkedWarning = regexp.MustCompile(`(?m)^warning: no packages being tested depend on matches for pattern .*\n`)
+
+// withoutUnlinked drops the go command's warnings about covered packages that the tests are not built from.
+type withoutUnlinked struct{ io.Writer }
+
+func (w withoutUnlinked) Write(p []byte) (int, error) {
+	_, err := w.Writer.Write(unlinkedWarning.ReplaceAll(p, nil))
+	return len(p), err
 }
 
 // SourceOf returns the directory of a client's code. scratch is an empty directory outside any module.

@@ -271,9 +271,12 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
-	cover := s.coverFlags(ctx, env, set.Coverage)
+	tester := *s
+	if set.Coverage != nil {
+		tester.Stderr = withoutUnlinked{s.Stderr}
+	}
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return s.goTest(ctx, slices.Concat(args, cover(), packages, s.selects, verbose(flags)),
+		return tester.goTest(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
 			slices.Concat(env, s.sweepSettings(spent), s.episodeSettings(spent, crashed)), &out)
 	}
 	began := time.Now()

@@ -1,0 +1,133 @@
+package comparison
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+)
+
+const (
+	// maxRepeats limits the repeats of a case, even if they yield no results.
+	maxRepeats = 4
+	// maxOverlapped is the most cases whose repeats on the head run concurrently.
+	maxOverlapped = 2
+	// longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.
+	longWait = 20 * time.Second
+)
+
+// round has the follow-up jobs that one decision has called for.
+type round struct{ jobs []*job }
+
+// owes reports whether a job of the round has yet to report a run of a case or trial. Judging it earlier would block
+// for a flaky failure that the base has not had the same number of chances to show.
+func (o *round) owes(name string) bool {
+	return slices.ContainsFunc(o.jobs, func(j *job) bool { return j.owes(name) })
+}
+
+// needed returns the cases for which the decision needs runs that are neither running nor waiting.
+func (r *runner) needed(result *gate.Comparison) results.Catalogue {
+	n := result.Needs
+	return seq.Filter(r.Cases, func(e results.Entry) bool {
+		hasTrials := slices.ContainsFunc(n.Trials, func(t gate.TrialRuns) bool { return t.Case == e.Case })
+		wanted := hasTrials || r.needsBase(result, e) || r.needsRepeat(n, e) || r.needsSweep(n, e)
+		return wanted && !r.fruitless[e.Case] && !r.isPending(result, e)
+	})
+}
+
+// isPending reports whether a case has a follow-up under way, or a first run on the base that is worth waiting for.
+func (r *runner) isPending(result *gate.Comparison, e results.Entry) bool {
+	isListed := !slices.ContainsFunc(result.Changes, func(ch gate.Change) bool { return ch.Case == e.Case && ch.Head != nil && !ch.Head.Accepted() })
+	return slices.ContainsFunc(slices.Concat(r.running, r.waiting), func(j *job) bool {
+		switch {
+		case !j.cases.Named(e.Case):
+			return false
+		case j.isFollowUp():
+			return e.IsSweep() || j.owes(e.Case)
+		case j.side != &r.Base:
+			return false
+		case slices.Contains(r.running, j):
+			return j.owes(e.Case) && !r.ranOnBase[e.Case]
+		}
+		return !r.FailFast || isListed
+	})
+}
+
+func (r *runner) needsBase(result *gate.Comparison, e results.Entry) bool {
+	return slices.Contains(result.Needs.Base, e.Case) && !r.ranOnBase[e.Case] &&
+		!slices.ContainsFunc(r.started, func(j *job) bool { return j.side == &r.Base && !j.isFollowUp() && j.cases.Named(e.Case) })
+}
+
+func (r *runner) needsRepeat(n gate.Needs, e results.Entry) bool {
+	return slices.Contains(n.Repeats, e.Case) && r.repeats[e.Case] < maxRepeats
+}
+
+// needsSweep reports whether a sweep has not run its trials because its fault-free run failed by accident.
+func (r *runner) needsSweep(n gate.Needs, e results.Entry) bool {
+	return slices.Contains(n.Sweeps, e.Case) && r.repeats[e.Case] > 0 && r.sweepsAgain[e.Case] < 2
+}
+
+// newRound returns the follow-up jobs for some needed cases. g is their group if that runs alone, and otherwise nil.
+func (r *runner) newRound(result *gate.Comparison, cases results.Catalogue, g *group) []*job {
+	faultFree := suite.Sweep{FaultFree: true}
+	onBase := seq.Filter(cases, func(e results.Entry) bool { return r.needsBase(result, e) })
+	for _, e := range onBase {
+		r.ranOnBase[e.Case] = true
+	}
+	o := &round{r.separateRaces(slices.Concat(
+		[]job{{side: &r.Base, cases: onBase, sweep: faultFree, urgent: true}}, r.caseRepeats(result, cases), r.trialRuns(result.Needs, cases))...)}
+	for _, j := range o.jobs {
+		j.round, j.group = o, g
+	}
+	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.Head }) {
+		_, _ = fmt.Fprintln(r.Suite.Stderr, "repeat the cases and trials whose results differ")
+	}
+	return slices.Clone(o.jobs)
+}
+
+func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) []job {
+	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsRepeat(result.Needs, e) })
+	// A confirmation takes three runs, so the second and third share a build and a cluster.
+	times := max(1, 3-r.Suite.Runs())
+	for _, e := range cases {
+		if r.repeats[e.Case] > 0 {
+			times = 1
+		}
+		r.repeats[e.Case]++
+	}
+	failures := seq.Filter(result.Changes, func(ch gate.Change) bool { return cases.Named(ch.Case) && ch.Kind == gate.Unconfirmed })
+	overlaps := slices.ContainsFunc(failures, func(ch gate.Change) bool { return r.FailFast || r.Within > 0 && ch.Head.ScenarioTime() >= longWait })
+	base := job{side: &r.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, times: times, urgent: len(failures) > 0}
+	head, copies := base, 1
+	head.side = &r.Head
+	if overlaps && r.Parallel > 1 && len(cases) <= maxOverlapped {
+		// A stall waits out its budget on an idle machine, so further clusters are worth the earlier decision.
+		head.times, copies = 1, times
+	}
+	return append([]job{base}, slices.Repeat([]job{head}, copies)...)
+}
+
+func (r *runner) trialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {
+	for _, e := range cases.Sweeps() {
+		if r.needsSweep(n, e) {
+			r.sweepsAgain[e.Case]++
+			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, times: 1})
+		}
+		add := func(side *Side, trials []string) {
+			if len(trials) > 0 {
+				jobs = append(jobs, job{side: side, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+			}
+		}
+		for _, runs := range n.Trials {
+			if runs.Case == e.Case {
+				add(&r.Base, runs.Base)
+				add(&r.Head, runs.Head)
+			}
+		}
+	}
+	return jobs
+}

@@ -1,0 +1,163 @@
+package comparison
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+)
+
+// job is one run of some cases on one side.
+type job struct {
+	side  *Side
+	cases results.Catalogue
+	sweep suite.Sweep
+	// group is that of a first run, or of a follow-up whose group runs alone. Otherwise it is nil.
+	group *group
+	// round is nil for a first run.
+	round *round
+	// share is that of the tier for an optional job, and zero for any other.
+	share float64
+	// times replaces -count, unless it is zero.
+	times int
+	// added means that the base lacks the cases.
+	added bool
+	// paired means that the other side runs the same cases at the same time.
+	paired bool
+	// urgent means that a follow-up is about a failure, so even in a group that runs alone its sides run concurrently.
+	urgent bool
+	// race builds with the race detector.
+	race bool
+	// screens means that the job compares the costs of episodes, and has no results of its own.
+	screens bool
+
+	// runs is how often a started job runs each case, and cancel ends it.
+	runs   int
+	cancel context.CancelCauseFunc
+	// ended has the results so far. report replaces them, and is nil until the job has ended.
+	ended  []results.Cell
+	report *results.Report
+	// cut reports whether the job ran out of time.
+	cut bool
+}
+
+func (j *job) isFollowUp() bool { return j.round != nil }
+func (j *job) isOptional() bool { return j.share > 0 }
+func (j *job) isAlone() bool    { return j.group != nil && j.group.alone }
+
+// explores reports whether the job draws random episodes.
+func (j *job) explores() bool {
+	return len(j.cases.Explorations()) > 0 && len(j.sweep.Trials) == 0 && !j.screens
+}
+
+// owes reports whether the job has yet to report a run of a case or trial.
+func (j *job) owes(name string) bool {
+	if j.report != nil {
+		return false
+	}
+	owed := seq.Count(j.sweep.Trials, func(trial string) bool { return j.cases[0].Case+"/"+trial == name })
+	if listed := j.cases.Among(name); len(listed) > 0 && len(j.sweep.Trials) == 0 {
+		owed = max(1, len(listed[0].Tests))
+	}
+	return owed*max(1, j.runs) > seq.Count(j.ended, func(c results.Cell) bool { return c.Case == name })
+}
+
+// start runs a job in a goroutine, which passes what happens to the loop as events.
+func (r *runner) start(ctx context.Context, j *job) {
+	stopWindow := func() {}
+	switch {
+	case r.Within == 0 || !j.isOptional():
+	case j.explores(): // The budget limits episodes. Cutting them off would lose what they have found.
+		r.Suite = r.Suite.WithEpisodesUpTo(scale(r.window(j), episodeShare))
+	default:
+		ctx, stopWindow = context.WithTimeoutCause(ctx, r.window(j), errOutOfTime)
+	}
+	ctx, j.cancel = context.WithCancelCause(ctx)
+	s := r.suiteOf(j)
+	j.runs = s.Runs()
+	r.started, r.running = append(r.started, j), append(r.running, j)
+	r.cpus.reset()
+	show := r.Suite.Finished
+	s.Finished = func(p results.Progress) {
+		if outOfTime(ctx) {
+			return // The tests are being interrupted.
+		}
+		if show != nil {
+			show(p)
+		}
+		if p.Cell != nil && j.cases.Named(p.Cell.SweepCase()) {
+			cell := *p.Cell
+			r.events <- func() { j.ended = append(j.ended, cell) }
+		}
+	}
+	go func() {
+		defer stopWindow()
+		defer j.cancel(nil)
+		if j.screens {
+			r.screenCosts(ctx, s, j)
+			return
+		}
+		report := r.execute(ctx, s, j)
+		cut := outOfTime(ctx)
+		r.events <- func() { r.finish(j, report, cut) }
+	}()
+}
+
+func (r *runner) suiteOf(j *job) *suite.Suite {
+	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
+	if j.screens {
+		return s
+	}
+	if j.times > 0 {
+		s = s.Times(j.times)
+	}
+	if r.suspectDir != "" && j.side == &r.Head && len(j.cases.Explorations()) > 0 {
+		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
+	}
+	if j.race {
+		s = s.WithRace()
+	}
+	if j.paired || r.Within > 0 && j.isFollowUp() {
+		s = s.BesideAnother()
+	}
+	if r.Within > 0 && len(j.cases.Sweeps()) == len(j.cases) && len(j.cases.Explorations()) == 0 {
+		s = s.WithFewTrials()
+	}
+	return s
+}
+
+// finish records the end of a job, and queues what follows from it.
+func (r *runner) finish(j *job, report *results.Report, cut bool) {
+	r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
+	j.report, j.cut = report, cut
+	if cut {
+		j.report = cutShort(j.ended)
+	}
+	switch {
+	case j.isFollowUp():
+		for _, e := range j.cases {
+			r.fruitless[e.Case] = r.fruitless[e.Case] || len(j.report.Cells) == 0
+		}
+	case cut && j.isOptional():
+		r.requeue(j)
+	case j.explores() && !j.added:
+		r.queueCosts(j)
+	}
+}
+
+// cutShort returns the report of a job that ran out of time, from the results that it had until then. A sweep without
+// trials says nothing, and neither does an exploration, whose findings may be missing.
+func cutShort(ended []results.Cell) *results.Report {
+	report := results.NewReport()
+	for _, c := range ended {
+		hasTrials := slices.ContainsFunc(ended, func(t results.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held })
+		if !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
+			report.Cells = append(report.Cells, c)
+		}
+	}
+	return report
+}

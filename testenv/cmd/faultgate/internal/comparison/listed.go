@@ -1,0 +1,99 @@
+package comparison
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// listedAsBad reports whether a case is known to fail with the set's version of its client or its broker.
+func listedAsBad(e results.Entry, set suite.Set) bool {
+	broker := slices.IndexFunc(set.Brokers, func(b suite.Broker) bool { return b.Name == suite.BrokerOf(e) })
+	return slices.ContainsFunc(e.KnownBad, func(at results.Combination) bool {
+		if broker >= 0 && at.Broker != "" {
+			if listed := at.Broker == set.Brokers[broker].Version; !listed || at.Client == "" {
+				return listed
+			}
+		}
+		return slices.ContainsFunc(set.Clients, func(c suite.Client) bool {
+			return library.Current(c.Module) == library.Current(e.Client) && at.Covers(c.Version)
+		})
+	})
+}
+
+// alwaysFails is listedAsBad without the intermittent failures.
+func alwaysFails(e results.Entry, set suite.Set) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool { return c.Sometimes })
+	return listedAsBad(e, set)
+}
+
+// isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which
+// an intermittent failure is worth only if the first regression is all that counts.
+func (p *Plan) isSuspect(e results.Entry) bool {
+	switch {
+	case e.IsSweep():
+		return false
+	case p.Suspects != nil, p.Base.Cache != nil:
+		return slices.Contains(p.Suspects, e.ClaimID)
+	}
+	return !listedAsBad(e, p.Base.Set) && (alwaysFails(e, p.Head.Set) || p.FailFast && listedAsBad(e, p.Head.Set))
+}
+
+// isListedForHead leaves intermittent failures to the core, where they run beside other cases.
+func (p *Plan) isListedForHead(e results.Entry) bool {
+	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, p.Head.Set) && p.hasNewBug(e)
+}
+
+// hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
+func (p *Plan) hasNewBug(e results.Entry) bool {
+	listed := listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set)
+	return slices.Contains(p.Findings.Added, e.Case) || listed && !slices.Contains(p.Findings.Shared, e.Case)
+}
+
+// stallsOnBothSides reports whether a case is known to wait out a deadline with either version. It takes long, and
+// shows little.
+func (p *Plan) stallsOnBothSides(e results.Entry) bool {
+	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool {
+		return c.Symptom != "" && c.Symptom != evidence.Stall
+	})
+	listed := listedAsBad(e, p.Head.Set) && listedAsBad(e, p.Base.Set)
+	return p.Base.Code == p.Head.Code && (listed || slices.Contains(p.Findings.Shared, e.Case))
+}
+
+// sharedBugs returns the intermittent data bugs that the claims list for both sides. It is empty if the sides
+// also differ in their own code, which may be what loses the data.
+func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
+	for _, e := range p.Cases {
+		for _, bad := range e.KnownBad {
+			one := results.Entry{Client: e.Client, KnownBad: []results.Combination{bad}}
+			intermittent := e.ClaimID != "" && bad.Sometimes && bad.Symptom.Conclusive() && bad.Check != ""
+			if intermittent && p.Base.Code == p.Head.Code && listedAsBad(one, p.Base.Set) && listedAsBad(one, p.Head.Set) {
+				bugs = append(bugs, gate.SharedBug{Client: e.Client, Check: bad.Check})
+			}
+		}
+	}
+	return bugs
+}
+
+// listedForBoth returns the cases whose listed failures a comparison with a time limit takes for those of both sides,
+// without running the base: they list nothing for the head alone. An exploration does not say what it lists.
+func (p *Plan) listedForBoth() map[string]bool {
+	names := map[string]bool{}
+	if p.Within == 0 || p.Base.Code != p.Head.Code {
+		return names
+	}
+	for _, e := range p.Cases {
+		all := slices.Concat(slices.Collect(maps.Values(e.KnownTrials))...)
+		names[e.Case] = !e.IsExploration() && !slices.ContainsFunc(append(all, e.KnownBad...), func(bad results.Combination) bool {
+			one := e
+			one.KnownBad = []results.Combination{bad}
+			return listedAsBad(one, p.Head.Set) && !listedAsBad(one, p.Base.Set)
+		})
+	}
+	return names
+}

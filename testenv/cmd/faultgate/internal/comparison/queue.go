@@ -1,0 +1,210 @@
+package comparison
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+)
+
+const (
+	// reserveShare is the part of the limit in which no optional test starts, so that a difference can be confirmed.
+	reserveShare = 0.25
+	// minWindow is the least time for which clusters are worth starting, and fairWindow what an optional tier gets if
+	// it can, whatever its share.
+	minWindow  = 20 * time.Second
+	fairWindow = 45 * time.Second
+	// episodeShare is the part of their window in which episodes are drawn. Replays and costs take the rest.
+	episodeShare = 0.3
+	// extraFirstRuns and extraRepeats are how many jobs may run beyond the width. Each takes clusters and their memory.
+	extraFirstRuns = 2
+	extraRepeats   = 3
+)
+
+// errOutOfTime is the cause with which the comparison ends runs that it has no time for.
+var errOutOfTime = errors.New("the time limit has passed")
+
+func outOfTime(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errOutOfTime) }
+
+func scale(d time.Duration, share float64) time.Duration { return time.Duration(float64(d) * share) }
+
+// loop runs the comparison. Whenever there is room, it starts the most valuable job that waits: a required first run,
+// then a repeat, then an optional first run. It returns when no job is running and none can start.
+func (r *runner) loop(ctx context.Context) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if r.Within > 0 {
+		_, _ = fmt.Fprintf(r.Suite.Stderr, "the tests are built, and the time limit of %v starts\n", r.Within)
+		limited, cancel := context.WithTimeoutCause(ctx, r.Within, errOutOfTime)
+		defer cancel()
+		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.Within, 1-reserveShare))
+	}
+	for _, g := range r.planned {
+		r.waiting = append(r.waiting, r.firstRuns(g, g.cases)...)
+	}
+	tick := time.NewTicker(sampleEvery)
+	defer tick.Stop()
+	result := r.decide()
+	for {
+		for started := true; started && ctx.Err() == nil; {
+			started = r.startNext(ctx, result)
+		}
+		if len(r.running) == 0 {
+			r.expired = outOfTime(ctx)
+			return
+		}
+		select {
+		case <-tick.C:
+			r.cpus.sample()
+		case apply := <-r.events:
+			r.applyAll(apply)
+			if ctx.Err() == nil {
+				result = r.decide()
+				r.react(result, stop)
+			}
+		}
+	}
+}
+
+// applyAll applies an event and those that wait behind it, so that a burst of results is judged once.
+func (r *runner) applyAll(apply func()) {
+	for {
+		apply()
+		select {
+		case apply = <-r.events:
+		default:
+			return
+		}
+	}
+}
+
+// react announces regressions, and ends the runs that a regression makes pointless.
+func (r *runner) react(result *gate.Comparison, stop func()) {
+	r.announce(result)
+	if len(result.Confirmed()) == 0 {
+		return
+	}
+	if r.FailFast {
+		final := r.results()
+		r.stoppedAt = &final
+		stop()
+		return
+	}
+	r.waiting = slices.DeleteFunc(r.waiting, (*job).isOptional)
+	for _, j := range seq.Filter(r.running, (*job).isOptional) {
+		j.cancel(errOutOfTime)
+	}
+}
+
+// startNext starts the most valuable job if there is room for it. It reports whether the queue has advanced.
+func (r *runner) startNext(ctx context.Context, result *gate.Comparison) bool {
+	if !slices.ContainsFunc(r.waiting, (*job).isFollowUp) {
+		cases, g := r.due(r.needed(result))
+		r.waiting = append(r.newRound(result, cases, g), r.waiting...)
+	}
+	if len(r.waiting) == 0 {
+		return false
+	}
+	switch j := r.waiting[0]; {
+	case j.isOptional() && !r.hasTimeFor(j):
+	case r.admits(j):
+		r.start(ctx, j)
+	default:
+		return false
+	}
+	r.waiting = r.waiting[1:]
+	return true
+}
+
+// due returns those of the needed cases whose follow-ups start now, and their group if it runs alone. The others wait,
+// since a later round finds idle clusters, and takes all failures in one run.
+func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
+	isRequired := func(j *job) bool { return !j.isOptional() && !j.isFollowUp() }
+	var anyRequired bool
+	for _, g := range r.planned {
+		own := seq.Filter(needed, func(e results.Entry) bool { return g.share == 0 && g.cases.Named(e.Case) })
+		if g.alone && len(own) > 0 && len(own.Sweeps()) == 0 {
+			if slices.ContainsFunc(r.running, func(j *job) bool { return j.group == g }) && !r.inReserve() && !r.FailFast {
+				return nil, nil
+			}
+			return own, g
+		}
+		anyRequired = anyRequired || len(own) > 0
+	}
+	switch {
+	case r.Parallel == 1 && len(r.running) > 0:
+		return nil, nil
+	case r.inReserve(), (r.Within == 0 || r.FailFast) && !slices.ContainsFunc(r.running, (*job).isFollowUp):
+		return needed, nil
+	case !r.FailFast && slices.ContainsFunc(r.waiting, isRequired):
+		return nil, nil
+	case r.hasRoom(), anyRequired && seq.All(r.running, (*job).isOptional):
+		return needed, nil
+	}
+	return nil, nil
+}
+
+func (r *runner) inReserve() bool { return r.Within > 0 && !time.Now().Before(r.reserveBegins) }
+
+// hasRoom reports whether the machine can serve a further job without delaying those that are running.
+func (r *runner) hasRoom() bool {
+	n := len(r.running)
+	return n < r.width || r.Parallel > 1 && n < r.width+extraFirstRuns && r.cpus.areIdle()
+}
+
+// admits reports whether a job may start beside those that are running. Optional jobs hold up no follow-up.
+func (r *runner) admits(j *job) bool {
+	rivals := r.running
+	if j.isFollowUp() && r.Parallel > 1 {
+		rivals = seq.Filter(rivals, func(other *job) bool { return !other.isOptional() })
+	}
+	disturbs := slices.ContainsFunc(rivals, func(other *job) bool { return other.group != j.group && (other.isAlone() || j.isAlone()) })
+	switch {
+	case r.Parallel == 1:
+		return len(rivals) == 0
+	case j.isFollowUp() && (r.inReserve() || r.FailFast && j.group == nil):
+		return len(rivals) < r.width+extraRepeats
+	case disturbs:
+		return false
+	case j.isAlone() && !j.urgent:
+		return len(rivals) < r.width
+	case j.isFollowUp():
+		return len(rivals) < r.width+extraRepeats
+	}
+	return r.hasRoom()
+}
+
+// hasTimeFor reports whether an optional job is worth starting. The very first job always is.
+func (r *runner) hasTimeFor(j *job) bool {
+	left := time.Until(r.reserveBegins)
+	if j.explores() {
+		return r.Within == 0 || len(r.started) == 0 || left >= fairWindow
+	}
+	return r.Within == 0 || len(r.started) == 0 || left >= minWindow
+}
+
+// window returns how long an optional job may run under a time limit. It leaves time for the tiers behind it.
+func (r *runner) window(j *job) time.Duration {
+	left := time.Until(r.reserveBegins)
+	if r.waiting[len(r.waiting)-1].group == j.group {
+		return left
+	}
+	return max(scale(left, j.share), min(left, fairWindow))
+}
+
+// requeue puts the cases that the window of a job had no time for behind all others.
+func (r *runner) requeue(j *job) {
+	lacking := r.results().Lacking(gate.Group{Cases: j.cases})
+	if len(j.cases.Sweeps()) > 0 || len(r.announced) > 0 {
+		return
+	}
+	for _, again := range r.firstRuns(j.group, lacking) {
+		again.share = 1
+		r.waiting = append(r.waiting, again)
+	}
+}

@@ -1,0 +1,36 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Coverage says which of the functions that the head has changed in a module were run. It does not decide.
+type Coverage struct {
+	Module string `json:"module"`
+	// Changed counts the changed functions, and NotRun names those that no test has entered.
+	Changed int      `json:"changed"`
+	NotRun  []string `json:"not_run,omitempty"`
+	// Unknown says why that was not measured, or is empty.
+	Unknown string `json:"unknown,omitempty"`
+}
+
+// coverageLine says how much of the changed code the decision rests on, or returns "".
+func (c *Comparison) coverageLine() string {
+	var parts, counts []string
+	for _, m := range c.Coverage {
+		if m.Unknown != "" {
+			parts = append(parts, fmt.Sprintf("it is not known which changed functions of %s were run: %s", m.Module, m.Unknown))
+		} else {
+			counts = append(counts, fmt.Sprintf("%d of the %d changed functions of %s", m.Changed-len(m.NotRun), m.Changed, m.Module))
+		}
+	}
+	if counts != nil {
+		parts = slices.Insert(parts, 0, "the tests ran "+strings.Join(counts, ", and "))
+	}
+	if parts != nil && !c.own {
+		parts = append(parts, "your own tests (--own) cover the calls that you make")
+	}
+	return strings.Join(parts, "; ")
+}
