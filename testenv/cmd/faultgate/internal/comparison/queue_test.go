@@ -300,3 +300,12 @@ func TestFollowUpWithoutResultsIsNotTriedForever(t *testing.T) {
 	require.Equal(t, "undecided", result.Decision())
 	require.Equal(t, 2, runs)
 }
+
+func TestSharedBugCostsOneRunOnEachSide(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{scripts: map[string]script{"core-a": {"s", "c"}}}
+		result, _ := m.compare(t.Context())
+		require.Equal(t, "allow", result.Decision())
+		require.Equal(t, []int{1, 1}, []int{m.count("base core-a"), m.count("head core-a")})
+	})
+}

@@ -65,7 +65,7 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	}
 	r.policy = gate.Policy{
 		Base: p.Base.Name, Head: p.Head.Name, Quick: p.Quick, Strict: p.Strict, Own: p.Own, Known: p.Known, Untested: p.Untested,
-		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), NamedBrokers: p.NamedBrokers,
+		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), AddedBugs: p.Findings.Added, NamedBrokers: p.NamedBrokers,
 	}
 	return r
 }

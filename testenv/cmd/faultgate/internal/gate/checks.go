@@ -28,6 +28,8 @@ type CheckCount struct {
 	sometimes bool
 	// shared says that a [SharedBug] can explain the failure.
 	shared bool
+	// followsShared says that the failure is a consequence of one that the base has too, and brings no new symptom.
+	followsShared bool
 }
 
 func (n CheckCount) String() string {
@@ -80,8 +82,22 @@ func countChecks(base, head []*results.Cell) []CheckCount {
 			baseAsBad: seq.Count(base, func(c *results.Cell) bool {
 				return same(c) || c.Has(worse) || len(c.Checks()) > 0 && c.Replays() < needed
 			}),
-			sometimes: slices.ContainsFunc(base, func(c *results.Cell) bool { return listsSometimes(c, f) }),
+			followsShared: followsShared(f, base, head),
+			sometimes:     slices.ContainsFunc(base, func(c *results.Cell) bool { return listsSometimes(c, f) }),
 		})
 	}
 	return counts
+}
+
+// followsShared reports whether a failure of head is a consequence of a failure that the base has too. How far a failing
+// client gets differs from run to run, so that says nothing about the upgrade, unless it proves a bug of a new kind.
+func followsShared(f evidence.FailedCheck, base, head []*results.Cell) bool {
+	anyHas := func(runs []*results.Cell, is func(evidence.FailedCheck) bool) bool {
+		return slices.ContainsFunc(runs, func(c *results.Cell) bool { return c.Has(is) })
+	}
+	isSharedCause := func(cause evidence.FailedCheck) bool {
+		return cause.Check == f.Follows && anyHas(base, func(g evidence.FailedCheck) bool { return sameFailure(cause, g) })
+	}
+	isNew := f.Symptom.Conclusive() && !anyHas(base, func(g evidence.FailedCheck) bool { return g.Symptom == f.Symptom })
+	return f.Follows != "" && !isNew && anyHas(head, isSharedCause)
 }

@@ -23,7 +23,7 @@ const (
 	NotRun Kind = "not run"
 	// Holds is a case that recovers with head and was not run with base, or cannot be.
 	Holds Kind = "holds"
-	// KnownFailure is a case that base has not run, and that fails on head with a listed open bug.
+	// KnownFailure is a case that base has not run, and that fails on head with a known bug.
 	KnownFailure Kind = "known failure"
 	// Unconfirmed is a failure on head whose repeats were not completed.
 	Unconfirmed Kind = "unconfirmed"
@@ -62,6 +62,12 @@ type Change struct {
 	// side, too rarely to count.
 	FailsOnBoth bool `json:"fails_on_both,omitempty"`
 	Flaky       bool `json:"flaky,omitempty"`
+	// Optional marks an unconfirmed failure that does not decide: a time limit has ended the repeats of an optional
+	// test, and nothing suggests yet that only the head keeps failing.
+	Optional bool `json:"optional,omitempty"`
+
+	// showsKnownBug reports whether the case is that of a finding which the head adds.
+	showsKnownBug bool
 }
 
 // Comparison is what a change of versions does to the cases.
@@ -149,6 +155,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.markShared(p.Shared)
+		ch.showsKnownBug = slices.Contains(p.AddedBugs, ch.Case)
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()
@@ -195,7 +202,7 @@ func (ch *Change) kind() Kind {
 		return Fixed
 	case base.IsLeftOut() && head.Holds():
 		return Holds
-	case base.IsLeftOut() && head != nil && seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return c.Holds() || c.Accepted() }):
+	case base.IsLeftOut() && head.Fails() && (ch.showsKnownBug || ch.headFailsAsListed()):
 		return KnownFailure
 	case ch.heaviest().weight() > tolerated:
 		return ch.kindOfNewFailure()
@@ -295,7 +302,7 @@ func (c *Comparison) has(kind Kind) bool {
 
 // Undecided reports whether the change keeps the comparison from allowing, although it does not block.
 func (ch Change) Undecided() bool {
-	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost()
+	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost() && !ch.Optional
 }
 
 // ExitCode is 1 to block; 3 if nothing is worse as far as there are verdicts, but one is

@@ -35,6 +35,8 @@ type Policy struct {
 	Shared []SharedBug
 	// ListedForBoth has the cases whose listed failures need no run on the base.
 	ListedForBoth map[string]bool
+	// AddedBugs has the cases that show the findings which only the head has.
+	AddedBugs []string
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
 	NamedBrokers []string
 	// Untested returns the changed clients and brokers for which the changes have no verdict. It may be nil.

@@ -17,7 +17,7 @@ func (c *Comparison) Title() string {
 }
 
 // Remarks returns a line for what a time limit left out, for the changed functions that were run, for each untested
-// client, and for the libraries under each wrapper.
+// client and case, and for the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
 	if c.Limit != nil {
@@ -28,6 +28,11 @@ func (c *Comparison) Remarks() []string {
 	}
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
+	}
+	for _, ch := range c.Changes {
+		if ch.Head.MissedFault() && seq.All(ch.HeadRuns.cells, (*results.Cell).MissedFault) {
+			lines = append(lines, fmt.Sprintf("not tested: %s: the client did not meet the fault", ch.Case))
+		}
 	}
 	for _, ch := range c.Changes {
 		for i, cell := range []*results.Cell{ch.Base, ch.Head} {
@@ -48,7 +53,9 @@ func (ch Change) Notable() bool {
 }
 
 // Urgent reports whether even the shortest report explains the change.
-func (ch Change) Urgent() bool { return ch.Kind == Regressed || ch.Kind == SeenOnce || ch.Undecided() }
+func (ch Change) Urgent() bool {
+	return ch.Kind == Regressed || ch.Kind == SeenOnce || ch.Optional || ch.Undecided()
+}
 
 // Label returns the kind for people: it tells unchanged cases that fail from those that pass.
 func (ch Change) Label() Kind {
@@ -115,6 +122,9 @@ func (c *Comparison) Closing() string {
 	}
 	if c.Limit.Missed() && !c.Blocks() {
 		parts = append(parts, c.Limit.Advice())
+	}
+	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Optional }) {
+		parts = append(parts, "an optional test failed once, and the time ended before that was settled: compare its case with --case")
 	}
 	if c.Stopped {
 		parts = append(parts, "stopped at the first regression (--fail-fast)")

@@ -31,7 +31,8 @@ func (r Runs) needsRetry() bool {
 }
 
 // discardOverloaded takes the verdict from the failed runs with an overlong fault, which were not the scenario that
-// the checks assume. If a side keeps failing that way, its client is the cause, and the verdicts stand.
+// the checks assume. If a side keeps failing that way, or the other side fails in the same way, the client is the cause,
+// and the verdicts stand.
 func (ch *Change) discardOverloaded() {
 	fastest := map[string]time.Duration{}
 	for _, c := range slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()) {
@@ -41,10 +42,11 @@ func (ch *Change) discardOverloaded() {
 			}
 		}
 	}
-	for _, side := range []Runs{ch.BaseRuns, ch.HeadRuns} {
+	sides := [][]*results.Cell{ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()}
+	for i, side := range sides {
 		reasons := map[*results.Cell]string{}
-		for _, c := range side.cells {
-			if reason := overlongFault(c, fastest); reason != "" {
+		for _, c := range side {
+			if reason := overlongFault(c, fastest); reason != "" && !failsLike(c, sides[1-i]) {
 				reasons[c] = reason
 			}
 		}
@@ -79,4 +81,13 @@ func overlongFault(c *results.Cell, fastest map[string]time.Duration) string {
 		}
 	}
 	return ""
+}
+
+// failsLike reports whether one of the other runs has each failure of a run, apart from its consequences.
+func failsLike(c *results.Cell, others []*results.Cell) bool {
+	return seq.All(c.Checks(), func(f evidence.FailedCheck) bool {
+		return f.Follows != "" || slices.ContainsFunc(others, func(other *results.Cell) bool {
+			return other.Has(func(g evidence.FailedCheck) bool { return sameFailure(f, g) })
+		})
+	})
 }

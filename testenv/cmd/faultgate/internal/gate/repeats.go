@@ -28,7 +28,7 @@ const (
 func (n CheckCount) weight() weight {
 	onlyHead := n.baseAsBad == 0
 	switch {
-	case !n.moreOnHead():
+	case !n.moreOnHead(), n.followsShared:
 		return tolerated
 	case n.chance() <= significance:
 		return confirmed

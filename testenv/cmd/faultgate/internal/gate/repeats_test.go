@@ -35,6 +35,10 @@ func runOfLetter(letter byte) results.Cell {
 		'a': {Verdict: evidence.Environment, ReasonKind: evidence.Asserted},
 		'f': {Verdict: evidence.Recovered, Details: took(2_000)},
 		'o': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(37_000)},
+		'O': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(2_000)},
+		'n': {Verdict: evidence.NotRun},
+		'm': {Verdict: evidence.Recovered, Warnings: []evidence.FailedCheck{{Check: evidence.FaultMetCheck, Symptom: evidence.Violation, Warning: true}}},
+		'C': fails(known, evidence.FailedCheck{Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Follows: stall.Check}),
 		's': fails(stall),
 		'l': fails(loss),
 		'd': fails(evidence.FailedCheck{Check: stall.Check, Symptom: evidence.Duplicates}),
@@ -61,46 +65,51 @@ func settle(base, head string, shared ...SharedBug) (c *Comparison, runs int) {
 
 func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 	for name, test := range map[string]struct{ base, head, decision, closing string }{
-		"both pass":                      {".", ".", "allow", "1 unchanged"},
-		"a new warning":                  {"...", "www", "block", "1 regressed"},
-		"a single warning":               {".....", "w....", "allow", "1 unchanged"},
-		"an old warning":                 {"w", "w", "allow", "1 unchanged"},
-		"a fix":                          {"s", ".", "allow", "1 fixed"},
-		"a deterministic stall":          {"...", "sss", "block", "1 regressed"},
-		"a frequent stall":               {".....", "s.s.s", "block", "1 regressed"},
-		"an occasional stall":            {".....", "s..s.", "undecided", "1 environment"},
-		"a single stall":                 {".....", "s....", "allow", "1 flaky"},
-		"a single violation":             {".....", "v....", "allow", "1 seen once"},
-		"equally flaky":                  {".s", "s.", "allow", "1 failing on both sides"},
-		"sometimes becomes always":       {"~~~~", "ssss", "block", "1 regressed"},
-		"sometimes stays sometimes":      {"~~~", "s..", "allow", "1 flaky"},
-		"loss":                           {"...", "lll", "block", "1 regressed"},
-		"a single loss":                  {".....", "l....", "allow", "1 seen once"},
-		"a single panic":                 {".....", "p....", "allow", "1 seen once"},
-		"a rare loss of both":            {"..l", "l..", "allow", "1 failing on both sides"},
-		"a loss that recurs once":        {".....", "l.l..", "undecided", "1 environment"},
-		"the harness fails once":         {"..", "h.", "allow", "1 unchanged"},
-		"the harness keeps failing":      {"...", "hhh", "undecided", "1 environment"},
-		"the set-up fails once":          {"..", "a.", "allow", "1 unchanged"},
-		"the set-up keeps failing":       {"...", "aaa", "undecided", "1 environment"},
-		"a loss in an overlong fault":    {"ff", "of", "allow", "1 unchanged"},
-		"the head makes it overlong":     {"fff", "ooo", "block", "1 regressed"},
-		"loss in a repeat":               {".s..", "slll", "block", "1 regressed"},
-		"a panic surfaces elsewhere":     {"p", "P", "undecided", "1 failing on both sides; " + nothingPassed},
-		"a known stall":                  {"k", "k", "allow", "1 failing on both sides"},
-		"loss behind it":                 {"kkk", "LLL", "block", "1 regressed"},
-		"another symptom":                {"kkk", "ddd", "block", "1 regressed"},
-		"another symptom than sometimes": {"~~~", "ddd", "block", "1 regressed"},
-		"a milder symptom":               {"d", "k", "allow", "1 failing on both sides"},
-		"a consequence varies":           {"kkk", "ckk", "allow", "1 failing on both sides"},
-		"a new consequence each time":    {"kkkk", "cccc", "block", "1 regressed"},
-		"head never starts":              {"..", "bb", "block", "1 regressed"},
-		"base never starts":              {"bb", "..", "allow", "1 fixed"},
-		"one false start":                {"...", "b..", "allow", "1 flaky"},
-		"neither starts":                 {"b", "b", "undecided", "1 environment"},
-		"a repeat has no verdict":        {".e..", "ssss", "block", "1 regressed"},
-		"a single stall in too few runs": {".....", "s..ee", "undecided", "1 environment"},
-		"nothing passes":                 {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
+		"both pass":                          {".", ".", "allow", "1 unchanged"},
+		"a new warning":                      {"...", "www", "block", "1 regressed"},
+		"a single warning":                   {".....", "w....", "allow", "1 unchanged"},
+		"an old warning":                     {"w", "w", "allow", "1 unchanged"},
+		"a fix":                              {"s", ".", "allow", "1 fixed"},
+		"a deterministic stall":              {"...", "sss", "block", "1 regressed"},
+		"a frequent stall":                   {".....", "s.s.s", "block", "1 regressed"},
+		"an occasional stall":                {".....", "s..s.", "undecided", "1 environment"},
+		"a single stall":                     {".....", "s....", "allow", "1 flaky"},
+		"a single violation":                 {".....", "v....", "allow", "1 seen once"},
+		"equally flaky":                      {".s", "s.", "allow", "1 failing on both sides"},
+		"sometimes becomes always":           {"~~~~", "ssss", "block", "1 regressed"},
+		"sometimes stays sometimes":          {"~~~", "s..", "allow", "1 flaky"},
+		"loss":                               {"...", "lll", "block", "1 regressed"},
+		"a single loss":                      {".....", "l....", "allow", "1 seen once"},
+		"a single panic":                     {".....", "p....", "allow", "1 seen once"},
+		"a rare loss of both":                {"..l", "l..", "allow", "1 failing on both sides"},
+		"a loss that recurs once":            {".....", "l.l..", "undecided", "1 environment"},
+		"the harness fails once":             {"..", "h.", "allow", "1 unchanged"},
+		"the harness keeps failing":          {"...", "hhh", "undecided", "1 environment"},
+		"the set-up fails once":              {"..", "a.", "allow", "1 unchanged"},
+		"the set-up keeps failing":           {"...", "aaa", "undecided", "1 environment"},
+		"a loss in an overlong fault":        {"ff", "of", "allow", "1 unchanged"},
+		"the head makes it overlong":         {"fff", "ooo", "block", "1 regressed"},
+		"loss in a repeat":                   {".s..", "slll", "block", "1 regressed"},
+		"a panic surfaces elsewhere":         {"p", "P", "undecided", "1 failing on both sides; " + nothingPassed},
+		"a known stall":                      {"k", "k", "allow", "1 failing on both sides"},
+		"loss behind it":                     {"kkk", "LLL", "block", "1 regressed"},
+		"another symptom":                    {"kkk", "ddd", "block", "1 regressed"},
+		"another symptom than sometimes":     {"~~~", "ddd", "block", "1 regressed"},
+		"a milder symptom":                   {"d", "k", "allow", "1 failing on both sides"},
+		"a consequence varies":               {"k", "c", "allow", "1 failing on both sides"},
+		"a new symptom follows":              {"kkkk", "CCCC", "block", "1 regressed"},
+		"the cause is new as well":           {"...", "ccc", "block", "1 regressed"},
+		"a shared loss in an overlong fault": {"O", "o", "undecided", "1 failing on both sides; " + nothingPassed},
+		"the base lacks the feature":         {"n", "k", "allow", "1 known failure"},
+		"a new feature has an unknown bug":   {"n", "s", "undecided", "1 environment"},
+		"the client misses the fault":        {".", "m", "allow", "1 unchanged"},
+		"head never starts":                  {"..", "bb", "block", "1 regressed"},
+		"base never starts":                  {"bb", "..", "allow", "1 fixed"},
+		"one false start":                    {"...", "b..", "allow", "1 flaky"},
+		"neither starts":                     {"b", "b", "undecided", "1 environment"},
+		"a repeat has no verdict":            {".e..", "ssss", "block", "1 regressed"},
+		"a single stall in too few runs":     {".....", "s..ee", "undecided", "1 environment"},
+		"nothing passes":                     {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, runs := settle(test.base, test.head)
@@ -217,5 +226,45 @@ func TestOptionalCaseWhoseSetUpKeepsFailingIsNotDroppedAtTheLimit(t *testing.T) 
 		c, _ := settle("...", head)
 		c.endAtLimit(Limit{Groups: []Group{{Cases: results.Catalogue{{Case: "orders/one"}}}}})
 		require.Len(t, c.Changes, changes, head)
+	}
+}
+
+func TestFindingOfAFeatureThatTheBaseLacksIsAKnownFailure(t *testing.T) {
+	r := Results{Base: &results.Report{Cells: []results.Cell{runOfLetter('n')}}, Head: &results.Report{Cells: []results.Cell{runOfLetter('s')}}}
+	c := Decide(r, Policy{AddedBugs: []string{"orders/one"}})
+	require.Equal(t, "allow: 1 known failure", c.Decision()+": "+c.Closing())
+}
+
+func TestCaseWhoseClientMissesTheFaultIsNamedAndNeedsNoRun(t *testing.T) {
+	c := Decide(Results{Base: results.NewReport(), Head: &results.Report{Cells: []results.Cell{runOfLetter('m')}}}, Policy{Quick: true})
+	require.Equal(t, "allow", c.Decision())
+	require.Empty(t, c.Needs.Base)
+	require.Equal(t, []string{"not tested: orders/one: the client did not meet the fault"}, c.Remarks())
+}
+
+func TestUnsettledFailureOfAnOptionalTestDecidesOnlyIfItLooksLikeARegression(t *testing.T) {
+	for _, test := range []struct {
+		base, head       string
+		required, strict bool
+		decision         string
+	}{
+		{head: "s", decision: "allow"},
+		{base: "..", head: "s.", decision: "allow"},
+		{base: ".", head: "s", decision: "undecided"},
+		{base: "...", head: "s.s", decision: "undecided"},
+		{head: "s", required: true, decision: "undecided"},
+		{head: "s", strict: true, decision: "undecided"},
+	} {
+		runs := func(letters string) *results.Report {
+			r := results.NewReport()
+			for _, letter := range []byte(letters) {
+				r.Cells = append(r.Cells, runOfLetter(letter))
+			}
+			return r
+		}
+		limit := &Limit{Groups: []Group{{Cases: results.Catalogue{{Case: "orders/one"}}, Required: test.required}}}
+		c := Decide(Results{Base: runs(test.base), Head: runs(test.head), Ended: true}, Policy{Quick: true, Strict: test.strict, Limit: limit})
+		require.Equal(t, test.decision, c.Decision(), test)
+		require.True(t, c.Changes[0].Urgent(), "the report explains it")
 	}
 }

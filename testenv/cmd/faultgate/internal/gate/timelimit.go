@@ -86,12 +86,16 @@ func (c *Comparison) endAtLimit(l Limit) {
 		return ch.Head == nil || l.isOptional(ch) && (onlyWarns || excused)
 	})
 	for i := range c.Changes {
-		switch ch := &c.Changes[i]; {
+		ch := &c.Changes[i]
+		switch {
 		case ch.Base == nil && ch.Head.Accepted():
 			ch.Kind = KnownFailure
 		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
 			ch.Kind = Unconfirmed
 		}
+		// A base that has no result by now probably stalls too, and a head that has passed since is flaky.
+		inconclusive := ch.Base == nil || ch.heaviest().Head == 1 && ch.heaviest().HeadRuns > 1
+		ch.Optional = ch.Kind == Unconfirmed && l.isOptional(*ch) && inconclusive && !c.Strict && !ch.isOnlyCost()
 	}
 	c.sort()
 }

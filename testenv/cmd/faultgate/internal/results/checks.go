@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -26,13 +27,13 @@ func (c *Cell) Fails() bool { return c.HasVerdict() && !c.Holds() }
 func (c *Cell) IsLeftOut() bool { return c != nil && c.Outcome() == LeftOut }
 
 // NeedsBase reports whether the run may be a regression.
-func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.Warnings) > 0 }
+func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.clientWarnings()) > 0 }
 
 // Checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
 // an older version, it derives one from the verdict.
 func (c *Cell) Checks() []evidence.FailedCheck {
 	if len(c.FailedChecks) > 0 || !c.Fails() {
-		return slices.Concat(c.FailedChecks, c.Warnings)
+		return slices.Concat(c.FailedChecks, c.clientWarnings())
 	}
 	f := evidence.FailedCheck{
 		Check: cmp.Or(evidence.CheckID(c.FailedWait), evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
@@ -41,7 +42,7 @@ func (c *Cell) Checks() []evidence.FailedCheck {
 	if c.ReasonKind == evidence.Panicked || c.ReasonKind == evidence.NoVerdict {
 		f.Symptom = evidence.Panic
 	}
-	return append([]evidence.FailedCheck{f}, c.Warnings...)
+	return append([]evidence.FailedCheck{f}, c.clientWarnings()...)
 }
 
 // CheckLabels lists the recorded failed checks and warnings in one line.
@@ -64,3 +65,11 @@ func (c *Cell) Has(is func(evidence.FailedCheck) bool) bool {
 func (c *Cell) EndedEarly() bool {
 	return c.Fails() && len(c.FailedChecks) == 0 || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
 }
+
+// clientWarnings returns the warnings that are about the client, and not about the case.
+func (c *Cell) clientWarnings() []evidence.FailedCheck {
+	return seq.Filter(c.Warnings, func(f evidence.FailedCheck) bool { return f.Check != evidence.FaultMetCheck })
+}
+
+// MissedFault reports whether the run passed without its client meeting the fault, so that it may prove nothing.
+func (c *Cell) MissedFault() bool { return c.Holds() && len(c.clientWarnings()) < len(c.Warnings) }
