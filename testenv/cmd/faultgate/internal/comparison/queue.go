@@ -26,6 +26,9 @@ const (
 	extraRepeats   = 3
 )
 
+// LimitStarts begins the line of progress from which the time limit counts.
+const LimitStarts = "the tests are built, and the time limit"
+
 // errOutOfTime is the cause with which the comparison ends runs that it has no time for.
 var errOutOfTime = errors.New("the time limit has passed")
 
@@ -39,7 +42,7 @@ func (r *runner) loop(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	if r.Within > 0 {
-		_, _ = fmt.Fprintf(r.Suite.Stderr, "the tests are built, and the time limit of %v starts\n", r.Within)
+		_, _ = fmt.Fprintf(r.Suite.Stderr, "%s of %v starts\n", LimitStarts, r.Within)
 		limited, cancel := context.WithTimeoutCause(ctx, r.Within, errOutOfTime)
 		defer cancel()
 		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.Within, 1-reserveShare))

@@ -63,3 +63,12 @@ func TestOnlyAConfirmedNewFailureIsADetection(t *testing.T) {
 	assert.Equal(t, Missed, outcome(evidence.NotRecovered, evidence.NotRecovered, 3))
 	assert.Equal(t, NotRun, outcome(evidence.Recovered, evidence.Environment, 1))
 }
+
+func TestPairsOfASetAreReadFromTheData(t *testing.T) {
+	pairs, err := Pairs("../../../../../", "unseen")
+	require.NoError(t, err)
+	require.Len(t, pairs, 11)
+	require.Contains(t, pairs, Pair{"github.com/twmb/franz-go", "v1.20.3", "v1.20.4"})
+	_, err = Pairs("../../../../../", "set")
+	require.ErrorContains(t, err, "the sets are unseen, seen and clean")
+}

@@ -1,5 +1,5 @@
 // Benchmark runs the detection benchmark in a checkout. It records the result after each bug, and skips the bugs
-// that have one. See docs/reference/benchmark.md.
+// that have one. With -pairs, it runs the time-limited gate for real upgrades instead. See docs/reference/benchmark.md.
 package main
 
 import (
@@ -23,8 +23,10 @@ import (
 )
 
 var (
-	only     = flag.String("only", "", "measure only the bugs whose ID matches this regular expression")
+	only     = flag.String("only", "", "measure only the bugs whose ID, or the pairs whose module and versions, match this regular expression")
 	again    = flag.Bool("again", false, "also measure the bugs that have a result, and reuse no runs")
+	pairs    = flag.String("pairs", "", "run the gate for a set of upgrades: unseen, seen or clean; the arguments after -- are further flags of compare")
+	within   = flag.Duration("within", 5*time.Minute, "the time limit for each of the pairs")
 	table    = flag.Bool("table", false, "measure nothing, only update the table")
 	parallel = flag.Int("parallel", 0, "2 overlaps the sweep and the claims; 1 runs the sweep first; the default depends on CPUs and memory")
 )
@@ -48,6 +50,9 @@ func run() error {
 	pattern, errPattern := regexp.Compile(*only)
 	if err := errors.Join(errRoot, errBugs, errSettings, errPattern); err != nil {
 		return err
+	}
+	if *pairs != "" {
+		return runPairs(ctx, root, pattern)
 	}
 	selected := slices.DeleteFunc(slices.Clone(bugs), func(b detection.Bug) bool { return !pattern.MatchString(b.ID) })
 	switch {

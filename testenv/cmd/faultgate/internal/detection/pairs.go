@@ -1,0 +1,146 @@
+package detection
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/cpu"
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const pairsFile = "testenv/testdata/regressions.tsv"
+
+// Pair is an upgrade of a client from one release to another.
+type Pair struct{ Module, Base, Head string }
+
+func (p Pair) String() string { return p.Module + " " + p.Base + " to " + p.Head }
+
+// Pairs returns those of a set in the checkout's data: "unseen", "seen" or "clean".
+func Pairs(root, set string) (pairs []Pair, err error) {
+	text, err := os.ReadFile(filepath.Join(root, pairsFile))
+	if err != nil {
+		return nil, fmt.Errorf("read the pairs: %w", err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if row := strings.Split(line, "\t"); len(row) > 3 && row[0] == set && semver.IsValid(row[2]) {
+			pairs = append(pairs, Pair{row[1], row[2], row[3]})
+		}
+	}
+	if len(pairs) == 0 {
+		return nil, fmt.Errorf("%s has no set %q: the sets are unseen, seen and clean", pairsFile, set)
+	}
+	return pairs, nil
+}
+
+// Gated is what the gate made of a pair.
+type Gated struct {
+	Decision string
+	gate.Comparison
+	// Took is the time from the start of the limit to the exit, and Idle the share of it that the CPUs were idle.
+	Took time.Duration `json:"-"`
+	Idle float64       `json:"-"`
+}
+
+// String has a line with the decision, and one for each result that a reader has to compare with the regression.
+func (g Gated) String() string {
+	lines := []string{fmt.Sprintf("%s in %.0f s, CPUs %.0f %% idle, %d changes", g.Decision, g.Took.Seconds(), 100*g.Idle, len(g.Differences))}
+	lines = append(lines, g.Remarks()...)
+	for _, d := range g.Differences {
+		lines = append(lines, "change: "+d.String())
+	}
+	for _, ch := range g.Changes {
+		if ch.Urgent() && ch.Head != nil {
+			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Kind, ch.Case, evidence.OneLine(ch.Head.Reason)))
+		}
+	}
+	return strings.Join(lines, "\n  ")
+}
+
+// Gate runs the command faultgate for the pair, as a service would. It keeps the modules of both sides and the
+// comparison, result.json, in dir.
+func (p Pair) Gate(ctx context.Context, faultgate, dir string, within time.Duration, flags []string) (Gated, error) {
+	for side, version := range map[string]string{"base": p.Base, "head": p.Head} {
+		if err := writeService(ctx, filepath.Join(dir, side), p.Module+"@"+version); err != nil {
+			return Gated{}, err
+		}
+	}
+	var stdout bytes.Buffer
+	clock := new(limitClock)
+	cmd := exec.CommandContext(ctx, faultgate, append([]string{"compare", "-json", "-within", within.String(), "-base", "../base/go.mod"}, flags...)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(dir, "head"), &stdout, io.MultiWriter(os.Stderr, clock)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	errRun := cmd.Run() // Each decision but "allow" has an exit code.
+	var g Gated
+	g.Took, g.Idle = clock.read()
+	if err := json.Unmarshal(stdout.Bytes(), &g); err != nil {
+		return g, fmt.Errorf("read the comparison: %w", errors.Join(errRun, err))
+	}
+	return g, os.WriteFile(filepath.Join(dir, "result.json"), stdout.Bytes(), 0o600)
+}
+
+func writeService(ctx context.Context, dir, client string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	for _, args := range [][]string{{"mod", "init", "example.com/service"}, {"get", client}} {
+		cmd := exec.CommandContext(ctx, "go", args...)
+		cmd.Dir = dir
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("go %s: %w: %s", strings.Join(args, " "), err, out)
+		}
+	}
+	return nil
+}
+
+// limitClock reads the progress of a comparison, and notes the machine's CPU times when the time limit starts.
+type limitClock struct {
+	text  bytes.Buffer
+	began time.Time
+	idle  float64
+}
+
+func (c *limitClock) Write(p []byte) (int, error) {
+	if c.began.IsZero() {
+		c.text.Write(p)
+		if strings.Contains(c.text.String(), comparison.LimitStarts) {
+			c.began, c.idle = time.Now(), idleSeconds()
+		}
+	}
+	return len(p), nil
+}
+
+// read returns the time since the limit started, and the idle share of the CPUs. Both are zero if it never did.
+func (c *limitClock) read() (took time.Duration, idle float64) {
+	if c.began.IsZero() {
+		return 0, 0
+	}
+	took = time.Since(c.began)
+	return took, (idleSeconds() - c.idle) / took.Seconds()
+}
+
+// idleSeconds returns for how long the machine's CPUs have been idle on average, or NaN if that is unknown.
+func idleSeconds() float64 {
+	each, err := cpu.Times(true)
+	if err != nil {
+		return math.NaN()
+	}
+	sum := 0.0
+	for _, t := range each {
+		sum += t.Idle + t.Iowait
+	}
+	return sum / float64(len(each))
+}
