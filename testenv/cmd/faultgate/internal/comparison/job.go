@@ -49,6 +49,15 @@ func (j *job) isFollowUp() bool { return j.round != nil }
 func (j *job) isOptional() bool { return j.share > 0 }
 func (j *job) isAlone() bool    { return j.group != nil && j.group.alone }
 
+// stragglers is how many cases of a job never need all CPUs.
+const stragglers = 3
+
+// hasMuchRequiredWork reports whether a required job has more than a quarter of its cases left. CPUs that it leaves idle
+// are then only a lull, and an optional job would compete with it afterwards.
+func (j *job) hasMuchRequiredWork() bool {
+	return !j.isOptional() && len(j.cases)-len(j.ended) > max(stragglers, len(j.cases)/4)
+}
+
 // explores reports whether the job draws random episodes.
 func (j *job) explores() bool {
 	return len(j.cases.Explorations()) > 0 && len(j.sweep.Trials) == 0 && !j.screens

@@ -178,6 +178,8 @@ func (r *runner) admits(j *job) bool {
 		return len(rivals) < r.width
 	case j.isFollowUp():
 		return len(rivals) < r.width+extraRepeats
+	case j.isOptional():
+		return r.hasRoom() && !slices.ContainsFunc(rivals, (*job).hasMuchRequiredWork)
 	}
 	return r.hasRoom()
 }

@@ -309,3 +309,11 @@ func TestSharedBugCostsOneRunOnEachSide(t *testing.T) {
 		require.Equal(t, []int{1, 1}, []int{m.count("base core-a"), m.count("head core-a")})
 	})
 }
+
+func TestOptionalTestsDoNotStartInALullOfTheRequiredOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{more: strings.Fields("core-c core-d core-e core-f"), takes: durations{"core-a": time.Minute}, load: loads{"core-a": waits}}
+		m.compare(t.Context())
+		require.Empty(t, m.beside["head core-a"])
+	})
+}
