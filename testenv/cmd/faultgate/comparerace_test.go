@@ -51,6 +51,7 @@ func TestRaceThatOnlyTheHeadHasBlocksIfThereIsACCompiler(t *testing.T) {
 	cases(t)
 	writeFiles(t, map[string]string{"x_test.go": racesAtOne})
 	upgrade := []string{"compare", "-within", "1h", "-base", "go.mod", "-head", "old.mod"}
+	t.Setenv("GORACE", "halt_on_error=1 log_path="+t.TempDir()+"/race")
 	if new(suite.Suite).CanRace(t.Context()) {
 		out, _ := says(t, results.ExitFailed, upgrade...)
 		require.Regexp(t, `(?s)regressed: data race: .*pulsarcases.balance \(x_test.go:15\) and .*balance \(x_test.go:15\)`, out)

@@ -47,3 +47,13 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 	says(t, results.ExitFailed, "run", "-dependency", codec+"=v1.1.0")
 	says(t, exitUsage, "run", "-dependency", codec)
 }
+
+func TestRetractionThatCannotBeLookedUpIsNoted(t *testing.T) {
+	cases(t)
+	const unknown = "it is not known whether example.com/client v1.2.0 is retracted"
+	_, words := says(t, results.ExitOK, "compare", "-base", "old.mod")
+	require.NotContains(t, words, unknown)
+	t.Setenv("GOPROXY", "off")
+	_, words = says(t, results.ExitOK, "compare", "-base", "old.mod")
+	require.Contains(t, words, unknown)
+}

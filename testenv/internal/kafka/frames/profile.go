@@ -80,10 +80,11 @@ func halfUpgraded() Profile {
 
 // eventHubs has the versions that https://github.com/oliveigah/klife/issues/13 reports: those of Kafka 3.5 for offsets
 // and groups, and older ones for records and metadata. The APIs from SyncGroup on are assumed to be those of 3.5.
-// https://github.com/twmb/franz-go/issues/1022 reports the reset.
+// https://github.com/twmb/franz-go/issues/1022 reports the reset, in May 2025. Reports of 2026 show Metadata v9 and a
+// regular error response instead, so the service may no longer behave like this.
 func eventHubs() Profile {
 	p := Profile{
-		Name: "event-hubs", Title: "Azure Event Hubs", Release: "1.0.0", Needs: kafka35.Needs,
+		Name: "event-hubs", Title: "Azure Event Hubs (2025)", Release: "1.0.0", Needs: kafka35.Needs,
 		Highest: maps.Clone(kafka35.Highest), lowest: map[int16]int16{kmsg.Fetch.Int16(): 4}, resets: true,
 	}
 	maps.Copy(p.Highest, map[int16]int16{kmsg.Produce.Int16(): 7, kmsg.Fetch.Int16(): 6, kmsg.Metadata.Int16(): 5})

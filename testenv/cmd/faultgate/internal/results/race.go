@@ -64,15 +64,14 @@ func (c *Collector) raceOf(t *test) *firstRace {
 }
 
 // access is one side of a race, at its innermost frame outside the standard library.
-type access struct{ kind, function, position string }
+type access struct {
+	kind, function, position string
+	// found reports whether there is such a frame.
+	found bool
+}
 
 func (a access) String() string {
 	return fmt.Sprintf("%s in %s (%s)", a.kind, path.Base(a.function), a.position)
-}
-
-func (a access) inStandardLibrary() bool {
-	host, _, found := strings.Cut(a.function, "/")
-	return !found || !strings.Contains(host, ".")
 }
 
 func (a access) inHarness() bool {
@@ -89,9 +88,10 @@ func (r *firstRace) accesses() (found []access) {
 		if m := accessLine.FindStringSubmatch(line); m != nil {
 			found = append(found, access{kind: strings.ToLower(m[1]), function: "an unknown function", position: "no stack"})
 		}
-		if m := positionLine.FindStringSubmatch(line); m != nil && len(found) > 0 && found[len(found)-1].inStandardLibrary() {
+		if m := positionLine.FindStringSubmatch(line); m != nil && len(found) > 0 && !found[len(found)-1].found {
 			a := &found[len(found)-1]
 			a.function, a.position = strings.TrimSuffix(strings.TrimSpace(r.lines[i-1]), "()"), path.Base(m[1])
+			a.found = !inStandardLibrary(a.function, m[1])
 		}
 	}
 	return found

@@ -49,7 +49,7 @@ func parseTraceback(lines []string) traceback {
 		position, isPosition := strings.CutPrefix(lines[end], "\t")
 		function := strings.TrimPrefix(lines[end-1], "created by ")
 		tb.onTestGoroutine = tb.onTestGoroutine || strings.HasPrefix(function, "testing.tRunner")
-		if host, _, qualified := strings.Cut(function, "/"); isPosition && qualified && strings.Contains(host, ".") {
+		if isPosition && !inStandardLibrary(function, position) {
 			position, _, _ = strings.Cut(position, " +0x")
 			tb.frames = append(tb.frames, frame{strings.ReplaceAll(function, "%2e", "."), path.Base(position)})
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -117,7 +116,7 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 		dir += raceFlag
 	}
 	flags := []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
-	if !strings.Contains(os.Getenv("GOFLAGS"), "ldflags") {
+	if !strings.Contains(goFlags(), "ldflags") {
 		flags = append(flags, "-ldflags=-s -w") // With -o, go test would link debug information too, which takes longer.
 	}
 	return flags
@@ -135,6 +134,9 @@ func (s *Suite) Build(ctx context.Context, cases results.Catalogue, set Set) *re
 }
 
 const raceFlag = "-race"
+
+// raceOptions replace the user's, with which a race could end the process or be reported in a file.
+const raceOptions = "GORACE=halt_on_error=0"
 
 // WithRace returns the suite built with the race detector.
 func (s *Suite) WithRace() *Suite {

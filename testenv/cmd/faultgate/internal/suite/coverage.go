@@ -35,7 +35,7 @@ func (c *Coverage) profile(run int64) string { return filepath.Join(c.Dir, strco
 
 // MeasuresCoverage reports whether the user's flags of go test ask for coverage.
 func (s *Suite) MeasuresCoverage() bool {
-	return slices.ContainsFunc(slices.Concat(strings.Fields(os.Getenv("GOFLAGS")), s.Flags), func(flag string) bool {
+	return slices.ContainsFunc(slices.Concat(strings.Fields(goFlags()), s.Flags), func(flag string) bool {
 		return strings.HasPrefix(flag, "-cover") || strings.HasPrefix(flag, "--cover")
 	})
 }
@@ -63,7 +63,7 @@ func SourceOf(ctx context.Context, c Client, scratch string) (string, error) {
 	if c.isDirectory() {
 		return c.Version, nil
 	}
-	outside, env := &Suite{Dir: scratch}, []string{"GOFLAGS=" + strings.ReplaceAll(os.Getenv("GOFLAGS"), "-mod=vendor", "")}
+	outside, env := &Suite{Dir: scratch}, withoutVendor()
 	if _, err := outside.goCommandIn(ctx, env, "mod", "download", c.query()); err != nil {
 		return "", fmt.Errorf("download %s: %w", c.query(), err)
 	}

@@ -69,7 +69,7 @@ func (s *Suite) skipping(tests []string) string {
 	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
-	if flags := picked(slices.Concat(strings.Fields(os.Getenv("GOFLAGS")), s.selects, s.Flags), "skip"); len(flags) > 0 {
+	if flags := picked(slices.Concat(strings.Fields(goFlags()), s.selects, s.Flags), "skip"); len(flags) > 0 {
 		if own := skipFlag.ReplaceAllString(flags[len(flags)-1], ""); own != "" {
 			patterns = append(patterns, own)
 		}

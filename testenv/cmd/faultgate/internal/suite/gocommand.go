@@ -44,16 +44,40 @@ func (s *Suite) Root() (string, error) {
 // ownVendor is the setting that keeps the go command from looking for a vendor folder that the suite does not have:
 // GOFLAGS may ask for that of the service.
 func (s *Suite) ownVendor() []string {
-	const vendor = "-mod=vendor"
-	flags := os.Getenv("GOFLAGS")
 	root, err := s.Root()
-	if err != nil || !strings.Contains(flags, vendor) {
+	if err != nil || !strings.Contains(goFlags(), vendorFlag) {
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(root, "vendor", "modules.txt")); err == nil {
 		return nil
 	}
-	return []string{"GOFLAGS=" + strings.ReplaceAll(flags, vendor, "-mod=readonly")}
+	return withoutVendor()
+}
+
+const vendorFlag = "-mod=vendor"
+
+// withoutVendor is the setting for a go command that has no vendor folder. The flag is replaced, because an empty
+// variable would stand for the stored flags.
+func withoutVendor() []string {
+	return []string{"GOFLAGS=" + strings.ReplaceAll(goFlags(), vendorFlag, "-mod=readonly")}
+}
+
+// goFlags returns GOFLAGS as the go command finds it: in the environment, or else where go env -w has stored it.
+func goFlags() string {
+	flags, file := os.Getenv("GOFLAGS"), os.Getenv("GOENV")
+	if flags != "" || file == "off" {
+		return flags
+	}
+	if dir, err := os.UserConfigDir(); file == "" && err == nil {
+		file = filepath.Join(dir, "go", "env")
+	}
+	stored, _ := os.ReadFile(file) // Most users have none.
+	for line := range strings.Lines(string(stored)) {
+		if value, is := strings.CutPrefix(line, "GOFLAGS="); is {
+			flags = strings.TrimSpace(value)
+		}
+	}
+	return flags
 }
 
 // inWorkspace is the setting for a go.work, or for none.

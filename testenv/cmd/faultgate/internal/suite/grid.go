@@ -44,7 +44,7 @@ func (s *Suite) MaxSides(ctx context.Context) int {
 // packages at a time, unless -p is set: more would only keep clusters waiting for a CPU.
 func (s *Suite) BesideAnother() *Suite {
 	one := *s
-	if len(picked(slices.Concat(s.Flags, strings.Fields(os.Getenv("GOFLAGS"))), "p")) == 0 {
+	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), "p")) == 0 {
 		one.Flags = withFlags(s.Flags, "-p="+strconv.Itoa(max(1, runtime.GOMAXPROCS(0)/2)))
 	}
 	return &one
@@ -56,7 +56,7 @@ const trialsPerCPU = 12
 // WithFewTrials returns the suite with no more concurrent trials than the CPUs can serve, unless -parallel is set.
 func (s *Suite) WithFewTrials() *Suite {
 	one := *s
-	if len(picked(slices.Concat(s.Flags, strings.Fields(os.Getenv("GOFLAGS"))), "parallel")) == 0 {
+	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), "parallel")) == 0 {
 		one.Flags = withFlags(s.Flags, "-parallel="+strconv.Itoa(trialsPerCPU*runtime.GOMAXPROCS(0)))
 	}
 	return &one

@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"os"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -20,6 +19,13 @@ func Retraction(ctx context.Context, c Client) (string, error) {
 		return "", err
 	}
 	defer remove()
-	outside, env := &Suite{Dir: scratch}, []string{"GOFLAGS=" + strings.ReplaceAll(os.Getenv("GOFLAGS"), "-mod=vendor", "")}
-	return outside.goCommandIn(ctx, env, "list", "-m", "-retracted", `-f={{join .Retracted "; "}}`, c.query())
+	outside, env := &Suite{Dir: scratch}, withoutVendor()
+	reason, err := outside.goCommandIn(ctx, env, "list", "-m", "-retracted", `-f={{join .Retracted "; "}}`, c.query())
+	if reason != "" || err != nil {
+		return reason, err
+	}
+	// The go command also prints nothing if it cannot find the latest release, which has the retractions.
+	module, _, _ := strings.Cut(c.query(), "@")
+	_, err = outside.goCommandIn(ctx, env, "list", "-m", "-retracted", module+"@latest")
+	return "", err
 }

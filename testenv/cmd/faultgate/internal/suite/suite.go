@@ -254,8 +254,8 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 		return nil, err
 	}
 	defer removeTemp()
-	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks()})
-	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(os.Getenv("GOFLAGS"), s.budgets())...)
+	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
+	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(goFlags(), s.budgets())...)
 	args = append(args, s.binaryFlags(set.modules())...)
 	if s.Artifacts != "" {
 		dir, err := filepath.Abs(s.Artifacts)
