@@ -33,7 +33,7 @@ type script struct{ base, head string }
 
 // machine runs the cases of a job one after another, on the clock of a synctest bubble.
 type machine struct {
-	// takes has the durations of claims. The default is a second.
+	// takes has the durations of claims, or of a "SIDE CLAIM". The default is a second.
 	takes map[string]time.Duration
 	// load has the CPUs that a claim keeps busy while it runs. The default is all of them.
 	load map[string]float64
@@ -154,7 +154,7 @@ func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string)
 	m.played[j.side.Name+name]++
 	m.mu.Unlock()
 	// No two runs end at the same instant, so the order of results is reproducible.
-	took := max(time.Second, m.takes[e.ClaimID]) + time.Duration(crc32.ChecksumIEEE(fmt.Append(nil, j.side.Name, name, n))%1e6)
+	took := max(time.Second, m.takes[e.ClaimID], m.takes[j.side.Name+" "+e.ClaimID]) + time.Duration(crc32.ChecksumIEEE(fmt.Append(nil, j.side.Name, name, n))%1e6)
 	cell := results.Cell{
 		Case: name, Test: "T/" + name, ClaimID: e.ClaimID, Client: module, Broker: "kafka",
 		Verdict: evidence.Recovered, ElapsedMS: took.Milliseconds(),

@@ -317,3 +317,14 @@ func TestOptionalTestsDoNotStartInALullOfTheRequiredOnes(t *testing.T) {
 		require.Empty(t, m.beside["head core-a"])
 	})
 }
+
+func TestRepeatIsNotJudgedBeforeTheSlowerBaseHasHadItsChance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{
+			scripts: map[string]script{"core-a": {"...l", "l.ll."}}, takes: durations{"base core-a": 10 * time.Second},
+			flags: func(p *Plan) { p.FailFast = true },
+		}
+		result, _ := m.compare(t.Context())
+		require.Equal(t, "allow", result.Decision())
+	})
+}
