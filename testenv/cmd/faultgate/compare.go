@@ -210,8 +210,9 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 		return unresolved(c, err)
 	}
 	if sc.IsBlocked() {
-		return p.printComparison(c, sc, *at, &gate.Comparison{
-			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{}, Stopped: true, Known: sc.Known, Strict: p.strict,
+		return p.printComparison(c, *at, &gate.Comparison{
+			Base: p.base, Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{}, Stopped: true,
+			Subject: sc.Subject(), Known: sc.Known, Strict: p.strict,
 		}, results.NewReport())
 	}
 	if sc.IsEmpty() {
@@ -231,16 +232,15 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 			return err
 		}
 	}
-	plan.Known, plan.Untested = sc.Known, sc.Untested
+	plan.Subject, plan.Known, plan.Untested = sc.Subject(), sc.Known, sc.Untested
 	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
 		return err
 	}
-	return p.printComparison(c, sc, *at, result, both)
+	return p.printComparison(c, *at, result, both)
 }
 
-func (p *compare) printComparison(c *cobra.Command, sc *comparison.Scope, at about, result *gate.Comparison, both *results.Report) error {
-	result.Subject = sc.Subject()
+func (p *compare) printComparison(c *cobra.Command, at about, result *gate.Comparison, both *results.Report) error {
 	return p.print(c, shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },

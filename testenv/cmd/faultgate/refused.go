@@ -28,7 +28,8 @@ func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err 
 	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}}}
 	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
 	if none.Blocks() { // A retraction needs no test.
-		return p.printComparison(c, sc, at, none, results.NewReport())
+		none.Subject = sc.Subject()
+		return p.printComparison(c, at, none, results.NewReport())
 	}
 	if failure := p.write(c, shown{
 		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),

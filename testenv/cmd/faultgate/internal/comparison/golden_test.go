@@ -44,7 +44,7 @@ func randomMachine(seed int) *machine {
 		claim := all[random.IntN(len(all))]
 		m.scripts[claim] = behaviors[random.IntN(len(behaviors))]
 		m.listed[claim] = []string{"", "", ">=v1.0.0", ">=v1.1.0"}[random.IntN(4)]
-		m.takes[claim] = []time.Duration{0, 0, 10, 30}[random.IntN(4)] * time.Second
+		m.takes[claim] = []time.Duration{0, 0, 10 * time.Second, 30 * time.Second}[random.IntN(4)]
 	}
 	if random.IntN(3) == 0 {
 		m.takes[all[random.IntN(len(all))]] = time.Duration(random.IntN(400)) * time.Second

@@ -58,7 +58,8 @@ type Plan struct {
 	NamedBrokers []string
 	// Covers measures which of the clients' changed functions the head runs.
 	Covers bool
-	// Strict, Own, Known and Untested are those of the [gate.Policy].
+	// Subject, Strict, Own, Known and Untested are those of the [gate.Policy].
+	Subject     string
 	Strict, Own bool
 	Known       gate.Known
 	Untested    func(*gate.Comparison) []gate.Untested

@@ -64,7 +64,8 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 		r.width = min(p.Parallel, p.Suite.MaxRuns(ctx))
 	}
 	r.policy = gate.Policy{
-		Base: p.Base.Name, Head: p.Head.Name, Quick: p.Quick, Strict: p.Strict, Own: p.Own, Known: p.Known, Untested: p.Untested,
+		Base: p.Base.Name, Head: p.Head.Name, Subject: p.Subject,
+		Quick: p.Quick, Strict: p.Strict, Own: p.Own, Known: p.Known, Untested: p.Untested,
 		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), AddedBugs: p.Findings.Added, NamedBrokers: p.NamedBrokers,
 	}
 	return r

@@ -130,7 +130,7 @@ func (ch *Change) kindWithoutBase() Kind {
 
 // compare pairs the runs of both sides, and judges each pair.
 func compare(b, h *results.Report, p Policy) *Comparison {
-	c := &Comparison{Base: p.Base, Head: p.Head, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
+	c := &Comparison{Base: p.Base, Head: p.Head, Subject: p.Subject, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
 	type key struct{ pkg, name string }
 	at := map[key]*Change{}
 	var order []*Change

@@ -22,8 +22,8 @@ type Results struct {
 
 // Policy is all that a decision depends on apart from the results.
 type Policy struct {
-	// Base and Head name the sides.
-	Base, Head string
+	// Base, Head and Subject name the sides, as in the [Comparison].
+	Base, Head, Subject string
 	// Quick lets a case hold without a run on the base, unless [results.Cell.NeedsBase] says otherwise.
 	Quick bool
 	// Own reports whether the cases are the user's.

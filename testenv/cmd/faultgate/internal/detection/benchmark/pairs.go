@@ -30,7 +30,7 @@ func runPairs(ctx context.Context, root string, only *regexp.Regexp) error {
 		return err
 	}
 	faultgate := filepath.Join(dir, "faultgate")
-	defer os.Remove(faultgate)
+	defer func() { _ = os.Remove(faultgate) }()
 	build := exec.CommandContext(ctx, "go", "build", "-o", faultgate, "./testenv/cmd/faultgate")
 	build.Dir, build.Stderr = root, os.Stderr
 	if err := build.Run(); err != nil {
