@@ -48,13 +48,20 @@ func TestBug(t *testing.T) {
 			Verdict, Claim, Reason string
 			Checks                 []struct{ Fault, Observed string } ` + "`json:\"failed_checks\"`" + `
 		}
+		Failures, Environment []struct{ Output string }
 	}
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatal("not the bug; the case did not run: ", exit)
 	}
+	for _, other := range append(report.Failures, report.Environment...) {
+		t.Log(other.Output) // such as the errors of the compiler
+	}
 	verdicts := map[string]int{}
 	for _, c := range report.Cells {
 		verdicts[c.Verdict]++
+		if c.Verdict == "environment" || c.Verdict == "not run" {
+			t.Log(c.Verdict + ": " + c.Reason)
+		}
 		if c.Verdict != "not recovered" {
 			continue
 		}
