@@ -1,9 +1,7 @@
 package main
 
 import (
-	"encoding/csv"
-	"fmt"
-	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,88 +9,61 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
-func readPage(t *testing.T, page string) string {
-	t.Helper()
-	text, err := os.ReadFile(root + page)
-	require.NoError(t, err)
-	return string(text)
+// manual has the pages that a new user reads. Everything else is for look-up.
+var manual = []string{
+	"README.md", "docs/running.md", "docs/writing-cases.md", "docs/conformance.md",
+	"docs/service.md", "docs/existing-tests.md", "docs/upgrades.md", "docs/failures.md",
 }
 
-// readRows returns the rows of a table in testenv/testdata, by the headings of their columns.
-func readRows(t *testing.T, name string) (rows []map[string]string) {
-	t.Helper()
-	r := csv.NewReader(strings.NewReader(readPage(t, "testenv/testdata/"+name)))
-	r.Comma, r.Comment, r.LazyQuotes, r.FieldsPerRecord = '\t', '#', true, -1
-	records, err := r.ReadAll()
+// word matches a word of prose or code, but not the borders of a table.
+var word = regexp.MustCompile(`\S*[\p{L}\p{N}]\S*`)
+
+func countWords(text string) int { return len(word.FindAllString(text, -1)) }
+
+func TestManualHasAtMost8000Words(t *testing.T) {
+	total, counts := 0, map[string]int{}
+	for _, page := range manual {
+		counts[page] = countWords(readPage(t, page))
+		total += counts[page]
+	}
+	assert.LessOrEqual(t, total, 8000, "move a topic to docs/reference: %v", counts)
+}
+
+func TestOtherChaptersOnlyPointToTheReference(t *testing.T) {
+	pages, err := filepath.Glob(root + "docs/*.md")
 	require.NoError(t, err)
-	for _, record := range records[1:] {
-		row := map[string]string{}
-		for i, value := range record {
-			row[records[0][i]] = value
+	for _, file := range pages {
+		page := strings.TrimPrefix(file, root)
+		if !slices.Contains(manual, page) && page != "docs/internals.md" {
+			assert.Less(t, countWords(readPage(t, page)), 60, "%s belongs in docs/reference", page)
 		}
-		rows = append(rows, row)
 	}
-	return rows
 }
 
-func where(rows []map[string]string, column string, values ...string) []map[string]string {
-	return seq.Filter(rows, func(row map[string]string) bool { return slices.Contains(values, row[column]) })
+// jargon has the terms that only the reference explains.
+var jargon = regexp.MustCompile(`(?i)\b(sweeps?|trials?|episodes?|schedules?|adapters?|harness|cells?|cohorts?|extents?)\b`)
+
+func TestManualAvoidsTheTermsOfTheReference(t *testing.T) {
+	for _, page := range manual {
+		prose := literal.ReplaceAllString(fenced.ReplaceAllString(readPage(t, page), ""), "")
+		assert.Empty(t, jargon.FindAllString(prose, -1), page)
+	}
 }
 
-func TestFiguresOfTheReadmeAreThoseOfTheData(t *testing.T) {
-	db, err := findings.Load()
+func TestTablesInTheManualFit(t *testing.T) {
+	for _, page := range manual {
+		assertFits(t, strings.Join(regexp.MustCompile(`(?m)^[┌│].*$`).FindAllString(readPage(t, page), -1), "\n"))
+	}
+}
+
+func TestIndexHasEachPageOfTheReference(t *testing.T) {
+	pages, err := filepath.Glob(root + "docs/reference/*.md")
 	require.NoError(t, err)
-	var reproduced []*findings.Finding
-	for _, p := range db {
-		reproduced = append(reproduced, seq.Filter(p.Findings, (*findings.Finding).Reproduced)...)
-	}
-	open := seq.Count(reproduced, func(f *findings.Finding) bool { return f.Status() == "open" })
-	clients := seq.Count(db, func(p *findings.Product) bool { return p.Module != "" })
-
-	fixes := readRows(t, "reverted-fixes.tsv")
-	fixes = where(fixes, "set", fixes[0]["set"]) // The newest set is first.
-
-	readme := readPage(t, "README.md")
-	_, section, _ := strings.Cut(readme, "## What it finds")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for _, sentence := range gateFigures(t) {
-		section = strings.Replace(section, sentence, "", 1)
-	}
-	want := []int{
-		len(reproduced), clients, len(db) - clients, open,
-		len(where(fixes, "outcome", "noticed by episodes", "noticed by the sweep")), len(fixes),
-	}
-	assert.Equal(t, fmt.Sprint(want), fmt.Sprint(regexp.MustCompile(`\b\d+\b`).FindAllString(section, -1)), section)
-}
-
-// gateFigures returns the sentences in which the manual states what the gate made of real pairs of releases.
-func gateFigures(t *testing.T) []string {
-	t.Helper()
-	pairs := readRows(t, "regressions.tsv")
-	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen"), where(pairs, "set", "clean")
-	count := func(rows []map[string]string, column, value string) int { return len(where(rows, column, value)) }
-	return []string{
-		fmt.Sprintf("Of %d real regressions that its tests were not written for, the five-minute gate blocked %d and listed %d as a change on the first try.",
-			len(unseen), count(unseen, "first_try", "blocks"), count(unseen, "first_try", "lists a change")),
-		fmt.Sprintf("It allowed %d of those upgrades and left %d undecided.", count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
-		fmt.Sprintf("Of the %d regressions that shaped its tests, it blocks %d and lists %d as a change.",
-			len(seen), count(seen, "after_tuning", "blocks"), count(seen, "after_tuning", "lists a change")),
-		fmt.Sprintf("It allowed %d of %d harmless upgrades.", count(clean, "decision", "allow"), len(clean)),
-	}
-}
-
-func TestFiguresOfTheGateAreThoseOfTheDataWithTheUnseenPairsFirst(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/upgrades.md", "docs/reference/benchmark.md"} {
-		rest := readPage(t, page)
-		for _, sentence := range gateFigures(t) {
-			var found bool
-			_, rest, found = strings.Cut(rest, sentence)
-			require.True(t, found, "%s lacks, or has too early: %s", page, sentence)
-		}
+	index := readPage(t, "docs/reference/README.md")
+	for _, file := range pages {
+		name := filepath.Base(file)
+		assert.True(t, name == "README.md" || strings.Contains(index, "]("+name+")"), "add %s to docs/reference/README.md", name)
 	}
 }

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"encoding/csv"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+)
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(root + page)
+	require.NoError(t, err)
+	return string(text)
+}
+
+// readRows returns the rows of a table in testenv/testdata, by the headings of their columns.
+func readRows(t *testing.T, name string) (rows []map[string]string) {
+	t.Helper()
+	r := csv.NewReader(strings.NewReader(readPage(t, "testenv/testdata/"+name)))
+	r.Comma, r.Comment, r.LazyQuotes, r.FieldsPerRecord = '\t', '#', true, -1
+	records, err := r.ReadAll()
+	require.NoError(t, err)
+	for _, record := range records[1:] {
+		row := map[string]string{}
+		for i, value := range record {
+			row[records[0][i]] = value
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func where(rows []map[string]string, column string, values ...string) []map[string]string {
+	return seq.Filter(rows, func(row map[string]string) bool { return slices.Contains(values, row[column]) })
+}
+
+func TestFiguresOfTheReadmeAreThoseOfTheData(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	var reproduced []*findings.Finding
+	for _, p := range db {
+		reproduced = append(reproduced, seq.Filter(p.Findings, (*findings.Finding).Reproduced)...)
+	}
+	open := seq.Count(reproduced, func(f *findings.Finding) bool { return f.Status() == "open" })
+	clients := seq.Count(db, func(p *findings.Product) bool { return p.Module != "" })
+
+	fixes := readRows(t, "reverted-fixes.tsv")
+	fixes = where(fixes, "set", fixes[0]["set"]) // The newest set is first.
+
+	readme := readPage(t, "README.md")
+	_, section, _ := strings.Cut(readme, "## What it finds")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, sentence := range gateFigures(t) {
+		section = strings.Replace(section, sentence, "", 1)
+	}
+	want := []int{
+		len(reproduced), clients, len(db) - clients, open,
+		len(where(fixes, "outcome", "noticed by episodes", "noticed by the sweep")), len(fixes),
+	}
+	assert.Equal(t, fmt.Sprint(want), fmt.Sprint(regexp.MustCompile(`\b\d+\b`).FindAllString(section, -1)), section)
+}
+
+// gateFigures returns the sentences in which the manual states what the gate made of real pairs of releases.
+func gateFigures(t *testing.T) []string {
+	t.Helper()
+	pairs := readRows(t, "regressions.tsv")
+	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen"), where(pairs, "set", "clean")
+	count := func(rows []map[string]string, column, value string) int { return len(where(rows, column, value)) }
+	return []string{
+		fmt.Sprintf("Of %d real regressions that its tests were not written for, the five-minute gate blocked %d and listed %d as a change on the first try.",
+			len(unseen), count(unseen, "first_try", "blocks"), count(unseen, "first_try", "lists a change")),
+		fmt.Sprintf("It allowed %d of those upgrades and left %d undecided.", count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
+		fmt.Sprintf("Of the %d regressions that shaped its tests, it blocks %d and lists %d as a change.",
+			len(seen), count(seen, "after_tuning", "blocks"), count(seen, "after_tuning", "lists a change")),
+		fmt.Sprintf("It allowed %d of %d harmless upgrades.", count(clean, "decision", "allow"), len(clean)),
+	}
+}
+
+func TestFiguresOfTheGateAreThoseOfTheDataWithTheUnseenPairsFirst(t *testing.T) {
+	for _, page := range []string{"README.md", "docs/upgrades.md", "docs/reference/benchmark.md"} {
+		rest := readPage(t, page)
+		for _, sentence := range gateFigures(t) {
+			var found bool
+			_, rest, found = strings.Cut(rest, sentence)
+			require.True(t, found, "%s lacks, or has too early: %s", page, sentence)
+		}
+	}
+}
