@@ -49,7 +49,7 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 	assert.Equal(t, docgen.RecognizableBugs(db), recognizable, regenerate)
 	for _, bug := range recognizable {
 		_, err := regexp.Compile(bug.Signature)
-		assert.NoError(t, err, bug.Finding)
+		require.NoError(t, err, bug.Finding)
 	}
 	var bugs []episodebugs.Bug
 	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs/episodebugs.json")
