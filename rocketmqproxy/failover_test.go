@@ -39,7 +39,11 @@ func TestProducerFailsOverToTheOtherProxy(t *testing.T) {
 		}, testenv.Closer(p.GracefulStop), p.Start()
 	}
 	producer := env.Busy(func() (testenv.Probe, io.Closer, error) { return open(broker.Endpoints()) })
+	used, other := broker.ProxyNode(1), strings.Split(broker.Endpoints(), ";")[1]
+	if _, connections := used.ConnectionCounts(); connections == 0 { // The producer chooses a proxy at random.
+		used, other = broker.ProxyNode(2), broker.Endpoint()
+	}
 	// A fresh producer of both proxies would have the same bug.
-	producer.Witness("a producer of the second proxy sends", func() (testenv.Probe, io.Closer, error) { return open(strings.Split(broker.Endpoints(), ";")[1]) })
-	producer.Survives(20*time.Second, broker.ProxyNode(1).Cut().Lasting())
+	producer.Witness("a producer of the other proxy sends", func() (testenv.Probe, io.Closer, error) { return open(other) })
+	producer.Survives(20*time.Second, used.Cut().Lasting())
 }
