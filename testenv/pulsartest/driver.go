@@ -87,8 +87,8 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 }
 
 // admin calls the admin API at a path below the topic's.
-func (d *driver) admin(ctx context.Context, method, path string, body, response any) error {
-	return d.broker.Admin(ctx, method, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+path, body, response)
+func (d *driver) admin(ctx context.Context, method, path string, body any) error {
+	return d.broker.Admin(ctx, method, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+path, body, nil)
 }
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
@@ -106,7 +106,7 @@ func (d *driver) partition(p int) string { return d.store().Partition(p) }
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	if d.partitions == 0 {
-		return d.admin(ctx, http.MethodPut, "", nil, nil)
+		return d.admin(ctx, http.MethodPut, "", nil)
 	}
 	return d.broker.CreatePartitionedTopic(ctx, d.topic, partitions)
 }
@@ -115,7 +115,7 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 // subscriptions are ready, so chance would decide whether the client is rejected.
 func (d *driver) Grow(ctx context.Context, partitions int) error {
 	held := d.broker.Hold(testenv.PulsarFromBroker("PARTITIONED_METADATA_RESPONSE"))
-	return errors.Join(held.Apply(ctx), d.admin(ctx, http.MethodPost, "/partitions", partitions, nil), held.Heal(ctx))
+	return errors.Join(held.Apply(ctx), d.admin(ctx, http.MethodPost, "/partitions", partitions), held.Heal(ctx))
 }
 
 func (d *driver) FailRefreshes() testenv.Fault {

@@ -95,9 +95,9 @@ func (t *episodeTopic) Delete(ctx context.Context) error {
 		c.Close()
 	}
 	for group := range t.groups.Range {
-		_ = t.with(t.outputOf(group.(string)), "", nil).admin(ctx, http.MethodDelete, "?force=true", nil, nil) // most groups have none
+		_ = t.with(t.outputOf(group.(string)), "", nil).admin(ctx, http.MethodDelete, "?force=true", nil) // most groups have none
 	}
-	return t.admin(ctx, http.MethodDelete, "/partitions?force=true", nil, nil)
+	return t.admin(ctx, http.MethodDelete, "/partitions?force=true", nil)
 }
 
 func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) {
@@ -129,7 +129,7 @@ func (t *episodeTopic) Committed(ctx context.Context, subscription string) (offs
 func (t *episodeTopic) grow(ctx context.Context) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
-	if err := t.admin(ctx, http.MethodPost, "/partitions", t.Partitions()+1, nil); err != nil {
+	if err := t.admin(ctx, http.MethodPost, "/partitions", t.Partitions()+1); err != nil {
 		return err
 	}
 	t.count.Add(1)
@@ -140,5 +140,5 @@ func (t *episodeTopic) grow(ctx context.Context) error {
 func (t *episodeTopic) unloadFirst(ctx context.Context) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
-	return explore.Persist(ctx, func() error { return t.admin(ctx, http.MethodPut, "-partition-0/unload", nil, nil) })
+	return explore.Persist(ctx, func() error { return t.admin(ctx, http.MethodPut, "-partition-0/unload", nil) })
 }
