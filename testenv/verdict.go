@@ -69,6 +69,7 @@ func (e *Env) reportEvidence() {
 		e.attr("evidence."+strings.ReplaceAll(name, " ", "_"), strconv.Itoa(n))
 	}
 	e.reportUpgrade()
+	e.reportCounts()
 	e.attrChecks("failed_checks", e.failures.checks())
 	e.attrChecks("warnings", e.warnings)
 	if d := e.timeline.Details(); d.Series != nil || len(d.Faults) > 0 {

@@ -25,6 +25,18 @@ type API[Cluster any] struct {
 	Consumer func(at Cluster, o Options, handle func(Record)) (Consumer, error)
 	// Partitioners names the library's further ways to choose a partition by key, for [Options.Partitioner].
 	Partitioners []string
+	// Admin makes a Kafka client for questions about some topics, which have three partitions each, and some groups,
+	// which have committed offsets for all of those. It may be nil.
+	Admin func(at Cluster, topics, groups []string) (Admin, error)
+}
+
+// Admin is a client for administration.
+type Admin struct {
+	// Calls are made concurrently, and must change nothing. Each returns a number that sums its result up, such as the
+	// total of the end offsets. No number is right or wrong: a comparison lists the calls whose numbers differ.
+	Calls map[string]func(ctx context.Context) (int64, error)
+	// Close is called after all calls have returned. It may be nil.
+	Close func()
 }
 
 // IsSet reports whether the API has a constructor.
@@ -42,6 +54,7 @@ type Options struct {
 	// "gzip" on Pulsar.
 	Compression string
 	// Linger is how long the producer waits for further records of a batch. Unbatched says that it sends each alone.
+	// When the costs of codecs are measured, a short Linger accompanies Compression, and may be ignored.
 	Linger    time.Duration
 	Unbatched bool
 	// Keyed asks for the library's usual way to choose a partition by key. On RocketMQ, that is
@@ -101,6 +114,8 @@ type Producer struct {
 	// are acknowledged.
 	Send  func(ctx context.Context, records ...Record) error
 	Close func()
+	// Concurrent allows several goroutines to call Send at the same time, when the costs of codecs are measured.
+	Concurrent bool
 }
 
 // Consumer is a consumer that has not started yet.

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -14,7 +15,8 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	all := engine.Features(setup{spec: oneBroker})
+	all := append(engine.Features(setup{spec: oneBroker}, features.CodecCosts),
+		engine.WholeAPIClaim(setup{spec: threeBrokers}, engine.With((*driver).callWholeAPI)))
 	for i, c := range all {
 		if c.Name != engine.RoundTripClaim { // That one notes the client's own wait.
 			all[i].Steps = append(steps{engine.With(func(d *driver, _ *engine.Run) { d.shortenFetches() })}, c.Steps...)

@@ -67,12 +67,31 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 			Full: true, Claim: "feature-auto-creation", Name: "never-creates",
 			Client: changing(func(o *feature.Options) { o.CreatesTopics = false }), Fails: ids("records/sent"),
 		},
+		{
+			Claim: "feature-concurrent-api", Name: "panics-on-old-brokers", Fails: ids("calls/complete"),
+			Client: client{Produce: produce, Features: adminOnOldBrokers(func() int64 { panic("no topic IDs") })},
+		},
+		{
+			Claim: "feature-concurrent-api", Name: "miscounts-on-old-brokers", Warns: ids("protocol/admin"),
+			Client: client{Produce: produce, Features: adminOnOldBrokers(func() int64 { return 0 })},
+		},
 		{Claim: "feature-round-trip", Name: "keyed", Client: keyedAdapter()},
 		{Claim: "feature-round-trip", Name: "slow", Client: slow},
 		{Claim: "feature-concurrent-callers", Name: "slow", Client: slow},
 		{Claim: "feature-costs", Name: "slow", Client: slow},
 		{Claim: "feature-costs", Name: "producer-only", Client: client{Produce: produce}},
 	})
+}
+
+// adminOnOldBrokers has a call that is replaced before Kafka 2.1.
+func adminOnOldBrokers(instead func() int64) feature.API[kafkatest.Cluster] {
+	return feature.API[kafkatest.Cluster]{Admin: func(at kafkatest.Cluster, topics, groups []string) (feature.Admin, error) {
+		admin, err := franzAdmin(at, topics, groups)
+		if err == nil && at.Before(2, 1) {
+			admin.Calls["metadata"] = func(context.Context) (int64, error) { return instead(), nil }
+		}
+		return admin, err
+	}}
 }
 
 // produceAfterMetadataV9 begins with a request whose version it does not negotiate.

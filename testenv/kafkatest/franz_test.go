@@ -38,7 +38,7 @@ func TestFranzGo(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
 	c := adapter()
-	c.Features = franzFeatures
+	c.Features, c.API = franzFeatures, franzWithAPI().API
 	kafkatest.Test(t, c)
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-var franzFeatures = feature.API[kafkatest.Cluster]{Producer: produceRecords, Consumer: consumeRecords}
+var franzFeatures = feature.API[kafkatest.Cluster]{Producer: produceRecords, Consumer: consumeRecords, Admin: franzAdmin}
 
 var franzCodecs = map[string]kgo.CompressionCodec{
 	"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(),
@@ -34,7 +34,7 @@ func produceRecords(at kafkatest.Cluster, o feature.Options) (feature.Producer, 
 	if err != nil {
 		return feature.Producer{}, err
 	}
-	return feature.Producer{Close: c.Close, Send: func(ctx context.Context, records ...feature.Record) error {
+	return feature.Producer{Close: c.Close, Concurrent: true, Send: func(ctx context.Context, records ...feature.Record) error {
 		converted := make([]*kgo.Record, len(records))
 		for i, r := range records {
 			converted[i] = &kgo.Record{

@@ -169,7 +169,7 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 	}
 	c.Require(env, conformance.Abilities{
 		Produce: client.Produce != nil, Consume: client.Consume != nil || c.Setup.reads, HandlerErrors: client.TryConsume != nil, DeadLetters: client.DeadLetters,
-		WholeRecords: client.Features.IsSet(),
+		WholeRecords: client.Features.IsSet(), OwnAPI: client.API.Producer != nil || client.API.Consumer != nil,
 	})
 	spec := client.spec()
 	spec.Version, spec.Image = c.StartsWith(env, "pulsar")

@@ -79,7 +79,7 @@ func TestPulsarClientGo(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel() // with the other APIs, which would otherwise wait for the package's next turn
 	c := clientGo
-	c.Features = clientGoFeatures
+	c.Features, c.API = clientGoFeatures, clientGoWithAPI().API
 	pulsartest.Test(t, c)
 }
 

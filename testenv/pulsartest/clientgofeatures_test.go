@@ -40,13 +40,15 @@ func produceRecords(at pulsartest.Cluster, o feature.Options) (feature.Producer,
 	if err != nil {
 		return feature.Producer{}, err
 	}
-	return feature.Producer{Close: p.Close, Send: func(ctx context.Context, records ...feature.Record) (err error) {
+	return feature.Producer{Close: p.Close, Concurrent: o.Partitions == nil, Send: func(ctx context.Context, records ...feature.Record) (err error) {
 		outcomes := make(chan error, len(records))
 		for _, r := range records {
 			m := &pulsar.ProducerMessage{
 				Payload: r.Value, Key: string(r.Key), OrderingKey: r.OrderingKey, EventTime: r.Time, DeliverAt: r.DeliverAt,
 			}
-			partitions[string(r.Value)] = r.Partition
+			if o.Partitions != nil {
+				partitions[string(r.Value)] = r.Partition
+			}
 			if o.Schema {
 				m.Payload, m.Value = nil, string(r.Value)
 			}
@@ -60,7 +62,9 @@ func produceRecords(at pulsartest.Cluster, o feature.Options) (feature.Producer,
 			}
 			p.SendAsync(ctx, m, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { outcomes <- err })
 		}
-		err = p.Flush() //nolint:staticcheck // Old releases have only this one.
+		if o.Compression == "" || o.Linger == 0 { // Concurrent callers leave their batches to the timer.
+			err = p.Flush() //nolint:staticcheck // Old releases have only this one.
+		}
 		for range records {
 			err = errors.Join(err, <-outcomes)
 		}

@@ -1,7 +1,9 @@
 package pulsartest
 
 import (
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -9,7 +11,17 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	return append(conformance.Features(setup{partitions: 3}), recordClaims()...)
+	wholeAPI := conformance.WholeAPIClaim(setup{partitions: 3}, conformance.With((*driver).callWholeAPI))
+	return append(append(conformance.Features(setup{partitions: 3}, features.CodecCosts), wholeAPI), recordClaims()...)
+}
+
+func (d *driver) callWholeAPI(r *conformance.Run) {
+	at := d.cluster()
+	kept := new(closers)
+	at.CloseAtEnd = kept.add
+	d.env.CloseAtEnd("the client", kept.closeAll)
+	r.CallWholeAPI(conformance.BindWholeAPI(d.client.API, func() Cluster { return at }),
+		episode.Setup{Topic: d.topic, Group: d.subscription, OutputTopic: d.outputOf(d.subscription)})
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {

@@ -211,6 +211,7 @@ func test(t testing.TB, env *testenv.Env, row claim, c Client) {
 	t.Helper()
 	row.Require(env, engine.Abilities{
 		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: c.Features.IsSet(),
+		OwnAPI: (c.API.Producer != nil || c.API.Consumer != nil) && !c.sharesInstance(),
 	})
 	requested := env.Full() || slices.Contains(c.Claims, row.Name)
 	switch { // before a broker is started in vain

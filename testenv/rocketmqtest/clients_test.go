@@ -120,7 +120,7 @@ func TestRocketMQClients(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()
 	c := official()
-	c.Features = officialFeatures
+	c.Features, c.API = officialFeatures, officialWithAPI().API
 	rocketmqtest.Test(t, c)
 }
 

@@ -1,6 +1,7 @@
 package rocketmqtest
 
 import (
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -9,11 +10,16 @@ import (
 
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
-	return append(engine.Features(setup{prepare: func(d *driver) {
+	prepared := setup{prepare: func(d *driver) {
 		d.queues = 3
 		d.watchAcks()
 		d.withoutRenewal()
-	}}), recordClaims()...)
+	}}
+	return append(append(engine.Features(prepared), engine.WholeAPIClaim(prepared, engine.With((*driver).callWholeAPI))), recordClaims()...)
+}
+
+func (d *driver) callWholeAPI(r *engine.Run) {
+	r.CallWholeAPI(engine.BindWholeAPI(d.client.API, d.at), episode.Setup{Topic: d.topic, Group: d.group})
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {

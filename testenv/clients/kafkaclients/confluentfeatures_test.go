@@ -18,6 +18,7 @@ import (
 
 var confluentFeatures = feature.API[kafkatest.Cluster]{
 	Producer: confluentProduceRecords, Consumer: confluentConsumeRecords, Partitioners: []string{"murmur2_random"},
+	Admin: confluentAdmin,
 }
 
 // confluentSecurity returns the settings for TLS and SASL.
@@ -73,7 +74,7 @@ func confluentProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.P
 		p.Close()
 		return feature.Producer{}, err
 	}
-	return feature.Producer{Close: p.Close, Send: func(ctx context.Context, records ...feature.Record) (err error) {
+	return feature.Producer{Close: p.Close, Concurrent: true, Send: func(ctx context.Context, records ...feature.Record) (err error) {
 		outcomes := make(chan kafka.Event, len(records))
 		for _, r := range records {
 			m := &kafka.Message{

@@ -17,6 +17,7 @@ import (
 
 var kafkaGoFeatures = feature.API[kafkatest.Cluster]{
 	Producer: kafkaGoProduceRecords, Consumer: kafkaGoConsumeRecords, Partitioners: []string{"Murmur2Balancer", "CRC32Balancer"},
+	Admin: kafkaGoAdmin,
 }
 
 // kafkaGoMechanism returns nil without SASL.
@@ -79,7 +80,7 @@ func kafkaGoProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Pro
 		}
 		return err
 	}
-	return feature.Producer{Send: send, Close: func() { _ = w.Close(); transport.CloseIdleConnections() }}, nil
+	return feature.Producer{Send: send, Concurrent: true, Close: func() { _ = w.Close(); transport.CloseIdleConnections() }}, nil
 }
 
 func kafkaGoConsumeRecords(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {

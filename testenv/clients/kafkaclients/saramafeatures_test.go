@@ -18,6 +18,7 @@ import (
 
 var saramaFeatures = feature.API[kafkatest.Cluster]{
 	Producer: saramaProduceRecords, Consumer: saramaConsumeRecords, Partitioners: []string{"NewReferenceHashPartitioner"},
+	Admin: saramaAdmin,
 }
 
 // saramaUntouched keeps the default protocol version, unless the claim or the broker cannot work with it.
@@ -108,7 +109,7 @@ func saramaProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Prod
 		}
 		return sarama.ByteEncoder(b)
 	}
-	return feature.Producer{Close: func() { _ = p.Close() }, Send: func(_ context.Context, records ...feature.Record) error {
+	return feature.Producer{Close: func() { _ = p.Close() }, Concurrent: true, Send: func(_ context.Context, records ...feature.Record) error {
 		messages := make([]*sarama.ProducerMessage, len(records))
 		for i, r := range records {
 			messages[i] = &sarama.ProducerMessage{

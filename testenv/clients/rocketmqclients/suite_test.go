@@ -32,7 +32,7 @@ func clientGo() rocketmqtest.Client {
 func TestRocketMQClientGo(t *testing.T) {
 	t.Parallel()
 	c := clientGo()
-	c.Features = clientGoFeatures
+	c.Features, c.API = clientGoFeatures, clientGoWithAPI().API
 	rocketmqtest.Test(t, c)
 }
 

@@ -19,4 +19,27 @@ type Trait struct {
 	Unit string `json:"unit,omitempty"`
 	// Blocks says that another Value breaks users, as when a key moves to another partition.
 	Blocks bool `json:"blocks,omitempty"`
+	// Family is empty for a trait that is compared on its own.
+	Family Family `json:"family,omitempty"`
+	// Count is how often something has happened, in place of Value. A run that lacks the trait has counted none.
+	Count int `json:"count,omitempty"`
 }
+
+// Family is a group of traits that tend to change together, so that a comparison lists only the worst of them.
+type Family string
+
+// The families.
+const (
+	// Duration has the one trait that says how long the test has counted, in ms.
+	Duration Family = "duration"
+	// Requests counts each kind of request. LogWarnings and LogLines count each kind of line in the client's log.
+	Requests    Family = "requests"
+	LogWarnings Family = "log-warnings"
+	LogLines    Family = "log-lines"
+	// CodecCosts has samples, and AdminResults values.
+	CodecCosts   Family = "codec-costs"
+	AdminResults Family = "admin-results"
+)
+
+// MinLogLines is the count from which a kind of line that is not a warning is a trait.
+const MinLogLines = 10

@@ -6,7 +6,7 @@ import "github.com/brokerfault/brokerfault/testenv/internal/evidence"
 var (
 	CallsComplete = define(Check{
 		ID: "calls/complete", Text: "every call returns, and every callback is called", Symptom: evidence.Stall,
-		Doc: "Once the faults of an episode have ended, every call returns and every callback is called.",
+		Doc: "Once the faults of an episode have ended, every call returns and every callback is called. In `feature-concurrent-api` and `feature-costs`, every call returns.",
 	})
 	CallsOnce = define(Check{
 		ID: "calls/once", Text: "no callback is called twice", Symptom: evidence.Violation,

@@ -21,6 +21,10 @@ var (
 		ID: "protocol/accepted", Level: Advisory, Text: "no request is rejected", Symptom: evidence.Incompatible,
 		Doc: "The client sends no request that the release lacks, also while it closes. `ApiVersions` is exempt.",
 	})
+	ProtocolAdmin = define(Check{
+		ID: "protocol/admin", Level: Advisory, Text: "each admin call succeeds, with the same result for every protocol", Symptom: evidence.Incompatible,
+		Doc: "Each call of `Features.Admin` succeeds, and has the same result with the broker's own protocol and each imitated one (in `feature-concurrent-api`).",
+	})
 )
 
 // The checks of whole records, in the claims that use Client.Features.

@@ -59,11 +59,12 @@ const (
 	Timeouts
 	ByteLimits
 	WholeRecords
+	OwnAPI
 )
 
 // Abilities are the parts that a client has, as far as they are known before a broker is started.
 type Abilities struct {
-	Produce, Consume, Transact, HandlerErrors, ReadCommitted, DeadLetters, WholeRecords bool
+	Produce, Consume, Transact, HandlerErrors, ReadCommitted, DeadLetters, WholeRecords, OwnAPI bool
 }
 
 // Inapplicable returns why the claim is not run with a client, or "" if it is.
@@ -75,6 +76,8 @@ func (c Claim[S]) Inapplicable(has Abilities) string {
 		return "the client has no read-committed consumer (Client.ReadCommitted)"
 	case c.Uses == WholeRecords && !has.WholeRecords:
 		return "the client has no calls with whole records (Client.Features)"
+	case c.Uses == OwnAPI && !has.OwnAPI:
+		return "the client has no API of its own that takes any topic and group (Client.API)"
 	case c.Needs == Producer && !has.Produce:
 		return "the client has no producer"
 	case (c.Needs == Consumer || c.AboutConsumer) && !has.Consume:
@@ -101,7 +104,7 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 	t.Helper()
 	c.Require(env, Abilities{
 		Produce: client.Produce != nil, Consume: client.Consume != nil, Transact: client.Transact != nil,
-		HandlerErrors: true, WholeRecords: true, ReadCommitted: client.ReadCommitted, DeadLetters: client.DeadLetters,
+		HandlerErrors: true, WholeRecords: true, OwnAPI: true, ReadCommitted: client.ReadCommitted, DeadLetters: client.DeadLetters,
 	})
 	switch c.Needs {
 	case Producer:

@@ -40,7 +40,7 @@ func measureCosts(r *Run) {
 		r.env.Unsupported("the client has no producer")
 	}
 	m := &meter{run: r}
-	alone, heapBefore := claims.Alone(), liveHeap()
+	alone, heapBefore := claims.Alone(), LiveHeap()
 	consuming, stopConsumer := context.WithCancel(r.env.Context())
 	defer stopConsumer()
 	stopped := make(chan struct{})
@@ -152,7 +152,7 @@ func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore f
 		runtime.ReadMemStats(&after)
 		allocations.Samples = append(allocations.Samples, float64(after.Mallocs-before.Mallocs)/float64(records))
 		// The ratio of two small differences is noise.
-		heap.Samples = append(heap.Samples, max(1, liveHeap()-heapBefore))
+		heap.Samples = append(heap.Samples, max(1, LiveHeap()-heapBefore))
 	}
 	m.traits = append(m.traits, took)
 	if alone() {
@@ -160,8 +160,8 @@ func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore f
 	}
 }
 
-// liveHeap returns MiB. The second collection frees what pools have kept.
-func liveHeap() float64 {
+// LiveHeap returns MiB. The second collection frees what pools have kept.
+func LiveHeap() float64 {
 	runtime.GC()
 	runtime.GC()
 	var stats runtime.MemStats

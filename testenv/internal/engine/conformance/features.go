@@ -34,7 +34,8 @@ const RoundTripClaim = claims.FeaturePrefix + roundTripName
 const roundTripName = "round-trip"
 
 // Features returns the claims without a fault that need only the functions of every client, all with one setup.
-func Features[S any](setup S) []Claim[S] {
+// moreCosts follow the measurements of those functions.
+func Features[S any](setup S, moreCosts ...Step) []Claim[S] {
 	costs := FeatureClaim("costs",
 		"a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
 	costs.Last = true
@@ -47,7 +48,7 @@ func Features[S any](setup S) []Claim[S] {
 			"the records of 16 unsynchronized callers of a new producer are stored as promised, and consumed meanwhile"),
 		Setup: setup, Steps: []Step{callConcurrently},
 	}, {
-		Claim: costs, Setup: setup, Steps: []Step{measureCosts},
+		Claim: costs, Setup: setup, Steps: append([]Step{measureCosts}, moreCosts...),
 	}}
 }
 

@@ -26,6 +26,24 @@ func (c *Client) Committed(ctx context.Context, group, topic string, partitions 
 	})
 }
 
+// Commit stores the offsets of a topic's first partitions for a group without members.
+func (c *Client) Commit(ctx context.Context, group, topic string, offsets ...int64) error {
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Topics = group, []kmsg.OffsetCommitRequestTopic{{Topic: topic}}
+	for i, offset := range offsets {
+		p := kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset = int32(i), offset
+		request.Topics[0].Partitions = append(request.Topics[0].Partitions, p)
+	}
+	return retry(ctx, c, coordinatorOf(group), request, func(r *kmsg.OffsetCommitResponse) error {
+		var code int16
+		for _, p := range first(r.Topics).Partitions {
+			code = cmp.Or(code, p.ErrorCode)
+		}
+		return kerr.ErrorForCode(code)
+	})
+}
+
 // Group describes a consumer group.
 type Group struct {
 	// Assignor is empty during a rebalance, and in a group of KIP-848.

@@ -37,8 +37,9 @@ const (
 
 // Clients has the properties of all clients of one test. The zero value is ready for use.
 type Clients struct {
-	mu     sync.Mutex
-	values map[Property][]string
+	mu       sync.Mutex
+	values   map[Property][]string
+	counters []counter
 }
 
 // Add records a value, unless it is empty.

@@ -1,12 +1,15 @@
 package observed
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
@@ -75,4 +78,12 @@ func FuzzRequestsOfAnyContentAreHarmless(f *testing.F) {
 		c.readPulsar(frame)
 		assert.LessOrEqual(t, len(c.Values(Topic)), maxValues)
 	})
+}
+
+func TestRequestsAreCountedByKind(t *testing.T) {
+	var c Clients
+	rules := frames.New()
+	c.WatchKafka(rules)
+	framingtest.NewWire(t, rules).Up.Pass(slices.Concat(produce(1, -1), frame(&kmsg.HeartbeatRequest{}), produce(1, -1)))
+	assert.Equal(t, map[string]int{"Produce": 2, "Heartbeat": 1}, c.Requests())
 }

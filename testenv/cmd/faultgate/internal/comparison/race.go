@@ -9,10 +9,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// raceClaim is the claim that is built with the race detector.
-const raceClaim = "feature-concurrent-callers"
+// These claims are built with the race detector. They are apart, so that an old race in one hides no new race in the other.
+const raceClaim, apiRaceClaim = "feature-concurrent-callers", "feature-concurrent-api"
 
-// raceCases returns one case for each client in pure Go, unless the sides differ only in their brokers.
+// raceCases returns those cases for each client in pure Go, unless the sides differ only in their brokers.
 func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 	if slices.Equal(p.Base.Clients, p.Head.Clients) && len(p.Head.Dependencies) == 0 && p.Base.Code == p.Head.Code {
 		return nil
@@ -22,8 +22,8 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 		return lib.Cgo
 	}
 	for _, e := range p.Cases {
-		taken := slices.ContainsFunc(raced, func(other results.Entry) bool { return other.Client == e.Client })
-		if e.ClaimID == raceClaim && !taken && !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
+		taken := slices.ContainsFunc(raced, func(other results.Entry) bool { return other.Client == e.Client && other.ClaimID == e.ClaimID })
+		if (e.ClaimID == raceClaim || e.ClaimID == apiRaceClaim) && !taken && !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
 			raced = append(raced, e)
 		}
 	}

@@ -92,12 +92,15 @@ func (c *Comparison) compareTraits() {
 			}
 		}
 	}
+	c.compareFamilies(paired)
 }
 
 func (r Runs) traitNames() (names []string) {
 	for _, c := range r.verdicts() {
 		for _, t := range c.Traits {
-			names = append(names, t.Name)
+			if t.Family == "" {
+				names = append(names, t.Name)
+			}
 		}
 	}
 	return names

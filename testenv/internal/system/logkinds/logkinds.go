@@ -1,0 +1,84 @@
+// Package logkinds counts the lines of a client's log by kind. A kind is the beginning of a message, without the words
+// that differ between runs.
+package logkinds
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+const (
+	// maxLines bounds the work. A log of that length is a flood anyway.
+	maxLines = 50_000
+	// maxLineBytes and maxWords keep what tells messages apart, and little of the names and errors that follow.
+	maxLineBytes = 600
+	maxWords     = 10
+	maxWordBytes = 32
+)
+
+// Kind is a kind of line.
+type Kind struct {
+	Text string
+	// Warns reports whether the lines are warnings or errors: by their level, or by their words if they have none.
+	Warns bool
+	Lines int
+}
+
+var (
+	// level matches those of logrus, slog, zap and of loggers that print the level in capitals.
+	level = regexp.MustCompile(`\blevel"?[=:]"?(\w+)|\b(TRACE|DEBUG|INFO|WARN|WARNING|ERROR|FATAL)\b`)
+	// message matches the text of a structured line.
+	message = regexp.MustCompile(`\b(?:msg|message)"?[=:](?:"((?:[^"\\]|\\.)*)|(\S+))`)
+	trouble = regexp.MustCompile(`(?i)\b(err|error|fail\w*|warn\w*|unable|cannot|could not|invalid|unexpected\w*|time(d )?out)\b`)
+)
+
+// Count returns the kinds in some logs: warnings first, and then the most frequent first.
+func Count(logs ...string) []Kind {
+	counts := map[Kind]int{}
+	for _, log := range logs {
+		read := 0
+		for line := range strings.Lines(log) {
+			if read++; read > maxLines {
+				break
+			}
+			if kind := kindOf(line[:min(len(line), maxLineBytes)]); kind.Text != "" {
+				counts[kind]++
+			}
+		}
+	}
+	kinds := slices.Collect(maps.Keys(counts))
+	for i, kind := range kinds {
+		kinds[i].Lines = counts[kind]
+	}
+	rank := map[bool]int{true: 0, false: 1}
+	slices.SortFunc(kinds, func(a, b Kind) int {
+		return cmp.Or(rank[a.Warns]-rank[b.Warns], b.Lines-a.Lines, strings.Compare(a.Text, b.Text))
+	})
+	return kinds
+}
+
+func kindOf(line string) Kind {
+	text := line
+	m := level.FindStringSubmatch(line)
+	if msg := message.FindStringSubmatch(line); msg != nil {
+		text = msg[1] + msg[2]
+	} else if m != nil {
+		_, text, _ = strings.Cut(line, m[0])
+		text, _, _ = strings.Cut(text, ";") // franz-go's attributes follow
+	}
+	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' })
+	words = slices.DeleteFunc(words, func(word string) bool {
+		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(word, "-") // as generated names do
+	})
+	kind := Kind{Text: strings.Join(words[:min(len(words), maxWords)], " ")}
+	if m == nil {
+		kind.Warns = trouble.MatchString(line)
+	} else {
+		kind.Warns = !slices.Contains([]string{"trace", "debug", "info"}, strings.ToLower(m[1]+m[2]))
+	}
+	return kind
+}
