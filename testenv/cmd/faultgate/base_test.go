@@ -154,3 +154,18 @@ func TestBaseIsWhatTheEventChangesAndIsFetched(t *testing.T) {
 		})
 	}
 }
+
+func TestAncestorOfHeadIsNotThatOfTheRemotesHead(t *testing.T) {
+	r := newRemote(t)
+	r.commit("go.mod", "module example.com/service\n")
+	r.commit("main.go", "package main\n")
+	clone := remote{t, t.TempDir()}
+	clone.git("clone", "--quiet", "file://"+r.dir, ".")
+	parent := clone.commit("go.mod", "module example.com/service\n\ngo 1.25\n")
+	clone.commit("README.md", "a service\n")
+	t.Chdir(clone.dir)
+
+	out, words := says(t, results.ExitOK, "base", "HEAD~1")
+	assert.Equal(t, parent+"\n", out)
+	assert.NotContains(t, words, "warning")
+}

@@ -63,7 +63,8 @@ func (c *Checkout) resolve(ctx context.Context, revision string) (string, error)
 	notFetched := fetch(ctx, c.top, "+refs/heads/"+branch+":"+tracking)
 	for _, ref := range []string{tracking, "refs/heads/" + branch} {
 		tip, err := commitOf(ctx, c.top, ref)
-		if err != nil || revision == "HEAD" {
+		// HEAD and an ancestor such as HEAD~1 are no branches, although the remote's HEAD would resolve them too.
+		if err != nil || revision == "HEAD" || strings.ContainsAny(revision, "~^") {
 			continue
 		}
 		if notFetched != nil {

@@ -37,10 +37,16 @@ func (t *Tally) String() string {
 // Summary returns the lines that explain a run with faults and its exit code, after a run without faults has passed.
 func Summary(code int, tallies []Tally) (lines []string) {
 	injected, hit := 0, 0
+	var untested []string
 	for _, t := range tallies {
 		injected, hit, lines = injected+t.Injected, hit+t.Hit, append(lines, t.String())
+		if t.Hit == 0 {
+			untested = append(untested, t.Fault.String())
+		}
 	}
 	switch {
+	case code == 0 && hit > 0 && len(untested) > 0:
+		return append(lines, "the command passes, but not every fault hit a client: the run says nothing about "+strings.Join(untested, ", "))
 	case code == 0 && hit > 0:
 		return append(lines, "the command passes with faults too")
 	case code == 0:

@@ -19,7 +19,9 @@ func TestSummaryClaimsNoMoreThanTheFaultsHaveShown(t *testing.T) {
 		tallies []Tally
 		want    string
 	}{
-		{0, []Tally{met, never}, "^the command passes with faults too"},
+		{0, []Tally{met}, "^the command passes with faults too"},
+		{0, []Tally{met, never}, "^the command passes, but not every fault hit a client: the run says nothing about cut$"},
+		{0, []Tally{unmet, met}, "^the command passes, but not every fault hit a client"},
 		{0, []Tally{unmet}, "^no fault hit a client"},
 		{1, []Tally{never, met}, "^the command fails only with faults: it exited with 1$"},
 		{1, []Tally{unmet}, "^the command fails only with faults.*flaky"},
