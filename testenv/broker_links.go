@@ -35,6 +35,7 @@ func (b *Broker) ConnectionCounts() (made, open int) {
 }
 
 func init() {
+	hooks.ClientConnections = func(broker any) int64 { return broker.(*Broker).clientCounts().Connected }
 	hooks.HeldSockets = func(broker any) int { return link.Held(slices.Collect(maps.Values(broker.(*Broker).links))...) }
 	hooks.CacheLookups = func(broker any) func() {
 		if cache := broker.(*Broker).plan.cache; cache != nil {

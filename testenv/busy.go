@@ -105,7 +105,7 @@ func (c *BusyClient) starter(open func() (Probe, io.Closer, error), record *call
 			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, record.returned)
 			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, func(context.Context) error { closeClient(); return nil })
 		}
-		record.observeFromNow()
+		record.observeFromNow(true)
 		e.work.Go(func() { record.run(ctx, call) })
 		started = true
 		return nil
@@ -235,8 +235,8 @@ func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
 }
 
 // Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls
-// of the next two seconds. The budget counts as that of [Env.Recovers] does. If the client has not met the latest
-// fault yet, it first gets ten seconds to do so.
+// of the next two seconds, none of them slowly. The budget counts as that of [Env.Recovers] does. If the client has
+// not met the latest fault yet, it first gets ten seconds to do so.
 func (c *BusyClient) Recovers(budget time.Duration) {
 	e := c.env
 	e.t.Helper()
@@ -247,11 +247,14 @@ func (c *BusyClient) Recovers(budget time.Duration) {
 		e.startRecovery("wait for the client to meet the fault")
 	}
 	c.takeWitness()
-	c.calls.observeFromNow()
+	c.calls.observeFromNow(slices.ContainsFunc(e.faults, (*Injected).mayDelayCalls))
 	check := e.Named("client/recovers")
 	check.steadySince = c.calls.streakBegan
 	check.Recovers("the same client works steadily again", budget, c.calls.steady)
 }
+
+// mayDelayCalls reports whether a fault is active that a client cannot avoid, as it can a node that is down.
+func (i *Injected) mayDelayCalls() bool { return !i.healed && (i.fault.slows || i.fault.hits == nil) }
 
 // NeverFailed checks that no call has failed since [Env.Busy] returned. It is for a client that has to hide a fault
 // from its callers.

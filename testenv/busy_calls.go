@@ -40,6 +40,8 @@ type calls struct {
 	// longest is the longest call so far, and slowFrom the duration from which a call is slow. It is zero before the baseline.
 	longest, slowFrom time.Duration
 	paused            bool
+	// mayBeSlow says that an active fault explains slow calls.
+	mayBeSlow bool
 }
 
 // run returns when ctx has ended and the last call has returned.
@@ -92,6 +94,9 @@ func (c *calls) finish(err error, canceled bool) bool {
 	c.longest = max(c.longest, now.Sub(began))
 	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
 		c.slow++
+		if !c.mayBeSlow && c.streak > 0 { // Otherwise this call alone would fill the time that a streak needs.
+			c.streak, c.err = 0, fmt.Errorf("a call took %v", now.Sub(began).Round(time.Millisecond))
+		}
 	}
 	switch {
 	case err != nil:
@@ -112,11 +117,11 @@ func (c *calls) finish(err error, canceled bool) bool {
 	return c.fatal == nil
 }
 
-// observeFromNow begins a new streak.
-func (c *calls) observeFromNow() {
+// observeFromNow begins a new streak. A slow call begins another one, unless calls may be slow.
+func (c *calls) observeFromNow(mayBeSlow bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.from, c.streak, c.err = time.Now(), 0, nil
+	c.from, c.streak, c.err, c.mayBeSlow = time.Now(), 0, nil, mayBeSlow
 }
 
 // setBaseline forgets the failures of the client's start.

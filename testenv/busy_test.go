@@ -90,6 +90,15 @@ func TestBusyClientHasToRecoverSteadily(t *testing.T) {
 			},
 			verdict: "not recovered", atFault: "client", reason: "a call has not returned for 12s",
 		},
+		"every other call takes five seconds": {
+			outcome: func(_ context.Context, n int, since time.Duration) error {
+				if n == 1 && since%(5*time.Second+2*callPause) > callPause {
+					time.Sleep(5 * time.Second)
+				}
+				return nil
+			},
+			verdict: "not recovered", atFault: "client", reason: "a call ",
+		},
 		"a call panics": {
 			outcome: func(_ context.Context, n int, _ time.Duration) error {
 				if n == 1 {
@@ -112,6 +121,14 @@ func TestBusyClientHasToRecoverSteadily(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCallsMayBeSlowWhileAFaultDelaysThem(t *testing.T) {
+	s := &simulated{outcome: func(context.Context, int, time.Duration) error { time.Sleep(3 * time.Second); return nil }}
+	f := s.fault()
+	f.Heal = func(context.Context) error { return nil }
+	d := timedScenario(t, func(tb testing.TB) { New(tb, Case{}).Busy(s.open).Survives(20*time.Second, f.Lasting()) })
+	d.requireVerdict(t, "recovered")
 }
 
 func TestBusyClientIsIdleInEveryOtherRound(t *testing.T) {

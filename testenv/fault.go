@@ -40,6 +40,8 @@ type Fault struct {
 	hits *Broker
 	// freezes says that those nodes stop responding, and keep their connections.
 	freezes bool
+	// slows says that those nodes respond, but slowly.
+	slows bool
 	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
 	causesErrors bool
 	// effect, if it is not nil, returns what the fault itself knows to have done to the client, or "".

@@ -161,7 +161,7 @@ func (b *Broker) Latency(d time.Duration) Fault {
 			return nil
 		},
 	})
-	f.BitesWithin = 2*min(max(d, 0), maxLatency) + 30*time.Second
+	f.BitesWithin, f.slows = 2*min(max(d, 0), maxLatency)+30*time.Second, true
 	return f
 }
 
@@ -169,7 +169,7 @@ func (b *Broker) Latency(d time.Duration) Fault {
 // many bytes a second, which can be 1 to 16 Mi.
 func (b *Broker) Throttle(bytesPerSecond int) Fault {
 	rate := int64(bytesPerSecond)
-	return b.onLinks(fmt.Sprintf("the links to %s pass %d bytes a second", b.name, bytesPerSecond), linkFault{
+	f := b.onLinks(fmt.Sprintf("the links to %s pass %d bytes a second", b.name, bytesPerSecond), linkFault{
 		kind: "throttle",
 		check: func() error {
 			if rate < 1 || rate > maxRate {
@@ -195,6 +195,8 @@ func (b *Broker) Throttle(bytesPerSecond int) Fault {
 			return nil
 		},
 	})
+	f.slows = true
+	return f
 }
 
 // onlySlow is the error of a proof whose measurement a busy machine has met.

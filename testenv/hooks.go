@@ -18,7 +18,11 @@ type privateEnv struct{ e *Env }
 func (p privateEnv) KeepHistory(h *history.History)    { p.e.histories = append(p.e.histories, h) }
 func (p privateEnv) History() *history.History         { return p.e.latestHistory() }
 func (p privateEnv) IsListed(check, claim string) bool { return p.e.isListed(check, claim) }
-func (p privateEnv) RecordRecovery(r hooks.Recovery)   { p.e.recordReading(r) }
+
+func (p privateEnv) RecordRecovery(r hooks.Recovery) {
+	p.e.t.Helper()
+	p.e.recordReading(r)
+}
 
 func (p privateEnv) BeforeFault(step func()) { p.e.beforeFault = append(p.e.beforeFault, step) }
 func (p privateEnv) RequireMeeting()         { p.e.requiresMeeting = true }

@@ -95,8 +95,8 @@ func (k *Kafka) withMember(name, group string, stalls bool, act func(context.Con
 	leave := func(context.Context) error { return nil }
 	var members int
 	return Fault{
-		Name:   name + k.suffix,
-		effect: func() string { return effectIf(members > 0, "had to rebalance") },
+		Name: name + k.suffix, causesErrors: !k.opaque(),
+		effect: func() string { return effectIf(members > 0 && k.mayBeOfClient(group), "had to rebalance") },
 		Apply: func(ctx context.Context) error {
 			g, err := k.describe(ctx, group)
 			if err == nil && !stalls {
@@ -133,6 +133,11 @@ func (k *Kafka) withMember(name, group string, stalls bool, act func(context.Con
 		},
 		Heal: func(ctx context.Context) error { return leave(ctx) },
 	}
+}
+
+// mayBeOfClient reports whether a client has looked a group up through the links, or the links cannot tell.
+func (k *Kafka) mayBeOfClient(group string) bool {
+	return k.opaque() || k.env.c.Client.none || slices.Contains(k.env.Observed("group"), group)
 }
 
 // newMember returns a member with the group's assignor and its first topic. An empty or rebalancing group names

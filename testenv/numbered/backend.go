@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -26,8 +27,9 @@ type backend struct {
 	deduplicates bool
 	// keepsCommits says that commits outlast a fault of the broker's processes.
 	keepsCommits bool
-	// hidesDelivered says that the broker delivers a message again only after a time, if its first delivery was lost.
-	hidesDelivered bool
+	// hidesDelivered reports whether the broker delivers a message again only after a time, if its first delivery was
+	// lost. It is nil if the broker never does.
+	hidesDelivered func() bool
 }
 
 func create(env *testenv.Env, broker any, spec Spec, form traffic.Form) (backend, error) {
@@ -89,8 +91,12 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 		server.Pool = &pools[id-1]
 		return server
 	}
+	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position.
+	_, open := r.Proxy().ConnectionCounts()
+	connected := hooks.ClientConnections(r.Proxy())
+	usesProxy := func() bool { return open > 0 || hooks.ClientConnections(r.Proxy()) > connected }
 	return backend{
 		store:      store.RocketMQ{Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form},
-		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: true,
+		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: usesProxy,
 	}, err
 }

@@ -28,10 +28,12 @@ const allowRepeats = "if duplicates are acceptable, set Repeats in the topic's S
 
 // RequireStored reads the topic back, and checks the messages of [Topic.Send] and [Topic.Next]: each acknowledged one
 // is stored, in order, and as often as the [Spec] allows. Without ExactlyOnce, a duplicate is only a warning on Pulsar
-// and RocketMQ, where a retry may store a message twice.
+// and RocketMQ, where a retry may store a message twice. A producer that still calls Next has to get a new
+// acknowledgement first, within 45 seconds.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.checked = true
+	t.requireNewAcknowledgement()
 	topic := t.readBack(t.messages.Read)
 	if topic == nil {
 		return
@@ -45,7 +47,7 @@ func (t *Topic) RequireStored() {
 	t.env.RecordCount("acknowledged", acknowledged)
 	defer t.takeWitness()()
 	t.report.Judge(topic, check.TopicNoLoss)
-	duplicates := withHint(check.TopicNoDuplicates, "make the producer idempotent; "+allowRepeats)
+	duplicates := withHint(check.TopicNoDuplicates, "make the producer idempotent, and leave retries to it; "+allowRepeats)
 	if !t.backend.deduplicates && !t.spec.ExactlyOnce {
 		duplicates = withHint(duplicates.At(check.Advisory), "set ExactlyOnce in the topic's Spec to fail the case, or Repeats to accept them")
 	}
@@ -53,6 +55,27 @@ func (t *Topic) RequireStored() {
 	if !t.spec.AnyOrder {
 		t.report.Judge(topic, withHint(check.TopicOrder, "if the producer promises no order, set AnyOrder in the topic's Spec"))
 	}
+}
+
+// requireNewAcknowledgement finds an asynchronous producer that takes messages but delivers none, since its calls
+// succeed all the same.
+func (t *Topic) requireNewAcknowledgement() {
+	t.report.T.Helper()
+	before := t.lastQueued.Load()
+	if before == 0 {
+		return
+	}
+	isSending := func() bool { return t.lastQueued.Load() > before }
+	if t.await(settleFor, isSending); !isSending() {
+		return
+	}
+	defer t.takeWitness()()
+	t.report.Within(check.ProducerResumes.Saying("a new message of the producer is acknowledged"), check.ProducerLimit, nil, func(context.Context) error {
+		if t.lastAcknowledged.Load() <= before {
+			return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", t.lastQueued.Load()-before)
+		}
+		return nil
+	})
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
@@ -107,7 +130,7 @@ func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took tim
 	c.Symptom = evidence.Stall
 	skipped := check.Query(topic, hasSkipped)
 	switch {
-	case t.backend.hidesDelivered && (skipped || t.spec.FIFO):
+	case t.backend.hidesDelivered != nil && t.backend.hidesDelivered() && (skipped || t.spec.FIFO):
 		// The reference client cannot show whether the broker has offered these messages again, so it is no witness.
 		c.Hint = "RocketMQ hides a message whose delivery was lost for its invisible time, which the proxy renews for a push consumer; give the check a longer budget"
 		defer hooks.Of(t.env).WithWitness("", nil)()

@@ -78,6 +78,8 @@ type Topic struct {
 	positionAtFault []int64
 	// used says that the client under test has sent or handled a message.
 	used atomic.Bool
+	// lastQueued counts the calls of Next, and lastAcknowledged is that count for the latest acknowledged message.
+	lastQueued, lastAcknowledged atomic.Int64
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, the client has to meet each fault, as in a
@@ -176,7 +178,15 @@ func (t *Topic) Send(send func(value []byte) error) error {
 
 // Next is [Topic.Send] for an asynchronous producer. Call done with the result of the send, if there ever is one. The
 // messages have to be stored in the order of the calls of Next.
-func (t *Topic) Next() (value []byte, done func(error)) { return t.issue(0) }
+func (t *Topic) Next() (value []byte, done func(error)) {
+	n := t.lastQueued.Add(1)
+	value, record := t.issue(0)
+	return value, func(err error) {
+		if record(err); err == nil {
+			t.lastAcknowledged.Store(n)
+		}
+	}
+}
 
 func (t *Topic) issue(caller int) (value []byte, done func(error)) {
 	t.used.Store(true)

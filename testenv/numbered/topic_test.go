@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -163,6 +164,47 @@ func TestProducerThatHidesAnErrorLosesMessages(t *testing.T) {
 			orders.RequireStored()
 		})
 	}
+}
+
+func TestAsynchronousProducerHasToGetAcknowledgementsAgain(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, want := range map[string]expectation{"correct": {}, "gives up": {"producer/resumes", testenv.Stall, "acknowledged"}} {
+		want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
+			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+			var hasGivenUp atomic.Bool
+			env.Busy(func() (testenv.Probe, io.Closer, error) {
+				client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic(orders.Name))
+				return func(ctx context.Context) error {
+					if value, done := orders.Next(); !hasGivenUp.Load() {
+						client.Produce(ctx, kgo.SliceRecord(value), func(_ *kgo.Record, err error) { done(err) })
+					}
+					return nil
+				}, testenv.Closer(client.Close), err
+			}).Rounds(1).Survives(time.Minute, kafka.Cut())
+			hasGivenUp.Store(want.check != "")
+			orders.RequireStored()
+		})
+	}
+}
+
+func TestRebalanceOfAGroupThatBypassesTheLinksIsNotMet(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	reported := map[string]string{}
+	t.Run("case", func(t *testing.T) {
+		env := testenv.New(attributes{t, reported}, concurrent)
+		kafka := env.StartKafka(testenv.KafkaSpec{})
+		topic, group := env.UniqueName("orders"), env.UniqueName("other")
+		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
+		member, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic))
+		require.NoError(t, err)
+		env.CloseAtEnd("the member", member.Close)
+		env.Inject(kafka.Rebalance(group)).Heal()
+		env.Recovers("the member reaches the broker", time.Minute, member.Ping)
+	})
+	assert.Contains(t, reported["warnings"], "fault/met")
 }
 
 func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {

@@ -8,6 +8,9 @@ var (
 	// called. It does nothing for RocketMQ, and where the links see only encrypted bytes.
 	CacheLookups func(broker any) (stop func())
 
+	// ClientConnections counts the connections that clients have made to a *testenv.Broker, without those of proofs.
+	ClientConnections func(broker any) int64
+
 	// HeldSockets counts the sockets of this process that were connected to a *testenv.Broker and are not closed,
 	// even if their connection has ended. It returns zero except on Linux.
 	HeldSockets func(broker any) int
