@@ -147,6 +147,7 @@ var expectations = []expectation{
 	}},
 	{name: "verify beside IDs, HTTP input", claim: "sigterm", in: endpointURL,
 		adjust: verified(`[ -f {uncertain} ] && ! cut -d'"' -f4 | grep -vxF "$(grep -o '[0-9]\{15\}' {output})"`)},
+	{name: "verify beside IDs that cannot fail", claim: "sigterm", adjust: verified("true"), reports: evidence.VerifyIgnoresLoss},
 	{name: "verify that cannot fail", claim: "outage", flags: []string{"-count"}, adjust: verified("true"), mistake: "messages that were never sent"},
 	{name: "accepted stall", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("service/resumes"), green: true},
 	{name: "other failure accepted", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("output/no-loss")},

@@ -17,7 +17,7 @@ type escape struct {
 var (
 	// A text that is encoded again has %25 for each percent sign, or twice the backslashes.
 	percentEscapes = []*regexp.Regexp{regexp.MustCompile(`^%([[:xdigit:]]{2})`), regexp.MustCompile(`^%25([[:xdigit:]]{2})`)}
-	surrogatePair  = regexp.MustCompile(`^u([dD][89abAB][[:xdigit:]]{2})\\{1,8}u([[:xdigit:]]{4})`)
+	surrogatePair  = regexp.MustCompile(`^u([dD][89abAB][[:xdigit:]]{2})(?:\\{1,8}|%)u([[:xdigit:]]{4})`)
 	codePoint      = regexp.MustCompile(`^(?:x([[:xdigit:]]{2})|u([[:xdigit:]]{4})|U([[:xdigit:]]{8})|u\{([[:xdigit:]]{1,6})\})`)
 	octalByte      = regexp.MustCompile(`^[0-3][0-7]{2}`)
 	entity         = regexp.MustCompile(`^&#?\w{1,8};`)
@@ -36,7 +36,13 @@ func escapesAt(text string) (found []escape) {
 	case '%':
 		for _, pattern := range percentEscapes {
 			if m := pattern.FindStringSubmatch(text); m != nil {
-				found = append(found, escape{string([]byte{byte(fromHex(m[1]))}), len(m[0])})
+				// %E4 is a byte in a URL, and a character for JavaScript's escape.
+				found = append(found, escape{string([]byte{byte(fromHex(m[1]))}), len(m[0])}, escape{string(fromHex(m[1])), len(m[0])})
+			}
+		}
+		if strings.HasPrefix(text, "%u") {
+			for _, e := range afterBackslash(text[1:]) {
+				found = append(found, escape{e.plain, 1 + e.size})
 			}
 		}
 	case '&':

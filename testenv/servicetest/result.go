@@ -117,7 +117,12 @@ func (r *run) checkOutput() {
 		}
 		result := output.Evaluate(c)
 		err := r.report.Describe(result)
-		if err != nil && c.ID == check.OutputNoLoss.ID {
+		switch {
+		case err == nil || c.ID != check.OutputNoLoss.ID:
+		case r.isStateRight():
+			err = fmt.Errorf("%w; the verify command passes all the same", err)
+			c.Hint = "if the service merges messages on purpose, add -filters, so that only the verify command decides"
+		default:
 			lost := r.missing(final, asOf)
 			clues.elsewhere = r.findElsewhere(lost)
 			err = clues.explain(err, lost, input)

@@ -58,6 +58,8 @@ type run struct {
 	outputErr error
 	// onlyState says that the output does not have the ID of each message, so that the verify command decides.
 	onlyState bool
+	// verifiesLoss says that the verify command fails for messages that the service has never got.
+	verifiesLoss bool
 	stdout    *collector
 	callback  *callback
 	// registryURL is empty unless the service gets it. wirePrefix then begins each message that has a schema.

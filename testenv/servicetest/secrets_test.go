@@ -49,6 +49,10 @@ func TestValueIsHiddenInLongerBase64AndInSingleQuotes(t *testing.T) {
 	assert.Equal(t, "'${ODD}' '${ODD}'", hidden.hide(`'a"b\' \\c' 'a"b'"'"' \c'`))
 }
 
+func TestValueIsHiddenAsJavaScriptsEscapePrintsIt(t *testing.T) {
+	assert.Equal(t, "${V}", newSecrets([]string{"V=Zq é€😀w"}).hide("Zq%20%E9%u20AC%uD83D%uDE00w"))
+}
+
 // encoders print a text as libraries do.
 var encoders = []func(string) string{
 	url.QueryEscape, url.PathEscape, html.EscapeString, strconv.Quote, strconv.QuoteToASCII,

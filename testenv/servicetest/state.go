@@ -225,6 +225,15 @@ func (r *run) checkState() {
 	}
 }
 
+// isStateRight reports whether a verify command that notices loss passes now.
+func (r *run) isStateRight() bool {
+	if !r.verifiesLoss {
+		return false
+	}
+	defer r.feed.sendNow(1)
+	return r.settles(1, r.crashLoop) == nil
+}
+
 // awaitState is the warm-up of a service with a verify command. It also finds out whether the output has each ID.
 func (s *startup) awaitState() {
 	s.t.Helper()
@@ -248,16 +257,21 @@ func (s *startup) awaitState() {
 		s.report.Conclude(check.ServiceStarts, errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
 
-	s.onlyState = s.out.shape == nowhere || s.allow(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
+	s.onlyState = s.out.shape == nowhere || s.Filters || s.allow(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
+	ignoresLoss := s.noticesLoss()
+	s.verifiesLoss = ignoresLoss == nil
 	switch {
 	case !s.onlyState:
 		s.report.Conclude(check.ServiceStarts, s.fansOut(s.mustRead()))
+		if !s.verifiesLoss { // It may still check something else, such as that the balances add up to zero.
+			s.env.RecordCount(evidence.VerifyIgnoresLoss, 1)
+		}
 	case s.out.shape != nowhere:
-		s.env.Note("the output lacks IDs before any fault, so only the verify command decides")
+		s.env.Note("the output need not have every ID, so only the verify command decides")
 		s.env.RecordCount(evidence.OnlyVerified, 1)
 		fallthrough
 	default:
-		s.report.Conclude(check.ServiceStarts.Saying("the verify command can fail"), s.noticesLoss())
+		s.report.Conclude(check.ServiceStarts.Saying("the verify command can fail"), ignoresLoss)
 	}
 	s.feed.sendNow(1)
 }

@@ -9,6 +9,8 @@ const (
 	StillRetrying = "still_retrying"
 	// OutageNeeded is then an outage in seconds that outlasts the default retries of its library, if those are known.
 	OutageNeeded = "outage_needed_s"
-	// OnlyVerified is 1 if the output lacked IDs before any fault, so that only the verify command has decided.
+	// OnlyVerified is 1 if the output need not have every ID, so that only the verify command has decided.
 	OnlyVerified = "only_verified"
+	// VerifyIgnoresLoss is 1 if the verify command also passes for messages that were never sent.
+	VerifyIgnoresLoss = "verify_ignores_loss"
 )

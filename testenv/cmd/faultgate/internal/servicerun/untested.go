@@ -10,8 +10,14 @@ import (
 
 // Untested returns a line for each thing that the claims of a report could not test.
 func Untested(report *results.Report) (lines []string) {
-	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Evidence[evidence.OnlyVerified] > 0 }) {
-		lines = append(lines, "not tested: loss, duplicates and order by ID, since the output lacks IDs before any fault; only -verify has decided")
+	has := func(count string) bool {
+		return slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Evidence[count] > 0 })
+	}
+	if has(evidence.OnlyVerified) {
+		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; only -verify has decided")
+	}
+	if has(evidence.VerifyIgnoresLoss) {
+		lines = append(lines, "not tested: lost state, since -verify also passes for messages that were never sent; check its exit status")
 	}
 	for _, c := range report.Cells {
 		if c.Evidence[evidence.StillRetrying] == 0 {
