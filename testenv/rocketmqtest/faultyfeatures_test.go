@@ -2,10 +2,12 @@ package rocketmqtest_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
@@ -16,6 +18,7 @@ func featureExpectations() []expectation {
 	return []expectation{
 		{Claim: "feature-round-trip", Name: "drops-calls", Client: lossy, Fails: ids("topic/no-loss")},
 		{Claim: "feature-concurrent-callers", Name: "drops-calls", Client: lossy, Fails: ids("topic/no-loss")},
+		{Claim: "feature-concurrent-api", Name: "panics-after-a-send", Client: panickingAfterSend(), Fails: ids("calls/complete")},
 		{
 			Claim: "feature-costs", Name: "hangs-at-stop", Fails: ids("producer/closes"),
 			Client: client{Produce: hangsAtStop, Strict: true},
@@ -53,6 +56,17 @@ func hangsAtStop(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func
 		stop()
 		time.Sleep(time.Minute)
 	}, err
+}
+
+func panickingAfterSend() client {
+	c := client{Produce: produce}
+	c.API.Producer = func(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
+		send, stop, err := produce(at, s.Topic)
+		return episode.Producer{Close: stop, Send: func(ctx context.Context, value string) error {
+			panic(fmt.Sprint("on purpose, after a send with the error ", send(ctx, value)))
+		}}, err
+	}
+	return c
 }
 
 // changingRecords returns a client whose producer changes each record.
