@@ -60,8 +60,8 @@ type run struct {
 	onlyState bool
 	// verifiesLoss says that the verify command fails for messages that the service has never got.
 	verifiesLoss bool
-	stdout    *collector
-	callback  *callback
+	stdout       *collector
+	callback     *callback
 	// registryURL is empty unless the service gets it. wirePrefix then begins each message that has a schema.
 	registryURL string
 	wirePrefix  []byte
