@@ -70,7 +70,7 @@ func saramaAdmin(at kafkatest.Cluster, topics, groups []string) (feature.Admin, 
 		},
 		"describe-configs": func(context.Context) (int64, error) {
 			return sumOf(topics, func(topic string) (int64, error) {
-				entries, err := admin.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{"retention.ms"}})
+				entries, err := admin.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{"retention.ms"}}) //nolint:staticcheck // Old releases have only this one.
 				return int64(len(entries)), err
 			})
 		},
