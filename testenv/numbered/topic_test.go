@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -198,7 +199,11 @@ func TestRebalanceOfAGroupThatBypassesTheLinksIsNotMet(t *testing.T) {
 		kafka := env.StartKafka(testenv.KafkaSpec{})
 		topic, group := env.UniqueName("orders"), env.UniqueName("other")
 		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
-		member, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic))
+		address := kafka.AdminAddresses()[1] // In a container, the broker advertises another one.
+		direct := func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		}
+		member, err := kgo.NewClient(kgo.Dialer(direct), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic))
 		require.NoError(t, err)
 		env.CloseAtEnd("the member", member.Close)
 		env.Inject(kafka.Rebalance(group)).Heal()

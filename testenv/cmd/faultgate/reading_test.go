@@ -127,7 +127,7 @@ func TestWhatATestSaysIsTextInLogsAndSummaries(t *testing.T) {
 	require.Contains(t, out, `\::error::x`)
 	summary, err := os.ReadFile(os.Getenv("GITHUB_STEP_SUMMARY"))
 	require.NoError(t, err)
-	require.Contains(t, string(summary), "| &lt;nil&gt;&#124;@&#8203;name |")
+	require.Contains(t, string(summary), "client: &lt;nil&gt;&#124;@&#8203;name\n")
 }
 
 func TestPlanWarnsAboveWhatAMatrixTakes(t *testing.T) {

@@ -56,7 +56,14 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	require.NoError(t, err)
 	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
-	build := exec.CommandContext(t.Context(), "go", append([]string{"test", "-c", "-vet=off", "-overlay=" + overlay, "-o", dir + "/bin/"}, packages...)...)
+	// The skeletons import libraries that the module does not, so go may complete a copy of its requirements.
+	for _, name := range []string{"go.mod", "go.sum"} {
+		text, err := os.ReadFile(filepath.Join(clients, name))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	}
+	flags := []string{"test", "-c", "-vet=off", "-mod=mod", "-modfile=" + filepath.Join(dir, "go.mod"), "-overlay=" + overlay, "-o", dir + "/bin/"}
+	build := exec.CommandContext(t.Context(), "go", append(flags, packages...)...)
 	build.Dir = clients
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -65,7 +72,7 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	run.Dir = dir
 	out, err = run.CombinedOutput()
 	require.Error(t, err, "%s", out)
-	for _, text := range []string{"verdict environment\n", `a "quoted" claim`, "to do: return the call", "broker kafka\n"} {
+	for _, text := range []string{"verdict environment\n", `a "quoted" claim`, "to do: return the call", "broker   kafka "} {
 		require.Contains(t, string(out), text)
 	}
 }
