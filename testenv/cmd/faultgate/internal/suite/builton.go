@@ -29,9 +29,13 @@ func (src *source) builtOn(client string) []string {
 		}
 	}
 	slices.Sort(found)
-	found = slices.Compact(found)
-	return slices.DeleteFunc(slices.Clone(found), func(m string) bool { // a companion goes with its client
-		return slices.ContainsFunc(found, func(other string) bool { return other != m && pins.Within(m, other) })
+	return withoutCompanions(slices.Compact(found))
+}
+
+// withoutCompanions leaves out each module that goes with another one of the list, as kadm goes with franz-go.
+func withoutCompanions(modules []string) []string {
+	return slices.DeleteFunc(slices.Clone(modules), func(m string) bool {
+		return slices.ContainsFunc(modules, func(other string) bool { return other != m && pins.Within(m, other) })
 	})
 }
 

@@ -35,15 +35,17 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 			}
 		}
 	}
+	var ofIncidents []string
 	for _, path := range src.incidents {
 		switch p := src.imported[path]; {
 		case p.Module == nil || pins.IsBrokerfault(p.Module.Path):
 		case p.isLocal(): // It may be the service's wrapper.
-			clients = append(clients, src.builtOn(path)...)
+			ofIncidents = append(ofIncidents, src.builtOn(path)...)
 		case IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
-			clients = append(append(clients, p.Module.Path), src.builtOn(p.Module.Path)...)
+			ofIncidents = append(append(ofIncidents, p.Module.Path), src.builtOn(p.Module.Path)...)
 		}
 	}
+	clients = append(clients, withoutCompanions(ofIncidents)...)
 	slices.Sort(clients)
 	return slices.Compact(clients), src.parts()
 }
