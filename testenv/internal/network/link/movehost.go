@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+
+	harnessdial "github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 // MoveHost gives a link the next free loopback IP address, with the same port, and resets its connections. It returns a
@@ -19,6 +21,7 @@ func (l *Link) MoveHost() (former *Link, err error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	next := &port{socket: socket{listener: listener}, address: listener.Addr().(*net.TCPAddr), handle: former.accept}
+	next.harness = harnessdial.Listen(next.address.String())
 	if err := errors.Join(former.host.port.Swap(next).close(), l.SetDown(true)); err != nil {
 		return nil, errors.Join(err, former.Close())
 	}
