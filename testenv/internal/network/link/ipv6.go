@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net"
 	"syscall"
-
-	harnessdial "github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 // ListenOnIPv6 opens the link's port on ::1 too, for clients that resolve localhost to that address. Every fault applies to
@@ -24,8 +22,7 @@ func (l *Link) ListenOnIPv6() error {
 		return fmt.Errorf("listen for link %q: %w", l.name, err)
 	}
 	if err == nil {
-		p.ipv6 = &port{socket: socket{listener: listener.(*net.TCPListener)}, address: address, harness: harnessdial.Listen(address.String())}
-		p.ipv6.handle = func(c *net.TCPConn, own bool) { p.handle(c, own) }
+		p.ipv6 = newPort(listener.(*net.TCPListener), func(c *net.TCPConn, own bool) { p.handle(c, own) })
 		p.ipv6.loop.Go(p.ipv6.accept)
 	}
 	return nil

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-
-	harnessdial "github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 // MoveHost gives a link the next free loopback IP address, with the same port, and resets its connections. It returns a
@@ -20,8 +18,7 @@ func (l *Link) MoveHost() (former *Link, err error) {
 	if former, err = Listen(l.name); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
-	next := &port{socket: socket{listener: listener}, address: listener.Addr().(*net.TCPAddr), handle: former.accept}
-	next.harness = harnessdial.Listen(next.address.String())
+	next := newPort(listener, former.accept)
 	if err := errors.Join(former.host.port.Swap(next).close(), l.SetDown(true)); err != nil {
 		return nil, errors.Join(err, former.Close())
 	}

@@ -36,13 +36,18 @@ type port struct {
 	ipv6 *port
 }
 
+// newPort returns a port whose accept loop does not run yet.
+func newPort(listener *net.TCPListener, handle func(*net.TCPConn, bool)) *port {
+	address := listener.Addr().(*net.TCPAddr)
+	return &port{socket: socket{listener: listener}, address: address, handle: handle, harness: harnessdial.Listen(address.String())}
+}
+
 func openPort(number int, handle func(*net.TCPConn, bool)) (*port, error) {
 	listener, err := listen(number)
 	if err != nil {
 		return nil, err
 	}
-	p := &port{socket: socket{listener: listener}, address: listener.Addr().(*net.TCPAddr), handle: handle}
-	p.harness = harnessdial.Listen(p.address.String())
+	p := newPort(listener, handle)
 	p.loop.Go(p.accept)
 	return p, nil
 }
