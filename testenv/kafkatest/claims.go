@@ -43,6 +43,11 @@ func concurrent(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true}
 }
 
+// long is concurrent for a claim that mostly waits, so that the heavy claims do not wait for it.
+func long(name, text string) claims.Claim {
+	return claims.Claim{Name: name, Text: text, Concurrent: true, Long: true}
+}
+
 // kafkaClaims are the claims that only Kafka has.
 var kafkaClaims = []claim{{
 	Claim: together(oneKilled, "leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),

@@ -49,7 +49,7 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, classicGroup, engine.EvictWhileBusy((*driver).keepEmpty, (*driver).commitForEmptyGroup)},
 }, {
-	Claim: concurrent("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
+	Claim: long("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
 }, {
@@ -111,7 +111,7 @@ var combinedClaims = []claim{{
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
 }, {
-	Claim: concurrent("commit-unconfirmed", "when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
+	Claim: long("commit-unconfirmed", "when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), engine.LeaveCommitUnconfirmed(dropResponse(kmsg.EndTxn))},
 }}

@@ -24,10 +24,7 @@ var (
 
 // topologyClaims are about hosts that disappear, and brokers and partitions that move.
 var topologyClaims = []claim{{
-	Claim: claims.Claim{
-		Name: "hosts-unreachable", Concurrent: true, Long: true,
-		Text: "after all connections broke and dials timed out for 35 s, the same producer and consumer resume within 45 s",
-	},
+	Claim: long("hosts-unreachable", "after all connections broke and dials timed out for 35 s, the same producer and consumer resume within 45 s"),
 	Setup: setup{spec: threeBrokers},
 	// The usual dial timeouts are at most 30 s.
 	Steps: steps{start, engine.With((*driver).dropDials), engine.NoAcks(35 * time.Second), engine.Heal, bothResume},
