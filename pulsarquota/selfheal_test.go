@@ -25,15 +25,15 @@ var selfHeal = testenv.Case{
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{
-			Client: "v0.12.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Client: "v0.12.0", Evidence: "the producer stopped reconnecting, and did not send within 30 s after the backlog was cleared; a fresh producer sends",
 			Fails: "the same producer sends again", Symptom: testenv.Stall, Versions: quotaBug,
 		},
 		{
-			Client: "v0.17.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Client: "v0.17.0", Evidence: "the producer stopped reconnecting, and did not send within 30 s after the backlog was cleared; a fresh producer sends",
 			Fails: "the same producer sends again", Symptom: testenv.Stall,
 		},
 		{
-			Client: "v0.18.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Client: "v0.18.0", Evidence: "the producer stopped reconnecting, and did not send within 30 s after the backlog was cleared; a fresh producer sends",
 			Fails: "the same producer sends again", Symptom: testenv.Stall,
 		},
 	},

@@ -35,7 +35,7 @@ func Close() string { return "unchanged" }
 
 	for _, flags := range [][]string{nil, {"-within", "1h"}} {
 		out, words := says(t, results.ExitOK, append([]string{"compare", "-base", "old.mod", "-markdown", "report.md"}, flags...)...)
-		require.Contains(t, out, "the tests ran 1 of the 4 changed functions of example.com/client; your own tests (--own) cover the calls that you make\n")
+		require.Contains(t, out, "the tests ran 1 of the 4 changed functions of example.com/client; to cover the calls that you make, add your own tests (--own)\n")
 		require.NotContains(t, words, "warning")
 		report, err := os.ReadFile("report.md")
 		require.NoError(t, err)

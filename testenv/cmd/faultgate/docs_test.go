@@ -131,7 +131,10 @@ func TestPagesThatReleasesNameAreThere(t *testing.T) {
 	}
 }
 
-// anchors are those of a page's headings.
+// formerHeading is the anchor that a renamed heading leaves behind for released links.
+var formerHeading = regexp.MustCompile(`<a id="([^"]+)"></a>`)
+
+// anchors are those of a page's headings, former ones included.
 func anchors(t *testing.T, page string) []string {
 	t.Helper()
 	text, err := os.ReadFile(page)
@@ -139,6 +142,9 @@ func anchors(t *testing.T, page string) []string {
 	var all []string
 	for _, h := range heading.FindAllStringSubmatch(fenced.ReplaceAllString(string(text), ""), -1) {
 		all = append(all, strings.ReplaceAll(unslugged.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	for _, id := range formerHeading.FindAllStringSubmatch(string(text), -1) {
+		all = append(all, id[1])
 	}
 	return all
 }

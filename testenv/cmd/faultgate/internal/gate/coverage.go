@@ -30,7 +30,7 @@ func (c *Comparison) coverageLine() string {
 		parts = slices.Insert(parts, 0, "the tests ran "+strings.Join(counts, ", and "))
 	}
 	if parts != nil && !c.own {
-		parts = append(parts, "your own tests (--own) cover the calls that you make")
+		parts = append(parts, "to cover the calls that you make, add your own tests (--own)")
 	}
 	return strings.Join(parts, "; ")
 }

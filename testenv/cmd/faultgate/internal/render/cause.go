@@ -99,7 +99,7 @@ func causeLines(r *results.Report) (lines []string) {
 	}
 	slices.SortStableFunc(causes, func(a, b cause) int { return len(claims[b]) - len(claims[a]) })
 	for _, c := range causes {
-		line := fmt.Sprintf("cause: %s fails %s of %s", c.what, strings.Join(claims[c], ", "), c.client)
+		line := fmt.Sprintf("cause: %s, which made %s fail %s", c.what, c.client, strings.Join(claims[c], ", "))
 		lines = append(lines, strings.TrimSuffix(line+"; "+c.fix, "; "))
 	}
 	return lines

@@ -34,7 +34,7 @@ func TestFailuresWithOneCauseAreOneFinding(t *testing.T) {
 	}
 	assert.Equal(t, []string{"leader-killed", "leaders-move", "topic-recreated", "sigterm", "second-instance"}, names, "a further failure must stay visible")
 	overview := []string{
-		"cause: acks=1 fails leader-killed, rolling-restart of bus; set acks=all",
+		"cause: acks=1, which made bus fail leader-killed, rolling-restart; set acks=all",
 		"settings of bus: acks 1", "settings of forward: acks 1",
 	}
 	assert.Contains(t, ReportText(r), "also fails:  rolling-restart\n")
