@@ -112,7 +112,7 @@ func (c clues) firstLost(missing []history.ID) history.ID {
 // explain adds the cause to the error about missing messages, if the clues show one. input has the messages of the
 // input topics.
 func (c clues) explain(err error, missing []history.ID, input []sighting) error {
-	id, subject := c.firstLost(missing), "the first message"
+	id, subject := c.firstLost(missing), "the first missing message"
 	if len(c.elsewhere) > 0 {
 		topics := slices.Compact(slices.Sorted(maps.Values(c.elsewhere)))
 		err = fmt.Errorf("%w; the service has written %d of them to %s", err, len(c.elsewhere), strings.Join(topics, " and "))
@@ -136,7 +136,7 @@ func (c clues) explain(err error, missing []history.ID, input []sighting) error 
 			"the service's sends are one-way")
 	case id <= c.rejected && !c.exited:
 		return because("dropped write", "retry a failed write until it succeeds, or exit without confirming the message",
-			"all writes failed during the fault, and the service did not write %s after it", subject)
+			"the write of %s failed during the fault, and the service did not repeat it", subject)
 	case id > c.ended:
 	case at >= 0 && c.committed != nil && input[at].offset < c.committed[input[at].stream]:
 		return because("early commit", "commit the offset of a message"+confirmLater,

@@ -25,7 +25,7 @@ func TestOnlyWhatTheCluesShowIsACause(t *testing.T) {
 		{clues{ended: 7, committed: []int64{0, 3, 0}, written: map[history.ID]bool{7: true}}, "", "disappeared"},
 		{clues{ended: 7, confirmed: "acknowledged"}, "early acknowledgement", "was acknowledged before"},
 		{clues{ended: 6, confirmed: "acknowledged"}, "", ""},
-		{clues{rejected: 7}, "dropped write", "did not write the first message after it"},
+		{clues{rejected: 7}, "dropped write", "the write of the first missing message failed during the fault, and the service did not repeat it"},
 		{clues{rejected: 7, elsewhere: map[history.ID]string{7: "{in}-retry"}}, "detour through {in}-retry", "written 1 of them to {in}-retry"},
 		{clues{rejected: 6}, "", ""},
 		{clues{rejected: 7, exited: true}, "", ""},

@@ -29,7 +29,7 @@ func ComparisonText(c *gate.Comparison) string {
 		b.WriteString(line("%s", note))
 	}
 	b.WriteString(list("no verdict", c.Other))
-	b.WriteString(line("%s", c.Closing()))
+	b.WriteString(line("%s: %s", c.Decision(), c.Closing()))
 	return b.String()
 }
 
