@@ -23,7 +23,7 @@ const (
 // Kind is a kind of line.
 type Kind struct {
 	Text string
-	// Warns reports whether the lines are warnings or errors: by their level, or by their words if they have none.
+	// Warns reports whether the lines are warnings or errors: by their level, or by their words if that is info or missing.
 	Warns bool
 	Lines int
 }
@@ -77,8 +77,14 @@ func kindOf(line string) Kind {
 	kind := Kind{Text: strings.Join(words[:min(len(words), maxWords)], " ")}
 	if m == nil {
 		kind.Warns = trouble.MatchString(line)
-	} else {
-		kind.Warns = !slices.Contains([]string{"trace", "debug", "info"}, strings.ToLower(m[1]+m[2]))
+		return kind
+	}
+	switch strings.ToLower(m[1] + m[2]) {
+	case "trace", "debug":
+	case "info": // Its attributes do not count, since they may say "err: <nil>".
+		kind.Warns = trouble.MatchString(text)
+	default:
+		kind.Warns = true
 	}
 	return kind
 }

@@ -13,11 +13,15 @@ func TestLinesThatDifferOnlyInNamesAndNumbersAreOneKind(t *testing.T) {
 		{"unable to open connection to broker", true, 2},
 		{"consumer broker disconnecting due to error EOF", true, 1},
 		{"dropped a record", true, 1},
+		{"retrying after an error", true, 1},
 		{"client metadata fetching metadata for from broker", false, 2},
-		{"retrying after an error", false, 1},
+		{"left the group", false, 1},
+		{"unable to reuse a buffer", false, 1},
 	}, Count(`12:00:01.123 [WARN] unable to open connection to broker; addr: 127.0.0.1:4711, err: EOF
 12:00:02.456 [WARN] unable to open connection to broker; addr: 127.0.0.1:4712, err: connection refused
 12:00:02.456 [INFO] retrying after an error; err: EOF
+12:00:02.457 [INFO] left the group; err: <nil>
+12:00:02.458 [DEBUG] unable to reuse a buffer
 time="2026-01-01T12:00:00Z" level=error msg="Failed to reconnect" topic="persistent://a/b"
 {"level":"warn","msg":"dropped a record","topic":"a"}
 
