@@ -22,15 +22,18 @@ import (
 
 // A round has many small batches, which show what a codec costs to set up, and enough bytes to show what it costs to run.
 const (
-	codecCallers, codecCalls, recordsPerCall = 8, 4, 4
+	codecCallers, codecCalls, recordsPerCall = 8, 8, 4
 	codecRecordBytes                         = 4 << 10
 	recordsPerRound                          = codecCallers * codecCalls * recordsPerCall
 	codecRounds                              = 5
+	// codecProducers share the callers. One producer compresses its batches for a broker one after another, so it
+	// would not show how a codec copes with concurrent use.
+	codecProducers = 4
 	// roundLimit is the duration of a round from which a client is too slow to be measured.
 	roundLimit = 3 * time.Second
 )
 
-// CodecCosts is the step that measures a producer with concurrent callers and a consumer, with each codec. It reports
+// CodecCosts is the step that measures producers with concurrent callers and a consumer, with each codec. It reports
 // traits, and leaves the judging of codecs to [Codecs].
 var CodecCosts = conformance.With(func(d Driver, r *conformance.Run) {
 	s := &session{Run: r, Target: d.Target()}
@@ -81,12 +84,16 @@ func (m *codecMeter) consume(ctx context.Context) (stop func()) {
 // measure returns nothing for a codec that the client lacks, or with which it fails or is too slow.
 func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait {
 	heapBefore := conformance.LiveHeap()
-	p, err := m.NewProducer(feature.Options{Topics: []string{m.topic}, Compression: codec, Linger: time.Millisecond})
-	if err != nil {
-		return nil
-	}
-	if p.Close != nil {
-		defer p.Close()
+	var producers []feature.Producer
+	for range codecProducers {
+		p, err := m.NewProducer(feature.Options{Topics: []string{m.topic}, Compression: codec, Linger: time.Millisecond})
+		if err != nil {
+			return nil
+		}
+		if p.Close != nil {
+			defer p.Close()
+		}
+		producers = append(producers, p)
 	}
 	trait := func(name, unit string) evidence.Trait {
 		return evidence.Trait{Name: name + " with " + codec, Unit: unit, Family: evidence.CodecCosts}
@@ -94,14 +101,14 @@ func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait
 	took, cpu := trait("time per record", "µs"), trait("CPU time per record", "µs")
 	allocated, heap := trait("memory allocated per record", "KiB"), trait("heap after the work", "MiB")
 	value := compressibleText(codecRecordBytes)
-	if m.round(ctx, p, value, 3*roundLimit) != nil { // It connects, and fills the pools.
+	if m.round(ctx, producers, value, 3*roundLimit) != nil { // It connects, and fills the pools.
 		return nil
 	}
 	for range codecRounds {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		began, cpuBefore := time.Now(), monitor.CPUTime()
-		if m.round(ctx, p, value, roundLimit) != nil {
+		if m.round(ctx, producers, value, roundLimit) != nil {
 			return nil
 		}
 		took.Samples = append(took.Samples, float64(time.Since(began).Microseconds())/recordsPerRound)
@@ -118,12 +125,13 @@ func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait
 }
 
 // round has all callers send their records, and waits until the consumer has handled them.
-func (m *codecMeter) round(ctx context.Context, p feature.Producer, value []byte, limit time.Duration) error {
+func (m *codecMeter) round(ctx context.Context, producers []feature.Producer, value []byte, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, m.Scaled(limit))
 	defer cancel()
 	errs := make([]error, codecCallers)
 	var callers sync.WaitGroup
 	for i := range errs {
+		p := producers[i%len(producers)]
 		if !p.Concurrent {
 			callers.Wait()
 		}
