@@ -16,7 +16,7 @@ import (
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
 	all := append(engine.Features(setup{spec: oneBroker}, features.CodecCosts),
-		engine.WholeAPIClaim(setup{spec: threeBrokers}, engine.With((*driver).callWholeAPI)))
+		engine.WholeAPIClaim(setup{spec: threeCoordinators}, engine.With((*driver).callWholeAPI)))
 	for i, c := range all {
 		if c.Name != engine.RoundTripClaim { // That one notes the client's own wait.
 			all[i].Steps = append(steps{engine.With(func(d *driver, _ *engine.Run) { d.shortenFetches() })}, c.Steps...)

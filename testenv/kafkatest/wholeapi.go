@@ -3,7 +3,9 @@ package kafkatest
 import (
 	"context"
 	"slices"
+	"strconv"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
@@ -11,6 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
+
+// threeCoordinators is a cluster in which each broker coordinates some groups.
+var threeCoordinators = testenv.KafkaSpec{Brokers: 3, Config: map[string]string{"offsets.topic.num.partitions": "3"}}
 
 // hasOwnAPI reports whether the client has calls for the claim that makes them all. Those need several names.
 func (c Client) hasOwnAPI() bool {
@@ -50,8 +55,10 @@ func (d *driver) callWholeAPI(r *engine.Run) {
 // commits differ, so that a mix-up changes a sum.
 func (d *driver) prepareAdmin(r *engine.Run) (topics, groups []string) {
 	const count, partitions = 3, 3
-	for range count {
-		topics, groups = append(topics, d.env.UniqueName("admin")), append(groups, d.env.UniqueName("admin-group"))
+	// Names that end in consecutive digits have consecutive hashes, so each group has another coordinator.
+	prefix := d.env.UniqueName("admin-group") + "-"
+	for i := range count {
+		topics, groups = append(topics, d.env.UniqueName("admin")), append(groups, prefix+strconv.Itoa(i))
 	}
 	for i, topic := range topics {
 		d.require(d.kafka.CreateTopicOn(d.env.Context(), topic, d.placements(partitions)...))
