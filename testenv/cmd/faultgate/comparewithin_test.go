@@ -44,6 +44,11 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	require.Regexp(t, "(?s)"+reason+".*build and run", words)
 	_, words = says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
 	require.NotContains(t, words, "build and run")
+	t.Run("offline", func(t *testing.T) {
+		t.Setenv("GOPROXY", "off")
+		out, _ := says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
+		require.Contains(t, out, reason)
+	})
 	writeFiles(t, map[string]string{"x_test.go": healsAtTwo + "\nvar _ = client.Missing\n"})
 	require.Len(t, decision(t, results.ExitFailed, "-base", "old.mod").Retracted, 1)
 }
