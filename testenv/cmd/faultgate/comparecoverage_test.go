@@ -39,7 +39,7 @@ func Close() string { return "unchanged" }
 		require.NotContains(t, words, "warning")
 		report, err := os.ReadFile("report.md")
 		require.NoError(t, err)
-		require.Contains(t, string(report), "that no test ran\n\n- client.Flush\n- unused.Send\n- unused.Flush\n")
+		require.Contains(t, string(report), "that no test is known to have run\n\n- client.Flush\n- unused.Send\n- unused.Flush\n")
 	}
 	out, _ := says(t, results.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
 	require.NotContains(t, out, "changed functions", "the user's own measurement takes precedence")

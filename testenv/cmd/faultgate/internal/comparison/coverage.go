@@ -42,7 +42,7 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 // coverage returns which of the changed functions have run. No failure of this changes the decision.
 func (r *runner) coverage() (all []gate.Coverage) {
 	for _, m := range r.changed {
-		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions)}, m.err
+		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}, m.err
 		var left []changedcode.Function
 		if err == nil {
 			left, err = changedcode.Unexecuted(m.functions, r.Head.Coverage.Profiles())

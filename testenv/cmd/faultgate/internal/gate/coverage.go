@@ -14,6 +14,8 @@ type Coverage struct {
 	NotRun  []string `json:"not_run,omitempty"`
 	// Unknown says why that was not measured, or is empty.
 	Unknown string `json:"unknown,omitempty"`
+	// Raced reports whether tests ran under the race detector, which measures no coverage.
+	Raced bool `json:"-"`
 }
 
 // coverageLine says how much of the changed code the decision rests on, or returns "".
@@ -27,7 +29,11 @@ func (c *Comparison) coverageLine() string {
 		}
 	}
 	if counts != nil {
-		parts = slices.Insert(parts, 0, "the tests ran "+strings.Join(counts, ", and "))
+		text := "the tests ran " + strings.Join(counts, ", and ")
+		if slices.ContainsFunc(c.Coverage, func(m Coverage) bool { return m.Raced && len(m.NotRun) > 0 }) {
+			text += ", not counting the tests under the race detector"
+		}
+		parts = slices.Insert(parts, 0, text)
 	}
 	if parts != nil && !c.own {
 		parts = append(parts, "to cover the calls that you make, add your own tests (--own)")

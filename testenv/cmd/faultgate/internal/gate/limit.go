@@ -92,7 +92,7 @@ func (c *Comparison) stageOf(g Group, r Results) Stage {
 		changes := seq.Filter(c.Changes, func(ch Change) bool { return ch.Head.SweepCase() == e.Case })
 		applies := slices.ContainsFunc(changes, func(ch Change) bool { return ch.Head.Verdict != evidence.NotRun })
 		switch {
-		case len(changes) == 0:
+		case len(changes) == 0, c.interrupted && seq.All(changes, func(ch Change) bool { return ch.Head.Verdict == evidence.Environment }):
 		case !applies && !lacking.Named(e.Case):
 			stage.Cases--
 		// A sweep that was cut off has results of trials, and none of its own.

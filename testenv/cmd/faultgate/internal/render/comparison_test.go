@@ -68,8 +68,9 @@ func TestLargeComparisonFitsAScreenWithEachCauseOnce(t *testing.T) {
 		require.Less(t, strings.Count(text, "\n"), 30, text)
 		require.Equal(t, 1, strings.Count(text, "replay:"), text)
 		require.Equal(t, 1, strings.Count(text, "Produce acks: 1, was -1"), text)
-		require.Regexp(t, `(?s)block: .*known bugs that this adds.*Close hangs.*and 16 more.*regressed.*what changes for you.*left out: episodes.*\nblock: 30 regressed`, text)
+		require.Regexp(t, `(?s)block: .*known bugs that this adds.*Close hangs.*and 16 more.*regressed.*what changes for you.*left out: episodes.*30 regressed`, text)
 	}
+	require.True(t, strings.HasSuffix(ComparisonText(c), "\nblock: 30 regressed, 70 unchanged\n"), "the end of a log is read first")
 }
 
 func TestFailureThatWasSeenOnceIsShownWithItsEvidence(t *testing.T) {

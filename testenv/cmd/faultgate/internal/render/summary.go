@@ -51,7 +51,7 @@ func changeSections(c *gate.Comparison) []Section {
 func coverageSections(c *gate.Comparison) (sections []Section) {
 	for _, m := range c.Coverage {
 		if len(m.NotRun) > 0 {
-			sections = append(sections, Section{"changed functions of " + m.Module + " that no test ran", m.NotRun, 12})
+			sections = append(sections, Section{"changed functions of " + m.Module + " that no test is known to have run", m.NotRun, 12})
 		}
 	}
 	return sections
