@@ -116,7 +116,7 @@ func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait
 		runtime.ReadMemStats(&after)
 		allocated.Samples = append(allocated.Samples, float64(after.TotalAlloc-before.TotalAlloc)/recordsPerRound/(1<<10))
 	}
-	const minHeap = 8 // MiB; the ratio of two small differences is noise
+	const minHeap = 4 * codecProducers // MiB; the ratio of two small differences is noise
 	heap.Samples = []float64{max(minHeap, conformance.LiveHeap()-heapBefore)}
 	if !m.alone() {
 		return []evidence.Trait{took}
