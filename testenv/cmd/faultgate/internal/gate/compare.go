@@ -68,6 +68,8 @@ type Change struct {
 
 	// showsKnownBug reports whether the case is that of a finding which the head adds.
 	showsKnownBug bool
+	// listedForBoth reports whether the case is one of [Policy.ListedForBoth].
+	listedForBoth bool
 }
 
 // Comparison is what a change of versions does to the cases.
@@ -155,7 +157,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.markShared(p.Shared)
-		ch.showsKnownBug = slices.Contains(p.AddedBugs, ch.Case)
+		ch.showsKnownBug, ch.listedForBoth = slices.Contains(p.AddedBugs, ch.Case), p.ListedForBoth[ch.Case]
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()

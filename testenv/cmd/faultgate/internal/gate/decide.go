@@ -33,7 +33,7 @@ type Policy struct {
 	Known  Known
 	// Shared are the intermittent data bugs of both sides.
 	Shared []SharedBug
-	// ListedForBoth has the cases whose listed failures need no run on the base.
+	// ListedForBoth has the cases whose listed failures need no repeats, and no run on the base if the bug is open.
 	ListedForBoth map[string]bool
 	// AddedBugs has the cases that show the findings which only the head has.
 	AddedBugs []string

@@ -133,7 +133,10 @@ func (ch Change) unsettled() bool {
 	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
 		return true
 	}
-	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool { return n.mayCount(left) })
+	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool {
+		isSharedBug := ch.listedForBoth && n.sometimes && n.example.Listed
+		return !isSharedBug && n.mayCount(left)
+	})
 }
 
 // mayNotWork reports whether further runs can show if one side's failure before the fault was an accident.

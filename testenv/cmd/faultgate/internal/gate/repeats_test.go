@@ -135,6 +135,27 @@ func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.
 	}
 }
 
+func TestIntermittentBugThatIsListedForBothSidesCostsOneRunOfEach(t *testing.T) {
+	listed := map[string]bool{"orders/one": true}
+	for name, test := range map[string]struct {
+		base, head byte
+		listed     map[string]bool
+		repeated   bool
+	}{
+		"listed for both":         {'~', 'k', listed, false},
+		"without a time limit":    {'~', 'k', nil, true},
+		"not listed for the base": {'.', 'k', listed, true},
+		"not listed for the head": {'~', 's', listed, true},
+		"with a new symptom":      {'~', 'L', listed, true},
+	} {
+		b, h := results.NewReport(), results.NewReport()
+		b.Cells, h.Cells = append(b.Cells, runOfLetter(test.base)), append(h.Cells, runOfLetter(test.head))
+		c := Decide(Results{Base: b, Head: h}, Policy{ListedForBoth: test.listed})
+		require.Equal(t, test.repeated, len(c.Needs.Repeats) > 0, name)
+		require.False(t, c.Blocks(), name)
+	}
+}
+
 func TestLossThatDoesNotRecurIsShownAndBlocksOnlyIfStrict(t *testing.T) {
 	b, h := results.NewReport(), results.NewReport()
 	for _, letter := range []byte("kLkkk") {
