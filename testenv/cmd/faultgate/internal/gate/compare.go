@@ -225,7 +225,7 @@ func (ch *Change) kindOfNewFailure() Kind {
 	n := ch.heaviest()
 	unknownOnBase := seq.All(ch.BaseRuns.verdicts(), (*results.Cell).EndedEarly) && !n.Symptom.Conclusive()
 	switch {
-	case unknownOnBase && ch.headFailsAsListed():
+	case unknownOnBase && (ch.headFailsAsListed() || ch.baseAlwaysPanics()):
 		return Unchanged
 	case unknownOnBase:
 		return Environment
@@ -237,6 +237,14 @@ func (ch *Change) kindOfNewFailure() Kind {
 		return Regressed
 	}
 	return Environment
+}
+
+// baseAlwaysPanics reports whether every run of base has a panic, which is worse than a stall or a data race.
+func (ch *Change) baseAlwaysPanics() bool {
+	runs := ch.BaseRuns.verdicts()
+	return len(runs) > 0 && seq.All(runs, func(c *results.Cell) bool {
+		return c.Has(func(f evidence.FailedCheck) bool { return f.Symptom == evidence.Panic })
+	})
 }
 
 // failsInOwnCode reports whether both sides failed outside any wait, which says nothing about the client.

@@ -45,6 +45,8 @@ func runOfLetter(letter byte) results.Cell {
 		'v': fails(evidence.FailedCheck{Check: loss.Check, Symptom: evidence.Violation}),
 		'p': fails(evidence.FailedCheck{Check: "producer/closes", Symptom: evidence.Panic}),
 		'P': fails(evidence.FailedCheck{Check: "client/closes", Symptom: evidence.Panic}),
+		'x': fails(evidence.FailedCheck{Check: evidence.ScenarioCheck, Symptom: evidence.Panic}),
+		'A': fails(evidence.FailedCheck{Check: evidence.ScenarioCheck, Symptom: evidence.Violation}),
 		'k': fails(known),
 		'L': fails(known, loss),
 		'c': fails(known, evidence.FailedCheck{Check: "consumer/commits", Symptom: evidence.Stall, Follows: stall.Check}),
@@ -132,6 +134,23 @@ func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.
 	} {
 		c, _ := settle(".....", test.head, test.bug)
 		require.Equal(t, test.decision, c.Decision(), test)
+	}
+}
+
+func TestHeadThatNoLongerCrashesIsWorseOnlyIfItHarmsData(t *testing.T) {
+	for _, test := range []struct {
+		base, head string
+		want       Kind
+	}{
+		{"xxx", "vvv", failingOnBoth},
+		{"xxx", "sss", failingOnBoth},
+		{"xxx", "lll", Regressed},
+		{"x..", "sss", Regressed},
+		{"ppp", "sss", Regressed},
+		{"AAA", "sss", Environment},
+	} {
+		c, _ := settle(test.base, test.head)
+		require.Equal(t, test.want, c.Changes[0].Label(), test)
 	}
 }
 
