@@ -64,7 +64,11 @@ func (g Gated) String() string {
 	}
 	for _, ch := range g.Changes {
 		if ch.Urgent() && ch.Head != nil {
-			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Kind, ch.Case, evidence.OneLine(ch.Head.Reason)))
+			reason := ch.Head.Reason
+			if warnings := ch.Head.Checks(); reason == "" && len(warnings) > 0 {
+				reason = warnings[0].Reason
+			}
+			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Kind, ch.Case, evidence.OneLine(reason)))
 		}
 	}
 	return strings.Join(lines, "\n  ")
