@@ -76,13 +76,18 @@ func gateFigures(t *testing.T) []string {
 	pairs := readRows(t, "regressions.tsv")
 	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen"), where(pairs, "set", "clean")
 	count := func(rows []map[string]string, column, value string) int { return len(where(rows, column, value)) }
+	require.Equal(t, where(unseen, "decision", "block"), where(unseen, "first_try", "blocks", "lists a change"), "the first sentence lacks a figure")
+	tuned := func(rows []map[string]string) string {
+		return fmt.Sprintf("it blocks %d, lists %d as a change, and misses %d.",
+			count(rows, "after_tuning", "blocks"), count(rows, "after_tuning", "lists a change"), count(rows, "after_tuning", "missed"))
+	}
 	return []string{
-		fmt.Sprintf("Of %d real regressions that its tests were not written for, the five-minute gate blocked %d and listed %d as a change on the first try.",
-			len(unseen), count(unseen, "first_try", "blocks"), count(unseen, "first_try", "lists a change")),
-		fmt.Sprintf("It allowed %d of those upgrades and left %d undecided.", count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
-		fmt.Sprintf("Of the %d regressions that shaped its tests, it blocks %d and lists %d as a change.",
-			len(seen), count(seen, "after_tuning", "blocks"), count(seen, "after_tuning", "lists a change")),
-		fmt.Sprintf("It allowed %d of %d harmless upgrades.", count(clean, "decision", "allow"), len(clean)),
+		fmt.Sprintf("The gate was run with `-within 5m` on %d real regressions that were unknown when its tests were written. "+
+			"It blocked %d of those upgrades, allowed %d, and could not decide %d.",
+			len(unseen), count(unseen, "decision", "block"), count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
+		"After that tuning, " + tuned(unseen),
+		fmt.Sprintf("Of %d other regressions, which were known when its tests were written, %s", len(seen), tuned(seen)),
+		fmt.Sprintf("It allows %d of %d harmless upgrades.", count(clean, "after_tuning", "clean"), len(clean)),
 	}
 }
 
