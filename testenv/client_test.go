@@ -53,6 +53,15 @@ func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
 	}
 }
 
+func TestReplayOfACommandThatRanOutsideItsCheckoutNeedsNoGoTool(t *testing.T) {
+	t.Setenv("BROKERFAULT_PROFILE", "") // it would appear in the replay command
+	t.Setenv(evidence.InstalledSetting, "true")
+	d, _ := bundled(t, func(tb testing.TB) {
+		New(tb, Case{Name: "testenv/double", Broker: "kafka", Client: franzClient}).Within("it sends", short, times)
+	})
+	require.Equal(t, "faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^testenv/double$'", d.attrs["replay"])
+}
+
 func TestReplayOfACaseInACacheNamesNoPackage(t *testing.T) {
 	t.Setenv(evidence.KeepGoing, "1")
 	for _, module := range []string{"", clientsModule} {

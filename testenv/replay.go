@@ -49,7 +49,7 @@ func (e *Env) replay() string {
 	}
 	clients := e.chosenClients()
 	if tests, err := pins.Load(moduleRoot(e.dir)); err == nil {
-		r.Installed = pins.IsBrokerfault(tests.Path) && !inCheckout(tests.Dir)
+		r.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
 		r.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		client := e.c.Client.built()
 		source, selected := client.Source(), tests.Source(client.Path)

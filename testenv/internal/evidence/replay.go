@@ -24,6 +24,9 @@ const DependenciesSetting = "FAULTGATE_DEPENDENCIES"
 // RevisionSetting is the variable with the commit of the service's code, if that is not the working tree's.
 const RevisionSetting = "FAULTGATE_REVISION"
 
+// InstalledSetting is "true" if faultgate was installed from a checkout, and runs that checkout's cases from elsewhere.
+const InstalledSetting = "FAULTGATE_INSTALLED"
+
 // ChosenClients returns the sources in [ClientsSetting], by module.
 func ChosenClients() map[string]string { return parseClients(os.Getenv(ClientsSetting)) }
 
@@ -66,7 +69,7 @@ type Replay struct {
 	Case string
 	// Own is set if the case belongs to another module than testenv.
 	Own bool
-	// Installed is set if faultgate ran one of its own cases from a cache. The command then works in any directory.
+	// Installed is set if faultgate ran one of its own cases outside a checkout. The command then works in any directory.
 	Installed bool
 }
 

@@ -45,7 +45,7 @@ func (s *Suite) Locate(ctx context.Context) error {
 		return nil
 	}
 	if dir := checkout(info.Main.Path); dir != "" {
-		s.Dir = dir
+		s.Dir, s.installed = dir, true
 		return nil
 	}
 	// Outside the service's module, whose go.mod may need a newer Go or a vendor directory.

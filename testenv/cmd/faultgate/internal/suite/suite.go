@@ -57,6 +57,8 @@ type Suite struct {
 
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
+	// installed reports whether Dir is the checkout that the command was installed from, and not where it runs.
+	installed bool
 	// selects are the flags of go test that select the tests of only.
 	selects []string
 	// Episodes is nil to leave them to the settings.
@@ -255,6 +257,7 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 	}
 	defer removeTemp()
 	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
+	env = append(env, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(goFlags(), s.budgets())...)
 	args = append(args, s.binaryFlags(set.modules())...)
 	if s.Artifacts != "" {
