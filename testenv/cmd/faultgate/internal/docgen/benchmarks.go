@@ -24,7 +24,7 @@ func readBenchmarks(printed string) benchmarks {
 	for line := range strings.Lines(printed) {
 		line = strings.TrimSpace(line)
 		if cpu, is := strings.CutPrefix(line, "cpu: "); is {
-			model = " of " + cpu
+			model = " of " + strings.TrimSuffix(cpu, " Processor")
 		}
 		m := result.FindStringSubmatch(line)
 		if m == nil {
