@@ -205,8 +205,9 @@ func (s *startup) probe(ctx context.Context) error {
 	case working == s.callers():
 		return nil
 	case working > 0:
-		return s.suspect("keys", s.Recovery/2, fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input",
-			working, s.callers()))
+		// The keys are sent together, so a service that writes one result for a batch may never show one of them.
+		return s.suspect("keys", s.Recovery/2, fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
+			"if the service merges messages, check its state with -verify", working, s.callers()))
 	}
 	// A low rate spares a slow service a backlog. One that stays silent may be waiting for a full batch.
 	if !s.connected.IsZero() && time.Since(s.connected) > 4*time.Second || s.in.shape != viaTopic && s.feed.rejection() == nil {
