@@ -64,7 +64,7 @@ type Check struct {
 
 	// Rule returns the records that violate the check. For a wait, those are the records that it still waits for.
 	Rule func(*View) []Violation
-	// Finding introduces those records in the error. Empty is "the records with these values".
+	// Finding introduces those records in the error. Empty is "it is not true of the records with these values".
 	Finding string
 	Stage   Stage
 	// When reports whether the rule applies at its stage. Nil is always.
