@@ -159,17 +159,14 @@ func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err e
 	if p.base == "" {
 		return p.openHead(c, sc, at)
 	}
-	sc.Base, sc.Head, err = buildlist.Open(c.Context(), p.base, p.head)
-	if errors.Is(err, buildlist.ErrNew) {
-		at.note(c, "the module is new, so its cases run on the head only")
-		sc.Head, err = buildlist.OpenOne(c.Context(), p.head)
-		return err
-	}
-	if err != nil {
+	if sc.Base, sc.Head, err = buildlist.Open(c.Context(), p.base, p.head); err != nil {
 		return err
 	}
 	*at = aboutOf(sc.Base, sc.Head)
 	_, _ = fmt.Fprint(c.ErrOrStderr(), at.text())
+	if sc.Base.IsNew {
+		at.note(c, "the module is new, so its cases run on the head only")
+	}
 	if sc.Base.SameFile(sc.Head) {
 		at.note(c, "--base and --head are the same file")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // The tests require a newer client than the service has, as testenv does.
@@ -76,4 +77,41 @@ func workingDirectory(t *testing.T) string {
 	dir, err := os.Getwd()
 	require.NoError(t, err)
 	return dir
+}
+
+// The branch that adds the tests module changes no client, unless it also changes the service's go.mod.
+func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	publish(t, driverModule, "v1.0.0", "", map[string]string{"driver.go": "package driver\n"})
+	t.Chdir(t.TempDir())
+	service := func(version string) string {
+		return "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client " + version + "\nrequire " + driverModule + " v1.0.0\n"
+	}
+	writeFiles(t, map[string]string{
+		"go.mod":    service("v1.2.0"),
+		"orders.go": "package orders\n\nimport _ \"example.com/client\"\nimport _ \"" + driverModule + "\"\n",
+	})
+	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
+	git := repositoryIn(t, ".")
+
+	require.NoError(t, os.Mkdir("brokertests", 0o755))
+	t.Chdir("brokertests")
+	writeFiles(t, map[string]string{
+		"go.mod":         "module example.com/orders/brokertests\n\ngo 1.26\n\nrequire example.com/orders v0.0.0\nreplace example.com/orders => ..\n",
+		"x_test.go":      healsAtTwo,
+		"orders_test.go": "package cases\n\nimport _ \"example.com/orders\"\n",
+	})
+	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
+	git("add", "-A")
+
+	// No test covers the driver, which is no reason to be undecided, because the driver has not changed.
+	out, _ := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
+	require.Contains(t, out, "allow: your code\n")
+
+	writeFiles(t, map[string]string{"../go.mod": service("v1.1.0")})
+	out, _ = says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD")
+	require.Contains(t, out, "undecided: client v1.2.0 → v1.1.0, your code\n")
+	require.Contains(t, out, "cases/one: failing without a base: lost")
+	require.Contains(t, out, "it must pass, because there is nothing to compare it with")
 }

@@ -32,6 +32,9 @@ type Module struct {
 	Branch string
 	// Moved is the directory that the module has in Commit, if it has another one now.
 	Moved string
+	// IsNew reports whether Commit lacks the module. It then requires nothing, but [Module.In] still finds the other
+	// modules of that commit.
+	IsNew bool
 
 	file   string // its go.mod; for a revision, where a checkout has it
 	text   []byte // of the go.mod

@@ -164,9 +164,12 @@ func TestModuleIsFoundWhereItWasBefore(t *testing.T) {
 		assert.Equal(t, Version{Release: "v1.0.0"}, versionOf(t, base), head)
 		assert.Equal(t, Version{Release: "v1.1.0"}, versionOf(t, h), head)
 	}
-	err := refusal(t.Context(), "main", "../c/go.mod")
-	require.ErrorIs(t, err, ErrNew)
-	require.ErrorContains(t, err, "--base: main has no go.mod of example.com/c: the module is new")
+	base, _, err := Open(t.Context(), "main", "../c/go.mod")
+	require.NoError(t, err)
+	assert.True(t, base.IsNew)
+	versions, err := base.Versions(t.Context(), []string{client})
+	require.NoError(t, err)
+	assert.Empty(t, versions)
 }
 
 func TestMergeConflictIsNamed(t *testing.T) {

@@ -2,7 +2,6 @@ package buildlist
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -11,10 +10,7 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// ErrNew is why a module has no base to compare with.
-var ErrNew = errors.New("the module is new")
-
-// follow reads the module of the head from the directory that it had in the commit.
+// follow reads the module of the head from the directory that it had in the commit, or marks it as new.
 func (m *Module) follow(ctx context.Context, head *Module) error {
 	var found []string
 	for file, e := range m.commit.files {
@@ -31,7 +27,8 @@ func (m *Module) follow(ctx context.Context, head *Module) error {
 	}
 	switch len(found) {
 	case 0:
-		return fmt.Errorf("%s has no go.mod of %s: %w", m.Name, head.Path(), ErrNew)
+		m.IsNew, m.gomod = true, &modfile.File{Module: head.gomod.Module}
+		return nil
 	case 1:
 		m.file = filepath.Join(m.commit.top, filepath.FromSlash(found[0]))
 		m.Moved = path.Dir(found[0])

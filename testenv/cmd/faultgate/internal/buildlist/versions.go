@@ -68,6 +68,9 @@ func (a listed) selected() string {
 // Versions returns the versions that the module is built with, by module path. Modules that are
 // not in the build are omitted.
 func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Version, error) {
+	if m.IsNew {
+		return map[string]Version{}, nil
+	}
 	dir, remove, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
 		return nil, err

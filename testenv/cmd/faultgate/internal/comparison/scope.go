@@ -20,7 +20,7 @@ import (
 // Options are what the user has asked to compare.
 type Options struct {
 	Suite *suite.Suite
-	// Base is nil if the module is new. Both are nil for an upgrade of brokers outside any module.
+	// Base and Head are nil for an upgrade of brokers outside any module.
 	Base, Head *buildlist.Module
 	// Brokers are those that change.
 	Brokers upgrade.Upgrades
@@ -168,7 +168,7 @@ func (sc *Scope) changes(ctx context.Context, parts suite.Parts) ([]clientChange
 	if err != nil {
 		return nil, err
 	}
-	if dirs == nil || sc.Base != nil && !sc.Base.InPlace() { // A copy of a go.mod has no service.
+	if dirs == nil || !sc.Base.InPlace() { // A copy of a go.mod has no service.
 		return changesIn(ctx, sc.Own, sc.tested, parts, sc.Base, sc.Head)
 	}
 	all, err := serviceChanges(ctx, sc.Own, dirs, sc.tested, parts, sc.Base, sc.Head)
@@ -261,7 +261,7 @@ func (sc *Scope) noCase(module string) string {
 // codeChanged reports whether the source of the user's own cases differs between the sides.
 func (sc *Scope) codeChanged(ctx context.Context, headFiles *buildlist.Export) (bool, error) {
 	switch {
-	case sc.Base == nil:
+	case sc.Base.IsNew:
 		return true, nil
 	case sc.Base.Commit == "" && sc.Base.InPlace() && sc.Base.Dir() != sc.Head.Dir() && sc.Base.Path() == sc.Head.Path():
 		return true, nil // It is another checkout.

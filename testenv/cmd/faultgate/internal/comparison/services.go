@@ -30,7 +30,7 @@ func servicesOf(m *buildlist.Module, own bool) ([]string, error) {
 	return pins.Dirs(m.Dir())
 }
 
-// changesIn returns the broker clients of one module on both sides. base is nil for a new module.
+// changesIn returns the broker clients of one module on both sides. base is nil if only the head has it.
 func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
 	known := slices.Concat(tested, library.Paths())
 	required := head.Requires()

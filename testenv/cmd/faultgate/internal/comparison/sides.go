@@ -51,7 +51,7 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 	onBase := slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool { return ofNew.Named(e.Case) && !ofOld.Named(e.Case) })
 	if sc.code {
 		t.Head.Code, onBase = sc.Head.Label(), nil
-		if sc.Base != nil {
+		if !sc.Base.IsNew {
 			var err error
 			if onBase, err = sc.listBase(ctx, &t.Base.Set, baseFiles); err != nil {
 				return nil, err

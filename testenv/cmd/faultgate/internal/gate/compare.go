@@ -33,16 +33,17 @@ const (
 	Changed Kind = "changed"
 )
 
-// Reports for people show these two in place of Unchanged.
+// Reports for people show the first two in place of Unchanged, and the third in place of Environment.
 const (
-	failingOnBoth Kind = "failing on both sides"
-	flaky         Kind = "flaky"
+	failingOnBoth      Kind = "failing on both sides"
+	flaky              Kind = "flaky"
+	failingWithoutBase Kind = "failing without a base"
 )
 
 // labels has those that need a reader first.
 var labels = []Kind{
-	Regressed, Unconfirmed, SeenOnce, Environment, Changed, flaky, Slower, Fixed, failingOnBoth, KnownFailure,
-	Unchanged, Holds, NotRun,
+	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, Environment, Changed, flaky, Slower, Fixed, failingOnBoth,
+	KnownFailure, Unchanged, Holds, NotRun,
 }
 
 // Change is one test of a case under both sets.

@@ -57,13 +57,15 @@ func (ch Change) Urgent() bool {
 	return ch.Kind == Regressed || ch.Kind == SeenOnce || ch.Optional || ch.Undecided()
 }
 
-// Label returns the kind for people: it tells unchanged cases that fail from those that pass.
+// Label returns the kind for people, who need to know whether a case that does not block has failed.
 func (ch Change) Label() Kind {
 	switch {
 	case ch.FailsOnBoth:
 		return failingOnBoth
 	case ch.Flaky:
 		return flaky
+	case ch.Kind == Environment && ch.Base.IsLeftOut() && ch.Head.Fails():
+		return failingWithoutBase
 	}
 	return ch.Kind
 }
@@ -73,6 +75,8 @@ func (ch Change) Reason() string {
 	switch n := ch.heaviest(); {
 	case (ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == SeenOnce) && n.example.Reason != "":
 		return n.example.Reason
+	case ch.Label() == failingWithoutBase:
+		return fmt.Sprintf("it must pass, because there is nothing to compare it with (%s): %s", ch.Base.Reason, ch.Head.Reason)
 	case ch.Kind == Environment && n.weight() == suspected && n.Head < n.HeadRuns:
 		return "only head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
 	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():

@@ -103,7 +103,7 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"the cause is new as well":           {"...", "ccc", "block", "1 regressed"},
 		"a shared loss in an overlong fault": {"O", "o", "undecided", "1 failing on both sides; " + nothingPassed},
 		"the base lacks the feature":         {"n", "k", "allow", "1 known failure"},
-		"a new feature has an unknown bug":   {"n", "s", "undecided", "1 environment"},
+		"a new feature has an unknown bug":   {"n", "s", "undecided", "1 failing without a base"},
 		"the client misses the fault":        {".", "m", "allow", "1 unchanged"},
 		"head never starts":                  {"..", "bb", "block", "1 regressed"},
 		"base never starts":                  {"bb", "..", "allow", "1 fixed"},
