@@ -67,6 +67,8 @@ func Notes(c *gate.Comparison) []string {
 	for _, ch := range c.Changes {
 		if name, _, is := sweep.SplitCase(ch.Case); is {
 			labels[name] = append(labels[name], string(ch.Label()))
+		} else if ch.Kind == gate.NotRun {
+			notes = append(notes, fmt.Sprintf("%s: not run: %s", ch.Case, ch.Reason()))
 		} else if !ch.Notable() {
 			if s := ch.Slowdown(); s != nil && s.Wait != "" && ch.Kind == gate.Slower {
 				notes = append(notes, fmt.Sprintf("%s: slower: %q took %s on base and %s on head", ch.Case, s.Wait, milliseconds(s.Base.MS), milliseconds(s.Head.MS)))

@@ -81,3 +81,12 @@ func TestLongScheduleHasAShortID(t *testing.T) {
 	ch := gate.Change{Kind: gate.Regressed, Case: "p/explore/bus/producer" + strings.Repeat("_2ms.close", 30)}
 	require.Regexp(t, `^p/explore/bus/producer-[0-9a-f]{6}: regressed$`, ExplainChange(ch).Name)
 }
+
+func TestCaseThatNeitherSideCanRunHasItsReason(t *testing.T) {
+	both := results.NewReport()
+	both.Cells = []results.Cell{
+		{Case: "orders/disk-full", Test: "Full", Verdict: evidence.NotRun, ReasonKind: evidence.Skipped, Result: skipped, Reason: "it needs containers"},
+		{Case: "orders/other", Test: "Other", Verdict: evidence.Recovered},
+	}
+	require.Contains(t, ComparisonText(gate.Compare("base", "head", both, both)), "orders/disk-full: not run: it needs containers\n")
+}
