@@ -54,7 +54,7 @@ func TestCommitOutlastsKilledCoordinator(t *testing.T) {
 // commit and before the client gets the answer.
 func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 	t.Parallel()
-	const abortedToo = "the commit returns an error after 2.7 s of refused connections, the abort that the client's documentation asks for returns none, " +
+	const abortedToo = "the commit returns an error while the coordinator is down, the abort that the client's documentation asks for returns none, " +
 		"and the records are committed: whoever repeats them has them twice"
 	env := testenv.New(t, testenv.Case{
 		Name:   "kafkatxn/commit-killed-after",
@@ -66,6 +66,7 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
 			{Client: "v1.22.3", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
 			{Client: "v1.22.3", Broker: "4.4.0", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
+			{Client: "v1.18.1", Broker: "3.9.2", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.18.1 <v1.22.4"},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
