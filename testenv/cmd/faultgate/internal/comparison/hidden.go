@@ -45,7 +45,7 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 		case sc.ignores(module):
 		case slices.ContainsFunc(edited, vendored):
 			sc.untested = append(sc.untested, ch.untested("its vendored files were edited, and only modules can be tested: keep the patch in a directory that a replace directive names"))
-		case work != "" && !sc.Base.IsNew && sc.Base.Required(module) != sc.Head.Required(module):
+		case work != "" && sc.Base.Required(module) != sc.Head.Required(module):
 			sc.untested = append(sc.untested, ch.untested("go.mod changes its version, but the untracked "+work+" overrides it: compare with GOWORK=off"))
 		}
 	}
