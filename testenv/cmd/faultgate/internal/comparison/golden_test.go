@@ -1,9 +1,10 @@
 package comparison
 
 import (
-	"crypto/sha256"
+	"cmp"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -20,11 +21,16 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden decisions")
 
-// goldenFile has a line for each seed: the decision, and a hash of what the result says.
+// goldenFile has a line for each seed, below goldenHeader.
 const (
 	goldenFile = "testdata/decisions.golden"
 	seeds      = 1024
 )
+
+const goldenHeader = `# Columns: seed, decision, flags, the claims that do not simply pass in a second, the closing line.
+# BASE/HEAD has a letter for each run of a side, and the last letter repeats; machine.outcome explains the letters.
+# "runs 3+2" counts the runs that began on the base and on the head. The base is v1.0.0, and the head v1.1.0.
+`
 
 // behaviors are what a claim may do.
 var behaviors = []script{
@@ -69,35 +75,84 @@ func randomMachine(seed int) *machine {
 	return m
 }
 
-// describe returns what a reader sees of a result, and the runs that it has taken.
-func describe(c *gate.Comparison, m *machine) string {
-	lines := append(c.Remarks(), c.Closing(), fmt.Sprint(c.Differences, c.Other, slices.Sorted(slices.Values(m.runs))))
-	for _, ch := range c.Changes {
-		lines = append(lines, fmt.Sprint(ch.Case, ": ", ch.Label(), ch.BaseRuns.All, ch.HeadRuns.All, ch.Checks))
+// describeFlags returns the flags of a machine's comparison.
+func describeFlags(m *machine) string {
+	p := newPlan()
+	m.flags(p)
+	flags := map[string]bool{
+		fmt.Sprint("-within ", p.Within): p.Within > 0,
+		"-quick":                         p.Quick && p.Within == 0,
+		"-fail-fast":                     p.FailFast,
+		"-parallel 1":                    p.Parallel == 1,
+		"-own":                           p.Base.Code != p.Head.Code,
+		"-broker":                        p.NamedBrokers != nil,
+		"-count=2":                       p.Suite.Runs() == 2,
 	}
-	return strings.Join(lines, "\n")
+	maps.DeleteFunc(flags, func(_ string, isSet bool) bool { return !isSet })
+	return strings.Join(slices.Sorted(maps.Keys(flags)), " ")
+}
+
+// describeClaims returns what the claims of a machine do, and how often they have run.
+func describeClaims(m *machine) string {
+	var all []string
+	for _, claim := range slices.Sorted(maps.Keys(m.takes)) {
+		text := fmt.Sprintf("%s %s/%s", claim, cmp.Or(m.scripts[claim].base, "."), cmp.Or(m.scripts[claim].head, "."))
+		if versions := m.listed[claim]; versions != "" {
+			text += fmt.Sprintf(", %s listed %s", m.listedSymptom(), versions)
+		}
+		if m.takes[claim] > 0 {
+			text += fmt.Sprint(", takes ", m.takes[claim])
+		}
+		all = append(all, fmt.Sprintf("%s, runs %d+%d", text, m.count("base "+claim), m.count("head "+claim)))
+	}
+	return strings.Join(all, "; ")
+}
+
+// goldenLine returns the line of a seed.
+func goldenLine(seed int, m *machine, c *gate.Comparison) string {
+	closing := c.Closing()
+	for _, d := range c.Differences {
+		closing += "; change: " + d.String()
+	}
+	return fmt.Sprintf("%d\t%s\t%s\t%s\t%s", seed, c.Decision(), describeFlags(m), describeClaims(m), closing)
+}
+
+// changedDecisions returns a line for each way in which decisions have changed, with its seeds.
+func changedDecisions(pinned, lines []string) string {
+	changed := map[string][]int{}
+	for seed := range min(len(pinned), len(lines)) {
+		was, is := strings.Fields(pinned[seed])[1], strings.Fields(lines[seed])[1]
+		if was != is {
+			changed[was+" to "+is] = append(changed[was+" to "+is], seed)
+		}
+	}
+	var summary []string
+	for _, change := range slices.Sorted(maps.Keys(changed)) {
+		summary = append(summary, fmt.Sprintf("%d from %s: seeds %v", len(changed[change]), change, changed[change]))
+	}
+	return cmp.Or(strings.Join(summary, "\n"), "none")
 }
 
 func TestDecisionsAreThePinnedOnes(t *testing.T) {
-	var lines, descriptions []string
+	var lines []string
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) {
 			m := randomMachine(seed)
 			result, _ := m.compare(t.Context())
-			text := describe(result, m)
-			lines = append(lines, fmt.Sprintf("%s %.3x", result.Decision(), sha256.Sum256([]byte(text))))
-			descriptions = append(descriptions, fmt.Sprintf("seed %d: scripts %v, listed %v, takes %v\n%s", seed, m.scripts, m.listed, m.takes, text))
+			lines = append(lines, goldenLine(seed, m, result))
 		})
-	}
-	if *update {
-		require.NoError(t, os.WriteFile(goldenFile, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
-		t.Log(strings.Join(descriptions, "\n\n"))
 	}
 	golden, err := os.ReadFile(goldenFile)
 	require.NoError(t, err)
 	pinned := strings.Split(strings.TrimSpace(string(golden)), "\n")
+	pinned = slices.DeleteFunc(pinned, func(line string) bool { return strings.HasPrefix(line, "#") })
+	t.Log("changed decisions, for the message of the commit:\n" + changedDecisions(pinned, lines))
+	if *update {
+		require.NoError(t, os.WriteFile(goldenFile, []byte(goldenHeader+strings.Join(lines, "\n")+"\n"), 0o600))
+		return
+	}
 	require.Len(t, pinned, seeds)
 	for seed, want := range pinned {
-		require.Equal(t, want, lines[seed], "%s\nafter an intended change, run this test with -update", descriptions[seed])
+		require.Equal(t, want, lines[seed], "after an intended change, run this test with -v -update")
 	}
 }

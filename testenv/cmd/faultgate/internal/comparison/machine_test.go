@@ -79,10 +79,7 @@ func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration)
 	for _, claim := range slices.Concat(claims, m.more) {
 		e := results.Entry{Case: "p/" + claim + "/c", ClaimID: claim, Client: module, Tests: []string{"T/" + claim}}
 		if versions := m.listed[claim]; versions != "" {
-			e.KnownBad = []results.Combination{{Client: "v1.1.0", Versions: versions, Symptom: evidence.Loss}}
-			if m.stalls {
-				e.KnownBad[0].Symptom = evidence.Stall
-			}
+			e.KnownBad = []results.Combination{{Client: "v1.1.0", Versions: versions, Symptom: m.listedSymptom()}}
 		}
 		if strings.HasSuffix(claim, "-added") {
 			p.Added = append(p.Added, e)
@@ -103,6 +100,13 @@ func (m *machine) compare(ctx context.Context) (*gate.Comparison, time.Duration)
 	began := time.Now()
 	result, _ := r.compare(ctx)
 	return result, time.Since(began)
+}
+
+func (m *machine) listedSymptom() evidence.Symptom {
+	if m.stalls {
+		return evidence.Stall
+	}
+	return evidence.Loss
 }
 
 func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.Report {
