@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -63,20 +63,16 @@ func sessionDirs(root string) ([]string, error) {
 // process and its supervisor are gone.
 func removeAbandoned(root string) {
 	dirs, _ := sessionDirs(root)
-	unreachable := map[string]bool{} // by engine, so that each of them is tried once
+	unreachable := map[Engine]bool{} // Each engine is tried once.
 	for _, dir := range dirs {
 		lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)
 		if err != nil {
 			continue
 		}
 		removeTempDirs(dir)
-		text, err := os.ReadFile(filepath.Join(dir, engineFile))
-		engine := strings.TrimSpace(string(text))
-		if err != nil {
-			engine = ""
-		}
+		engine := engineOf(dir)
 		if !unreachable[engine] {
-			unreachable[engine] = !removeSession(dir, engine)
+			unreachable[engine] = !removeSession(dir, engine, abandonedPingLimit)
 		} else {
 			keepManifest(dir)
 		}
@@ -87,8 +83,8 @@ func removeAbandoned(root string) {
 // removeSession removes the containers and the directory of a session. If the container engine
 // does not respond, it keeps the file that names the engine, so that a later run can retry, and
 // returns false.
-func removeSession(dir, engine string) bool {
-	if engine != "" && removeContainers(engine, filepath.Base(dir)) != nil {
+func removeSession(dir string, engine Engine, pingLimit time.Duration) bool {
+	if engine.Host != "" && removeContainers(engine, filepath.Base(dir), pingLimit) != nil {
 		keepManifest(dir)
 		return false
 	}

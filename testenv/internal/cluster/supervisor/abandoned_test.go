@@ -1,9 +1,13 @@
 package supervisor
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path"
 	"path/filepath"
@@ -69,18 +73,47 @@ func TestAbandonedSessionKeepsItsManifestUntilItsEngineAnswers(t *testing.T) {
 		require.NoDirExists(t, filepath.Join(abandoned, "pulsar-1"), "but for that it is removed")
 	}
 
-	fakeEngine(t, socket)
+	l, err := net.Listen("unix", socket)
+	require.NoError(t, err)
+	fakeEngine(t, l)
 	_, lock, err = newDir(root)
 	require.NoError(t, err)
 	defer lock.Close()
 	require.NoDirExists(t, abandoned)
 }
 
-// fakeEngine has a container and a volume, each of which is gone once its removal was requested.
-func fakeEngine(t *testing.T, socket string) {
-	t.Helper()
-	l, err := net.Listen("unix", socket)
+func TestAbandonedSessionIsRemovedWithItsOwnTLSSettings(t *testing.T) {
+	issuer := httptest.NewTLSServer(nil)
+	issuer.Close()
+	pair := issuer.TLS.Certificates[0]
+	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	require.NoError(t, err)
+	t.Chdir(t.TempDir())
+	certificate := &pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}
+	for name, block := range map[string]*pem.Block{"ca": certificate, "cert": certificate, "key": {Type: "PRIVATE KEY", Bytes: key}} {
+		require.NoError(t, os.WriteFile(name+".pem", pem.EncodeToMemory(block), 0o600))
+	}
+	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert})
+	require.NoError(t, err)
+	fakeEngine(t, l)
+
+	root := newRoot(t)
+	abandoned, lock, err := newDir(root)
+	require.NoError(t, err)
+	t.Setenv("DOCKER_CERT_PATH", ".")
+	t.Setenv("DOCKER_TLS_VERIFY", "1")
+	require.NoError(t, (&Session{Dir: abandoned, in: io.Discard}).OwnsContainers(EngineAt("tcp://"+l.Addr().String())))
+	require.NoError(t, lock.Close())
+
+	t.Setenv("DOCKER_CERT_PATH", "")
+	t.Chdir(root)
+	removeAbandoned(root)
+	require.NoDirExists(t, abandoned)
+}
+
+// fakeEngine has a container and a volume, each of which is gone once its removal was requested.
+func fakeEngine(t *testing.T, l net.Listener) {
+	t.Helper()
 	left := map[string]string{"containers": `{"Id":"c1"}`, "volumes": `{"Name":"v1"}`}
 	s := &http.Server{ReadHeaderTimeout: time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -18,12 +19,12 @@ func ownSession() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true}
 }
 
-// awaitEnd returns once the process has exited. It does not reap the process.
-func awaitEnd(pid int) {
+// awaitEnd returns once the process has exited. The returned function reaps it.
+func awaitEnd(cmd *exec.Cmd) (reap func() error) {
 	for {
-		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
+		err := unix.Waitid(unix.P_PID, cmd.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if err != unix.EINTR {
-			return
+			return cmd.Wait
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 )
 
 func processGroup() *syscall.SysProcAttr {
@@ -19,11 +18,10 @@ func ownSession() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true}
 }
 
-// awaitEnd polls: there is no waitid here that leaves the process unreaped.
-func awaitEnd(pid int) {
-	for syscall.Kill(-pid, 0) == nil {
-		time.Sleep(20 * time.Millisecond)
-	}
+// awaitEnd reaps the process too, since there is no waitid here. Its group keeps the ID while it has members.
+func awaitEnd(cmd *exec.Cmd) (reap func() error) {
+	err := cmd.Wait()
+	return func() error { return err }
 }
 
 // programName returns the name of a running program, or an empty string.

@@ -40,7 +40,7 @@ type child struct {
 	running map[int]int // request id to process group
 	waits   sync.WaitGroup
 	ending  bool
-	engine  string
+	engine  Engine
 	markers []string
 }
 
@@ -105,14 +105,14 @@ func (c *child) start(r request) {
 	c.waits.Add(1)
 	go func() {
 		defer c.waits.Done()
-		// Kill what the leader forked, and do so before the leader is reaped: until then no other
+		// Kill what the leader forked. Linux can do so before the leader is reaped: until then no other
 		// process group can have its ID.
-		awaitEnd(cmd.Process.Pid)
+		reap := awaitEnd(cmd)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		_ = signalGroup(cmd.Process.Pid, syscall.SIGKILL)
 		KillMarked(r.Marker)
-		err := cmd.Wait()
+		err := reap()
 		delete(c.running, r.ID)
 		a := answer{ID: r.ID, Op: opExited}
 		if err != nil {
@@ -154,5 +154,5 @@ func (c *child) end(dir string) {
 	}
 	c.waits.Wait()
 	removeTempDirs(dir)
-	removeSession(dir, engine)
+	removeSession(dir, engine, removalLimit)
 }

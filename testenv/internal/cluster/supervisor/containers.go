@@ -2,29 +2,59 @@ package supervisor
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // Label is on every container, network and volume of a session; its value is the session's id.
 const Label = "io.brokerfault.session"
 
+const (
+	removalLimit = 30 * time.Second
+	// abandonedPingLimit is short, because each run waits for the engine of an abandoned session, which may be gone.
+	abandonedPingLimit = 3 * time.Second
+	// guardSuffix ends the Label of a session's guard, which is removed last.
+	guardSuffix = "-guard"
+)
+
+// Guard describes a copy of this program that removes the session's containers once its standard input is closed.
+type Guard struct {
+	// Label is the value of Label for the guard's own container.
+	Label string
+	Env   []string
+	// Input has to be written to its standard input.
+	Input []byte
+}
+
+// Guard returns the guard that reaches the session's engine at this address.
+func (s *Session) Guard(host string) Guard {
+	line, _ := json.Marshal(request{Op: opEngine, Engine: Engine{Host: host}}) // Strings always marshal.
+	return Guard{
+		Label: s.ID + guardSuffix,
+		Env:   []string{settings.Supervise + "=1", settings.SuperviseSession + "=/" + s.ID},
+		Input: append(line, '\n'),
+	}
+}
+
 // removeContainers removes the containers, networks and volumes with the session's label. A
 // request to create a container may still be in flight when its sender is killed, so the engine
 // has to list nothing several times in a row. After an error, something may be left.
-func removeContainers(engine, session string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+func removeContainers(engine Engine, session string, pingLimit time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), removalLimit)
 	defer cancel()
-	cli, err := client.New(client.WithHost(engine))
+	cli, err := engine.Client()
 	if err != nil {
-		return fmt.Errorf("reach the container engine at %q: %w", engine, err)
+		return fmt.Errorf("reach the container engine at %q: %w", engine.Host, err)
 	}
 	defer cli.Close()
-	if err := ping(ctx, cli); err != nil {
-		return fmt.Errorf("reach the container engine at %q: %w", engine, err)
+	if err := ping(ctx, cli, pingLimit); err != nil {
+		return fmt.Errorf("reach the container engine at %q: %w", engine.Host, err)
 	}
 	const quiet = 4
 	for none := 0; none < quiet; {
@@ -39,12 +69,12 @@ func removeContainers(engine, session string) error {
 		}
 		time.Sleep(150 * time.Millisecond)
 	}
+	_, _ = removeOnce(ctx, cli, session+guardSuffix) // A guard that has started removes itself.
 	return nil
 }
 
-// ping has a short timeout, because a healthy engine responds at once.
-func ping(ctx context.Context, cli *client.Client) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+func ping(ctx context.Context, cli *client.Client, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	_, err := cli.Ping(ctx, client.PingOptions{})
 	return err

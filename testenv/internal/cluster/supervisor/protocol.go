@@ -15,7 +15,7 @@ type request struct {
 	Stdout string   `json:"stdout,omitempty"`
 	Marker string   `json:"marker,omitempty"`
 	Signal int      `json:"signal,omitempty"`
-	Engine string   `json:"engine,omitempty"`
+	Engine Engine   `json:"engine,omitzero"`
 }
 
 type answer struct {

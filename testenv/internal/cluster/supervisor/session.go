@@ -115,16 +115,6 @@ func (s *Session) send(r request) error {
 	return nil
 }
 
-// OwnsContainers registers the container engine (an address, as in DOCKER_HOST) that holds
-// containers of this session, so that the supervisor can remove them. Call it before the first
-// container is created.
-func (s *Session) OwnsContainers(engine string) error {
-	if err := os.WriteFile(filepath.Join(s.Dir, engineFile), []byte(engine), 0o600); err != nil {
-		return fmt.Errorf("note the container engine: %w", err)
-	}
-	return s.send(request{Op: opEngine, Engine: engine})
-}
-
 func (s *Session) listen(out io.Reader) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {

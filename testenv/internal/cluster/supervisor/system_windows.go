@@ -3,6 +3,7 @@ package supervisor
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"syscall"
 )
 
@@ -24,5 +25,5 @@ func signalGroup(int, syscall.Signal) error { return Supported() }
 func processGroup() *syscall.SysProcAttr    { return nil }
 func ownSession() *syscall.SysProcAttr      { return nil }
 func ownerOf(os.FileInfo) int               { return os.Geteuid() }
-func awaitEnd(int)                          {}
+func awaitEnd(cmd *exec.Cmd) func() error   { return cmd.Wait }
 func programName(int) string                { return "" }

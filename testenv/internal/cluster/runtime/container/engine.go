@@ -79,7 +79,7 @@ func New(ctx context.Context, o Options) (*Runtime, error) {
 	if r.session, err = supervisor.Current(); err != nil {
 		return nil, err
 	}
-	if err := r.session.OwnsContainers(r.engine.DaemonHost()); err != nil {
+	if err := r.session.OwnsContainers(supervisor.EngineAt(r.engine.DaemonHost())); err != nil {
 		return nil, err
 	}
 	return r, nil
