@@ -123,6 +123,8 @@ func TestPagesThatReleasesNameAreThere(t *testing.T) {
 		"writing-cases.md#in-your-own-repository", "brokers.md", "explore.md", "performance.md", "service.md#findings",
 		"reference/benchmark.md", "reference/cases.md", "reference/checks.md", "reference/claims.md",
 		"reference/clients.md", "reference/commands.md", "reference/error-codes.md", "reference/settings.md",
+		"reference/audit.md", "reference/brokers.md", "reference/ci.md", "reference/explore.md", "reference/findings.md",
+		"reference/performance.md", "reference/sweep.md", "reference/up.md", "reference/wrappers.md",
 	} {
 		page, anchor, _ := strings.Cut(link, "#")
 		if all := anchors(t, root+"docs/"+page); anchor != "" {

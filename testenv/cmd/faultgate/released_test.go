@@ -58,6 +58,37 @@ func TestReleasedSettingsExist(t *testing.T) {
 	require.Subset(t, present, releasedLines(t, "settings.txt"))
 }
 
+func TestReleasedInputsOfTheActionAndTheWorkflowExist(t *testing.T) {
+	type callable struct {
+		Inputs, Outputs, Secrets map[string]struct {
+			Type     string
+			Required bool
+		}
+	}
+	type workflow struct {
+		On struct {
+			Call callable `yaml:"workflow_call"`
+		}
+	}
+	var present []string
+	for file, c := range map[string]callable{
+		"action.yml": readYAML[callable](t, "action.yml"),
+		"gate.yml":   readYAML[workflow](t, ".github/workflows/gate.yml").On.Call,
+	} {
+		for name, input := range c.Inputs {
+			present = append(present, strings.TrimSpace(file+" input "+name+" "+input.Type))
+			assert.False(t, input.Required, "existing callers of %s may lack %s", file, name)
+		}
+		for name := range c.Outputs {
+			present = append(present, file+" output "+name)
+		}
+		for name := range c.Secrets {
+			present = append(present, file+" secret "+name)
+		}
+	}
+	require.Subset(t, present, releasedLines(t, "inputs.txt"))
+}
+
 func TestReleasedCaseNamesSelectACase(t *testing.T) {
 	cases := catalogue(t)
 	for _, name := range releasedLines(t, "cases.txt") {
@@ -100,7 +131,10 @@ func stringLiterals(t *testing.T, pkg string) (literals []string) {
 }
 
 func TestReleasedReportsOpenWhole(t *testing.T) {
-	for _, name := range []string{"run-c901430.json", "run-a0cc592.json", "run-71c435e.json", "run-23e3900.json", "run-76a5e70b.json"} {
+	releases, err := os.ReadDir(root + ".ci/released")
+	require.NoError(t, err)
+	for _, release := range releases {
+		name := "run-" + release.Name() + ".json"
 		report, err := results.Read(releasedDir + name)
 		require.NoError(t, err)
 		assertKeepsFile(t, name, report)
@@ -153,6 +187,13 @@ func TestReleasedServiceFileOpensWhole(t *testing.T) {
 	require.NoError(t, err)
 	want.service.Env = []string{"BROKERS={brokers}", "IN_TOPIC={in}", "OUT_TOPIC={out}", "GROUP={group}"}
 	want.fileCommand = []string{"./service", "-name", "billing relay", "-dir", "{dir}"}
+	assert.Equal(t, want, got)
+
+	got, err = fromFile(strings.Join(releasedLines(t, "faultgate-a43ebadf.yaml"), "\n"))
+	require.NoError(t, err)
+	want, err = fromFile("command: ./service",
+		"--broker=kafka", "--in=orders", "--out=billed", "--header=reply-to={out}", "--verify=python3 verify.py {dir}")
+	require.NoError(t, err)
 	assert.Equal(t, want, got)
 }
 
