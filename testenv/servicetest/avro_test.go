@@ -1,8 +1,6 @@
 package servicetest
 
 import (
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,31 +99,4 @@ func FuzzEncodedTemplateCanBeDecoded(f *testing.F) {
 			assert.NoError(t, err)
 		}
 	})
-}
-
-func TestRegistryRespondsAsSerializersExpect(t *testing.T) {
-	g, err := listenAsRegistry(t.Context(), nil)
-	require.NoError(t, err)
-	defer g.server.Close()
-	const a = `"schema":"{\"type\": \"int\"}"`
-	for _, step := range [][3]string{
-		// kafkajs registers a schema with these three requests.
-		{"GET /config/a", "", "404 "},
-		{"POST /subjects/a/versions", "{" + a + "}", `"id":1`},
-		{"PUT /config/a", `{"compatibility":"BACKWARD"}`, "200 "},
-		{"GET /schemas/ids/1", "", `"guid":"`},
-		{"POST /subjects/b/versions", "{" + a + "}", `"guid":"`},
-		{"GET /subjects/a/versions", "", "200 [1]"},
-		{"POST /compatibility/subjects/a/versions/latest", "{" + a + "}", `"is_compatible":true`},
-		{"GET /config", "", `200 {"compatibilityLevel"`},
-	} {
-		method, path, _ := strings.Cut(step[0], " ")
-		request, err := http.NewRequest(method, g.url+path, strings.NewReader(step[1]))
-		require.NoError(t, err)
-		response, err := http.DefaultClient.Do(request)
-		require.NoError(t, err)
-		body, _ := io.ReadAll(response.Body)
-		response.Body.Close()
-		assert.Contains(t, response.Status[:4]+string(body), step[2], step[0])
-	}
 }

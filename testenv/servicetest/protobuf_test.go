@@ -15,6 +15,8 @@ import (
 	"golang.org/x/tools/txtar"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/registry"
 )
 
 // withProtobuf returns a service whose directory has a schema with an import.
@@ -52,7 +54,7 @@ func TestTemplateBecomesProtobufInConfluentsWireFormat(t *testing.T) {
 		message, err := s.schema.encode(test.text)
 		require.NoError(t, err)
 		assert.Equal(t, test.message, string(message))
-		prefix, err := s.schema.register(&registry{Registry: srfake.NewRegistry()}, []string{"orders"})
+		prefix, err := s.schema.register(&registry.Registry{Registry: srfake.NewRegistry()}, []string{"orders"})
 		require.NoError(t, err)
 		assert.Equal(t, test.prefix, string(prefix))
 	}
@@ -61,13 +63,13 @@ func TestTemplateBecomesProtobufInConfluentsWireFormat(t *testing.T) {
 func TestRegistryHasAProtobufSchemaWithItsImportsInBothForms(t *testing.T) {
 	s, err := withProtobuf(t, "order.proto", "").parse()
 	require.NoError(t, err)
-	g, err := listenAsRegistry(t.Context(), s.schema.descriptors)
+	g, err := registry.Listen(t.Context(), s.schema.descriptors)
 	require.NoError(t, err)
-	defer g.server.Close()
+	defer g.Close()
 	_, err = s.schema.register(g, []string{"orders"})
 	require.NoError(t, err)
 	get := func(path string) (got sr.Schema) {
-		response, err := http.Get(g.url + path)
+		response, err := http.Get(g.URL + path)
 		require.NoError(t, err)
 		defer response.Body.Close()
 		require.NoError(t, json.NewDecoder(response.Body).Decode(&got))

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/registry"
 )
 
 // schema turns the JSON of a message into its binary form.
@@ -63,10 +65,10 @@ func (r *run) startRegistry() {
 	if r.schema != nil {
 		descriptors = r.schema.descriptors
 	}
-	g, err := listenAsRegistry(r.env.Context(), descriptors)
+	g, err := registry.Listen(r.env.Context(), descriptors)
 	r.must(err)
-	r.env.CloseAtEnd("the schema registry", func() { _ = g.server.Close() })
-	r.registryURL = g.url
+	r.env.CloseAtEnd("the schema registry", g.Close)
+	r.registryURL = g.URL
 	if r.schema != nil {
 		r.wirePrefix, err = r.schema.register(g, r.names.inputs)
 		r.must(err)
@@ -74,7 +76,7 @@ func (r *run) startRegistry() {
 }
 
 // register returns what begins a message in Confluent's wire format.
-func (s *schema) register(g *registry, topics []string) (wirePrefix []byte, err error) {
+func (s *schema) register(g *registry.Registry, topics []string) (wirePrefix []byte, err error) {
 	all := slices.Clone(s.imports)
 	for _, topic := range topics {
 		all = append(all, sr.SubjectSchema{Subject: topic + "-value", Schema: s.main})

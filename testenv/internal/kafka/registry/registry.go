@@ -1,4 +1,5 @@
-package servicetest
+// Package registry is the schema registry behind the placeholder {registry}.
+package registry
 
 import (
 	"context"
@@ -13,29 +14,34 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
-// registry has the REST API of Confluent's Schema Registry. It is never faulted, and accepts any schema as compatible.
-type registry struct {
+// Registry has the REST API of Confluent's Schema Registry. It is never faulted, and accepts any schema as compatible.
+type Registry struct {
 	*srfake.Registry
-	url    string
+	// URL is on loopback.
+	URL    string
 	server *http.Server
-	// descriptors has the other form of the input's Protobuf files, in Base64, by their text.
+	// descriptors has the other form of Protobuf files, in Base64, by their text.
 	descriptors map[string]string
 }
 
-func listenAsRegistry(ctx context.Context, descriptors map[string]string) (*registry, error) {
+// Listen starts a registry on a free port. descriptors has the serialized form of Protobuf files by their text, and may be nil.
+func Listen(ctx context.Context, descriptors map[string]string) (*Registry, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("listen as the schema registry: %w", err)
 	}
-	g := &registry{Registry: srfake.NewRegistry(), url: "http://" + l.Addr().String(), descriptors: descriptors}
+	g := &Registry{Registry: srfake.NewRegistry(), URL: "http://" + l.Addr().String(), descriptors: descriptors}
 	g.server = &http.Server{Handler: g, ReadHeaderTimeout: time.Minute}
 	go func() { _ = g.server.Serve(l) }()
 	return g, nil
 }
 
+// Close stops the registry.
+func (g *Registry) Close() { _ = g.server.Close() }
+
 // ServeHTTP adds what srfake lacks and Confluent's Python client needs: format=serialized, and the GUID of a schema that
 // it has registered.
-func (g *registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (g *Registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	response, fields := g.respond(r)
 	if text, _ := fields["schema"].(string); r.URL.Query().Get("format") == "serialized" && g.descriptors[text] != "" {
 		fields["schema"] = g.descriptors[text]
@@ -43,6 +49,11 @@ func (g *registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if id, hasID := fields["id"].(float64); hasID && r.Method == http.MethodPost && fields["guid"] == nil {
 		_, byID := g.respond(httptest.NewRequestWithContext(r.Context(), http.MethodGet, fmt.Sprintf("/schemas/ids/%.0f", id), nil))
 		fields["guid"] = byID["guid"]
+	}
+	if fields == nil && response.Code >= http.StatusBadRequest {
+		// Serializers try newer paths first, and continue only if the error is JSON.
+		fields = map[string]any{"error_code": response.Code, "message": http.StatusText(response.Code)}
+		response.Header().Set("Content-Type", "application/vnd.schemaregistry.v1+json")
 	}
 	body := response.Body.Bytes()
 	if fields != nil {
@@ -54,7 +65,7 @@ func (g *registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // respond returns the response of srfake, with its fields if it is a JSON object.
-func (g *registry) respond(r *http.Request) (response *httptest.ResponseRecorder, fields map[string]any) {
+func (g *Registry) respond(r *http.Request) (response *httptest.ResponseRecorder, fields map[string]any) {
 	response = httptest.NewRecorder()
 	g.Handler().ServeHTTP(response, r)
 	_ = json.Unmarshal(response.Body.Bytes(), &fields) // Any other response has none.
