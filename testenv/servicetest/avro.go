@@ -41,14 +41,24 @@ type avroFiles struct {
 	read  map[string]bool
 }
 
-// unknownType matches the library's error, which has no type.
-var unknownType = regexp.MustCompile(`unknown type "([^"]+)"`)
+// These match the library's errors, which have no types.
+var (
+	unknownType    = regexp.MustCompile(`unknown type "([^"]+)"`)
+	invalidDefault = regexp.MustCompile(`record field "([^"]+)": invalid default`)
+)
 
 func (a *avroFiles) parse(text string) (*avro.Schema, error) {
 	for {
 		parsed, err := a.cache.Parse(text, avro.WithLaxNames(nil))
 		if err == nil {
 			return parsed, nil
+		}
+		// Confluent's registry accepts a default that does not fit its type. The template then has to set that field.
+		if field := invalidDefault.FindStringSubmatch(err.Error()); field != nil {
+			if lenient := string(withoutInvalidDefault([]byte(text), field[1])); lenient != text {
+				text = lenient
+				continue
+			}
 		}
 		unknown := unknownType.FindStringSubmatch(err.Error())
 		if unknown == nil {
@@ -62,6 +72,33 @@ func (a *avroFiles) parse(text string) (*avro.Schema, error) {
 			return nil, fmt.Errorf("the type %s: %w", unknown[1], err)
 		}
 	}
+}
+
+// withoutInvalidDefault removes the default of the fields with a name, unless such a field is valid by itself.
+func withoutInvalidDefault(schema json.RawMessage, name string) json.RawMessage {
+	var list []json.RawMessage
+	if json.Unmarshal(schema, &list) == nil {
+		for i := range list {
+			list[i] = withoutInvalidDefault(list[i], name)
+		}
+		return rawJSON(list)
+	}
+	var object map[string]json.RawMessage
+	if json.Unmarshal(schema, &object) != nil {
+		return schema
+	}
+	for _, key := range []string{"type", "fields", "items", "values"} {
+		if object[key] != nil {
+			object[key] = withoutInvalidDefault(object[key], name)
+		}
+	}
+	if string(object["name"]) == `"`+name+`"` {
+		alone := fmt.Sprintf(`{"type": "record", "name": "_", "fields": [%s]}`, rawJSON(object))
+		if _, err := avro.Parse(alone, avro.WithLaxNames(nil)); err != nil {
+			delete(object, "default")
+		}
+	}
+	return rawJSON(object)
 }
 
 // definitionOf returns the text of a file that defines a type and has not been read yet, or "".
@@ -87,9 +124,17 @@ func encodeAvro(schema *avro.Schema, text string) ([]byte, error) {
 	if !json.Valid([]byte(text)) {
 		return nil, errors.New("it is not valid JSON")
 	}
-	var value any
-	if err := schema.DecodeJSON([]byte(text), &value, avro.RejectUnknownKeys(), avro.TaggedUnions()); err != nil {
+	value, err := decodeAvroJSON(schema, []byte(text))
+	if err != nil {
+		value, err = decodeAvroJSON(schema, new(unionWrapper).wrap(schema.Root(), []byte(text)))
+	}
+	if err != nil {
 		return nil, err
 	}
 	return schema.Encode(value)
+}
+
+func decodeAvroJSON(schema *avro.Schema, text []byte) (value any, err error) {
+	err = schema.DecodeJSON(text, &value, avro.RejectUnknownKeys(), avro.TaggedUnions())
+	return value, err
 }

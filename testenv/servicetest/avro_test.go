@@ -71,6 +71,40 @@ func TestAvroSchemaMayReferToOtherFilesAndDefaultToAnyBranch(t *testing.T) {
 	assert.ErrorContains(t, err, `"iso.Currency", and no .avsc file beside it`)
 }
 
+func TestUnionTakesTheFirstRecordThatFits(t *testing.T) {
+	schema := avro.MustParse(`{"type": "record", "name": "Event", "namespace": "shop", "fields": [{"name": "of", "type": ["null",
+		{"type": "record", "name": "Order", "fields": [{"name": "id", "type": "string"}]},
+		{"type": "record", "name": "Refund", "fields": [{"name": "cents", "type": "long"}]},
+		"Event", {"type": "array", "items": ["Order", "Refund"]}, {"type": "map", "values": ["Order", "Refund"]}]}]}`)
+	for of, want := range map[string]string{
+		`{"id": "a"}`:                          "\x02\x02a",
+		`{"cents": 1}`:                         "\x04\x02",
+		`{"shop.Refund": {"cents": 1}}`:        "\x04\x02",
+		`{"of": {"cents": 1}}`:                 "\x06\x04\x02",
+		`{"shop.Event": {"of": {"cents": 1}}}`: "\x06\x04\x02",
+		`[{"cents": 1}]`:                       "\x08\x02\x02\x02\x00",
+		`{"k": {"cents": 1}}`:                  "\x0a\x02\x02k\x02\x02\x00",
+		`{"cents": "many"}`:                    "",
+	} {
+		message, err := encodeAvro(schema, `{"of": `+of+`}`)
+		assert.Equal(t, want == "", err != nil, "%s: %v", of, err)
+		assert.Equal(t, want, string(message), of)
+	}
+}
+
+func TestDefaultThatDoesNotFitItsTypeIsIgnored(t *testing.T) {
+	schema, err := new(avroFiles).parse(`{"type": "record", "name": "Order", "fields": [
+		{"name": "id", "type": "string", "default": null},
+		{"name": "line", "type": {"type": "record", "name": "Line", "fields": [
+			{"name": "id", "type": "string", "default": "b"}, {"name": "count", "type": "int", "default": "0"}]}}]}`)
+	require.NoError(t, err)
+	message, err := encodeAvro(schema, `{"id": "a", "line": {"count": 1}}`)
+	require.NoError(t, err)
+	assert.Equal(t, "\x02a\x02b\x02", string(message))
+	_, err = encodeAvro(schema, `{"line": {"count": 1}}`)
+	assert.ErrorContains(t, err, `missing required field "id"`)
+}
+
 func TestTemplateThatDoesNotFitTheSchemaIsAMistake(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "order.avsc")
 	require.NoError(t, os.WriteFile(file, []byte("\ufeff"+orderSchema), 0o600))
