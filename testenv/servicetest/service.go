@@ -238,6 +238,7 @@ func (s Service) CaseName() string {
 }
 
 func (s Service) parse() (*spec, error) {
+	s.Broker = strings.ToLower(s.Broker)
 	switch {
 	case topicNames[s.Broker] == nil:
 		return nil, fmt.Errorf("unknown broker %q: it is kafka, pulsar or rocketmq", s.Broker)

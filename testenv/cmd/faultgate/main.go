@@ -123,7 +123,10 @@ func newRoot() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 
-		PersistentPreRunE: refuseEmpty,
+		PersistentPreRunE: func(c *cobra.Command, args []string) error {
+			lowerBrokerNames(c)
+			return refuseEmpty(c, args)
+		},
 	}
 	root.SetFlagErrorFunc(wrongFlag)
 	addCommands(root)

@@ -67,6 +67,7 @@ func (s *serviceCommand) applyFile(c *cobra.Command, text []byte) error {
 	}
 	keys := slices.DeleteFunc(flagNames(c), func(name string) bool { return name == "file" || name == "help" || name == "check" })
 	keys = append(keys, "command", "accept")
+	defer lowerBrokerNames(c)
 	return eachKey(document, keys, func(key string, value *yaml.Node) (err error) {
 		switch {
 		case isBlank(value):

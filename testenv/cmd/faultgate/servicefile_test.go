@@ -68,6 +68,8 @@ func TestCommandOfTheServiceFileIsSplitAsItsAuthorMeans(t *testing.T) {
 		`a -u=http://h/?b=1&c=2 u@tcp(h)/d A=b;C=d;`: {"a", "-u=http://h/?b=1&c=2", "u@tcp(h)/d", "A=b;C=d;"},
 		`a -cp lib/* -Db=${spring.b} '$c > d'`:       {"a", "-cp", "lib/*", "-Db=${spring.b}", "$c > d"},
 		`sh -c "exec a \"$B\" > $(c) ${D}"`:          {"sh", "-c", `exec a "$B" > $(c) ${D}`},
+		`env /bin/bash -ec -- "$RUN"`:                {"env", "/bin/bash", "-ec", "--", "$RUN"},
+		`perl -e "print $a"`:                         {"perl", "-e", "print $a"},
 		"[a, null, ~, off, 1.10, {group}, '']":       {"a", "null", "~", "off", "1.10", "{group}", ""},
 	} {
 		s, err := fromFile("command: " + command)
@@ -92,6 +94,16 @@ func TestCheckShowsHowTheFileIsReadAndStartsNothing(t *testing.T) {
 	assert.NotContains(t, stdout, "writes-rejected")
 	_, stderr := says(t, exitUsage, "service", "-check", "-f", serviceFileName, "-broker", "kafka:3.9.2")
 	assert.Contains(t, stderr, "write kafka=3.9.2")
+}
+
+func TestBrokerIsNamedInAnyLetterCase(t *testing.T) {
+	s, err := fromFile("broker: RocketMQ=example.com/mq:5.3.1-RC1", "--base-broker=ROCKETMQ=5.3.0")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"rocketmq=example.com/mq:5.3.1-RC1", "rocketmq=5.3.0"}, []string{s.broker, s.baseBroker})
+	_, stderr := says(t, exitUsage, "run", "-broker", "Kafka=3.9.2", "-broker", "KAFKA=4.0.0")
+	assert.Contains(t, stderr, "names kafka twice")
+	_, stderr = says(t, exitUsage, "up", "-broker", "Pulsar", "-acls")
+	assert.Contains(t, stderr, "--acls is for Kafka")
 }
 
 func TestFlagsOverrideTheServiceFile(t *testing.T) {
@@ -129,6 +141,9 @@ func TestMistakeInTheServiceFileNamesItsLine(t *testing.T) {
 		"command: cd a; hunter":                         "an operator",
 		"command: a $hunter":                            "an expansion",
 		"command: a \"$(hunter)\"":                      "an expansion",
+		`command: a -c b.yaml --home "$hunter"`:         "an expansion",
+		`command: a -c "$hunter/b.yaml"`:                "an expansion",
+		`command: sh -c 'exec a $0' "$hunter"`:          "an expansion",
 		"command: a ~/hunter":                           "home directory",
 		"command: A=hunter a":                           "put variables under env",
 		"command: a 'hunter":                            "unclosed quote",

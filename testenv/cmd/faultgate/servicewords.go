@@ -23,6 +23,7 @@ var (
 	escapeInQuotes      = regexp.MustCompile("\\\\\n|\\\\([\"\\\\$`])")
 	// scriptFlag precedes a script, as in sh -c and node -e.
 	scriptFlag = regexp.MustCompile(`^-[a-z]*[ce]$`)
+	shellName  = regexp.MustCompile(`(^|/)(a|ba|da|k|z)?sh$`)
 )
 
 // needsShell quotes nothing of the command, which may have a secret.
@@ -51,7 +52,7 @@ func splitCommand(command string) (words []string, err error) {
 			return nil, err
 		}
 		for _, word := range call.Args {
-			text, err := wordOf(word, masked, slices.ContainsFunc(words, scriptFlag.MatchString))
+			text, err := wordOf(word, masked, isScript(masked[word.Pos().Offset():word.End().Offset()], words))
 			if err != nil {
 				return nil, err
 			}
@@ -66,6 +67,20 @@ func splitCommand(command string) (words []string, err error) {
 		}
 	}
 	return words, nil
+}
+
+// isScript reports whether a word is the operand of a flag such as -c, and is code. For most programs other than
+// shells, that flag names a file or an environment, which is one word.
+func isScript(word string, before []string) bool {
+	for _, previous := range slices.Backward(before) {
+		if scriptFlag.MatchString(previous) {
+			return slices.ContainsFunc(before, shellName.MatchString) || strings.ContainsAny(unmaskOperators.Replace(word), " \n;'")
+		}
+		if !strings.HasPrefix(previous, "-") {
+			break
+		}
+	}
+	return false
 }
 
 // simpleCall returns the words of a line. After the first, a line has to look like further arguments.
@@ -95,7 +110,7 @@ func beginsWord(comment string) bool {
 }
 
 // wordOf removes the quotes of a word. In a script, double quotes may have expansions for the script's interpreter.
-func wordOf(word *syntax.Word, source string, isScript bool) (string, error) {
+func wordOf(word *syntax.Word, source string, inScript bool) (string, error) {
 	var text strings.Builder
 	isExpansion := func(part syntax.WordPart) bool {
 		_, isLiteral := part.(*syntax.Lit)
@@ -114,7 +129,7 @@ func wordOf(word *syntax.Word, source string, isScript bool) (string, error) {
 		case *syntax.SglQuoted:
 			text.WriteString(unmaskOperators.Replace(part.Value))
 		case *syntax.DblQuoted:
-			if !isScript && slices.ContainsFunc(part.Parts, isExpansion) {
+			if !inScript && slices.ContainsFunc(part.Parts, isExpansion) {
 				return "", needsShell("an expansion such as $HOME")
 			}
 			text.WriteString(escapeInQuotes.ReplaceAllString(unmaskOperators.Replace(source[part.Left.Offset()+1:part.Right.Offset()]), "$1"))
