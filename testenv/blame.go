@@ -17,7 +17,7 @@ import (
 func (e *Env) blame(claim string, err error) (found verdict.Finding, reason string) {
 	e.t.Helper()
 	reason = fmt.Sprintf("%s: %v", claim, err)
-	q := verdict.Inquiry{Suspect: e.suspect(), FaultActive: e.underFault()}
+	q := verdict.Inquiry{Suspect: e.suspect(), FaultActive: e.faults.AwaitsHealing()}
 	switch {
 	case errors.As(err, new(*panicking.Client)):
 		q.Cause = verdict.ClientPanicked
@@ -63,7 +63,7 @@ func (e *Env) suspect() string {
 	}
 	module, _ := e.library()
 	switch {
-	case !e.ofSuite && module != "" && (e.requiresMeeting || tier.IsUsers()):
+	case !e.ofSuite && module != "" && (e.faults.Strict || tier.IsUsers()):
 		return fmt.Sprintf("the client, which is %s or the code that calls it", evidence.LibraryName(module))
 	case e.libraryCommand() == "":
 		return "the client"
@@ -82,14 +82,4 @@ func (e *Env) standstill() string {
 		}
 	}
 	return ""
-}
-
-// underFault reports whether a fault is active that is to be healed before the client is judged.
-func (e *Env) underFault() bool {
-	return slices.ContainsFunc(e.faults, func(f *Injected) bool { return !f.healed && !f.fault.lasting })
-}
-
-// anyFaultActive is underFault, including the lasting faults.
-func (e *Env) anyFaultActive() bool {
-	return slices.ContainsFunc(e.faults, func(f *Injected) bool { return !f.healed })
 }

@@ -21,6 +21,7 @@ import (
 // Clients reach each node through a link, the proxy that injects network faults.
 type Broker struct {
 	*lease
+	handle
 
 	name  string
 	nodes []runtime.Node
@@ -30,7 +31,7 @@ type Broker struct {
 // part returns the broker reduced to some of its nodes: what is done to it is done to
 // them alone. It is ready when the whole broker is.
 func (b *Broker) part(nodes ...string) *Broker {
-	some := Broker{lease: b.lease, name: strings.Join(nodes, " and ") + b.suffix, links: map[string]*link.Link{}}
+	some := newSelection(b.lease, strings.Join(nodes, " and ")+b.suffix)
 	for _, n := range b.nodes {
 		if !slices.Contains(nodes, n.Name()) {
 			continue
@@ -46,7 +47,7 @@ func (b *Broker) part(nodes ...string) *Broker {
 		b.env.t.Helper()
 		b.env.endUnproven(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, strings.Join(nodeNames(b.plan), ", "))
 	}
-	return &some
+	return some
 }
 
 // present returns the selection without spares and removed nodes, which faults leave alone.

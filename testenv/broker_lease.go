@@ -109,7 +109,7 @@ func (e *Env) acquire(p plan) *Broker {
 	if n := len(slices.DeleteFunc(slices.Clone(e.brokers), func(b *Broker) bool { return b.plan.name != p.name })); n > 0 {
 		l.suffix = fmt.Sprintf(" (cluster %d)", n+1)
 	}
-	l.whole = &Broker{lease: l, name: p.name + l.suffix}
+	l.whole = newSelection(l, p.name+l.suffix)
 	e.brokers = append(e.brokers, l.whole)
 	return l.whole
 }

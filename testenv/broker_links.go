@@ -2,11 +2,8 @@ package testenv
 
 import (
 	"fmt"
-	"maps"
 	"path"
-	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
@@ -32,17 +29,6 @@ func (b *Broker) ConnectionCounts() (made, open int) {
 		open += l.Open()
 	}
 	return made, open
-}
-
-func init() {
-	hooks.ClientConnections = func(broker any) int64 { return broker.(*Broker).clientCounts().Connected }
-	hooks.HeldSockets = func(broker any) int { return link.Held(slices.Collect(maps.Values(broker.(*Broker).links))...) }
-	hooks.CacheLookups = func(broker any) func() {
-		if cache := broker.(*Broker).plan.cache; cache != nil {
-			return cache.Use()
-		}
-		return func() {}
-	}
 }
 
 // openLinks gives the lease its links: the advertised ones, or private ones if the cluster is shared.

@@ -5,21 +5,12 @@ import (
 	"path"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
-
-func init() {
-	hooks.NewLinks = func(broker any, faults link.Inspector) (map[string]*link.Link, error) {
-		return broker.(interface {
-			newLinks(link.Inspector) (map[string]*link.Link, error)
-		}).newLinks(faults)
-	}
-}
 
 // copyLinks opens a link beside each one in front of these ports. It returns them by the address of that one,
 // and the routes from the advertised addresses to them.

@@ -54,6 +54,9 @@ type plan struct {
 	// inspect, if it is not nil, is called with the link in front of each port, by the port's name, once
 	// all links of the lease are open.
 	inspect func(port string, l *link.Link)
+	// frames and newLinks implement the methods of hooks.Broker with these names.
+	frames   func() *framing.Rules
+	newLinks func(faults link.Inspector) (map[string]*link.Link, error)
 	// countErrors, if it is not nil, makes the links count the error responses that clients get from now on.
 	countErrors func()
 	// gateways are the links, by node/port, of the nodes that pass the requests of clients on to other nodes.

@@ -62,7 +62,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	}
 	c := &BusyClient{env: e, calls: new(calls), retire: func(context.Context) {}}
 	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
-	e.busy, e.requiresMeeting = append(e.busy, c), true
+	e.busy, e.faults.Strict = append(e.busy, c), true
 	c.takeWitness()
 	started := c.starter(open, c.calls, &c.retire)
 	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
@@ -211,9 +211,9 @@ func (c *BusyClient) undergo(f Fault, idle bool) {
 	}
 	injected := e.Inject(f)
 	if idle {
-		injected.meeting.awaited = true
+		injected.life.BeginAwaiting() // An idle client may never notice the fault.
 	}
-	if !injected.healed && !f.lasting {
+	if injected.life.IsActive() && !f.lasting {
 		e.awaitMeeting()
 		injected.Last(usualOutage)
 		injected.Heal()
@@ -243,18 +243,15 @@ func (c *BusyClient) Recovers(budget time.Duration) {
 	if c.hasFailed() {
 		return
 	}
-	if !e.recoveryStart.IsZero() && e.awaitMeeting() {
-		e.startRecovery("wait for the client to meet the fault")
+	if !e.faults.Clock.Start.IsZero() && e.awaitMeeting() {
+		e.faults.Clock.Restart(time.Now(), "wait for the client to meet the fault")
 	}
 	c.takeWitness()
-	c.calls.observeFromNow(slices.ContainsFunc(e.faults, (*Injected).mayDelayCalls))
+	c.calls.observeFromNow(e.faults.MayDelayCalls())
 	check := e.Named("client/recovers")
 	check.steadySince = c.calls.streakBegan
 	check.Recovers("the same client works steadily again", budget, c.calls.steady)
 }
-
-// mayDelayCalls reports whether a fault is active that a client cannot avoid, as it can a node that is down.
-func (i *Injected) mayDelayCalls() bool { return !i.healed && (i.fault.slows || i.fault.hits == nil) }
 
 // NeverFailed checks that no call has failed since [Env.Busy] returned. It is for a client that has to hide a fault
 // from its callers.

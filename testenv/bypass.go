@@ -1,11 +1,11 @@
 package testenv
 
-import "slices"
+import "github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 
 // isBypassed reports whether the client seems to connect past the links: the test has asked for such addresses, all
 // faults were those of links, and no client has used the links.
 func (e *Env) isBypassed() bool {
-	if !e.offersBypass.Load() || e.ofSuite || e.c.Client.none || e.anyFaultActive() {
+	if !e.offersBypass.Load() || e.ofSuite || e.c.Client.none || e.faults.AnyActive() {
 		return false
 	}
 	for _, b := range e.brokers {
@@ -15,5 +15,5 @@ func (e *Env) isBypassed() bool {
 			}
 		}
 	}
-	return !slices.ContainsFunc(e.faults, func(i *Injected) bool { return !i.fault.ofLinks })
+	return !e.faults.Any(func(i *lifecycle.Injection) bool { return !i.OfLinks })
 }

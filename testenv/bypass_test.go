@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -13,13 +14,14 @@ func TestNetworkFaultIsBypassedUnlessAClientUsesTheLinks(t *testing.T) {
 		"a client before the fault":     {offered: true, before: true},
 		"a client only after the fault": {offered: true, after: true},
 	} {
-		e := &Env{faults: []*Injected{{fault: Fault{ofLinks: true}, healed: true}}}
+		e := new(Env)
+		e.faults.Begin(e.stepsOf(Fault{ofLinks: true}, false))
 		b := echoBroker(t, e, "one")
 		e.offersBypass.Store(tt.offered)
 		if tt.before {
 			connected(t, b, "one")
 		}
-		e.startRecovery("healing")
+		e.faults.Clock.Restart(time.Now(), "healing")
 		if tt.after {
 			connected(t, b, "one")
 		}

@@ -20,6 +20,19 @@ const (
 	closeLimit   = 10 * time.Second
 )
 
+// runFinalChecks runs the checks that hold however a case ends, while its faults and clients are as it has left them.
+func (e *Env) runFinalChecks() {
+	e.t.Helper()
+	if _, panics := panicking.Where(); panics {
+		return
+	}
+	for _, step := range e.atEnd {
+		if e.isPassing() {
+			step()
+		}
+	}
+}
+
 // cleanup ends everything in order: heal, stop goroutines, close clients,
 // report the verdict, write the evidence, stop brokers. It never uses the test's context,
 // which has ended by now.
@@ -76,23 +89,23 @@ func (e *Env) closeClients() {
 
 func (e *Env) healAll() {
 	othersHeal := e.leaveCohort()
-	for _, f := range slices.Backward(e.faults) {
-		if f.healed {
+	for _, f := range slices.Backward(e.faults.All()) {
+		if !f.IsActive() {
 			continue
 		}
-		f.healed = true
-		if f.fault.ofBroker && othersHeal {
+		e.faults.NoteHealed(f)
+		if f.OfBroker && othersHeal {
 			continue
 		}
 		limit := cleanupLimit
-		if f.fault.endsUnhealed {
+		if f.EndsUnhealed {
 			if !e.isWaitedFor() {
 				e.harmed = true
 				continue
 			}
 			limit = healLimit // the test that waits would otherwise start all nodes anew, which takes longer
 		}
-		if !e.bounded("heal "+f.fault.Name, limit, f.fault.Heal) {
+		if !e.bounded("heal "+f.Name, limit, f.Heal) {
 			e.harmed = true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
@@ -18,9 +19,9 @@ func (e *Env) cohortLease() *Broker {
 
 // withCohort injects or heals a fault. If the fault hits the other tests of a cohort, it waits for them,
 // and only one of them acts. It reports whether this one has.
-func (e *Env) withCohort(f Fault, verb string, act func() error) (acted bool, err error) {
+func (e *Env) withCohort(f *lifecycle.Injection, verb string, act func() error) (acted bool, err error) {
 	b := e.cohortLease()
-	if b == nil || !f.ofBroker {
+	if b == nil || !f.OfBroker {
 		return true, act()
 	}
 	arrived := time.Now()

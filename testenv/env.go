@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -39,40 +40,30 @@ type Env struct {
 	logsLock sync.Mutex
 	logs     map[string]*Log
 
-	scheduler     *scheduler.Scheduler
-	brokers       []*Broker
-	faults        []*Injected
-	harmed        bool // a broker was, so that no other test may be given it
-	closers       closers
-	work          sync.WaitGroup
-	version       string // of the broker
-	runtime       string // where it runs
-	dir           string // the test's package
-	injected      int
-	judged        bool          // a wait has passed since the latest fault
-	spentInThen   time.Duration // by the latest injection, until a Recovers has passed
-	recoveryStart time.Time     // the latest heal, or the injection of a one-shot fault
-	recoveryEvent string        // which of the two: "healing" or "fault"
-	activeFaults  activeFaults
-	offersBypass  atomic.Bool // the test has asked for addresses that lead past the links
-	unprepared    bool        // no wait had passed when the first fault was injected
-	witness       *witness
-	counted       []counted
-	counts        map[string]int
-	ending        verdict.Result // why the test has ended early, if no check is the reason
-	result        verdict.Result // zero until the clean-up
-	failures      failures
-	warnings      []evidence.FailedCheck
-	histories     []*history.History
-	relaunch      func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
-	fixedPorts    map[string]int                      // see hooks.Hold
-	began         time.Time
-	timings       map[phase]time.Duration
+	scheduler    *scheduler.Scheduler
+	brokers      []*Broker
+	faults       lifecycle.Faults
+	harmed       bool // a broker was, so that no other test may be given it
+	closers      closers
+	work         sync.WaitGroup
+	version      string // of the broker
+	runtime      string // where it runs
+	dir          string // the test's package
+	activeFaults activeFaults
+	offersBypass atomic.Bool // the test has asked for addresses that lead past the links
+	witness      *witness
+	counted      []counted
+	counts       map[string]int
+	ending       verdict.Result // why the test has ended early, if no check is the reason
+	result       verdict.Result // zero until the clean-up
+	failures     failures
+	warnings     []evidence.FailedCheck
+	histories    []*history.History
+	relaunch     func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
+	fixedPorts   map[string]int                      // see hooks.Hold
+	began        time.Time
+	timings      map[phase]time.Duration
 
-	// recoveries has the slowest recovery of each wait, by its claim.
-	recoveries map[string]evidence.Recovery
-	// tightest is the recovery that came nearest to its budget.
-	tightest struct{ took, budget time.Duration }
 	// probeBegan is when the latest probe of a wait began.
 	probeBegan atomic.Pointer[time.Time]
 	// brokersInReplay is how many brokers the reported replay command names.
@@ -82,11 +73,9 @@ type Env struct {
 	logsAtFault map[string]int64
 	snapshot    *snapshot
 
-	// requiresMeeting says that a fault which the client has not met leaves the case without a verdict.
-	requiresMeeting bool
-	busy            []*BusyClient
-	// beforeFault has the steps that are due before the first fault.
-	beforeFault []func()
+	busy []*BusyClient
+	// beforeEachFault and atEnd have the steps of [hooks.Env.BeforeEachFault] and [hooks.Env.AtEnd].
+	beforeEachFault, atEnd []func()
 	// activity counts the probes and goroutines that the case has started.
 	activity atomic.Int64
 
@@ -108,7 +97,7 @@ func New(t testing.TB, c Case) *Env {
 	e := &Env{
 		t: t, c: c, ofSuite: ofSuite, scheduler: processScheduler, timeline: evidence.NewTimeline(),
 		logs: map[string]*Log{}, counts: map[string]int{},
-		began: time.Now(), timings: map[phase]time.Duration{}, recoveries: map[string]evidence.Recovery{},
+		began: time.Now(), timings: map[phase]time.Duration{},
 	}
 	e.dir, _ = os.Getwd()
 	e.ctx, e.cancel = context.WithCancelCause(hooks.With(panicking.Label(t.Name()), privateEnv{e}))
@@ -122,6 +111,7 @@ func New(t testing.TB, c Case) *Env {
 	e.attr("client_version", c.Client.Version())
 	e.watchDeadline(t)
 	t.Cleanup(e.cleanup)
+	t.Cleanup(e.runFinalChecks) // A failed check ends only this function.
 	s, err := settings.FromEnvironment()
 	if err != nil {
 		e.endUnproven(evidence.BadSettings, "read the settings: %v", err)

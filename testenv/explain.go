@@ -33,7 +33,7 @@ func (e *Env) explainable() evidence.Result {
 // describe fills in the fault, the expectation and the observation of a failed wait.
 func (e *Env) describe(f *evidence.FailedCheck, err error) {
 	f.Fault = e.timeline.Details().FaultNames()
-	if e.anyFaultActive() {
+	if e.faults.AnyActive() {
 		f.Fault += " (still active)"
 	}
 	f.Expected, f.Observed = f.Claim, err.Error()
@@ -83,7 +83,7 @@ func (e *Env) hint(f failure) string {
 	switch {
 	case f.AtFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
-	case f.AtFault == evidence.Client && f.Symptom == Stall && e.unprepared && e.c.Help == "":
+	case f.AtFault == evidence.Client && f.Symptom == Stall && e.faults.Unprepared() && e.c.Help == "":
 		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
 	case f.AtFault != evidence.Client || e.c.Help == "":
 	case e.c.Client.program:

@@ -135,9 +135,9 @@ func (e *Env) healAfterStall() {
 		return
 	}
 	e.failures.stalled = false
-	for _, f := range slices.Backward(e.faults) {
-		if f.fault.lasting {
-			f.Heal()
+	for _, f := range slices.Backward(e.faults.All()) {
+		if f.Lasting {
+			(&Injected{e, f}).Heal()
 		}
 	}
 }

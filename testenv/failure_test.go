@@ -105,7 +105,7 @@ func TestKnownStallHealsAndShortensOnlyTheWaitsThatItExplains(t *testing.T) {
 		began := time.Now()
 		e.Named("consumer/commits").Recovers("it commits", time.Minute, times)
 		require.Equal(e.t, afterFailure, time.Since(began))
-		require.True(e.t, e.faults[0].healed)
+		require.False(e.t, e.faults.AnyActive())
 		e.Named("consumer/complete").Recovers("a gap closes late", time.Minute, func(ctx context.Context) error {
 			if time.Since(began) < time.Minute {
 				return hasRead(1, 3)(ctx)
@@ -119,7 +119,7 @@ func TestKnownStallHealsAndShortensOnlyTheWaitsThatItExplains(t *testing.T) {
 
 func TestChecksThatTheEnvironmentPreventsAreNotAccepted(t *testing.T) {
 	d, _ := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
-		e.faults[0].fault.Heal = NoRetry(times)
+		e.faults.Latest().Heal = NoRetry(times)
 		stallConsumer(e)
 		e.Check("all is stored", succeeds)
 	})

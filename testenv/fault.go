@@ -3,14 +3,11 @@ package testenv
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -119,182 +116,26 @@ func (f Fault) isRepeatable() bool { return (f.ofLinks || f.hits != nil) && !f.l
 // budget returns BitesWithin or its default.
 func (f Fault) budget() time.Duration { return cmp.Or(f.BitesWithin, 30*time.Second) }
 
-// Injected is a fault that has been injected.
-type Injected struct {
-	env     *Env
-	fault   Fault
-	healed  bool
-	meeting meeting
-}
-
-// healLimit has room for a broker's start.
-const healLimit = readyLimit + 30*time.Second
-
-// Inject injects a fault and returns once it is proven to have taken effect. A fault that does
-// not take effect fails the test, which would prove nothing.
-func (e *Env) Inject(f Fault) *Injected {
-	e.t.Helper()
-	f.Name = cmp.Or(f.Name, "a fault without a name")
-	if f.Apply == nil || f.Bites == nil {
-		e.endUnproven(evidence.BadScenario, "inject %q: a fault needs Apply and a proof, Bites", f.Name)
+// stepsOf returns a fault as package lifecycle takes it. watched says that its effects on the clients are observed.
+func (e *Env) stepsOf(f Fault, watched bool) lifecycle.Fault {
+	steps := lifecycle.Fault{
+		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
+		ApplyLimit: e.scaled(f.budget()), ProofLimit: e.scaled(f.budget()), HealLimit: e.scaled(healLimit),
+		Traits: lifecycle.Traits{
+			OfBroker: f.ofBroker, OfLinks: f.ofLinks,
+			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits != f.hits.whole,
+			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors,
+			StartsCall: len(f.then) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
+		},
 	}
-	if e.c.NoFault {
-		e.endUnproven(evidence.BadScenario, "inject %q: the case declares NoFault", f.Name)
+	if watched {
+		steps.Read = e.watchClients(f)
 	}
-	if f.ofBroker && e.c.Concurrent {
-		e.endUnproven(evidence.BadScenario, "inject %q: it would hit other tests on the same broker, for the case is Concurrent; take Shares in its place", f.Name)
-	}
-	within := e.scaled(f.budget())
-	e.healAfterStall()
-	for len(e.beforeFault) > 0 {
-		step := e.beforeFault[0]
-		e.beforeFault = e.beforeFault[1:]
-		step()
-	}
-	e.settleEarlierFaults()
-	wait, began := evidence.Begun(f.Name, within), time.Now()
-	defer e.announce("the injection of a fault (" + f.Name + ")")()
-	e.trace(wait, "fault", "%s: injecting", f.Name)
-	e.markLogs()
-	e.noteInHistory(history.Injected, f.Name)
-	e.unprepared = e.unprepared || len(e.faults) == 0 && !e.judged
-	i := &Injected{env: e, fault: f, healed: f.Heal == nil, meeting: e.newMeeting(f)}
-	// It may be partly applied after an error, so it is healed in any case.
-	e.faults = append(e.faults, i)
-	e.harmed = e.harmed || f.harms
-	var then thenClock
-	acted, err := e.withCohort(f, "inject", func() error { return f.applyAndProve(context.WithValue(e.ctx, thenClockKey{}, &then), within) })
-	if err == nil && !acted { // Each test of a cohort has its own steps after the fault.
-		_, err = poll.Until(e.ctx, poll.Options{Budget: e.scaled(f.budget())}, NoRetry(inOrder(f.then...)))
-	}
-	if e.spentInThen = 0; f.ofLinks { // Other faults are often composed of slow steps.
-		e.spentInThen = time.Duration(then.took.Load())
-	}
-	if err != nil && f.ofLinks && (then.unfinished.Load() > 0 || e.spentInThen > within/2) {
-		err = fmt.Errorf("%w; %s", err, thenAdvice)
-	}
-	if proof, failed := errors.AsType[failedProof](err); failed {
-		e.notProven(f.Name, proof.error)
-	} else if err != nil {
-		e.endUnproven(kindOfFaultError(err), "inject %q: %v", f.Name, err)
-	}
-	e.sayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
-	if why := e.standstill(); why != "" {
-		e.Note("%s", why)
-	}
-	e.injected, e.judged = e.injected+1, false
-	if f.duration != 0 {
-		i.Last(f.duration)
-	}
-	switch {
-	case i.healed:
-		i.meeting.noteEnd()
-		e.startRecovery("fault")
-	case f.lasting:
-		e.startRecovery("fault")
-	case f.duration != 0:
-		i.Heal()
-	}
-	return i
-}
-
-// startRecovery starts the clock of Recovers at an event.
-func (e *Env) startRecovery(event string) {
-	e.recoveryStart, e.recoveryEvent = time.Now(), event
-}
-
-// recordFaults is Inject for faults that are over.
-func (e *Env) recordFaults(name string, unproven error) {
-	e.t.Helper()
-	wait := evidence.Begun(name, 0)
-	e.trace(wait, "fault", "%s: injected by the workload", name)
-	e.markLogs()
-	if unproven != nil {
-		e.notProven(name, unproven)
-	}
-	e.sayWait(wait.After(0), "fault", "%s: took effect", name)
-	e.injected, e.judged = e.injected+1, false
-}
-
-// failedProof is the error of a fault that was applied and then not seen to take effect.
-type failedProof struct{ error }
-
-func (f Fault) applyAndProve(ctx context.Context, within time.Duration) error {
-	if _, err := poll.Until(ctx, poll.Options{Budget: within}, NoRetry(f.Apply)); err != nil {
-		return err
-	}
-	if _, err := poll.Until(ctx, poll.Options{Budget: within}, poll.Probe(f.Bites)); err != nil {
-		return failedProof{err}
-	}
-	return nil
-}
-
-// kindOfFaultError does not blame a fault for go test's time limit.
-func kindOfFaultError(err error) evidence.ReasonKind {
-	if errors.As(err, new(*outOfTime)) {
-		return evidence.OutOfTime
-	}
-	return evidence.FaultFailed
-}
-
-// markLogs notes where the brokers' logs are at the first fault.
-func (e *Env) markLogs() {
-	if e.logsAtFault != nil {
-		return
-	}
-	e.logsAtFault = map[string]int64{}
-	for _, b := range e.brokers {
-		for _, n := range b.nodes {
-			e.logsAtFault[n.LogFile()] = size(n.LogFile())
+	if f.Met != nil {
+		steps.Met = func() bool {
+			_, err := poll.Until(context.WithoutCancel(e.ctx), poll.Options{Budget: e.scaled(5 * time.Second)}, NoRetry(f.Met))
+			return err == nil
 		}
 	}
-}
-
-// Last lets the fault last for a duration, which BROKERFAULT_SCALE does not change. It checks
-// nothing: use [Env.Holds] for a claim about that time.
-func (i *Injected) Last(d time.Duration) {
-	e := i.env
-	e.t.Helper()
-	if d < 0 {
-		e.endUnproven(evidence.BadScenario, "let %q last: negative duration %v", i.fault.Name, d)
-	}
-	e.Note("%s: lasts for %v", i.fault.Name, d)
-	defer e.announce("the end of a fault (" + i.fault.Name + ")")()
-	if !e.pause(d) {
-		e.endUnproven(e.interrupted(nil), "let %q last: %v", i.fault.Name, context.Cause(e.ctx))
-	}
-}
-
-// pause reports whether a duration has passed before the test has ended.
-func (e *Env) pause(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-e.ctx.Done():
-		return false
-	}
-}
-
-// Heal undoes the fault; a second call does nothing. The clock of Recovers
-// starts when it returns.
-func (i *Injected) Heal() {
-	e := i.env
-	e.t.Helper()
-	if i.healed {
-		return
-	}
-	wait, began := evidence.Begun(i.fault.Name, e.scaled(healLimit)), time.Now()
-	defer e.announce("the healing of a fault (" + i.fault.Name + ")")()
-	e.trace(wait, "heal", "%s: healing", i.fault.Name)
-	i.meeting.noteEnd()
-	if _, err := e.withCohort(i.fault, "heal", func() error {
-		_, err := poll.Until(e.ctx, poll.Options{Budget: e.scaled(healLimit), Every: 200 * time.Millisecond}, i.fault.Heal)
-		return err
-	}); err != nil {
-		e.endUnproven(kindOfFaultError(err), "heal %q: %v", i.fault.Name, err)
-	}
-	i.healed = true
-	e.noteInHistory(history.Healed, i.fault.Name)
-	e.startRecovery("healing")
-	e.sayWait(wait.After(e.recoveryStart.Sub(began)), "heal", "%s: healed", i.fault.Name)
+	return steps
 }

@@ -5,27 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
-
-func init() {
-	hooks.ReportTrait = func(env any, t evidence.Trait) { env.(*Env).attrJSON(evidence.TraitsAttr, t) }
-	hooks.Frames = func(broker any) *framing.Rules {
-		switch b := broker.(type) {
-		case *Kafka:
-			if !b.opaque() {
-				return b.wire
-			}
-		case *Pulsar:
-			return b.wire
-		case *RocketMQ:
-			return b.wire
-		}
-		return nil
-	}
-}
 
 // frameFault is a fault of single frames on a broker's links.
 type frameFault struct {

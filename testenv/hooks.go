@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
@@ -24,12 +28,29 @@ func (p privateEnv) RecordRecovery(r hooks.Recovery) {
 	p.e.recordReading(r)
 }
 
-func (p privateEnv) BeforeFault(step func()) { p.e.beforeFault = append(p.e.beforeFault, step) }
-func (p privateEnv) RequireMeeting()         { p.e.requiresMeeting = true }
-func (p privateEnv) AwaitMeeting()           { p.e.awaitMeeting() }
+func (p privateEnv) BeforeFault(step func()) {
+	done := false
+	p.BeforeEachFault(func() {
+		p.e.t.Helper()
+		if !done {
+			done = true
+			step()
+		}
+	})
+}
+
+func (p privateEnv) BeforeEachFault(step func()) {
+	p.e.beforeEachFault = append(p.e.beforeEachFault, step)
+}
+
+func (p privateEnv) AtEnd(step func())            { p.e.atEnd = append(p.e.atEnd, step) }
+func (p privateEnv) FaultIsActive() bool          { return p.e.faults.AnyActive() }
+func (p privateEnv) ReportTrait(t evidence.Trait) { p.e.attrJSON(evidence.TraitsAttr, t) }
+func (p privateEnv) RequireMeeting()              { p.e.faults.Strict = true }
+func (p privateEnv) AwaitMeeting()                { p.e.awaitMeeting() }
 
 func (p privateEnv) HitBrokers() bool {
-	return slices.ContainsFunc(p.e.faults, func(i *Injected) bool { return i.fault.ofBroker })
+	return p.e.faults.Any(func(i *lifecycle.Injection) bool { return i.OfBroker })
 }
 
 func (p privateEnv) WithWitness(claim string, probe func(context.Context) error) (restore func()) {
@@ -37,7 +58,7 @@ func (p privateEnv) WithWitness(claim string, probe func(context.Context) error)
 	switch {
 	case probe == nil:
 		e.witness = nil
-	case e.anyFaultActive():
+	case e.faults.AnyActive():
 		e.witness = &witness{claim: claim, probe: Independent(probe)}
 	default:
 		e.witness = &witness{claim: claim, probe: Independent(inOrder(probe, e.readiness(claim).probe))}
@@ -72,4 +93,32 @@ func (p privateEnv) TrimLogs() {
 			logfile.Trim(n.LogFile(), trimmedLog)
 		}
 	}
+}
+
+// handle gives the field in Broker a name that is not exported.
+type handle = hooks.Handle
+
+// newSelection returns a Broker that has no nodes yet.
+func newSelection(l *lease, name string) *Broker {
+	b := &Broker{lease: l, name: name, links: map[string]*link.Link{}}
+	b.handle = hooks.NewHandle(privateBroker{b})
+	return b
+}
+
+// privateBroker implements hooks.Broker.
+type privateBroker struct{ b *Broker }
+
+func (p privateBroker) Frames() *framing.Rules   { return p.b.plan.frames() }
+func (p privateBroker) ClientConnections() int64 { return p.b.clientCounts().Connected }
+func (p privateBroker) HeldSockets() int         { return link.Held(slices.Collect(maps.Values(p.b.links))...) }
+
+func (p privateBroker) NewLinks(faults link.Inspector) (map[string]*link.Link, error) {
+	return p.b.plan.newLinks(faults)
+}
+
+func (p privateBroker) CacheLookups() (stop func()) {
+	if cache := p.b.plan.cache; cache != nil {
+		return cache.Use()
+	}
+	return func() {}
 }

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
@@ -20,3 +21,11 @@ func (k *Kafka) inspect(_ string, l *link.Link) {
 
 // opaque reports whether the links see only encrypted bytes.
 func (k *Kafka) opaque() bool { return k.protocol.TLS() && !k.terminatesTLS }
+
+// readableFrames returns the rules of the links, or nil if they are opaque.
+func (k *Kafka) readableFrames() *framing.Rules {
+	if k.opaque() {
+		return nil
+	}
+	return k.wire
+}

@@ -76,6 +76,8 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		image:      spec.Image,
 		secured:    k.security.Any(),
 		concurrent: !custom && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
+		frames:     k.readableFrames,
+		newLinks:   k.newLinks,
 		usesLinks:  kafka.HasOneAddress(spec.Version),
 		setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
 		nodes:      nodes,

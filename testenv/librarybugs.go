@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"path"
-	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
@@ -13,8 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -75,48 +72,17 @@ func (e *Env) isEpisode() bool {
 	return e.ofSuite && trial.IsEpisode()
 }
 
-func init() {
-	hooks.LibraryRelease = func(client any, broker string) (module, release string) {
-		module, version := client.(Client).library(broker)
-		return module, cmp.Or(baseRelease(module, version), version)
-	}
-}
-
-func (e *Env) library() (module, version string) { return e.c.Client.library(e.clientBroker()) }
-
 // library returns the client, or the broker's library under it if the client is a wrapper.
-func (c Client) library(broker string) (module, version string) {
-	client := c.built()
-	module, version = client.Path, c.Version()
-	if under := withoutHelpers(client.Under(broker)); len(under) == 1 {
-		module, version = under[0].Module, versionOf(under[0].Source)
+func (e *Env) library() (module, version string) {
+	if e.c.Client.none || e.c.Client.program {
+		return "", ""
 	}
-	return module, version
+	l := e.c.Client.built().Library(e.clientBroker())
+	return l.Module, versionOf(l.Source)
 }
 
-// withoutHelpers returns the supported libraries among some modules, if there are any. A helper such as otelsarama
-// has a library's name too.
-func withoutHelpers(modules []pins.Dependency) []pins.Dependency {
-	libraries := slices.DeleteFunc(slices.Clone(modules), func(d pins.Dependency) bool {
-		_, supported := library.Of(d.Module)
-		return !supported
-	})
-	if len(libraries) == 0 {
-		return modules
-	}
-	return libraries
-}
-
-func (e *Env) baseRelease() string { return baseRelease(e.library()) }
-
-// baseRelease returns the release that a library is based on if it is built from a directory or a fork, and
-// otherwise "".
-func baseRelease(module, version string) string {
-	if module == "" || version != unversioned && !strings.Contains(version, "@") {
-		return ""
-	}
-	return built.BaseRelease(module)
-}
+// baseRelease returns the release that the library is based on if it is built from a directory or a fork, and otherwise "".
+func (e *Env) baseRelease() string { return built.BaseOf(e.c.Client.built().Library(e.clientBroker())) }
 
 // libraryAlone returns the command that runs a wrapper's claim or trial with the library's own adapter.
 // It is empty for that adapter itself, and for a library without one.

@@ -6,7 +6,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
@@ -21,12 +20,6 @@ func TestOnlyAWrapperIsToldToTestItsLibraryAlone(t *testing.T) {
 	}
 	require.Equal(t, "faultgate run -case /leader-killed/", libraryAlone("orders/leader-killed/bus", "github.com/IBM/sarama", unversioned))
 	require.Empty(t, libraryAlone("orders/leader-killed/bus", "example.com/kafka", "v1.0.0"))
-}
-
-func TestHelperModuleDoesNotHideTheLibrary(t *testing.T) {
-	sarama, helper := pins.Dependency{Module: "github.com/IBM/sarama"}, pins.Dependency{Module: "github.com/dnwe/otelsarama"}
-	require.Equal(t, []pins.Dependency{sarama}, withoutHelpers([]pins.Dependency{sarama, helper}))
-	require.Equal(t, []pins.Dependency{helper}, withoutHelpers([]pins.Dependency{helper}))
 }
 
 func TestWrapperIsToldOfTheReleaseThatFixesItsFailure(t *testing.T) {

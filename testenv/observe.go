@@ -5,6 +5,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
@@ -32,8 +33,8 @@ func (e *Env) attribute(f *failure) {
 		return
 	}
 	// The remaining faults of a suite move leaders, but those of a program hit the program.
-	movesLeaders := func(i *Injected) bool { return i.fault.ofBroker || !i.fault.ofLinks && !e.c.Client.program }
-	failover := slices.ContainsFunc(e.brokers, (*Broker).hasFollowers) && slices.ContainsFunc(e.faults, movesLeaders)
+	movesLeaders := func(i *lifecycle.Injection) bool { return i.OfBroker || (!i.OfLinks && !e.c.Client.program) }
+	failover := slices.ContainsFunc(e.brokers, (*Broker).hasFollowers) && e.faults.Any(movesLeaders)
 	if cause := e.clients.Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover}); cause.Setting != "" && !f.Listed {
 		f.Cause, f.Hint = cause.Setting, cause.Fix
 	}

@@ -64,7 +64,7 @@ func (e *Env) prepareForCrash(step *evidence.Wait, kind string) {
 	if e.terse() {
 		return
 	}
-	if len(e.brokers) != e.brokersInReplay || kind == "fault" && len(e.faults) == 0 {
+	if len(e.brokers) != e.brokersInReplay || kind == "fault" && e.faults.Latest() == nil {
 		e.brokersInReplay = len(e.brokers)
 		e.attr("replay", e.replay())
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
@@ -69,6 +70,8 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 		return plan{}, err
 	}
 	return plan{
+		frames:     func() *framing.Rules { return p.wire },
+		newLinks:   p.newLinks,
 		usesLinks:  spec.Brokers > 0,
 		name:       "pulsar",
 		concurrent: true,

@@ -12,11 +12,11 @@ import (
 // client kept making progress or the broker was slow, and the report has the time that the wait has counted.
 func (e *Env) recordReading(r hooks.Recovery) {
 	e.t.Helper()
-	if e.recoveryStart.IsZero() || e.failures.continued() {
+	if e.faults.Clock.Start.IsZero() || e.failures.continued() {
 		return
 	}
-	took := r.At.Sub(e.recoveryStart)
-	text := fmt.Sprintf("%v after the %s", took.Round(time.Millisecond), e.recoveryEvent)
+	took := r.At.Sub(e.faults.Clock.Start)
+	text := fmt.Sprintf("%v after the %s", took.Round(time.Millisecond), e.faults.Clock.Event)
 	if took > r.Limit {
 		took = r.Reading
 		text += fmt.Sprintf(", of which %v count against the limit", took.Round(time.Millisecond))
@@ -29,23 +29,17 @@ func (e *Env) recordReading(r hooks.Recovery) {
 // Call it after a wait that has its own rule for giving up. It checks nothing.
 func (e *Env) RecordRecovery(claim string, budget time.Duration) {
 	e.t.Helper()
-	if e.recoveryStart.IsZero() || budget <= 0 || e.failures.continued() {
+	if e.faults.Clock.Start.IsZero() || budget <= 0 || e.failures.continued() {
 		return
 	}
-	took, budget := time.Since(e.recoveryStart), e.scaled(budget)
-	e.sayWait(evidence.Begun(claim, budget).After(took), "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.recoveryEvent)
+	took, budget := time.Since(e.faults.Clock.Start), e.scaled(budget)
+	e.sayWait(evidence.Begun(claim, budget).After(took), "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.faults.Clock.Event)
 	e.noteRecovery(claim, took, budget)
 }
 
 // noteRecovery records a recovery time. The verdict shows the one nearest to its budget.
 func (e *Env) noteRecovery(claim string, took, budget time.Duration) {
-	if e.failures.continued() {
-		return
-	}
-	if wait := evidence.OneLine(claim); took.Milliseconds() >= e.recoveries[wait].MS {
-		e.recoveries[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
-	}
-	if t := &e.tightest; t.budget == 0 || float64(took)/float64(budget) > float64(t.took)/float64(t.budget) {
-		t.took, t.budget = took, budget
+	if !e.failures.continued() {
+		e.faults.Clock.Record(claim, took, budget)
 	}
 }

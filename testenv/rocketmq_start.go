@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -101,6 +102,8 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 	}
 	return plan{
 		gateways:   gateways,
+		frames:     func() *framing.Rules { return r.wire },
+		newLinks:   r.newLinks,
 		usesLinks:  true,
 		name:       "rocketmq",
 		concurrent: true,

@@ -33,7 +33,7 @@ func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) 
 		kind, reason = evidence.DiskFull, fmt.Sprintf("%v; %s", full, reason)
 	}
 	// The proof of a further fault often needs a client that works.
-	injecting := len(e.faults) > e.injected && e.interrupted(nil) == ""
+	injecting := e.faults.IsInjecting() && e.interrupted(nil) == ""
 	if e.failures.continued() && (injecting || e.outcome().Fails) {
 		e.failScenario(Violation, "the remaining checks did not run: "+reason)
 		e.stop()
@@ -46,7 +46,7 @@ func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) 
 }
 
 // judging reports whether a failed wait counts: after the first fault, and throughout a case without one.
-func (e *Env) judging() bool { return e.injected > 0 || e.c.NoFault }
+func (e *Env) judging() bool { return e.faults.Proven() > 0 || e.c.NoFault }
 
 // endIfUnproven ends the test if a failed wait says nothing about client or broker.
 func (e *Env) endIfUnproven(claim string, err error) {
@@ -59,7 +59,7 @@ func (e *Env) endIfUnproven(claim string, err error) {
 		e.endUnproven(evidence.BadScenario, "%s: %v", claim, err)
 	case e.fullDisk() != nil:
 		e.endUnproven(evidence.DiskFull, "%s: %v", claim, err)
-	case e.injected == 0 && evidence.IsOfHarness(err):
+	case e.faults.Proven() == 0 && evidence.IsOfHarness(err):
 		e.endUnproven(evidence.HarnessFailed, "%s: %v; no fault had been injected yet", claim, err)
 	case !e.judging() && errors.As(err, new(*poll.NotWithin)):
 		e.endUnproven(evidence.BeforeFault, "%s: %v; no fault had been injected yet; on a slow machine, set BROKERFAULT_SCALE=2", claim, err)

@@ -15,7 +15,7 @@ import (
 
 // facts returns what the checks and the Env have recorded so far.
 func (e *Env) facts() verdict.Facts {
-	f := verdict.Facts{Ending: e.ending, Faults: e.injected, NoFault: e.c.NoFault, Waited: e.judged}
+	f := verdict.Facts{Ending: e.ending, Faults: e.faults.Proven(), NoFault: e.c.NoFault, Waited: e.faults.Waited()}
 	for _, failed := range e.failures.all {
 		f.Failures = append(f.Failures, failed.Failure)
 	}
@@ -28,6 +28,11 @@ func (e *Env) outcome() verdict.Result {
 		return e.result
 	}
 	return verdict.Decide(e.facts())
+}
+
+// isPassing reports whether the test would pass if it ended now.
+func (e *Env) isPassing() bool {
+	return !e.t.Failed() && !e.t.Skipped() && e.outcome().Verdict == evidence.Recovered
 }
 
 // conclude decides the test and reports it. It is the only place that sets the result.
@@ -102,9 +107,9 @@ func (e *Env) reportResult(r verdict.Result) {
 	switch {
 	case r.Budget > 0:
 		attrs["budget_ms"] = milliseconds(r.Budget)
-	case r.Verdict == evidence.Recovered && e.tightest.budget > 0:
-		e.attrJSON("recoveries", e.recoveries)
-		attrs["recovery_ms"], attrs["budget_ms"] = milliseconds(e.tightest.took), milliseconds(e.tightest.budget)
+	case r.Verdict == evidence.Recovered && e.faults.Clock.Tightest.Budget > 0:
+		e.attrJSON("recoveries", e.faults.Clock.Slowest)
+		attrs["recovery_ms"], attrs["budget_ms"] = milliseconds(e.faults.Clock.Tightest.Took), milliseconds(e.faults.Clock.Tightest.Budget)
 	}
 	for _, key := range slices.Sorted(maps.Keys(attrs)) {
 		if attrs[key] != "" {
@@ -118,8 +123,8 @@ func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseco
 
 func (e *Env) summary() string {
 	s := e.explainable().What()
-	if e.result.Verdict == evidence.Recovered && e.tightest.budget > 0 {
-		s += fmt.Sprintf(" in %v of %v", e.tightest.took.Round(time.Millisecond), e.tightest.budget)
+	if e.result.Verdict == evidence.Recovered && e.faults.Clock.Tightest.Budget > 0 {
+		s += fmt.Sprintf(" in %v of %v", e.faults.Clock.Tightest.Took.Round(time.Millisecond), e.faults.Clock.Tightest.Budget)
 	}
 	if e.result.AtFault != "" {
 		s += fmt.Sprintf(" (at fault: %s)", e.result.AtFault)

@@ -75,7 +75,7 @@ func (c NamedCheck) Within(claim string, budget time.Duration, probe Probe) bool
 		c.fail(claim, 0, err)
 		return false
 	}
-	e.judged = true
+	e.faults.NoteWait()
 	log := e.sayWait
 	if c.id != "" && r.Took < noticeable { // a suite has dozens of these
 		log = e.trace
@@ -123,7 +123,7 @@ func (c NamedCheck) Holds(claim string, duration time.Duration, probe Probe) boo
 		c.fail(claim, 0, err)
 		return false
 	}
-	e.judged = true
+	e.faults.NoteWait()
 	e.sayWait(wait.After(r.Took), "holds", "%s: %d probes in %v", claim, r.Probes, r.Took.Round(time.Millisecond))
 	return true
 }
@@ -160,7 +160,7 @@ func (c NamedCheck) conclude(claim string, err error) bool {
 		c.fail(claim, 0, err)
 		return false
 	}
-	e.judged = true
+	e.faults.NoteWait()
 	e.trace(wait.After(0), "holds", "%s", claim)
 	return true
 }
@@ -180,9 +180,9 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	e.t.Helper()
 	e.requireWait(claim, budget, probe)
 	e.healAfterStall()
-	if e.recoveryStart.IsZero() {
+	if e.faults.Clock.Start.IsZero() {
 		why := "no fault was injected"
-		if e.underFault() {
+		if e.faults.AwaitsHealing() {
 			why = "no fault was healed"
 		}
 		e.endUnproven(evidence.BadScenario, "%s: %s, so there is nothing to recover from", claim, why)
@@ -190,25 +190,25 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	budget = c.budget(claim, budget)
 	if e.failures.continued() {
 		// The waits since the failure took time that the scenario did not plan for.
-		e.recoveryStart, e.recoveryEvent = time.Now(), "start of this wait"
+		e.faults.Clock.Restart(time.Now(), "start of this wait")
 	}
-	left := budget - time.Since(e.recoveryStart)
+	left := budget - time.Since(e.faults.Clock.Start)
 	if left <= 0 {
-		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more", claim, budget, e.recoveryEvent)
+		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more", claim, budget, e.faults.Clock.Event)
 	}
 	wait := evidence.Begun(claim, budget)
 	defer e.announce(claim)()
-	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.recoveryEvent, time.Since(e.recoveryStart).Round(time.Millisecond))
+	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.faults.Clock.Event, time.Since(e.faults.Clock.Start).Round(time.Millisecond))
 	recovered := e.timePhase(recovering)
-	c.probe, c.began = probe, e.recoveryStart
+	c.probe, c.began = probe, e.faults.Clock.Start
 	if c.steadySince != nil {
 		left += steadyFor
 	}
 	r, err := c.until(left, probe)
 	recovered()
-	took := time.Since(e.recoveryStart)
+	took := time.Since(e.faults.Clock.Start)
 	if c.steadySince != nil {
-		took = c.steadySince().Sub(e.recoveryStart)
+		took = c.steadySince().Sub(e.faults.Clock.Start)
 	}
 	if err != nil {
 		var late *poll.NotWithin
@@ -218,14 +218,15 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 		c.fail(claim, budget, err)
 		return false
 	}
-	if e.spentInThen > budget {
-		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.spentInThen.Round(time.Millisecond), thenAdvice)
+	if e.faults.Clock.Hidden > budget {
+		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.faults.Clock.Hidden.Round(time.Millisecond), thenAdvice)
 	}
 	if e.isBypassed() {
 		e.endUnproven(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
 			"give the client under test Addresses, not AdminAddresses", claim)
 	}
-	e.judged, e.spentInThen = true, 0
+	e.faults.NoteWait()
+	e.faults.Clock.Hidden = 0
 	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
 	e.noteRecovery(claim, took, budget)
 	return true

@@ -29,7 +29,7 @@ func (c NamedCheck) warn(claim string, err error) bool {
 	if slices.ContainsFunc(found, func(f failure) bool { return f.Symptom == Panic || f.Listed && f.Entry.NamesCheck() }) {
 		return false
 	}
-	e.judged = true
+	e.faults.NoteWait()
 	e.preserveGoroutines()
 	blamed := e.blameWarning(claim, err)
 	for _, f := range found {

@@ -82,7 +82,7 @@ func (e *Env) witnessFor(q verdict.Inquiry) *witness {
 	// In these cases, a broker that works is enough to blame the client.
 	aboutClient := e.c.About != AboutBroker && e.c.About != AboutRelease
 	switch {
-	case len(e.brokers) == 0 || e.anyFaultActive():
+	case len(e.brokers) == 0 || e.faults.AnyActive():
 	case q.Hung != "":
 		return e.readiness("the readiness probe passes while " + q.Hung + " hangs")
 	case e.c.NoFault && aboutClient && q.Cause != verdict.ProbePanicked:

@@ -38,7 +38,7 @@ func featureClaims() []claim {
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.Frames(d.kafka), observed.Kafka
+	return hooks.OfBroker(d.kafka).Frames(), observed.Kafka
 }
 
 // shortenFetches makes the few idle seconds of a claim show what a consumer does after an empty response. Some

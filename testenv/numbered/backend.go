@@ -93,8 +93,8 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 	}
 	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position.
 	_, open := r.Proxy().ConnectionCounts()
-	connected := hooks.ClientConnections(r.Proxy())
-	usesProxy := func() bool { return open > 0 || hooks.ClientConnections(r.Proxy()) > connected }
+	connected := hooks.OfBroker(r.Proxy()).ClientConnections()
+	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientConnections() > connected }
 	return backend{
 		store:      store.RocketMQ{Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form},
 		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: usesProxy,

@@ -25,5 +25,5 @@ func (d *driver) callWholeAPI(r *conformance.Run) {
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.Frames(d.broker), observed.Pulsar
+	return hooks.OfBroker(d.broker).Frames(), observed.Pulsar
 }

@@ -23,5 +23,5 @@ func (d *driver) callWholeAPI(r *engine.Run) {
 }
 
 func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.Frames(d.broker), observed.RocketMQ
+	return hooks.OfBroker(d.broker).Frames(), observed.RocketMQ
 }

@@ -12,11 +12,11 @@ func (r *run) tapRequests() (report func()) {
 	var decode observed.Decoder
 	switch b := r.broker.(type) {
 	case *kafkaBroker:
-		rules, decode = hooks.Frames(b.Kafka), observed.Kafka
+		rules, decode = hooks.OfBroker(b.Kafka).Frames(), observed.Kafka
 	case *pulsarBroker:
-		rules, decode = hooks.Frames(b.Pulsar), observed.Pulsar
+		rules, decode = hooks.OfBroker(b.Pulsar).Frames(), observed.Pulsar
 	case *rocketMQBroker:
-		rules, decode = hooks.Frames(b.RocketMQ), observed.RocketMQ
+		rules, decode = hooks.OfBroker(b.RocketMQ).Frames(), observed.RocketMQ
 	}
 	if rules == nil {
 		return func() {}
@@ -27,7 +27,7 @@ func (r *run) tapRequests() (report func()) {
 	return func() {
 		stop()
 		for _, t := range wire.Traits() {
-			hooks.ReportTrait(r.env, t)
+			hooks.Of(r.env).ReportTrait(t)
 		}
 	}
 }

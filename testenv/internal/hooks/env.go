@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // SuiteWaitLimit is the longest wait of a suite. The extra time before the first fault does not extend it.
@@ -39,6 +40,15 @@ type Env interface {
 	RecordFaults(name string, unproven error)
 	// BeforeFault runs a step on the test's goroutine before the next fault is injected.
 	BeforeFault(step func())
+	// BeforeEachFault runs a step before every further fault.
+	BeforeEachFault(step func())
+	// AtEnd runs a step after the test's function has returned, if the case has passed so far. The faults are not yet
+	// healed then, and the clients of CloseAtEnd are still open. The step may wait, and may fail the case.
+	AtEnd(step func())
+	// FaultIsActive reports whether a fault is not healed, even a lasting one.
+	FaultIsActive() bool
+	// ReportTrait records a trait of the client.
+	ReportTrait(evidence.Trait)
 	// RequireMeeting leaves the case without a verdict if its client does not meet a fault.
 	RequireMeeting()
 	// AwaitMeeting gives the client time to notice the latest fault.

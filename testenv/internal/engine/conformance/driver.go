@@ -73,8 +73,8 @@ func instrumentsOf(d Driver) Instruments {
 	links := d.Links()
 	return Instruments{
 		Network:      links,
-		HeldSockets:  func() int { return hooks.HeldSockets(links) },
-		CacheLookups: func() func() { return hooks.CacheLookups(links) },
+		HeldSockets:  func() int { return hooks.OfBroker(links).HeldSockets() },
+		CacheLookups: func() func() { return hooks.OfBroker(links).CacheLookups() },
 		Profile:      monitor.SharedProfile,
 		Running:      func(o monitor.Owner) map[string]string { return o.RunningIn(monitor.SharedProfile()) },
 	}

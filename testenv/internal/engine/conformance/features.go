@@ -55,7 +55,7 @@ func Features[S any](setup S, moreCosts ...Step) []Claim[S] {
 // Report records traits of the client.
 func (r *Run) Report(traits ...evidence.Trait) {
 	for _, t := range traits {
-		hooks.ReportTrait(r.env, t)
+		hooks.Of(r.env).ReportTrait(t)
 	}
 }
 

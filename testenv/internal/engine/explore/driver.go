@@ -83,12 +83,12 @@ type Path struct {
 }
 
 // NewPath opens links with these rules to a *testenv.Kafka, *testenv.Pulsar or *testenv.RocketMQ. The cache may be nil.
-func NewPath(broker any, rules *framing.Rules, cache *framing.Cache) (*Path, error) {
+func NewPath(broker hooks.PublicBroker, rules *framing.Rules, cache *framing.Cache) (*Path, error) {
 	inspect := link.Inspector(rules.Inspect)
 	if cache != nil {
 		inspect = cache.Behind(inspect)
 	}
-	links, err := hooks.NewLinks(broker, inspect)
+	links, err := hooks.OfBroker(broker).NewLinks(inspect)
 	return &Path{Rules: rules, links: links}, err
 }
 

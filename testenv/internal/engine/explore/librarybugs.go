@@ -1,10 +1,11 @@
 package explore
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
 )
 
@@ -12,7 +13,8 @@ import (
 // a test that was written from a failure fails for as long as the bug exists.
 func (s Suite) withLibraryBugs() Suite {
 	s.KnownBad = slices.Clone(s.KnownBad)
-	for _, entry := range episodebugs.Of(hooks.LibraryRelease(s.Client.Client, s.Broker)) {
+	l := built.Find(s.Client.Client.Module, s.Client.Client.Symbol).Library(s.Broker)
+	for _, entry := range episodebugs.Of(l.Module, cmp.Or(built.BaseOf(l), l.Source.String())) {
 		s.KnownBad = append(s.KnownBad, testenv.Combination(entry))
 	}
 	return s

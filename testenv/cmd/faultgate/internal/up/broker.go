@@ -28,7 +28,7 @@ type Broker struct {
 	spec    Spec
 	owner   *owner
 	env     *testenv.Env
-	held    hooks.Held
+	held    hooks.Held[testenv.Fault]
 	cluster cluster
 	// dir has the token and the files of placeholders. The supervisor removes it even after a kill.
 	dir      string

@@ -34,7 +34,7 @@ type cluster struct {
 	createTopic func(ctx context.Context, name string, partitions int) error
 }
 
-func startCluster(env *testenv.Env, held hooks.Held, s Spec) (c cluster, err error) {
+func startCluster(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (c cluster, err error) {
 	switch s.Broker {
 	case "kafka":
 		c = startKafka(env, s)
@@ -91,7 +91,7 @@ func startKafka(env *testenv.Env, s Spec) cluster {
 	}
 }
 
-func startPulsar(env *testenv.Env, held hooks.Held, s Spec) (cluster, error) {
+func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (cluster, error) {
 	p := env.StartPulsar(testenv.PulsarSpec{
 		Version: s.Version, Image: s.Image, Brokers: s.pulsarTopology().Brokers, Config: s.Settings,
 		Security: testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}, DataLimit: int64(s.DiskMiB) << 20,

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 )
 
 // Code tells the kinds of [Error] apart.
@@ -56,8 +56,8 @@ type Injection struct {
 	// Values are those of the placeholders, if the fault has changed any.
 	Values map[string]string `json:"values,omitempty"`
 
-	// effects is nil if the request was rejected before anything was applied.
-	effects *hooks.Effects
+	// life is nil if the request was rejected before anything was applied.
+	life *lifecycle.Injection
 }
 
 type activeFault struct {
@@ -112,14 +112,18 @@ func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	}); err != nil {
 		return Injection{}, failure(Invalid, "inject %s: %v", r, err)
 	}
-	effects, began := b.held.Watch(fault), time.Now()
+	life, began := b.held.Begin(fault), time.Now()
 	within, _ := time.ParseDuration(r.Within) // Empty is zero.
-	heal, err := b.held.Inject(ctx, fault, within)
-	if err != nil {
-		return Injection{effects: effects}, failure(NoEffect, "%s did not take effect: %v", r, err)
+	life.ProofLimit = cmp.Or(within, life.ProofLimit)
+	heal := func() error { return life.Undo(b.env.Context()) }
+	if err := life.Inject(b.env.Context(), ctx); err != nil {
+		if unhealed := heal(); unhealed != nil {
+			err = fmt.Errorf("%w; undo it: %w", err, unhealed)
+		}
+		return Injection{life: life}, failure(NoEffect, "%s did not take effect: %v", r, err)
 	}
-	result := Injection{Description: fault.Name, Active: heal != nil, ProofMS: time.Since(began).Milliseconds(), effects: effects}
-	if heal != nil {
+	result := Injection{Description: fault.Name, Active: life.IsActive(), ProofMS: time.Since(began).Milliseconds(), life: life}
+	if result.Active {
 		b.mu.Lock()
 		b.active = append(b.active, &activeFault{r, heal})
 		b.mu.Unlock()
@@ -140,7 +144,7 @@ func (b *Broker) prepare(ctx context.Context, r Request) {
 	b.intercepts = true
 	b.cluster.rocketMQ.Intercept()
 	// Clients reconnect through the relay. An error means that none was connected.
-	_, _ = b.held.Inject(ctx, b.cluster.rocketMQ.Proxy().CloseConnections(), 0)
+	_ = b.held.Begin(b.cluster.rocketMQ.Proxy().CloseConnections()).Inject(b.env.Context(), ctx)
 }
 
 // Heal undoes the active faults that have the request's name, arguments and node, as far as it gives them, and returns them.

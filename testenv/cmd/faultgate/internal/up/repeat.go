@@ -73,22 +73,22 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	}
 	if err != nil {
 		// The command has ended during the proof, possibly because of this fault.
-		if injection.effects != nil && len(injection.effects.Seen()) > 0 {
-			t.add(injection.effects.Seen())
+		if injection.life != nil && len(injection.life.Meeting().Effects) > 0 {
+			t.add(injection.life.Meeting().Effects)
 		}
 		return nil
 	}
 	if injection.Active {
 		pause(ctx, s.Lasts)
 	}
-	injection.effects.End()
+	injection.life.NoteEnd()
 	// Any other error means that nothing is left to heal: the fault is a one-shot, or the command has healed it.
 	_, err = b.Heal(ctx, r)
 	if failed, is := errors.AsType[*Error](err); is && failed.Code == NotHealed && ctx.Err() == nil {
 		return err
 	}
 	pause(ctx, s.Gap)
-	t.add(injection.effects.Seen()) // A client may notice a fault only after its end.
+	t.add(injection.life.Meeting().Effects) // A client may notice a fault only after its end.
 	return nil
 }
 

@@ -24,7 +24,7 @@ func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
 				t.Parallel()
 				d, _ := scenario(t, func(tb testing.TB) {
 					e := New(tb, Case{})
-					e.requiresMeeting = isIncident
+					e.faults.Strict = isIncident
 					b := echoBroker(t, e, "used", "unused")
 					conn := connected(t, b, "used")
 					unused := *b
@@ -59,7 +59,7 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{})
-				e.requiresMeeting = true
+				e.faults.Strict = true
 				b := echoBroker(t, e, "one")
 				conn := connected(t, b, "one")
 				injected := e.Inject(tt.fault(b))
@@ -82,7 +82,7 @@ func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 	}{"without Met": {nil, true}, "Met fails": {ToDo("meet it"), true}, "Met succeeds": {isReady, false}} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
-			e.requiresMeeting = true
+			e.faults.Strict = true
 			conn := connected(t, echoBroker(t, e, "one"), "one")
 			e.Inject(Fault{Name: "a partition is added", Apply: isReady, Bites: isReady, Met: tt.met})
 			e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })

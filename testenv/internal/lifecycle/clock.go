@@ -1,0 +1,37 @@
+package lifecycle
+
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Clock times the recoveries of a test.
+type Clock struct {
+	// Start is the latest healing, or the injection of a fault that needs none. It is zero before that.
+	Start time.Time
+	// Event names what has happened then, such as "healing" or "fault".
+	Event string
+	// Hidden is how long the latest injection has waited for the client, until a recovery has passed.
+	Hidden time.Duration
+	// Slowest has the slowest recovery of each wait, by its claim.
+	Slowest map[string]evidence.Recovery
+	// Tightest is the recovery that came nearest to its budget. It is zero if there was none.
+	Tightest struct{ Took, Budget time.Duration }
+}
+
+// Restart starts the clock at an event.
+func (c *Clock) Restart(at time.Time, event string) { c.Start, c.Event = at, event }
+
+// Record notes the time of a recovery.
+func (c *Clock) Record(claim string, took, budget time.Duration) {
+	if c.Slowest == nil {
+		c.Slowest = map[string]evidence.Recovery{}
+	}
+	if wait := evidence.OneLine(claim); took.Milliseconds() >= c.Slowest[wait].MS {
+		c.Slowest[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
+	}
+	if t := &c.Tightest; t.Budget == 0 || float64(took)/float64(budget) > float64(t.Took)/float64(t.Budget) {
+		t.Took, t.Budget = took, budget
+	}
+}

@@ -1,0 +1,122 @@
+package lifecycle
+
+import (
+	"slices"
+	"time"
+)
+
+// Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
+type Faults struct {
+	// Strict says that a rule which the case breaks leaves it without a verdict. Other cases get a warning.
+	Strict bool
+	// Clock times the recovery from the latest fault.
+	Clock Clock
+
+	all []*Injection
+	// proven also counts the faults that a workload has injected itself.
+	proven int
+	// waited says that a wait has passed since the latest fault, and unprepared that none had before the first.
+	waited, unprepared bool
+}
+
+// Begin adds a fault that is about to be applied.
+func (fs *Faults) Begin(f Fault) *Injection {
+	if len(fs.all) == 0 {
+		fs.unprepared = !fs.waited
+	}
+	fs.all = append(fs.all, Begin(f))
+	return fs.Latest()
+}
+
+// NoteProven records that a fault has taken effect. i is nil for the faults of a workload.
+func (fs *Faults) NoteProven(i *Injection) {
+	if i != nil {
+		i.proven = true
+	}
+	fs.proven++
+	fs.waited = false
+}
+
+// NoteHealed records that a fault is no longer active, and starts the clock.
+func (fs *Faults) NoteHealed(i *Injection) {
+	i.healed = true
+	fs.Clock.Restart(time.Now(), "healing")
+}
+
+// NoteWait records that a wait has passed.
+func (fs *Faults) NoteWait() { fs.waited = true }
+
+// All returns the injections in order, also one that has failed.
+func (fs *Faults) All() []*Injection { return fs.all }
+
+// Any reports whether an injection meets a condition.
+func (fs *Faults) Any(condition func(*Injection) bool) bool {
+	return slices.ContainsFunc(fs.all, condition)
+}
+
+// Latest returns the latest injection, or nil.
+func (fs *Faults) Latest() *Injection {
+	if len(fs.all) == 0 {
+		return nil
+	}
+	return fs.all[len(fs.all)-1]
+}
+
+// Proven returns how many faults have taken effect.
+func (fs *Faults) Proven() int { return fs.proven }
+
+// IsInjecting reports whether the latest fault is not proven yet.
+func (fs *Faults) IsInjecting() bool { return len(fs.all) > 0 && !fs.Latest().proven }
+
+// Waited reports whether a wait has passed since the latest fault, or without a fault since the start.
+func (fs *Faults) Waited() bool { return fs.waited }
+
+// Unprepared reports whether no wait had passed when the first fault was injected.
+func (fs *Faults) Unprepared() bool { return fs.unprepared }
+
+// AnyActive reports whether a fault is active, even a lasting one.
+func (fs *Faults) AnyActive() bool { return fs.Any((*Injection).IsActive) }
+
+// AwaitsHealing reports whether a fault is active that has to be healed before the client is judged.
+func (fs *Faults) AwaitsHealing() bool {
+	return fs.Any(func(i *Injection) bool { return i.IsActive() && !i.Lasting })
+}
+
+// MayDelayCalls reports whether a fault is active that a client cannot avoid, as it can a node that is down.
+func (fs *Faults) MayDelayCalls() bool {
+	return fs.Any(func(i *Injection) bool { return i.IsActive() && (i.Slows || !i.HitsNodes) })
+}
+
+// SettleEarlier fixes the meetings of the faults that are over, before another one begins, and returns those faults.
+// A fault that no wait has followed yet shares its effects with the next, as a renewed certificate does with a reset.
+func (fs *Faults) SettleEarlier() []*Injection {
+	return fs.settle(func(i *Injection) bool { return i.healed && fs.waited })
+}
+
+// SettleAll fixes the remaining meetings at the end of the test, and returns their faults.
+func (fs *Faults) SettleAll() []*Injection {
+	return fs.settle(func(i *Injection) bool { return i.proven })
+}
+
+func (fs *Faults) settle(isDue func(*Injection) bool) (settled []*Injection) {
+	for _, i := range fs.all {
+		if i.meeting == nil && isDue(i) {
+			i.meeting = new(i.Meeting())
+			settled = append(settled, i)
+		}
+	}
+	return settled
+}
+
+// Unmet returns the first injection of each fault that the client has never met. The rounds of one fault count
+// together, and so does a fault that is applied to one node after another.
+func (fs *Faults) Unmet() (unmet []*Injection) {
+	for _, i := range fs.all {
+		isSame := func(other *Injection) bool { return kindOf(other.Name) == kindOf(i.Name) }
+		isMet := func(other *Injection) bool { return isSame(other) && other.Meeting().Met }
+		if !fs.Any(isMet) && !slices.ContainsFunc(unmet, isSame) {
+			unmet = append(unmet, i)
+		}
+	}
+	return unmet
+}

@@ -1,0 +1,143 @@
+package lifecycle
+
+import (
+	"context"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// healInterval is the time between two attempts to heal a fault.
+const healInterval = 200 * time.Millisecond
+
+// Fault has the steps of a fault.
+type Fault struct {
+	Name string
+	Traits
+	// Apply runs once, and the others until they succeed. Heal is nil for a one-shot fault.
+	Apply, Proof, Heal poll.Probe
+	// Each limit bounds one of these steps.
+	ApplyLimit, ProofLimit, HealLimit time.Duration
+	// Read returns the state of the clients now. It is nil if no client is judged.
+	Read func() Reading
+	// Effect returns what the fault itself knows to have done to the client, or "". It may be nil.
+	Effect func() string
+	// Met reports whether the case's own probe has seen the client meet the fault. It may be nil.
+	Met func() bool
+}
+
+// Traits are what the rules need to know about a fault.
+type Traits struct {
+	// OfBroker says that it hits all clients of the broker, and OfLinks that it hits only connections or frames.
+	OfBroker, OfLinks bool
+	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
+	HitsNodes, SparesNodes bool
+	// Freezes says that those nodes stop responding, and Slows that they respond slowly.
+	Freezes, Slows bool
+	// CausesErrors says that a client which meets it gets an error response that the links can read.
+	CausesErrors bool
+	// StartsCall says that applying it also starts a call of the client.
+	StartsCall bool
+	// Lasting says that the client is judged while it is active.
+	Lasting bool
+	// EndsUnhealed says that the clean-up need not heal it.
+	EndsUnhealed bool
+}
+
+// Injection is the life of one fault. It is not safe for concurrent use.
+type Injection struct {
+	Fault
+	proven, healed bool
+	// start and end are readings from before the fault and from its end. end is nil while the fault is active.
+	start Reading
+	end   *Reading
+	// meeting is nil until later effects belong to other faults.
+	meeting *Meeting
+	// awaited says that the client was given time to notice the fault.
+	awaited bool
+}
+
+// Begin takes the reading from before a fault. It applies nothing.
+func Begin(f Fault) *Injection {
+	i := &Injection{Fault: f, healed: f.Heal == nil}
+	if f.Read == nil {
+		i.meeting = &Meeting{Met: true}
+	} else {
+		i.start = f.Read()
+	}
+	return i
+}
+
+// ProofError is the error of a fault that was applied, and then not seen to take effect.
+type ProofError struct{ Err error }
+
+func (e ProofError) Error() string { return e.Err.Error() }
+func (e ProofError) Unwrap() error { return e.Err }
+
+// Inject applies the fault and waits for its proof. The second context can end the proof alone, because half of
+// a restart would leave the broker down. After an error, the fault may be partly applied.
+func (i *Injection) Inject(ctx, proving context.Context) error {
+	applyOnce := func(ctx context.Context) error {
+		if err := i.Apply(ctx); err != nil {
+			return poll.Stop(err)
+		}
+		return nil
+	}
+	if _, err := poll.Until(ctx, poll.Options{Budget: i.ApplyLimit}, applyOnce); err != nil {
+		return err
+	}
+	proof, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(proving, func() { cancel(context.Cause(proving)) })()
+	if _, err := poll.Until(proof, poll.Options{Budget: i.ProofLimit}, i.Proof); err != nil {
+		return ProofError{err}
+	}
+	return nil
+}
+
+// Undo heals the fault, if it needs that. Any goroutine may call it.
+func (i *Injection) Undo(ctx context.Context) error {
+	if i.Heal == nil {
+		return nil
+	}
+	_, err := poll.Until(ctx, poll.Options{Budget: i.HealLimit, Every: healInterval}, i.Heal)
+	return err
+}
+
+// NoteEnd is called before the fault is healed, or when a one-shot fault is over.
+func (i *Injection) NoteEnd() {
+	if i.Read != nil {
+		i.end = new(i.Read())
+	}
+}
+
+// IsActive reports whether the fault still has to be healed.
+func (i *Injection) IsActive() bool { return !i.healed }
+
+// Observe returns what has been observed since the fault began.
+func (i *Injection) Observe() Observation {
+	return Observation{Traits: i.Traits, Start: i.start, End: i.end, Now: i.Read()}
+}
+
+// Meeting returns what the fault has done to the client so far.
+func (i *Injection) Meeting() Meeting {
+	if i.meeting != nil {
+		return *i.meeting
+	}
+	o := i.Observe()
+	if i.Effect != nil {
+		o.Effect = i.Effect()
+	}
+	m := o.Meeting()
+	if len(m.Effects) == 0 && i.Met != nil && i.Met() {
+		m.Met, m.Effects = true, []string{"met it, as Fault.Met reports"}
+	}
+	return m
+}
+
+// BeginAwaiting reports whether the client is still owed time to notice the fault. It gets that time only once.
+func (i *Injection) BeginAwaiting() bool {
+	owed := i.meeting == nil && !i.awaited
+	i.awaited = true
+	return owed
+}

@@ -1,0 +1,105 @@
+package lifecycle
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Meeting says whether the client under test has met a fault.
+type Meeting struct {
+	Met bool
+	// Effects are what has happened to the client. Each text continues "the client ...".
+	Effects []string
+	// Visible says that the links would have seen the client meet the fault.
+	Visible bool
+	// Advice says what to change in the case if the client has not met it.
+	Advice string
+}
+
+// String returns a sentence for the timeline.
+func (m Meeting) String() string {
+	switch last := len(m.Effects) - 1; {
+	case last > 0:
+		return "the client " + strings.Join(m.Effects[:last], ", ") + ", and " + m.Effects[last]
+	case last == 0:
+		return "the client " + m.Effects[0]
+	case m.Met:
+		return "the client connected only afterwards, and the links cannot see its earlier dials"
+	}
+	return "the links saw no effect on the client"
+}
+
+// Meeting returns what the fault has done to the client.
+func (o Observation) Meeting() Meeting {
+	effects := o.effects()
+	return Meeting{Met: len(effects) > 0 || o.mayHaveDialed(), Effects: effects, Visible: o.isVisible(), Advice: o.advice()}
+}
+
+func (o Observation) effects() (texts []string) {
+	add := func(happened bool, text string) {
+		if happened {
+			texts = append(texts, text)
+		}
+	}
+	add(o.Effect != "", o.Effect)
+	hit, all := o.Now.Hit.Since(o.Start.Hit), o.Now.All.Since(o.Start.All)
+	add(hit.Lost > 0, "lost "+Plural(hit.Lost, "connection"))
+	add(hit.Withheld > 0, "waited for bytes that the fault withheld")
+	// A network fault causes no error response by itself, so such errors have other causes.
+	add(all.Errors > 0 && !o.OfLinks, "got "+Plural(all.Errors, "error response"))
+
+	during := o.Now
+	if o.End != nil {
+		during = *o.End
+	}
+	add(o.Freezes && during.Hit.Sent > o.Start.Hit.Sent, "waited for a response")
+	add(o.OfBroker && o.Now.BehindOthers && during.All.Sent > o.Start.All.Sent, "sent requests that depend on these nodes")
+
+	failed, slow := o.Now.FailedCalls-o.Start.FailedCalls, o.Now.SlowCalls-o.Start.SlowCalls
+	add(failed > 0, "had "+Plural(failed, "failed call"))
+	add(slow > 0, "had "+Plural(slow, "slow call"))
+	return texts
+}
+
+// mayHaveDialed reports whether a client may have met the fault in dials, which the kernel has refused or dropped
+// without the link: the case was active meanwhile, and the client's first connection came afterwards.
+func (o Observation) mayHaveDialed() bool {
+	if !o.HitsNodes || o.Start.Open > 0 || o.End == nil {
+		return false
+	}
+	wasActive := o.End.Activity > o.Start.Activity || o.StartsCall
+	return wasActive && o.Now.Hit.Connected > o.Start.Hit.Connected
+}
+
+// isIdle reports whether no client has sent anything since the fault began.
+func (o Observation) isIdle() bool { return o.Now.All.Sent == o.Start.All.Sent }
+
+func (o Observation) isVisible() bool { return o.HitsNodes || o.CausesErrors || o.isIdle() }
+
+func (o Observation) advice() string {
+	switch busy := o.Now.BusyClients > 0; {
+	case o.isIdle() && busy:
+		return "its calls send nothing through the links, so give it the broker's client addresses, and a call that reaches the broker"
+	case !o.isVisible():
+		return "if the links cannot see the effect of this fault, set Fault.Met to a probe that can"
+	case o.SparesNodes:
+		return "choose a node that the client uses, such as the leader of its partition, and keep the client in use with Env.Busy"
+	case busy:
+		return "make its call use what the fault is about, or let the fault last longer with Fault.For"
+	}
+	return "keep the client in use during the fault, with Env.Busy or the Feed of a numbered topic"
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// kindOf returns the name of a fault without the numbers of its nodes.
+func kindOf(name string) string { return digits.ReplaceAllString(name, "#") }
+
+// Plural returns a count with its noun, for the text of an effect.
+func Plural(n int64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
