@@ -14,10 +14,10 @@ import (
 )
 
 // blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
-func (e *Env) blame(claim string, err error) (found verdict.Finding, reason string) {
+func (e *Env) blame(claim string, err error, obstacle string) (found verdict.Finding, reason string) {
 	e.t.Helper()
 	reason = fmt.Sprintf("%s: %v", claim, err)
-	q := verdict.Inquiry{Suspect: e.suspect(), FaultActive: e.faults.AwaitsHealing()}
+	q := verdict.Inquiry{Suspect: e.suspect(), FaultActive: e.faults.AwaitsHealing(), Obstacle: obstacle}
 	switch {
 	case errors.As(err, new(*panicking.Client)):
 		q.Cause = verdict.ClientPanicked
@@ -34,7 +34,7 @@ func (e *Env) blame(claim string, err error) (found verdict.Finding, reason stri
 	if why := e.standstill(); why != "" {
 		reason += "; " + why
 	}
-	if q.Suspect != "" {
+	if q.Suspect != "" && obstacle == "" {
 		q.Hung = e.hungCall(err)
 		q.Witness = e.ask(e.witnessFor(q))
 	}
@@ -53,6 +53,22 @@ func (e *Env) blame(claim string, err error) (found verdict.Finding, reason stri
 	return found, reason
 }
 
+// obstacle returns why even a correct client may have failed a wait, or "". ofRecovery says that it has waited for one.
+func (e *Env) obstacle(s Symptom, ofRecovery bool) string {
+	bypassing := e.witness != nil && e.witness.bypasses
+	needsBroker := bypassing || (ofRecovery && e.faults.Strict)
+	switch {
+	case e.control.lockedOut:
+		return "the control keeps the client from its broker"
+	case !e.judgesClient() || s != Stall || e.faults.AwaitsHealing():
+	case e.isCutOff() && needsBroker:
+		return "the lasting fault leaves the client no broker to connect to; heal it before the wait, or give it a duration with For"
+	case e.faults.Obstructed() && bypassing:
+		return "the lasting fault may stop any client, and does not hit the reference client; give it a duration with For"
+	}
+	return ""
+}
+
 // suspect names the code under test, or is empty. A witness cannot distinguish a wrapper from its library.
 func (e *Env) suspect() string {
 	switch {
@@ -62,8 +78,11 @@ func (e *Env) suspect() string {
 		return "the service"
 	}
 	module, _ := e.library()
-	switch {
-	case !e.ofSuite && module != "" && (e.faults.Strict || tier.IsUsers()):
+	namesLibrary := !e.ofSuite && (e.faults.Strict || tier.IsUsers())
+	switch wrapper := e.c.Client.built().Path; {
+	case namesLibrary && module != wrapper:
+		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))
+	case namesLibrary && module != "":
 		return fmt.Sprintf("the client, which is %s or the code that calls it", evidence.LibraryName(module))
 	case e.libraryCommand() == "":
 		return "the client"

@@ -52,6 +52,7 @@ func (b *Broker) openLinks() error {
 func (b *Broker) inspectLinks() {
 	for name, l := range b.links {
 		b.plan.inspect(path.Base(name), l)
+		l.RecognizeNodes(b.nodeRecognizer())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -23,10 +24,19 @@ const (
 
 // BusyClient is a client that the harness calls again and again until the test ends. [Env.Busy] returns one.
 type BusyClient struct {
-	env   *Env
-	calls *calls
+	*busyState
 	// rounds is zero for the default.
 	rounds int
+}
+
+// busyState is what a client shares with the results of its Rounds.
+type busyState struct {
+	env   *Env
+	calls *calls
+	// claim is what the links have to see of its recovery.
+	claim lifecycle.Claim
+	// recoveredFrom is the latest fault after which it has worked, or nil.
+	recoveredFrom *lifecycle.Injection
 	// retire stops the calls and closes the client, so that the witness can take its place.
 	retire  func(ctx context.Context)
 	witness *witness
@@ -54,16 +64,18 @@ func (f closerFunc) Close() error { return f() }
 // failure, the harness closes the client and calls open again, and that fresh client is the witness.
 // [BusyClient.Witness] or a later [Env.Witness] replaces it.
 //
-// From then on, the client has to meet each fault, as in an [Incident].
+// From then on, the client has to meet each fault, as in an [Incident]. It also has to work again after the last one,
+// even if the case never calls its Survives or Recovers.
 func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyClient {
 	e.t.Helper()
 	if open == nil {
 		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
-	c := &BusyClient{env: e, calls: new(calls), retire: func(context.Context) {}}
+	c := &BusyClient{busyState: &busyState{env: e, calls: new(calls), retire: func(context.Context) {}}}
 	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
 	e.busy, e.faults.Strict = append(e.busy, c), true
 	c.takeWitness()
+	opened := time.Now()
 	started := c.starter(open, c.calls, &c.retire)
 	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
 		if err := started(); err != nil {
@@ -71,7 +83,16 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 		}
 		return c.calls.steady(ctx)
 	})
-	c.calls.setBaseline()
+	c.claim = lifecycle.Claim{Busy: true, Unlinked: trafficOf(e.brokers).Exchanged.Before(opened)}
+	if publishedTo(e.brokers) > 0 {
+		c.recognizeProducer()
+	}
+	for _, other := range e.busy {
+		if other == c || e.faults.Latest() == nil { // A consumer may have had nothing to receive during that pause.
+			other.calls.setBaseline()
+		}
+	}
+	e.atEnd = append(e.atEnd, c.requireWorkAtEnd)
 	return c
 }
 
@@ -232,25 +253,6 @@ func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
 		}
 		return err
 	}
-}
-
-// Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls
-// of the next two seconds, none of them slowly. The budget counts as that of [Env.Recovers] does. If the client has
-// not met the latest fault yet, it first gets ten seconds to do so.
-func (c *BusyClient) Recovers(budget time.Duration) {
-	e := c.env
-	e.t.Helper()
-	if c.hasFailed() {
-		return
-	}
-	if !e.faults.Clock.Start.IsZero() && e.awaitMeeting() {
-		e.faults.Clock.Restart(time.Now(), "wait for the client to meet the fault")
-	}
-	c.takeWitness()
-	c.calls.observeFromNow(e.faults.MayDelayCalls())
-	check := e.Named("client/recovers")
-	check.steadySince = c.calls.streakBegan
-	check.Recovers("the same client works steadily again", budget, c.calls.steady)
 }
 
 // NeverFailed checks that no call has failed since [Env.Busy] returned. It is for a client that has to hide a fault

@@ -32,6 +32,9 @@ type calls struct {
 	// latest when the last one did.
 	streak        int
 	since, latest time.Time
+	// succeeded is when the latest successful call began, and outcome is the result of the latest call.
+	succeeded time.Time
+	outcome   error
 	// err is the latest error, and fatal one after which no further call is made.
 	err, fatal error
 	// failed and slow count calls since the baseline. first is the first error since then.
@@ -90,6 +93,9 @@ func (c *calls) finish(err error, canceled bool) bool {
 	c.pending = time.Time{}
 	if canceled {
 		return false
+	}
+	if c.outcome = err; err == nil {
+		c.succeeded = began
 	}
 	c.longest = max(c.longest, now.Sub(began))
 	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
@@ -195,4 +201,36 @@ func (c *calls) neverFailed(context.Context) error {
 		return nil
 	}
 	return WithSymptom(Violation, fmt.Errorf("%s failed, the first with: %w", plural(int64(c.failed), "call"), c.first))
+}
+
+// succeededAfter reports whether a call that began after a time has succeeded.
+func (c *calls) succeededAfter(t time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.succeeded.After(t)
+}
+
+// latestError returns the result of the latest call that has returned.
+func (c *calls) latestError() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.outcome
+}
+
+// fails is the probe that the latest call has returned an error, and that the next one does not hang.
+func (c *calls) fails(context.Context) error {
+	if err := c.latestError(); err == nil || isPanic(err) {
+		return errors.New("the latest call has returned no error")
+	}
+	return c.hanging()
+}
+
+// hanging returns an error if the call in progress is slow.
+func (c *calls) hanging() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if waiting := time.Since(c.pending); !c.pending.IsZero() && waiting > c.slowFrom {
+		return fmt.Errorf("%w for %v", errCallHangs, waiting.Round(time.Second))
+	}
+	return nil
 }

@@ -26,7 +26,7 @@ func (e *Env) runFinalChecks() {
 	if _, panics := panicking.Where(); panics {
 		return
 	}
-	for _, step := range e.atEnd {
+	for _, step := range append([]func(){e.judgeRecoveries}, e.atEnd...) {
 		if e.isPassing() {
 			step()
 		}
@@ -59,6 +59,8 @@ func (e *Env) cleanup() {
 		e.preserve()
 	}
 	e.judgeMeetings()
+	e.warnOfSilence()
+	e.endControl()
 	e.healAll()
 	e.cancel(errors.New("the test has ended"))
 	// What is left behind continues talking to the brokers.

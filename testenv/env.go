@@ -74,6 +74,9 @@ type Env struct {
 	snapshot    *snapshot
 
 	busy []*BusyClient
+	// claimed has the recoveries that the links have yet to see.
+	claimed []*claimedRecovery
+	control control
 	// beforeEachFault and atEnd have the steps of [hooks.Env.BeforeEachFault] and [hooks.Env.AtEnd].
 	beforeEachFault, atEnd []func()
 	// activity counts the probes and goroutines that the case has started.
@@ -87,7 +90,8 @@ type Env struct {
 	alarm    *time.Timer
 }
 
-// New begins a scenario. It fails the test if a setting is wrong.
+// New begins a scenario. It fails the test if a setting is wrong. Unlike in an [Incident], a fault that the client
+// misses, or a recovery that the links do not see, causes at most a warning.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
 	suite, ofSuite := t.(hooks.Suite)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 )
 
 // failure is one symptom of a failed check.
@@ -74,7 +75,7 @@ func (c NamedCheck) fail(claim string, budget time.Duration, err error) {
 			continue
 		}
 		if blamed.AtFault == "" {
-			blamed, reason = e.blame(claim, err)
+			blamed, reason = e.blame(claim, err, e.obstacle(f.Symptom, budget > 0))
 		}
 		f.Kind, f.AtFault, f.Responsible = blamed.Kind, blamed.AtFault, blamed.Responsible
 		f.Reason, f.Budget, f.Hint = reason, budget, e.hint(f)
@@ -135,11 +136,7 @@ func (e *Env) healAfterStall() {
 		return
 	}
 	e.failures.stalled = false
-	for _, f := range slices.Backward(e.faults.All()) {
-		if f.Lasting {
-			(&Injected{e, f}).Heal()
-		}
-	}
+	e.healActive(func(i *lifecycle.Injection) bool { return i.Lasting })
 }
 
 // failScenario records that the code between the waits failed after a failed check.

@@ -53,6 +53,8 @@ type Fault struct {
 	ofLinks bool
 	// then has the functions of Then. In a cohort, the tests that do not apply the fault call them too.
 	then []func(ctx context.Context) error
+	// avoidable says that a new connection or a retry passes while it is active.
+	avoidable bool
 	// lasting says that it stays until the clean-up.
 	lasting bool
 	// endsUnhealed says that the clean-up need not heal it: a killed broker would be started only to
@@ -124,7 +126,7 @@ func (e *Env) stepsOf(f Fault, watched bool) lifecycle.Fault {
 		Traits: lifecycle.Traits{
 			OfBroker: f.ofBroker, OfLinks: f.ofLinks,
 			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits != f.hits.whole,
-			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors,
+			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,
 			StartsCall: len(f.then) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 		},
 	}

@@ -236,6 +236,7 @@ func (b *Broker) SilenceConnections() Fault {
 		}
 		return nil
 	}
+	f.avoidable = true
 	return f.Lasting()
 }
 

@@ -59,9 +59,9 @@ func (p privateEnv) WithWitness(claim string, probe func(context.Context) error)
 	case probe == nil:
 		e.witness = nil
 	case e.faults.AnyActive():
-		e.witness = &witness{claim: claim, probe: Independent(probe)}
+		e.witness = &witness{claim: claim, bypasses: true, probe: Independent(probe)}
 	default:
-		e.witness = &witness{claim: claim, probe: Independent(inOrder(probe, e.readiness(claim).probe))}
+		e.witness = &witness{claim: claim, bypasses: true, probe: Independent(inOrder(probe, e.readiness(claim).probe))}
 	}
 	return func() { e.witness = former }
 }

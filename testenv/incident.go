@@ -19,7 +19,8 @@ import (
 // [Client] such as a [Program]. The case's name and claim come from the names of the package and the test, and its
 // broker from the library. One further Case may set the other fields, such as KnownBad, or replace these.
 //
-// The client has to meet each fault. If the links show that it did not, the verdict is environment.
+// The client has to meet each fault, and to work with the broker for each recovery. If the links show that it did
+// not, the verdict is environment.
 func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	t.Helper()
 	var c Case

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
@@ -38,6 +39,7 @@ func (e *Env) Inject(f Fault) *Injected {
 	}
 	within := e.scaled(f.budget())
 	e.healAfterStall()
+	e.judgeRecoveries()
 	for _, step := range e.beforeEachFault {
 		step()
 	}
@@ -76,12 +78,15 @@ func (e *Env) Inject(f Fault) *Injected {
 	if f.duration != 0 {
 		i.Last(f.duration)
 	}
+	if !i.life.IsActive() || f.lasting {
+		e.noteChanceToRecover()
+	}
 	switch {
 	case !i.life.IsActive():
 		i.life.NoteEnd()
-		e.faults.Clock.Restart(time.Now(), "fault")
+		e.faults.StartRecovery(i.life, "fault")
 	case f.lasting:
-		e.faults.Clock.Restart(time.Now(), "fault")
+		e.faults.StartRecovery(i.life, "fault")
 	case f.duration != 0:
 		i.Heal()
 	}
@@ -158,6 +163,7 @@ func (i *Injected) Heal() {
 	wait, began := evidence.Begun(i.life.Name, e.scaled(healLimit)), time.Now()
 	defer e.announce("the healing of a fault (" + i.life.Name + ")")()
 	e.trace(wait, "heal", "%s: healing", i.life.Name)
+	e.noteChanceToRecover()
 	i.life.NoteEnd()
 	if _, err := e.withCohort(i.life, "heal", func() error { return i.life.Undo(e.ctx) }); err != nil {
 		e.endUnproven(kindOfFaultError(err), "heal %q: %v", i.life.Name, err)
@@ -165,4 +171,14 @@ func (i *Injected) Heal() {
 	e.noteInHistory(history.Healed, i.life.Name)
 	e.faults.NoteHealed(i.life)
 	e.sayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
+}
+
+// healActive heals the active faults that meet a condition, the latest first.
+func (e *Env) healActive(condition func(*lifecycle.Injection) bool) {
+	e.t.Helper()
+	for _, i := range slices.Backward(e.faults.All()) {
+		if condition(i) {
+			(&Injected{e, i}).Heal()
+		}
+	}
 }

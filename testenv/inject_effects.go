@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"slices"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -19,7 +20,8 @@ func (e *Env) watchClients(f Fault) func() lifecycle.Reading {
 	}
 	return func() lifecycle.Reading {
 		r := lifecycle.Reading{All: e.clientCounts(), Activity: e.activity.Load(), BusyClients: int64(len(e.busy))}
-		r.Hit = r.All
+		r.Traffic, r.Published = trafficOf(e.brokers), publishedTo(e.brokers)
+		r.At, r.Hit = time.Now(), r.All
 		if b := f.hits; b != nil {
 			r.Hit, r.BehindOthers = b.clientCounts(), b.isBehindOthers()
 			_, r.Open = b.ConnectionCounts()
@@ -59,12 +61,7 @@ func (b *Broker) isBehindOthers() bool {
 			return false
 		}
 	}
-	for name, l := range b.whole.links {
-		if isGateway(name) && l.Clients().Sent > b.clientsAtStart[name].Sent {
-			return true
-		}
-	}
-	return false
+	return b.hasGatewayClients()
 }
 
 // effectIf returns the text of an effect if it has happened, and otherwise "".

@@ -66,7 +66,8 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 				_, _ = conn.Write([]byte("x")) // The fault may have ended the connection.
 				e.awaitMeeting()
 				injected.Heal()
-				e.Recovers("the broker works", 10*time.Second, isReady)
+				again := connected(t, b, "one")
+				e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(again) })
 			})
 			d.requireVerdict(t, "recovered")
 			assert.Empty(t, d.attrs["warnings"])

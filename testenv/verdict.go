@@ -81,6 +81,7 @@ func (e *Env) reportEvidence() {
 		if e.ofSuite { // the links of other cases also carry further clients
 			d.Settings = e.clients.Settings()
 		}
+		d.FaultsEnded = e.control.faultsEnded
 		e.attrJSON("details", d)
 	}
 }

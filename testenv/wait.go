@@ -169,6 +169,9 @@ func (c NamedCheck) conclude(claim string, err error) bool {
 // injection of a fault that needs none, and the time it took is reported against the budget. If
 // it fails, the witness decides whether client or broker is to blame. If no fault was healed,
 // there is nothing to recover from, and the verdict is environment.
+//
+// In an [Incident], the links also have to see the client work with the broker within the budget. If they do not, the
+// verdict is environment. Use [Env.Within] for a wait that only requires Close or an error.
 func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	NamedCheck{env: e}.Recovers(claim, budget, probe)
@@ -176,6 +179,16 @@ func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 
 // Recovers is [Env.Recovers] for a named check.
 func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bool {
+	c.env.t.Helper()
+	r := c.awaitRecovery(claim, budget, probe)
+	if r != nil {
+		c.env.claimRecovery(r)
+	}
+	return r != nil
+}
+
+// awaitRecovery returns the recovery as the probe reports it, or nil after a failure.
+func (c NamedCheck) awaitRecovery(claim string, budget time.Duration, probe Probe) *claimedRecovery {
 	e := c.env
 	e.t.Helper()
 	e.requireWait(claim, budget, probe)
@@ -216,7 +229,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 			late.Budget = budget // it counts from the healing, not from this call
 		}
 		c.fail(claim, budget, err)
-		return false
+		return nil
 	}
 	if e.faults.Clock.Hidden > budget {
 		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.faults.Clock.Hidden.Round(time.Millisecond), thenAdvice)
@@ -227,9 +240,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	}
 	e.faults.NoteWait()
 	e.faults.Clock.Hidden = 0
-	e.sayWait(wait.After(took), "recovered", "%s: %v of %v (%d probes)", claim, took.Round(time.Millisecond), budget, r.Probes)
-	e.noteRecovery(claim, took, budget)
-	return true
+	return &claimedRecovery{claim: claim, start: e.faults.Clock.Start, took: took, budget: budget, probes: r.Probes}
 }
 
 // ToDo returns a probe that is still to be written: it fails immediately with "to do". The

@@ -56,7 +56,7 @@ func (e *Env) blameWarning(claim string, err error) verdict.Finding {
 	if e.witness != nil && e.witness.closing {
 		return verdict.Finding{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
 	}
-	found, _ := e.blame(claim, err)
+	found, _ := e.blame(claim, err, "")
 	return found
 }
 

@@ -16,6 +16,8 @@ type witness struct {
 	// closing says that the clients under test are closed before it is asked, and underFault
 	// that it is asked while a fault is active.
 	closing, underFault bool
+	// bypasses says that it does not use the links.
+	bypasses bool
 	// closed says that the clients under test were closed for it.
 	closed bool
 	// ofBusy says that [Env.Busy] has made it, and asked that it was tried.
@@ -107,6 +109,10 @@ func (e *Env) ask(w *witness) verdict.Testimony {
 		return verdict.Testimony{}
 	}
 	w.asked = true
+	for _, l := range linksOf(e.brokers) {
+		l.SetWitnessing(!w.bypasses)
+		defer l.SetWitnessing(false)
+	}
 	if w.closing {
 		e.closeClients()
 		w.closed = true

@@ -25,7 +25,7 @@ func newControls() *cobra.Command {
 	var record string
 	c := &cobra.Command{
 		Use:     "controls [flags] [-- go test flags]",
-		Short:   "verify that each case fails with its known-bad versions and passes with its known-good ones",
+		Short:   "verify that each case can fail: with its listed versions, and with -own also without its broker",
 		Example: `  faultgate controls -case '^pulsarquota/'`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
@@ -57,12 +57,19 @@ func newControls() *cobra.Command {
 				return exitEnvironment(c, err)
 			}
 			replays := replayGroups(db, cases)
-			if len(grouped(cases))+len(replays) == 0 {
-				return exitNothing(c, errors.New("no case that was picked lists a known-bad or known-good combination"))
-			}
 			controls, report, err := runControls(c, s, cases, replays...)
 			if err != nil {
 				return err
+			}
+			if o.own {
+				stalls, err := runStallControls(c.Context(), s, cases, report)
+				if err != nil {
+					return err
+				}
+				controls = append(controls, stalls...)
+			}
+			if len(controls) == 0 {
+				return exitNothing(c, errors.New("no case that was picked lists a known-bad or known-good combination"))
 			}
 			n := controls.ExitCode()
 			if record != "" {

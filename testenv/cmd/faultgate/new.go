@@ -94,8 +94,8 @@ Next:
        go test -count=1 -v -run '^%[3]s$' ./%[4]s
   2. See it red with a version that has the bug:
        go tool faultgate run -case '^%[4]s/%[5]s$' -client MODULE=VERSION
-  3. List what was run in KnownBad and KnownGood, and run all of it:
-       go tool faultgate controls -case '^%[4]s/%[5]s$'
+  3. List what was run in KnownBad and KnownGood. Run all of it, and check that the case detects a stall:
+       go tool faultgate controls -own -case '^%[4]s/%[5]s$'
   4. Update the table in docs/reference/cases.md; until then TestCaseTable fails, as it should:
        go generate ./testenv/cmd/faultgate
 `

@@ -131,7 +131,11 @@ const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 `
 
 const aboutCases = `
-It fails until you fill in the call. Then see it red on the code that had the incident:
+It fails until you fill in the call. After the first green run, check that it can detect a stall:
+
+  go tool faultgate controls -own
+
+Then see it red on the code that had the incident:
 
   go tool faultgate run -own -at REVISION
 `

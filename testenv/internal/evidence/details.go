@@ -16,6 +16,8 @@ type Details struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// EndMS is when the last wait ended.
 	EndMS int64 `json:"end_ms,omitempty"`
+	// FaultsEnded is how often the client of a case has had to recover. It is zero if the case ends during a fault.
+	FaultsEnded int `json:"faults_ended,omitempty"`
 	// FaultsAtCrash replaces Faults if the test process crashed.
 	FaultsAtCrash string `json:"faults_at_crash,omitempty"`
 }

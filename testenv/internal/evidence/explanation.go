@@ -153,7 +153,10 @@ func (f FailedCheck) qualified() string {
 
 func (f FailedCheck) explain(atFault Blame) Explanation {
 	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.headline().meaning, f.tag())}
-	if f.Check == FaultMetCheck {
+	switch f.Check {
+	case RecoverySeenCheck:
+		x.Headline = "the client was not seen to recover (warning)" + f.tag()
+	case FaultMetCheck:
 		x.Headline = "the client did not meet the fault (warning)" + f.tag()
 	}
 	x.Add("fault", f.Fault)
@@ -195,4 +198,6 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	BrokerExited:  {"the test environment: the broker exited unexpectedly", "run faultgate doctor"},
 	DiskFull:      {"the test environment: a disk is full", ""},
 	OutOfTime:     {"the time limit of go test", "raise -timeout"},
+
+	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }

@@ -75,6 +75,9 @@ func (f FailedCheck) String() string {
 // nothing against the client.
 const FaultMetCheck = "fault/met"
 
+// RecoverySeenCheck is the ID of the warning that the client has not used the broker after the fault. It is about the case too.
+const RecoverySeenCheck = "fault/recovery-seen"
+
 // CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
 // joined by dashes.
 func CheckID(claim string) string {

@@ -51,6 +51,8 @@ const (
 	FaultFailed ReasonKind = "fault-failed"
 	// FaultNotMet is a fault that took effect, but not on the client under test.
 	FaultNotMet ReasonKind = "fault-not-met"
+	// RecoveryNotSeen is a case whose waits have passed, although its client was not seen to work after the fault.
+	RecoveryNotSeen ReasonKind = "recovery-not-seen"
 	// ProofFailed is a fault of which is not known whether it took effect: what should have
 	// shown it failed itself.
 	ProofFailed ReasonKind = "proof-failed"

@@ -13,6 +13,8 @@ type Faults struct {
 	Clock Clock
 
 	all []*Injection
+	// recovering is the one that has last started the clock.
+	recovering *Injection
 	// proven also counts the faults that a workload has injected itself.
 	proven int
 	// waited says that a wait has passed since the latest fault, and unprepared that none had before the first.
@@ -32,6 +34,9 @@ func (fs *Faults) Begin(f Fault) *Injection {
 func (fs *Faults) NoteProven(i *Injection) {
 	if i != nil {
 		i.proven = true
+		if i.Read != nil {
+			i.proof = i.Read()
+		}
 	}
 	fs.proven++
 	fs.waited = false
@@ -40,8 +45,17 @@ func (fs *Faults) NoteProven(i *Injection) {
 // NoteHealed records that a fault is no longer active, and starts the clock.
 func (fs *Faults) NoteHealed(i *Injection) {
 	i.healed = true
-	fs.Clock.Restart(time.Now(), "healing")
+	fs.StartRecovery(i, "healing")
 }
+
+// StartRecovery starts the clock at an event of a fault.
+func (fs *Faults) StartRecovery(i *Injection, event string) {
+	fs.recovering = i
+	fs.Clock.Restart(time.Now(), event)
+}
+
+// Recovering returns the fault that the client has to recover from, or nil.
+func (fs *Faults) Recovering() *Injection { return fs.recovering }
 
 // NoteWait records that a wait has passed.
 func (fs *Faults) NoteWait() { fs.waited = true }

@@ -36,6 +36,8 @@ type Traits struct {
 	Freezes, Slows bool
 	// CausesErrors says that a client which meets it gets an error response that the links can read.
 	CausesErrors bool
+	// Avoidable says that a correct client can work while it is active, because a new connection or a retry passes.
+	Avoidable bool
 	// StartsCall says that applying it also starts a call of the client.
 	StartsCall bool
 	// Lasting says that the client is judged while it is active.
@@ -51,6 +53,8 @@ type Injection struct {
 	// start and end are readings from before the fault and from its end. end is nil while the fault is active.
 	start Reading
 	end   *Reading
+	// proof is the reading from when it had taken effect.
+	proof Reading
 	// meeting is nil until later effects belong to other faults.
 	meeting *Meeting
 	// awaited says that the client was given time to notice the fault.
@@ -116,7 +120,7 @@ func (i *Injection) IsActive() bool { return !i.healed }
 
 // Observe returns what has been observed since the fault began.
 func (i *Injection) Observe() Observation {
-	return Observation{Traits: i.Traits, Start: i.start, End: i.end, Now: i.Read()}
+	return Observation{Traits: i.Traits, Start: i.start, Proven: i.proof, End: i.end, Now: i.Read()}
 }
 
 // Meeting returns what the fault has done to the client so far.

@@ -45,6 +45,7 @@ func (o Observation) effects() (texts []string) {
 	add(o.Effect != "", o.Effect)
 	hit, all := o.Now.Hit.Since(o.Start.Hit), o.Now.All.Since(o.Start.All)
 	add(hit.Lost > 0, "lost "+Plural(hit.Lost, "connection"))
+	add(hit.FailedDials > 0, "had "+Plural(hit.FailedDials, "failed dial"))
 	add(hit.Withheld > 0, "waited for bytes that the fault withheld")
 	// A network fault causes no error response by itself, so such errors have other causes.
 	add(all.Errors > 0 && !o.OfLinks, "got "+Plural(all.Errors, "error response"))
@@ -62,8 +63,8 @@ func (o Observation) effects() (texts []string) {
 	return texts
 }
 
-// mayHaveDialed reports whether a client may have met the fault in dials, which the kernel has refused or dropped
-// without the link: the case was active meanwhile, and the client's first connection came afterwards.
+// mayHaveDialed reports whether a client may have met the fault in dials that the kernel has not
+// reported: the case was active meanwhile, and the client's first connection came afterwards.
 func (o Observation) mayHaveDialed() bool {
 	if !o.HitsNodes || o.Start.Open > 0 || o.End == nil {
 		return false

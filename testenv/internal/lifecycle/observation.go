@@ -1,9 +1,17 @@
 package lifecycle
 
-import "github.com/brokerfault/brokerfault/testenv/internal/network/link"
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
 
 // Reading has the counters that a fault can change.
 type Reading struct {
+	At time.Time
+	// Traffic is that of all links, and Published counts the requests with messages that they could read.
+	Traffic   link.Traffic
+	Published int64
 	// Hit counts the links of the nodes that the fault is about, and All those of every broker of the test.
 	Hit, All link.Clients
 	// Open is the number of connections on the former.
@@ -19,8 +27,8 @@ type Reading struct {
 // Observation is all that the rules know about one injection.
 type Observation struct {
 	Traits
-	// Start is from before the fault.
-	Start, Now Reading
+	// Start is from before the fault, and Proven from when it had taken effect.
+	Start, Proven, Now Reading
 	// End is from before its healing, or from the end of a one-shot fault. It is nil while the fault is active.
 	End *Reading
 	// Effect is what the fault itself knows to have done to the client, or "".

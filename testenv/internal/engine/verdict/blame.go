@@ -53,6 +53,8 @@ type Inquiry struct {
 	Suspect string
 	// FaultActive says that a fault is active which has to be healed before a witness can work.
 	FaultActive bool
+	// Obstacle says why even a correct client may have failed, or is empty.
+	Obstacle string
 	// Hung is the client's function that has not returned by the end of the wait, or empty.
 	Hung    string
 	Witness Testimony
@@ -79,6 +81,8 @@ func Blame(q Inquiry) Finding {
 		return Finding{evidence.Client, evidence.WaitFailed, "", responsible}
 	case q.Suspect == "":
 		return ofBroker("no client under test takes part")
+	case q.Obstacle != "":
+		return ofNobody(q.Obstacle)
 	case q.Witness.Outcome != NotAsked:
 		return q.weigh(q.Witness)
 	case q.Hung != "":

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -16,6 +18,9 @@ var listeners sync.Map
 // Listener tells the connections that the harness makes to an address of this process from those of clients.
 type Listener struct {
 	address string
+	// cookies has the sockets of the harness that are not connected, and failures counts those of clients.
+	cookies  sync.Map
+	failures atomic.Int64
 
 	mu sync.Mutex
 	// dialing has a channel for each dial that is in progress, which is closed when the dial returns.
@@ -33,6 +38,9 @@ func Listen(address string) *Listener {
 
 // Close forgets the address.
 func (l *Listener) Close() { listeners.CompareAndDelete(l.address, l) }
+
+// Failures returns how many dials of clients have failed during [Listener.WatchFailures].
+func (l *Listener) Failures() int64 { return l.failures.Load() }
 
 // IsOwn reports whether [TCP] has made an accepted connection. Call it once for each connection. The kernel
 // completes a handshake before the dial returns, so IsOwn waits for the dials that are in progress.
@@ -72,11 +80,18 @@ func TCP(ctx context.Context, address string) (net.Conn, error) {
 	l.dialing[done] = true
 	l.mu.Unlock()
 	defer close(done)
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	var cookie uint64
+	dialer := net.Dialer{Control: func(_, _ string, socket syscall.RawConn) error {
+		cookie = cookieOf(socket)
+		l.cookies.Store(cookie, true)
+		return nil
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.dialing, done)
 	if err == nil {
+		l.cookies.Delete(cookie)
 		l.sources[conn.LocalAddr().String()] = true
 	}
 	return conn, err

@@ -3,7 +3,7 @@ package link
 import "sync/atomic"
 
 // Clients counts what has happened to the connections of clients since Listen. It leaves out the harness's own
-// connections, which prove faults, and dials that the kernel refuses or drops.
+// connections, which prove faults.
 type Clients struct {
 	// Connected is the number of connections that the link has accepted.
 	Connected int64
@@ -15,24 +15,38 @@ type Clients struct {
 	Withheld int64
 	// Errors is the number of error responses that a filter has reported.
 	Errors int64
+	// FailedDials is the number of dials that the kernel has refused, or dropped until they timed out. Only Linux reports them.
+	FailedDials int64
 }
 
 // Plus returns the sums of both counts.
 func (c Clients) Plus(other Clients) Clients {
-	return Clients{c.Connected + other.Connected, c.Lost + other.Lost, c.Sent + other.Sent, c.Withheld + other.Withheld, c.Errors + other.Errors}
+	return Clients{
+		c.Connected + other.Connected, c.Lost + other.Lost, c.Sent + other.Sent,
+		c.Withheld + other.Withheld, c.Errors + other.Errors, c.FailedDials + other.FailedDials,
+	}
 }
 
 // Since returns how much the counts have grown since an earlier reading.
 func (c Clients) Since(earlier Clients) Clients {
-	return c.Plus(Clients{-earlier.Connected, -earlier.Lost, -earlier.Sent, -earlier.Withheld, -earlier.Errors})
+	return c.Plus(Clients{-earlier.Connected, -earlier.Lost, -earlier.Sent, -earlier.Withheld, -earlier.Errors, -earlier.FailedDials})
 }
 
-type clientCounters struct{ connected, lost, sent, withheld, errors atomic.Int64 }
+type clientCounters struct {
+	connected, lost, sent, withheld, errors atomic.Int64
+	exchanged, harmed                       moment
+}
+
+// harm adds to one of the counters of what clients have suffered.
+func (c *clientCounters) harm(counter *atomic.Int64, n int) {
+	c.harmed.note()
+	counter.Add(int64(n))
+}
 
 // Clients returns the counts so far.
 func (l *Link) Clients() Clients {
-	c := &l.clients
-	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load()}
+	c, failedDials := &l.clients, l.host.port.Load().harness.Failures()
+	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load(), failedDials}
 }
 
 // countersFor returns the counters of a new connection. Nobody reads those of the harness's own.
@@ -44,10 +58,10 @@ func (l *Link) countersFor(own bool) *clientCounters {
 	return &l.clients
 }
 
-// countLoss counts the session as lost, once, unless the client has ended it first.
+// countLoss counts the session as lost, once, unless the client has ended it first or is a node.
 func (s *session) countLoss() {
-	if !s.up.ended.Load() && !s.counted.Swap(true) {
-		s.clients.lost.Add(1)
+	if !s.up.ended.Load() && !s.counted.Swap(true) && !s.dialogue.ofNode.Load() {
+		s.clients.harm(&s.clients.lost, 1)
 	}
 }
 
@@ -55,4 +69,4 @@ func (s *session) countLoss() {
 type ErrorCounter interface{ CountError() }
 
 // CountError implements ErrorCounter.
-func (s *session) CountError() { s.clients.errors.Add(1) }
+func (s *session) CountError() { s.clients.harm(&s.clients.errors, 1) }

@@ -45,4 +45,7 @@ func (s *session) Reset() { s.abort(&s.link.counts.reset) }
 func (s *session) HangUp() { s.hangUp() }
 
 // Touched implements Conn.
-func (s *session) Touched() { s.link.counts.touched.Add(1) }
+func (s *session) Touched() {
+	s.clients.harmed.note()
+	s.link.counts.touched.Add(1)
+}

@@ -38,6 +38,9 @@ type Link struct {
 	swallowing [2]atomic.Bool
 	// reading is closed while the link reads from clients. Nil is the same.
 	reading atomic.Pointer[chan struct{}]
+	// These tell the connections of the client under test from others, and keep it from the target.
+	isNode                atomic.Pointer[func(first []byte) bool]
+	witnessing, lockedOut atomic.Bool
 
 	life   context.Context
 	end    context.CancelFunc
@@ -191,12 +194,13 @@ func (l *Link) admit(client *net.TCPConn, counts *clientCounters, target func() 
 			l.counts.touched.Add(1)
 		}
 		l.counts.refused.Add(1)
-		counts.lost.Add(1)
+		counts.harm(&counts.lost, 1)
 		reset(client)
 		return nil
 	}
 	s := newSession(l, client)
 	s.relayed, s.clients = l.relayed, counts
+	s.dialogue.ofWitness = l.witnessing.Load()
 	l.sessions[s] = struct{}{}
 	l.worker.Go(func() {
 		defer l.forget(s)

@@ -43,7 +43,7 @@ func (p *pipe) swallows(n int) bool {
 		p.lost.Store(true)
 		counts.swallowed[p.direction].Add(int64(n))
 		counts.touched.Add(int64(n))
-		p.session.clients.withheld.Add(int64(n))
+		p.session.clients.harm(&p.session.clients.withheld, n)
 	}
 	if !p.lost.Load() {
 		return false

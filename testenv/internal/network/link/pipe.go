@@ -78,6 +78,9 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 		}
 		if n > 0 {
 			silent = false
+			if p.direction == Up {
+				p.session.noteRequest(buffer[:n])
+			}
 			first.Pass(buffer[:n])
 		}
 		if err == nil {
@@ -142,7 +145,7 @@ func (o *outlet) Pass(data []byte) {
 	link := o.pipe.session.link
 	if link.shape.Load().active() {
 		link.counts.touched.Add(int64(len(data)))
-		o.pipe.session.clients.withheld.Add(int64(len(data)))
+		o.pipe.session.clients.harm(&o.pipe.session.clients.withheld, len(data))
 		if o.finish == nil {
 			o.send, o.finish = o.pipe.startChain(o.send)
 		}
@@ -162,11 +165,15 @@ func (o *outlet) End() {
 // so that the goroutine that calls it can finish.
 func (p *pipe) writer(destination *net.TCPConn) func([]byte) {
 	return func(data []byte) {
+		if p.session.isLockedOut() {
+			p.session.abort()
+		}
 		if p.session.life.Err() != nil {
 			return
 		}
 		// Count first, so that a receiver finds the bytes that it got already counted.
 		p.passed.Add(int64(len(data)))
+		p.session.noteDelivery(p.direction, len(data))
 		if n, err := destination.Write(data); err != nil {
 			p.passed.Add(int64(n - len(data)))
 			if p.direction == Down { // The client has left.

@@ -31,6 +31,8 @@ type port struct {
 	state   portState
 	handle  func(client *net.TCPConn, own bool)
 	harness *harnessdial.Listener
+	// unwatch ends the counting of failed dials. It is nil while the port accepts connections.
+	unwatch func()
 	loop    sync.WaitGroup
 	// ipv6 is the same port on ::1, or nil.
 	ipv6 *port
@@ -62,6 +64,7 @@ func (p *port) set(state portState) error {
 		return nil
 	}
 	p.stopAccepting()
+	p.watchFailures(state != accepting)
 	if err := p.enter(state); err != nil {
 		p.state = refusing // a later call has to restart the accept loop
 		return fmt.Errorf("change the listener at %s: %w", p.address, err)
@@ -72,6 +75,16 @@ func (p *port) set(state portState) error {
 		p.loop.Go(p.accept)
 	}
 	return nil
+}
+
+func (p *port) watchFailures(wanted bool) {
+	switch {
+	case wanted && p.unwatch == nil:
+		p.unwatch = p.harness.WatchFailures()
+	case !wanted && p.unwatch != nil:
+		p.unwatch()
+		p.unwatch = nil
+	}
 }
 
 func (p *port) stopAccepting() {
@@ -99,6 +112,7 @@ func (p *port) close() error {
 		_ = p.ipv6.close()
 	}
 	p.stopAccepting()
+	p.watchFailures(false)
 	p.release()
 	p.harness.Close()
 	if err := p.listener.Close(); !errors.Is(err, net.ErrClosed) {

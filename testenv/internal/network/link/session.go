@@ -21,8 +21,9 @@ type session struct {
 	// connections were closed by the link.
 	silent, ended atomic.Bool
 	// clients counts what happens to the session, and counted says that its end needs no counting any more.
-	clients *clientCounters
-	counted atomic.Bool
+	clients  *clientCounters
+	counted  atomic.Bool
+	dialogue dialogue
 
 	mu      sync.Mutex
 	target  *net.TCPConn

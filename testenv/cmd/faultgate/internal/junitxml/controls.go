@@ -14,10 +14,12 @@ import (
 func WriteControls(w io.Writer, all results.Controls) error {
 	s := junit.Testsuite{Name: "controls"}
 	for _, c := range all {
-		t := junit.Testcase{Name: fmt.Sprintf("%s is listed as %s", c.At, c.Listed()), Classname: c.Case, Time: seconds(0)}
+		t := junit.Testcase{Name: fmt.Sprintf("%s is listed as %s", c.Where(), c.Listed()), Classname: c.Case, Time: seconds(0)}
 		result := &junit.Result{Message: c.Outcome + ": " + c.Reason, Type: c.Outcome, Data: legal(c.Reason)}
 		switch c.Outcome {
-		case results.NotAsListed:
+		case results.NotApplicable:
+			t.Skipped = result
+		case results.NotAsListed, results.MissesStall:
 			t.Failure = result
 		case results.NotTold:
 			t.Error = result

@@ -24,7 +24,7 @@ func ControlsMarkdown(all results.Controls) string {
 func controlsTable(all results.Controls, shown func(string) string) Table {
 	rows := make([][]string, len(all))
 	for i, c := range all {
-		rows[i] = each(shown, c.Outcome, c.Case, c.At.String(), c.Listed())
+		rows[i] = each(shown, c.Outcome, c.Case, c.Where(), c.Listed())
 	}
 	return Table{Head: []string{"outcome", "case", "at", "listed as"}, Rows: rows}
 }
@@ -33,8 +33,12 @@ func controlsTable(all results.Controls, shown func(string) string) Table {
 func controlReasons(all results.Controls, written func(format string, args ...any) string) string {
 	var b strings.Builder
 	for _, c := range all {
-		if c.Outcome != results.AsListed {
-			b.WriteString(written("%s at %s: %s: %s", c.Case, c.At, c.Outcome, c.Reason))
+		switch {
+		case c.Passed():
+		case c.Stall:
+			b.WriteString(written("%s: %s: %s", c.Case, c.Outcome, c.Reason))
+		default:
+			b.WriteString(written("%s at %s: %s: %s", c.Case, c.Where(), c.Outcome, c.Reason))
 		}
 	}
 	return b.String()

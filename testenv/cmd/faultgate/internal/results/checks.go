@@ -68,8 +68,12 @@ func (c *Cell) EndedEarly() bool {
 
 // clientWarnings returns the warnings that are about the client, and not about the case.
 func (c *Cell) clientWarnings() []evidence.FailedCheck {
-	return seq.Filter(c.Warnings, func(f evidence.FailedCheck) bool { return f.Check != evidence.FaultMetCheck })
+	return seq.Filter(c.Warnings, func(f evidence.FailedCheck) bool {
+		return f.Check != evidence.FaultMetCheck && f.Check != evidence.RecoverySeenCheck
+	})
 }
 
 // MissedFault reports whether the run passed without its client meeting the fault, so that it may prove nothing.
-func (c *Cell) MissedFault() bool { return c.Holds() && len(c.clientWarnings()) < len(c.Warnings) }
+func (c *Cell) MissedFault() bool {
+	return c.Holds() && slices.ContainsFunc(c.Warnings, func(f evidence.FailedCheck) bool { return f.Check == evidence.FaultMetCheck })
+}

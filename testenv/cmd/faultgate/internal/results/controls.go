@@ -1,10 +1,12 @@
 package results
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -17,7 +19,9 @@ type Control struct {
 	At   Combination `json:"at"`
 	// Bad says that the case is listed as failing there.
 	Bad bool `json:"bad"`
-	// Outcome is "as listed", "not as listed", or "environment".
+	// Stall says that it is no listed combination, but the run in which the client never gets its broker back.
+	Stall bool `json:"stall,omitempty"`
+	// Outcome is "as listed", "not as listed", "environment", or one of [StallControl].
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"`
 	// Seen is the cell that showed the listed failure; nil if none did.
@@ -89,17 +93,17 @@ func (c *Control) shows(cell Cell) bool {
 // Controls are those that were judged.
 type Controls []Control
 
-// ExitCode is 1 if one is not as listed, 3 if one has no verdict, 4 if there is none, else 0.
+// ExitCode is 1 if one is not as listed or misses a stall, 3 if one has no verdict, 4 if none applies, else 0.
 func (all Controls) ExitCode() int {
 	has := func(outcome string) bool {
 		return slices.ContainsFunc(all, func(c Control) bool { return c.Outcome == outcome })
 	}
 	switch {
-	case has(NotAsListed):
+	case has(NotAsListed), has(MissesStall):
 		return ExitFailed
 	case has(NotTold):
 		return ExitEnvironment
-	case len(all) == 0:
+	case !has(AsListed) && !has(DetectsStall):
 		return ExitNothingRan
 	}
 	return ExitOK
@@ -113,13 +117,27 @@ func (c Control) Listed() string {
 	return "holding"
 }
 
-// Title counts those that are as listed.
+// Where describes what the control runs with.
+func (c Control) Where() string {
+	if c.Stall {
+		return WithoutBroker
+	}
+	return c.At.String()
+}
+
+// Passed reports whether the case has behaved as it should.
+func (c Control) Passed() bool { return c.Outcome == AsListed || c.Outcome == DetectsStall }
+
+// Title counts those that have passed.
 func (all Controls) Title() string {
-	n := 0
-	for _, c := range all {
-		if c.Outcome == AsListed {
-			n++
+	var parts []string
+	count := func(stall bool, what string) {
+		some := seq.Filter(all, func(c Control) bool { return c.Stall == stall && c.Outcome != NotApplicable })
+		if len(some) > 0 {
+			parts = append(parts, fmt.Sprintf("%d of %d %s", len(seq.Filter(some, Control.Passed)), len(some), what))
 		}
 	}
-	return fmt.Sprintf("%d of %d combinations are as listed", n, len(all))
+	count(false, "combinations are as listed")
+	count(true, "cases detect a stall")
+	return cmp.Or(strings.Join(parts, ", and "), "no control applies")
 }

@@ -1,0 +1,125 @@
+//go:build harness
+
+package lifecycle_test
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+type constructor = func() (testenv.Probe, io.Closer, error)
+
+// workTime is what a slow client spends on a message.
+const workTime = 300 * time.Millisecond
+
+// inEffect returns the behavior of a client that is opened now. A witness has not met the fault, so it has no bug.
+func (f *fixture) inEffect(b behavior) behavior {
+	if f.hurt.Load() {
+		return ""
+	}
+	return b
+}
+
+// copies returns a function that begins the work on a message, and returns how often the client passes that message on.
+func (f *fixture) copies(b behavior) func(context.Context) int {
+	sinceHealing := 0
+	return func(ctx context.Context) int {
+		if f.healed.Load() {
+			sinceHealing++
+		}
+		switch {
+		case b == slow:
+			time.Sleep(workTime)
+		case b == hangs && f.hurt.Load():
+			<-ctx.Done()
+			return 0
+		case b == loses && sinceHealing == 10:
+			return 0
+		case b == repeats && sinceHealing == 10:
+			return 2
+		}
+		return 1
+	}
+}
+
+func (f *fixture) producer(planted behavior, synchronous bool) constructor {
+	return func() (testenv.Probe, io.Closer, error) {
+		b := f.inEffect(planted)
+		c, err := f.connect(b, false)
+		if err != nil {
+			return nil, nil, err
+		}
+		copies := f.copies(b)
+		send := func(ctx context.Context, value []byte) (err error) {
+			for range copies(ctx) {
+				err = c.send(ctx, value)
+			}
+			return cmp.Or(err, ctx.Err())
+		}
+		if !synchronous {
+			return f.queueFor(send, b), c, nil
+		}
+		return func(ctx context.Context) error { return f.topic.Send(func(v []byte) error { return send(ctx, v) }) }, c, nil
+	}
+}
+
+// queueFor returns a call that only queues a message.
+func (f *fixture) queueFor(send func(context.Context, []byte) error, b behavior) testenv.Probe {
+	size := 10_000
+	if b == slow || b == batching { // Otherwise the queue would grow without bounds.
+		size = 10
+	}
+	queue := make(chan func(context.Context), size)
+	f.env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			select {
+			case next := <-queue:
+				next(ctx)
+			case <-ctx.Done():
+			}
+		}
+	})
+	return func(context.Context) error {
+		if len(queue) < size {
+			value, done := f.topic.Next()
+			queue <- func(ctx context.Context) { done(send(ctx, value)) }
+		}
+		return nil
+	}
+}
+
+func (f *fixture) consumer() constructor {
+	return func() (testenv.Probe, io.Closer, error) {
+		b := f.inEffect(f.behavior)
+		c, err := f.connect(b, true)
+		copies := f.copies(b)
+		var first []byte
+		var batch []message
+		return func(ctx context.Context) error {
+			m, err := c.receive(ctx)
+			if err != nil {
+				return err
+			}
+			if first == nil {
+				first = m.value
+			}
+			if batch = append(batch, m); b == batching && len(batch) < 25 {
+				return nil
+			}
+			for _, m := range batch {
+				for _, value := range [][]byte{m.value, first}[:copies(ctx)] {
+					f.topic.Handled(value)
+				}
+				if b != stopsCommitting || !f.hurt.Load() {
+					m.commit()
+				}
+			}
+			batch = nil
+			return nil
+		}, c, err
+	}
+}

@@ -1,0 +1,63 @@
+package lifecycle
+
+import (
+	"errors"
+	"time"
+)
+
+// Claim is a recovery that a probe has reported, and that the links have to confirm.
+type Claim struct {
+	// Busy says that the calls of the client continue, so that its traffic has to continue too.
+	Busy bool
+	// Publishes says that those calls made the client send messages before the fault.
+	Publishes bool
+	// Unlinked says that they worked without the links before the fault, as those of an HTTP admin client do.
+	Unlinked bool
+}
+
+// What the links can miss of a recovery.
+var (
+	ErrNoExchange = errors.New("the links saw no exchange between the client and the broker after the fault")
+	ErrNoMessage  = errors.New("the client sent messages to the broker before the fault, and the links saw none after it")
+)
+
+// Confirm returns nil if the links have seen the client work with the broker after the fault.
+func (o Observation) Confirm(c Claim) error {
+	switch {
+	case c.Unlinked && o.Now.FailedCalls+o.Now.SlowCalls > o.Start.FailedCalls+o.Start.SlowCalls:
+		// The fault has shown that the calls need the broker.
+	case !o.Now.Traffic.Exchanged.After(o.overAt(c)):
+		return ErrNoExchange
+	case c.Publishes && o.Now.Published <= o.over().Published:
+		return ErrNoMessage
+	}
+	return nil
+}
+
+// over returns the reading from which on the client had to recover.
+func (o Observation) over() Reading {
+	if o.End != nil {
+		return *o.End
+	}
+	return o.Proven
+}
+
+// overAt returns the time after which an exchange shows a recovery. A single call can recover before the fault is
+// over, as from one lost response, and the client may have nothing to send after that.
+func (o Observation) overAt(c Claim) time.Time {
+	switch over := o.over(); {
+	case c.Busy || o.Freezes:
+		return over.At
+	case over.Traffic.Harmed.After(o.Start.At):
+		return over.Traffic.Harmed
+	}
+	return o.Start.At
+}
+
+// obstructs reports whether a fault can stop a correct client while it is active, and yet spare one that bypasses the links.
+func (t Traits) obstructs() bool { return !t.OfBroker && !t.Avoidable }
+
+// Obstructed reports whether a witness that bypasses the links fails to show that the client could have succeeded.
+func (fs *Faults) Obstructed() bool {
+	return fs.Any(func(i *Injection) bool { return i.IsActive() && i.obstructs() })
+}

@@ -1,0 +1,45 @@
+package lifecycle
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
+	// The fault begins at 10, harms the client for the last time at 15, and ends at 20.
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	for name, tt := range map[string]struct {
+		Traits
+		Claim
+		exchanged, published, failedCalls int64
+		want                              error
+	}{
+		"before the harm":                   {exchanged: 12, want: ErrNoExchange},
+		"a retry during the fault":          {exchanged: 17},
+		"a request to a paused broker":      {Traits: Traits{Freezes: true}, exchanged: 17, want: ErrNoExchange},
+		"a busy client falls silent":        {Claim: Claim{Busy: true}, exchanged: 17, want: ErrNoExchange},
+		"a busy client continues":           {Claim: Claim{Busy: true}, exchanged: 21},
+		"a producer sends only heartbeats":  {Claim: Claim{Publishes: true}, exchanged: 21, want: ErrNoMessage},
+		"a producer sends messages":         {Claim: Claim{Publishes: true}, exchanged: 21, published: 1},
+		"calls past the links have failed":  {Claim: Claim{Unlinked: true}, failedCalls: 1},
+		"calls past the links never failed": {Claim: Claim{Unlinked: true}, want: ErrNoExchange},
+	} {
+		o := Observation{
+			Traits: tt.Traits,
+			Start:  Reading{At: at(10)},
+			End:    &Reading{At: at(20), Traffic: link.Traffic{Harmed: at(15)}},
+			Now:    Reading{Traffic: link.Traffic{Exchanged: at(tt.exchanged)}, Published: tt.published, FailedCalls: tt.failedCalls},
+		}
+		assert.Equal(t, tt.want, o.Confirm(tt.Claim), name)
+	}
+}
+
+func TestFailedDialMeetsAFaultOfThatNode(t *testing.T) {
+	dialed := link.Clients{FailedDials: 1}
+	assert.True(t, Observation{Now: Reading{Hit: dialed, All: dialed}}.Meeting().Met)
+	assert.False(t, Observation{Now: Reading{All: dialed}}.Meeting().Met)
+}

@@ -1,0 +1,222 @@
+//go:build harness
+
+package lifecycle_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// behavior is a planted bug, which begins with the fault, or the trait of a healthy client.
+type behavior string
+
+const (
+	neverReconnects behavior = "never reconnects"
+	hangs           behavior = "hangs"
+	stopsCommitting behavior = "stops committing"
+	loses           behavior = "loses"
+	repeats         behavior = "repeats"
+
+	slow       behavior = "slow"
+	batching   behavior = "batching"
+	inJSON     behavior = "JSON"
+	inProtobuf behavior = "protobuf"
+)
+
+// symptoms has what a case has to report of each bug.
+var symptoms = map[behavior]testenv.Symptom{
+	neverReconnects: testenv.Stall, hangs: testenv.Stall, stopsCommitting: testenv.Stall, loses: testenv.Loss, repeats: testenv.Duplicates,
+}
+
+// ways are those to write a case.
+var ways = map[string]struct {
+	// consumes says that the client commits, and weak that the waits of the case can pass during its stall.
+	consumes, weak bool
+	run            func(*fixture)
+}{
+	"synchronous": {run: func(f *fixture) {
+		f.env.Busy(f.producer(f.behavior, true)).Rounds(1).Survives(f.budget(), f.cut())
+		f.topic.RequireStored()
+	}},
+	"asynchronous": {weak: true, run: func(f *fixture) {
+		f.env.Busy(f.producer(f.behavior, false)).Rounds(1).Survives(f.budget(), f.cut())
+		f.requireNoStall()
+		f.topic.RequireStored()
+	}},
+	"two clients": {weak: true, run: func(f *fixture) {
+		f.env.Busy(f.producer(f.behavior, true))
+		f.env.Busy(f.producer("", true)).Rounds(1).Survives(healthyBudget, f.cut())
+		f.topic.RequireStored()
+	}},
+	"prefetching": {consumes: true, weak: true, run: func(f *fixture) {
+		f.topic.Append(f.backlog())
+		f.topic.Feed()
+		f.env.Busy(f.consumer()).Rounds(1).Survives(f.budget(), f.cut())
+		f.requireNoStall()
+		f.topic.RequireHandled(healthyBudget)
+	}},
+	"consumer loop": {consumes: true, run: func(f *fixture) {
+		receive, client, err := f.consumer()()
+		if err != nil {
+			f.t.Fatal(err)
+		}
+		f.env.CloseAtEnd("the consumer", func() { _ = client.Close() })
+		f.env.Go(func(ctx context.Context) {
+			for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
+				_ = receive(ctx) // It fails during the fault.
+			}
+		})
+		f.topic.Feed()
+		f.env.Inject(f.cut())
+		f.topic.RequireHandled(f.budget())
+	}},
+}
+
+func TestNoPlantedBugIsGreenAndNoHealthyClientIsBlamed(t *testing.T) {
+	tier.Harness(t)
+	for _, b := range []struct {
+		name      string
+		start     func(*fixture)
+		behaviors []behavior
+	}{
+		{"kafka", startKafka, []behavior{neverReconnects, hangs, stopsCommitting, loses, repeats, slow, batching, inJSON, inProtobuf}},
+		{"pulsar", startPulsar, []behavior{neverReconnects, slow}},
+		{"rocketmq", startRocketMQ, []behavior{neverReconnects, slow}},
+	} {
+		t.Run(b.name, func(t *testing.T) {
+			redirectRocketMQLog(t)
+			var running errgroup.Group // The cases mostly wait, so more of them run than -parallel would allow.
+			running.SetLimit(24)
+			for _, behavior := range b.behaviors {
+				for name, way := range ways {
+					if behavior == stopsCommitting && !way.consumes {
+						continue
+					}
+					running.Go(func() error {
+						t.Run(name+", "+string(behavior), func(t *testing.T) {
+							assertVerdict(t, runCase(t, behavior, b.start, way.run), symptoms[behavior], way.weak)
+						})
+						return nil
+					})
+				}
+			}
+			assert.NoError(t, running.Wait())
+		})
+	}
+}
+
+func assertVerdict(t *testing.T, r *result, symptom testenv.Symptom, weak bool) {
+	t.Helper()
+	switch reported := r.attributes; {
+	case symptom == "":
+		assert.Equal(t, string(evidence.Recovered), reported["verdict"])
+	case weak && symptom == testenv.Stall && reported["reason_kind"] == string(evidence.RecoveryNotSeen):
+	default:
+		assert.Equal(t, string(evidence.Client), reported["at_fault"])
+		assert.Contains(t, reported["failed_checks"], `"symptom":"`+symptom+`"`)
+	}
+}
+
+// result is a test that keeps the verdict of its case, which does not fail it.
+type result struct {
+	testing.TB
+	outer      *testing.T
+	attributes map[string]string
+}
+
+func (r *result) Attr(key, value string)            { r.attributes[key] = value }
+func (r *result) Log(args ...any)                   { r.outer.Log(args...) }
+func (r *result) Error(args ...any)                 { r.Log(args...) }
+func (r *result) Fatal(args ...any)                 { r.Log(args...); r.SkipNow() }
+func (r *result) Fatalf(format string, args ...any) { r.Fatal(fmt.Sprintf(format, args...)) }
+
+func runCase(outer *testing.T, b behavior, start, steps func(*fixture)) *result {
+	r := &result{outer: outer, attributes: map[string]string{}}
+	outer.Run("case", func(t *testing.T) {
+		r.TB = t
+		f := &fixture{t: r, behavior: b}
+		start(f)
+		steps(f)
+	})
+	return r
+}
+
+// fixture is one case of the table.
+type fixture struct {
+	t        testing.TB
+	behavior behavior
+	env      *testenv.Env
+	links    *testenv.Broker
+	topic    *numbered.Topic
+	// connect opens a real client, which produces or consumes.
+	connect func(b behavior, consumes bool) (client, error)
+	// hurt says that the fault has begun, and healed that it is over.
+	hurt, healed atomic.Bool
+}
+
+const healthyBudget = time.Minute
+
+func (f *fixture) stalls() bool { return f.behavior == neverReconnects || f.behavior == hangs }
+
+func (f *fixture) budget() time.Duration {
+	if f.stalls() {
+		return 10 * time.Second
+	}
+	return healthyBudget
+}
+
+// backlog outlasts the case if the client has to pass on what it has prefetched.
+func (f *fixture) backlog() int {
+	if f.behavior == neverReconnects {
+		return 2000
+	}
+	return 20
+}
+
+// requireNoStall ends a case whose stall has passed Survives, so that the checks of the topic do not hide that.
+func (f *fixture) requireNoStall() {
+	if f.stalls() {
+		f.t.Fatal("Survives has passed")
+	}
+}
+
+func (f *fixture) cut() testenv.Fault {
+	cut := f.links.Cut()
+	heal := cut.Heal
+	cut.Heal = func(ctx context.Context) error { f.healed.Store(true); return heal(ctx) }
+	return cut.Then(func(context.Context) error { f.hurt.Store(true); return nil }).For(2 * time.Second)
+}
+
+func (f *fixture) spec() (s numbered.Spec) {
+	switch f.behavior {
+	case inJSON:
+		s.Encode = func(number string) []byte { return fmt.Appendf(nil, `{"id":%q}`, number) }
+		s.Decode = func(value []byte) (string, error) {
+			var order struct{ ID string }
+			err := json.Unmarshal(value, &order)
+			return order.ID, err
+		}
+	case inProtobuf:
+		s.Encode = func(number string) []byte { value, _ := proto.Marshal(wrapperspb.String(number)); return value }
+		s.Decode = func(value []byte) (string, error) {
+			var order wrapperspb.StringValue
+			err := proto.Unmarshal(value, &order)
+			return order.GetValue(), err
+		}
+	}
+	return s
+}

@@ -1,0 +1,100 @@
+//go:build !brokerfault_fallbacks
+
+package dial
+
+import (
+	"encoding/binary"
+	"errors"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// These are from linux/sock_diag.h, linux/inet_diag.h and linux/tcp.h.
+const (
+	// destroyedSockets selects the multicast groups for TCP over IPv4 and IPv6, which need no privileges.
+	destroyedSockets = 1<<0 | 1<<2
+
+	// The offsets in an inet_diag_msg.
+	portOffset, addressOffset, cookieOffset, attributesOffset = 6, 24, 44, 72
+	// tcpInfo is the attribute INET_DIAG_INFO, in which tcpi_bytes_acked has this offset.
+	tcpInfo, acknowledgedOffset = 2, 120
+)
+
+// WatchFailures counts the dials of clients that fail at the address, until stop is called. No listener sees such a
+// dial, but the kernel reports its socket when the client closes it. A kernel without sock_diag reports nothing.
+func (l *Listener) WatchFailures() (stop func()) {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_SOCK_DIAG)
+	if err != nil {
+		return func() {}
+	}
+	reports := os.NewFile(uintptr(fd), "sock_diag")
+	var reading sync.WaitGroup
+	if unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: destroyedSockets}) == nil {
+		reading.Go(func() { l.countFailures(reports) })
+	}
+	return func() {
+		_ = reports.Close()
+		reading.Wait()
+	}
+}
+
+func (l *Listener) countFailures(reports *os.File) {
+	buffer := make([]byte, 4096)
+	for {
+		n, err := reports.Read(buffer)
+		if err != nil && !errors.Is(err, unix.ENOBUFS) { // After an overflow, the reports resume.
+			return
+		}
+		target, cookie := failedDial(buffer[:n])
+		if target.String() != l.address {
+			continue
+		}
+		if _, own := l.cookies.LoadAndDelete(cookie); !own {
+			l.failures.Add(1)
+		}
+	}
+}
+
+// failedDial returns the target and the cookie of a destroyed socket, or zero values if its SYN was acknowledged.
+func failedDial(report []byte) (target netip.AddrPort, cookie uint64) {
+	if len(report) < unix.NLMSG_HDRLEN+attributesOffset {
+		return target, 0
+	}
+	socket, order := report[unix.NLMSG_HDRLEN:], binary.NativeEndian
+	info := attribute(socket[attributesOffset:], tcpInfo)
+	if len(info) < acknowledgedOffset+8 || order.Uint64(info[acknowledgedOffset:]) > 0 {
+		return target, 0
+	}
+	address := netip.AddrFrom16([16]byte(socket[addressOffset:])).Unmap()
+	if socket[0] == unix.AF_INET {
+		address = netip.AddrFrom4([4]byte(socket[addressOffset:]))
+	}
+	cookie = uint64(order.Uint32(socket[cookieOffset:])) | uint64(order.Uint32(socket[cookieOffset+4:]))<<32
+	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(socket[portOffset:])), cookie
+}
+
+// attribute returns the value of a netlink attribute, or nil.
+func attribute(all []byte, kind uint16) []byte {
+	for len(all) >= unix.NLA_HDRLEN {
+		size := int(binary.NativeEndian.Uint16(all))
+		if size < unix.NLA_HDRLEN || size > len(all) {
+			break
+		}
+		if binary.NativeEndian.Uint16(all[2:]) == kind {
+			return all[unix.NLA_HDRLEN:size]
+		}
+		aligned := (size + unix.NLA_ALIGNTO - 1) / unix.NLA_ALIGNTO * unix.NLA_ALIGNTO
+		all = all[min(aligned, len(all)):]
+	}
+	return nil
+}
+
+// cookieOf returns the number by which the kernel's reports identify a socket.
+func cookieOf(socket syscall.RawConn) (cookie uint64) {
+	_ = socket.Control(func(fd uintptr) { cookie, _ = unix.GetsockoptUint64(int(fd), unix.SOL_SOCKET, unix.SO_COOKIE) })
+	return cookie
+}

@@ -1,0 +1,10 @@
+//go:build !linux || brokerfault_fallbacks
+
+package dial
+
+import "syscall"
+
+// WatchFailures counts nothing: only Linux reports the dials that it has refused.
+func (*Listener) WatchFailures() (stop func()) { return func() {} }
+
+func cookieOf(syscall.RawConn) uint64 { return 0 }

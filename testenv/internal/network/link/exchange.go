@@ -1,0 +1,108 @@
+package link
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// tlsHandshake is the first byte of a TLS connection.
+	tlsHandshake = 0x16
+	// maxAlertBytes is more than a server sends to reject a TLS client after its own hello.
+	maxAlertBytes = 128
+)
+
+// Traffic says when the clients of a link last worked with its target. Zero is never.
+type Traffic struct {
+	// Exchanged is when bytes last passed on an intact connection whose client has had a response. A TLS handshake that
+	// fails does not count, and neither do the connections of the harness, of witnesses and of nodes.
+	Exchanged time.Time
+	// Harmed is when a client last lost a connection, got an error response, or had bytes withheld.
+	Harmed time.Time
+}
+
+// Plus returns the later times of both.
+func (t Traffic) Plus(other Traffic) Traffic {
+	if other.Exchanged.After(t.Exchanged) {
+		t.Exchanged = other.Exchanged
+	}
+	if other.Harmed.After(t.Harmed) {
+		t.Harmed = other.Harmed
+	}
+	return t
+}
+
+// Traffic returns the times so far.
+func (l *Link) Traffic() Traffic { return Traffic{l.clients.exchanged.load(), l.clients.harmed.load()} }
+
+// RecognizeNodes sets the function that reports whether the first bytes of a connection are those of a broker's node.
+func (l *Link) RecognizeNodes(isNode func(first []byte) bool) { l.isNode.Store(&isNode) }
+
+// SetWitnessing says whether new connections are those of a witness.
+func (l *Link) SetWitnessing(witnessing bool) { l.witnessing.Store(witnessing) }
+
+// SetLockedOut is a cut that no healing ends, and that spares the harness and the nodes.
+func (l *Link) SetLockedOut(lockedOut bool) {
+	l.lockedOut.Store(lockedOut)
+	l.eachOpen(func(s *session) bool { return s.dialogue.asked.Load() && s.isLockedOut() && s.abort() })
+}
+
+// dialogue follows the beginning of a connection.
+type dialogue struct {
+	ofWitness bool
+	// asked says that the client has sent its first bytes, which have set ofNode and encrypted.
+	asked, ofNode, encrypted atomic.Bool
+	// responded says that the target has sent bytes since then, and askedAgain that the client has too.
+	responded, askedAgain atomic.Bool
+	// afterHello counts the target's bytes from then on.
+	afterHello atomic.Int64
+}
+
+// noteRequest gets the bytes that the client has sent, before any filter.
+func (s *session) noteRequest(data []byte) {
+	d := &s.dialogue
+	if d.asked.Load() {
+		d.askedAgain.Store(d.responded.Load())
+		return
+	}
+	isNode := s.link.isNode.Load()
+	d.ofNode.Store(isNode != nil && (*isNode)(data))
+	d.encrypted.Store(data[0] == tlsHandshake)
+	d.asked.Store(true)
+}
+
+// noteDelivery is called before n bytes are written to either side.
+func (s *session) noteDelivery(direction Direction, n int) {
+	d := &s.dialogue
+	if direction == Down && d.asked.Load() {
+		if d.askedAgain.Load() {
+			d.afterHello.Add(int64(n))
+		}
+		d.responded.Store(true)
+	}
+	established := d.responded.Load() && (!d.encrypted.Load() || d.afterHello.Load() > maxAlertBytes)
+	intact := !s.counted.Load() && (direction == Up || !s.up.ended.Load())
+	ofOthers := d.ofWitness || d.ofNode.Load()
+	if established && intact && !ofOthers {
+		s.clients.exchanged.note()
+	}
+}
+
+func (s *session) isLockedOut() bool {
+	return s.link.lockedOut.Load() && s.clients == &s.link.clients && !s.dialogue.ofNode.Load()
+}
+
+// epoch lets a moment keep the monotonic clock in an integer.
+var epoch = time.Now()
+
+// moment is the latest time at which something has happened.
+type moment struct{ sinceEpoch atomic.Int64 }
+
+func (m *moment) note() { m.sinceEpoch.Store(int64(time.Since(epoch))) }
+
+func (m *moment) load() time.Time {
+	if d := m.sinceEpoch.Load(); d != 0 {
+		return epoch.Add(time.Duration(d))
+	}
+	return time.Time{}
+}

@@ -1,0 +1,158 @@
+package testenv
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// roundTrip is the call of a client that connects each time.
+func roundTrip(l *link.Link) Probe {
+	return func(context.Context) error {
+		conn, err := net.Dial("tcp", l.Address())
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		return echoes(conn)
+	}
+}
+
+// afterCut runs the end of a case whose client has lost its connection.
+func afterCut(t *testing.T, strict bool, end func(e *Env, cut *Injected, call Probe)) *double {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		e.faults.Strict = strict
+		b := echoBroker(t, e, "one")
+		connected(t, b, "one")
+		end(e, e.Inject(b.Cut()), roundTrip(b.links["one/client"]))
+	})
+	return d
+}
+
+func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
+	t.Parallel()
+	const short = time.Second
+	for name, tt := range map[string]struct {
+		end           func(e *Env, call Probe)
+		strict, other lifecycle.Consequence
+	}{
+		"a round trip": {end: func(e *Env, call Probe) { e.Recovers("it works", time.Minute, call) }},
+		"an error, and then a round trip": {end: func(e *Env, call Probe) {
+			e.Recovers("the call returns", time.Minute, isReady)
+			e.Recovers("it works", time.Minute, call)
+		}},
+		"only Close": {func(e *Env, _ Probe) { e.Within("it closes", time.Minute, isReady) }, lifecycle.Warns, lifecycle.Passes},
+		"no traffic": {func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }, lifecycle.Unproven, lifecycle.Warns},
+		"the traffic of a witness": {func(e *Env, call Probe) {
+			e.Recovers("it works", short, isReady)
+			e.ask(&witness{probe: call})
+		}, lifecycle.Unproven, lifecycle.Warns},
+		"traffic only after the next fault": {func(e *Env, call Probe) {
+			e.Recovers("it works", short, isReady)
+			e.Inject(e.brokers[0].Cut()).Heal()
+			e.Recovers("it works", time.Minute, call)
+		}, lifecycle.Unproven, lifecycle.Passes},
+	} {
+		for strict, want := range map[bool]lifecycle.Consequence{true: tt.strict, false: tt.other} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				d := afterCut(t, strict, func(e *Env, cut *Injected, call Probe) {
+					cut.Heal()
+					tt.end(e, call)
+				})
+				assert.Equal(t, want == lifecycle.Unproven, d.Failed(), d.text())
+				assert.Equal(t, want == lifecycle.Unproven, d.attrs["reason_kind"] == string(evidence.RecoveryNotSeen), d.text())
+				assert.Equal(t, want == lifecycle.Warns, strings.Contains(d.attrs["warnings"], evidence.RecoverySeenCheck), d.text())
+			})
+		}
+	}
+}
+
+func TestCaseThatEndsDuringItsFaultNeedsNoTrafficAndHasNoControl(t *testing.T) {
+	d := afterCut(t, true, func(e *Env, _ *Injected, _ Probe) { e.Within("it closes", time.Minute, isReady) })
+	d.requireVerdict(t, "recovered")
+	assert.Empty(t, d.attrs["warnings"])
+	assert.NotContains(t, d.attrs["details"], "faults_ended")
+}
+
+func TestControlKeepsTheBrokerFromTheClientAfterTheLastFault(t *testing.T) {
+	key, value, _ := strings.Cut(evidence.LockOuts{"": {"double": 2}}.Variable(), "=")
+	t.Setenv(key, value)
+	d := afterCut(t, true, func(e *Env, cut *Injected, call Probe) {
+		cut.Heal()
+		e.Recovers("it works after the first", time.Minute, call)
+		e.Inject(e.brokers[0].Cut()).Heal()
+		e.Recovers("it works after the last", time.Second, call)
+	})
+	d.requireVerdict(t, "not recovered")
+	assert.Equal(t, "it works after the last", d.attrs["failed_wait"])
+	assert.Contains(t, d.attrs["details"], `"faults_ended":2`)
+}
+
+func TestClientIsBlamedOnlyIfItCouldHaveSucceeded(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		fault   func(*Broker) Fault
+		atFault string
+	}{
+		"a cut that is over": {func(b *Broker) Fault { return b.Cut().For(time.Millisecond) }, "client"},
+		"silent connections": {(*Broker).SilenceConnections, "client"},
+		"a lasting cut":      {func(b *Broker) Fault { return b.Cut().Lasting() }, "unknown"},
+		"a lasting throttle": {func(b *Broker) Fault { return b.Throttle(1000).Lasting() }, "unknown"},
+	} {
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := New(tb, Case{})
+			b := echoBroker(t, e, "one")
+			connected(t, b, "one")
+			e.Inject(tt.fault(b))
+			hooks.Of(e).WithWitness("the reference client works", isReady)
+			e.Check("it works", func(context.Context) error { return WithSymptom(Stall, errRejected) })
+		})
+		assert.Equal(t, tt.atFault, d.attrs["at_fault"], "%s: %s", name, d.text())
+	}
+}
+
+func TestBusyClientThatTheCaseNeverAsksAboutHasToWorkAgain(t *testing.T) {
+	hangs := func(ctx context.Context, _ time.Duration) error { <-ctx.Done(); return nil }
+	fails := func(context.Context, time.Duration) error { return errRejected }
+	isLate := func(_ context.Context, since time.Duration) error { return rejectedIf(since < 40*time.Second) }
+	for name, tt := range map[string]struct {
+		call    func(ctx context.Context, sinceFault time.Duration) error
+		healed  bool
+		verdict string
+	}{
+		"it hangs":                  {hangs, true, "not recovered"},
+		"it hangs during the fault": {hangs, false, "not recovered"},
+		"it fails":                  {fails, true, "environment"},
+		"it fails during the fault": {fails, false, "recovered"},
+		"it recovers late":          {isLate, true, "recovered"},
+	} {
+		s := &simulated{outcome: func(ctx context.Context, client int, since time.Duration) error {
+			if client > 1 {
+				return nil
+			}
+			return tt.call(ctx, since)
+		}}
+		d := timedScenario(t, func(tb testing.TB) {
+			e, f := New(tb, Case{}), s.fault()
+			f.Heal = isReady
+			e.Busy(s.open)
+			if injected := e.Inject(f); tt.healed {
+				injected.Heal()
+			}
+			e.Check("something else holds", isReady)
+		})
+		require.Equal(t, tt.verdict, d.attrs["verdict"], "%s: %s", name, d.text())
+	}
+}
