@@ -75,7 +75,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
 	e.busy, e.faults.Strict = append(e.busy, c), true
 	c.takeWitness()
-	opened := time.Now()
+	opened, published := time.Now(), publishedTo(e.brokers)
 	started := c.starter(open, c.calls, &c.retire)
 	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
 		if err := started(); err != nil {
@@ -84,7 +84,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 		return c.calls.steady(ctx)
 	})
 	c.claim = lifecycle.Claim{Busy: true, Unlinked: trafficOf(e.brokers).Exchanged.Before(opened)}
-	if publishedTo(e.brokers) > 0 {
+	if publishedTo(e.brokers) > published {
 		c.recognizeProducer()
 	}
 	for _, other := range e.busy {

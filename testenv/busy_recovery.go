@@ -46,9 +46,11 @@ func (c *BusyClient) confirm(r *claimedRecovery, deadline time.Time) {
 	e.t.Helper()
 	c.recoveredFrom = e.faults.Latest()
 	r.watch(e, deadline, e.confirmation(c.claim))
-	sharesLinks := c.claim.Publishes && len(c.otherProducers()) > 0
-	if r.missing == nil && sharesLinks && c.calls.latestError() == nil {
-		if !c.publishesAlone(max(time.Until(deadline), e.scaled(steadyFor))) {
+	// The closed client of an asynchronous probe looks like a stalled one, so one that the case has left needs only one message.
+	mayBeClosed := r.budget == 0 && (c.calls.latestError() != nil || len(c.otherProducers()) == 0)
+	// The first messages may have been retries, or those of another client.
+	if r.missing == nil && c.claim.Publishes && !mayBeClosed {
+		if !c.publishesAlone(max(time.Until(deadline), e.scaled(meetLimit))) {
 			r.missing = lifecycle.ErrNoMessage
 		}
 	}
@@ -63,7 +65,7 @@ func (c *BusyClient) confirm(r *claimedRecovery, deadline time.Time) {
 // recognizeProducer notes whether the client's calls send messages: the links see some, and none while the calls pause.
 // The heartbeats of such a client do not show that it has recovered, and neither does the traffic of other clients.
 func (c *BusyClient) recognizeProducer() {
-	if c.publishesAlone(lingerFor) {
+	if c.publishesAlone(steadyFor / 2) {
 		defer c.env.pauseCalls(append(c.otherProducers(), c))()
 		c.claim.Publishes = !c.env.seesMessage(lingerFor)
 	}

@@ -18,7 +18,7 @@ type Claim struct {
 // What the links can miss of a recovery.
 var (
 	ErrNoExchange = errors.New("the links saw no exchange between the client and the broker after the fault")
-	ErrNoMessage  = errors.New("the client sent messages to the broker before the fault, and the links saw none after it")
+	ErrNoMessage  = errors.New("the client sent messages to the broker before the fault, and the links see none any more")
 )
 
 // Confirm returns nil if the links have seen the client work with the broker after the fault.
