@@ -30,31 +30,33 @@ type backend struct {
 	// hidesDelivered reports whether the broker delivers a message again only after a time, if its first delivery was
 	// lost. It is nil if the broker never does.
 	hidesDelivered func() bool
+	// subscriptionTypes is nil except on Pulsar.
+	subscriptionTypes func(context.Context) ([]string, error)
 }
 
-func create(env *testenv.Env, broker any, spec Spec, form traffic.Form) (backend, error) {
+func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
 	if _, is := broker.(*testenv.RocketMQ); spec.FIFO && !is {
 		return backend{}, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
 	}
 	switch b := broker.(type) {
 	case *testenv.Kafka:
-		return createOnKafka(env, b, spec, form)
+		return createOnKafka(env, b, spec, form, keys)
 	case *testenv.Pulsar:
-		return createOnPulsar(env, b, spec, form)
+		return createOnPulsar(env, b, spec, form, keys)
 	}
-	return createOnRocketMQ(env, broker.(*testenv.RocketMQ), spec, form)
+	return createOnRocketMQ(env, broker.(*testenv.RocketMQ), spec, form, keys)
 }
 
-func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form) (backend, error) {
+func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
 	b := backend{partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true}
-	b.store = store.Kafka{Client: store.KafkaClient(env, k), Topic: spec.Name, Group: spec.Group, Form: form}
+	b.store = store.Kafka{Client: store.KafkaClient(env, k), Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys}
 	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
 }
 
 // keeper is a subscription that acknowledges nothing, so that the broker keeps all messages for the checks.
 const keeper = "brokerfault-keeper"
 
-func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic.Form) (backend, error) {
+func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
 	topic := spec.Name
 	if !strings.Contains(topic, "/") {
 		topic = "public/default/" + topic
@@ -62,8 +64,11 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 	if !strings.Contains(topic, "://") {
 		topic = "persistent://" + topic
 	}
-	s := store.Pulsar{Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group, Partitioned: spec.Partitions > 0, Form: form}
-	b := backend{store: s, partitions: max(1, spec.Partitions)}
+	s := store.Pulsar{
+		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
+		Partitioned: spec.Partitions > 0, Form: form, Keys: keys,
+	}
+	b := backend{store: s, partitions: max(1, spec.Partitions), subscriptionTypes: s.SubscriptionTypes}
 	if s.Partitioned {
 		if err := p.CreatePartitionedTopic(env.Context(), topic, spec.Partitions); err != nil {
 			return b, err
@@ -72,7 +77,7 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 	return b, p.CreateSubscription(env.Context(), topic, keeper)
 }
 
-func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form traffic.Form) (backend, error) {
+func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
 	ctx, topic := env.Context(), testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
 	if spec.FIFO {
 		topic.Type = "FIFO"
@@ -96,7 +101,9 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 	connected := hooks.OfBroker(r.Proxy()).ClientConnections()
 	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientConnections() > connected }
 	return backend{
-		store:      store.RocketMQ{Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form},
+		store: store.RocketMQ{
+			Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form, Keys: keys,
+		},
 		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: usesProxy,
 	}, err
 }

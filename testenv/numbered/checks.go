@@ -1,11 +1,11 @@
 package numbered
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +20,8 @@ import (
 const (
 	// commitLimit is how long a consumer gets to commit what it has handled. Most commit every five seconds at the latest.
 	commitLimit = 7 * time.Second
+	// lingerLimit is how long a producer gets to send what it has acknowledged early.
+	lingerLimit = 10 * time.Second
 	// settleFor lets the acknowledgements and the duplicates that are on their way arrive.
 	settleFor = 2 * time.Second
 )
@@ -46,7 +48,14 @@ func (t *Topic) RequireStored() {
 	}
 	t.env.RecordCount("acknowledged", acknowledged)
 	defer t.takeWitness()()
-	t.report.Judge(topic, check.TopicNoLoss)
+	topic, late := t.awaitLateMessages(topic)
+	t.rejectUnknownStored(topic)
+	if t.report.Judge(topic, check.TopicNoLoss) && len(late) > 0 {
+		early := check.TopicNoLoss.At(check.Advisory).Saying("a message is stored before it is acknowledged")
+		early.Symptom = evidence.Violation
+		early.Hint = "if the producer only queues a message, use Next in place of Send, and call done with the broker's result"
+		t.report.Conclude(early, check.Listing("acknowledged early, and stored only later", late))
+	}
 	duplicates := withHint(check.TopicNoDuplicates, "make the producer idempotent, and leave retries to it; "+allowRepeats)
 	if !t.backend.deduplicates && !t.spec.ExactlyOnce {
 		duplicates = withHint(duplicates.At(check.Advisory), "set ExactlyOnce in the topic's Spec to fail the case, or Repeats to accept them")
@@ -55,6 +64,27 @@ func (t *Topic) RequireStored() {
 	if !t.spec.AnyOrder {
 		t.report.Judge(topic, withHint(check.TopicOrder, "if the producer promises no order, set AnyOrder in the topic's Spec"))
 	}
+	if !t.spec.AnyOrder && t.spec.Keys > 0 {
+		t.report.Judge(topic, check.TopicKeyAffinity)
+	}
+}
+
+// awaitLateMessages reads the topic again while acknowledged messages are missing, since they may be in the producer's
+// buffer. It returns a read in which the same messages are due, and those that the first read lacked.
+func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Violation) {
+	t.report.T.Helper()
+	missing := first.Evaluate(check.TopicNoLoss).Violations
+	if len(missing) == 0 {
+		return first, nil
+	}
+	latest := first
+	isMissing := func(v check.Violation) bool { return latest.Copies(v.ID) == 0 }
+	deadline := time.Now().Add(hooks.Of(t.env).Scaled(lingerLimit))
+	for slices.ContainsFunc(missing, isMissing) && time.Now().Before(deadline) {
+		workload.Sleep(t.env.Context(), time.Second)
+		latest = cmp.Or(t.readBack(t.messages.Peek), latest)
+	}
+	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), missing
 }
 
 // requireNewAcknowledgement finds an asynchronous producer that takes messages but delivers none, since its calls
@@ -103,13 +133,30 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.Judge(topic, withHint(check.ConsumerNoPhantoms, "pass Handled the value of a message of this topic, or set Encode and Decode in its Spec"))
 	t.judgeDuplicates(topic)
 	if !t.deliversInAnyOrder() {
-		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a pool of workers, set AnyOrder in the topic's Spec"))
+		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a pool of workers, set Keys or AnyOrder in the topic's Spec"))
 	}
 }
 
 func (t *Topic) deliversInAnyOrder() bool {
-	shared := func(kind string) bool { return strings.Contains(strings.ToLower(kind), "shared") }
-	return t.spec.AnyOrder || t.backend.anyOrder || slices.ContainsFunc(t.env.Observed("subscription type"), shared)
+	t.report.T.Helper()
+	t.noteSubscriptionTypes()
+	types := slices.Concat(t.subscriptionTypes, t.env.Observed("subscription type"))
+	isUnordered := func(kind string) bool { return kind == "Shared" || kind == "Key_Shared" && t.spec.Keys == 0 }
+	return t.spec.AnyOrder || t.backend.anyOrder || slices.ContainsFunc(types, isUnordered)
+}
+
+// noteSubscriptionTypes asks the broker, because TLS hides the types from the links. A broker that has loaded the topic
+// anew knows a type only once a consumer is back.
+func (t *Topic) noteSubscriptionTypes() {
+	t.report.T.Helper()
+	if t.backend.subscriptionTypes == nil {
+		return
+	}
+	t.withReference(func(ctx context.Context) error {
+		types, err := t.backend.subscriptionTypes(ctx)
+		t.subscriptionTypes = append(t.subscriptionTypes, types...)
+		return err
+	})
 }
 
 // awaitHandled reads the topic, and reports whether all its messages are handled within the budget.
@@ -126,16 +173,20 @@ func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took tim
 	if err == nil {
 		return topic, took, t.report.ConcludeAt(c, &result, nil)
 	}
+	if !history.Query(t.history, hasDeliveries) {
+		t.rejectUnknownHandled(topic)
+	}
 	err = fmt.Errorf("after %v, %w", limit, err)
 	c.Symptom = evidence.Stall
 	skipped := check.Query(topic, hasSkipped)
+	keepsPartitionOrder := t.spec.Keys == 0 && !t.deliversInAnyOrder()
 	switch {
 	case t.backend.hidesDelivered != nil && t.backend.hidesDelivered() && (skipped || t.spec.FIFO):
 		// The reference client cannot show whether the broker has offered these messages again, so it is no witness.
 		c.Hint = "RocketMQ hides a message whose delivery was lost for its invisible time, which the proxy renews for a push consumer; give the check a longer budget"
 		defer hooks.Of(t.env).WithWitness("", nil)()
 		return topic, took, t.report.ConcludeAt(c, &result, err)
-	case skipped && (!t.deliversInAnyOrder() || len(t.commits.behind(handledUpTo(topic))) == 0):
+	case skipped && (keepsPartitionOrder || len(t.commits.behind(handledUpTo(topic))) == 0):
 		c.Symptom, err = evidence.Loss, fmt.Errorf("%w, although later messages were", err)
 	}
 	defer t.takeWitness()()
@@ -203,17 +254,20 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 // prepareForFault makes sure that the consumer runs, and notes which messages must not come again.
 func (t *Topic) prepareForFault() {
 	t.report.T.Helper()
+	defer t.pace.keepBatch()
+	t.checkSentValues()
 	if t.feeding {
-		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
-		workload.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
+		t.awaitConsumer()
 	}
-	if !history.Query(t.history, hasDeliveries) {
+	if !history.Query(t.history, hasDeliveries) && !history.Query(t.history, hasUnknownValues) {
 		return
 	}
 	topic := t.readBack(t.messages.Peek)
 	if topic == nil {
 		return
 	}
+	t.rejectUnknownHandled(topic)
+	t.noteSubscriptionTypes()
 	if t.feeding {
 		t.excuseMessagesBeforeStart(topic)
 	}
@@ -233,19 +287,6 @@ func hasDeliveries(s *history.State) bool {
 		}
 	}
 	return false
-}
-
-func (t *Topic) reachesAllPartitions(context.Context) error {
-	for p := range t.messages.Partitions() {
-		if _, reached := t.reached.Load(p); reached {
-			continue
-		}
-		if foreign := history.Query(t.history, func(s *history.State) []string { return slices.Clone(s.Foreign) }); len(foreign) > 0 {
-			return fmt.Errorf("Handled has got %.60q, which is no message of this topic", foreign[0])
-		}
-		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it", p, t.Name)
-	}
-	return nil
 }
 
 // excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default.

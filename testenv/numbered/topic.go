@@ -17,12 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
-const (
-	// feedInterval is the time between two messages of a partition.
-	feedInterval = 50 * time.Millisecond
-	// maxPartitions and maxAppend bound the work of the reference client.
-	maxPartitions, maxAppend = 100, 100_000
-)
+// maxPartitions and maxAppend bound the work of the reference client.
+const maxPartitions, maxAppend = 100, 100_000
 
 // Spec describes a topic, and what its clients promise. The zero value is one partition with unique names, whose
 // messages arrive at least once and in order.
@@ -36,7 +32,8 @@ type Spec struct {
 	Partitions int
 	// FIFO creates a FIFO topic and an orderly group on RocketMQ, which otherwise promises no order.
 	FIFO bool
-	// AnyOrder allows any order, as for a pool of workers. It is implied for Pulsar's shared subscriptions.
+	// AnyOrder allows any order, as for a pool of workers. It is implied for Pulsar's Shared subscriptions, and
+	// for Key_Shared ones without Keys.
 	AnyOrder bool
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if the fault can have interrupted its commit.
@@ -47,6 +44,9 @@ type Spec struct {
 	// number as text.
 	Encode func(number string) []byte
 	Decode func(value []byte) (number string, err error)
+	// Keys is the number of keys in each partition, which its messages take in turn. Order is then required only within
+	// a key. A producer gets the key from [Topic.Key]. On a FIFO topic it is the message group. Zero is no keys.
+	Keys int
 }
 
 // Broker is a running broker of any kind.
@@ -54,7 +54,7 @@ type Broker interface {
 	*testenv.Kafka | *testenv.Pulsar | *testenv.RocketMQ
 }
 
-// Topic is a topic of numbered messages. Any goroutine may call Handled, Send, Next, Read and Committed. The other
+// Topic is a topic of numbered messages. Any goroutine may call Handled, Send, Next, Key, Read and Committed. The other
 // methods are for the test's goroutine.
 type Topic struct {
 	// Name and Group are for the client under test.
@@ -68,12 +68,13 @@ type Topic struct {
 	messages *workload.Topic
 	report   report.Reporter
 	commits  *commits
+	pace     *pace
 
-	// partitionOf has the partition of each message that Feed has appended, and reached has the partitions of which
-	// the handler has got one.
-	partitionOf, reached sync.Map
-	callers              callers
-	feeding, checked     bool
+	callers callers
+	// feeding, appended and checked say that the case has called Feed, Append and a check.
+	feeding, appended, checked bool
+	// subscriptionTypes has those that Pulsar has reported so far.
+	subscriptionTypes []string
 	// positionAtFault is the group's committed position when the first fault began.
 	positionAtFault []int64
 	// used says that the client under test has sent or handled a message.
@@ -93,18 +94,21 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
 		private.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
+	case spec.Keys < 0:
+		private.Reject("Spec.Keys is %d: it cannot be negative", spec.Keys)
 	case spec.Repeats && spec.ExactlyOnce:
 		private.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
 	case t.form.Value(t.form.Stored("17")) != "17":
 		private.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
 	}
+	t.form.Decode = t.decode
 	var err error
-	if t.backend, err = create(env, broker, spec, t.form); err != nil {
+	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
 		private.Reject("create the numbered topic: %v", err)
 	}
-	// A reader's promise is that each message comes once.
-	t.history = history.New(history.Promises{Strict: true, Repeats: spec.Repeats, Reader: spec.ExactlyOnce})
-	t.messages = &workload.Topic{Store: t.backend.store, History: t.history}
+	t.history = history.New(history.Promises{Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0})
+	t.pace = newPace(t.backend.partitions)
+	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history}
 	t.commits = &commits{read: t.Committed}
@@ -120,30 +124,13 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	return t
 }
 
-// Feed makes the reference client append twenty messages a second to each partition, until the test ends. No
-// network fault hits the reference client. The first fault waits until [Topic.Handled] has seen every partition.
-func (t *Topic) Feed() {
-	if t.feeding {
-		return
-	}
-	t.feeding = true
-	for p := range t.messages.Partitions() {
-		t.env.Go(func(ctx context.Context) {
-			for ; ctx.Err() == nil; workload.Sleep(ctx, feedInterval) {
-				message := t.messages.Issue(history.Reference, 1)
-				t.partitionOf.Store(message.First, p)
-				_ = t.messages.AppendTo(ctx, p, message) // The broker may be down. The checks go by what is stored.
-			}
-		})
-	}
-}
-
 // Append makes the reference client append n messages to each partition now, up to 100,000.
 func (t *Topic) Append(n int) {
 	t.report.T.Helper()
 	if n < 1 || n > maxAppend {
 		hooks.Of(t.env).Reject("Append(%d): it takes 1 to %d", n, maxAppend)
 	}
+	t.appended = true
 	t.withReference(func(ctx context.Context) error {
 		_, err := t.messages.AppendToAll(ctx, n)
 		return err
@@ -151,7 +138,8 @@ func (t *Topic) Append(n int) {
 }
 
 // Handled notes that the handler under test has processed a message, and returns its number. value is the message's
-// value, or its number as text. The result is zero for a value that nobody sent, which fails [Topic.RequireHandled].
+// value, or its number as text. The result is zero for a value that nobody sent, which is a mistake of the case
+// before the first fault, and fails [Topic.RequireHandled] after it.
 func (t *Topic) Handled(value []byte) int {
 	t.used.Store(true)
 	id, _ := t.history.Deliver(0, t.form.Value(value))
@@ -159,14 +147,13 @@ func (t *Topic) Handled(value []byte) int {
 		return 0
 	}
 	t.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
-	if partition, fed := t.partitionOf.Load(id); fed {
-		t.reached.Store(partition, true)
-	}
+	t.pace.noteHandled(id, time.Now())
 	return int(id)
 }
 
 // Send gives the value of a new message to the producer under test, and returns its error. If that is nil, the message
-// has to be stored. Otherwise it may be stored or not. Calls that do not overlap have to be stored in order.
+// has to be stored. Otherwise it may be stored or not. Calls that do not overlap have to be stored in order. If send
+// only queues the message, use [Topic.Next].
 func (t *Topic) Send(send func(value []byte) error) error {
 	caller := t.callers.take()
 	defer t.callers.release(caller)

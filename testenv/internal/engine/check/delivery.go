@@ -160,7 +160,7 @@ func phantoms(v *View) []Violation {
 
 func replayed(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
-		if v.Reader {
+		if v.Reader || v.Once {
 			return len(p.Deliveries) > v.Copies(p.ID)
 		}
 		return !v.Replays && v.Copies(p.ID) == 1 &&

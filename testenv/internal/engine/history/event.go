@@ -202,4 +202,6 @@ type Promises struct {
 	Replays bool `json:"replays,omitempty"`
 	// Reader says that the consumer has no group and keeps its own position, so each record comes once and in order.
 	Reader bool `json:"reader,omitempty"`
+	// Once says that each record comes once, also to a group.
+	Once bool `json:"once,omitempty"`
 }

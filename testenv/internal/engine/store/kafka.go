@@ -22,20 +22,34 @@ func KafkaClient(env *testenv.Env, k *testenv.Kafka) *reference.Client {
 	return client
 }
 
+// Keys returns the key with which a value is appended. If it is nil, or returns "", the value has none.
+type Keys func(value string) string
+
+func (k Keys) of(value string) string {
+	if k == nil {
+		return ""
+	}
+	return k(value)
+}
+
 // Kafka is a topic and a consumer group.
 type Kafka struct {
 	Client       *reference.Client
 	Topic, Group string
 	Form         traffic.Form
+	Keys         Keys
 }
 
 func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
 
-// Append stores values without keys.
+// Append implements [workload.Store].
 func (s Kafka) Append(ctx context.Context, partition int, values []string) error {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {
 		records[i].Value = s.Form.Stored(v)
+		if key := s.Keys.of(v); key != "" {
+			records[i].Key = []byte(key)
+		}
 	}
 	return s.AppendRecords(ctx, partition, records)
 }

@@ -38,6 +38,7 @@ type Pulsar struct {
 	Topic, Subscription string
 	Partitioned         bool
 	Form                traffic.Form
+	Keys                Keys
 }
 
 func (s Pulsar) String() string {
@@ -56,7 +57,7 @@ func (s Pulsar) Partition(p int) string {
 func (s Pulsar) Append(ctx context.Context, partition int, values []string) error {
 	entries := make([]wire.Entry, len(values))
 	for i, v := range values {
-		entries[i].Payloads = [][]byte{s.Form.Stored(v)}
+		entries[i] = wire.Entry{Key: s.Keys.of(v), Payloads: [][]byte{s.Form.Stored(v)}}
 	}
 	return s.Client.Append(ctx, s.Partition(partition), entries...)
 }
@@ -82,8 +83,7 @@ func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) 
 		var stats struct {
 			Cursors map[string]struct{ MarkDeletePosition string }
 		}
-		path := "/admin/v2/" + strings.Replace(s.Partition(p), "://", "/", 1) + "/internalStats"
-		if err := s.Broker.Admin(ctx, http.MethodGet, path, nil, &stats); err != nil {
+		if err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(p)+"/internalStats", nil, &stats); err != nil {
 			return nil, err
 		}
 		cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
@@ -97,4 +97,20 @@ func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) 
 		offsets[p] = PulsarOffset(ledger, entry+1)
 	}
 	return offsets, nil
+}
+
+// SubscriptionTypes returns the types of the topic's subscriptions, such as "Key_Shared".
+func (s Pulsar) SubscriptionTypes(ctx context.Context) (types []string, err error) {
+	var stats struct {
+		Subscriptions map[string]struct{ Type string }
+	}
+	err = s.Broker.Admin(ctx, http.MethodGet, s.adminPath(0)+"/stats", nil, &stats)
+	for _, subscription := range stats.Subscriptions {
+		types = append(types, subscription.Type)
+	}
+	return types, err
+}
+
+func (s Pulsar) adminPath(partition int) string {
+	return "/admin/v2/" + strings.Replace(s.Partition(partition), "://", "/", 1)
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ type RocketMQ struct {
 	Queues int
 	FIFO   bool
 	Form   traffic.Form
+	Keys   Keys
 	// OnRead, if it is not nil, gets each message that is read back.
 	OnRead func(rocketmq.Message)
 }
@@ -40,17 +42,18 @@ func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
 	return s.Master(1 + partition/s.Queues), partition % s.Queues
 }
 
-// Append implements [workload.Store]. The messages of one queue of a FIFO topic form one message group.
+// Append implements [workload.Store]. On a FIFO topic, a key is a message group, and so is a queue without keys.
 func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
-	bodies, group := make([][]byte, len(values)), ""
+	messages := make([]rocketmq.Message, len(values))
 	for i, v := range values {
-		bodies[i] = s.Form.Stored(v)
-	}
-	if s.FIFO {
-		group = fmt.Sprint("reference-", partition)
+		key := s.Keys.of(v)
+		messages[i] = rocketmq.Message{Body: string(s.Form.Stored(v)), Properties: map[string]string{"KEYS": key}}
+		if s.FIFO {
+			messages[i].Group = cmp.Or(key, fmt.Sprint("reference-", partition))
+		}
 	}
 	server, queue := s.locate(partition)
-	return server.Send(ctx, s.Topic, queue, group, bodies)
+	return server.SendMessages(ctx, s.Topic, queue, messages)
 }
 
 // Read implements [workload.Store]. With an empty last, it returns what the queue has now.

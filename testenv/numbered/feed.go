@@ -1,0 +1,90 @@
+package numbered
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// Feed makes the reference client append up to twenty messages a second to each partition, until the test ends. It
+// follows the consumer's pace: it stays about three seconds of work, or one batch, ahead of [Topic.Handled], and adds
+// little to that during an outage. For a large backlog, call [Topic.Append].
+//
+// No network fault hits the reference client. The first fault waits until Handled has seen every partition.
+func (t *Topic) Feed() {
+	if !t.feeding {
+		t.feeding = true
+		t.env.Go(t.feed)
+	}
+}
+
+// feed returns when ctx has ended.
+func (t *Topic) feed(ctx context.Context) {
+	var feeders sync.WaitGroup
+	for p := range t.messages.Partitions() {
+		feeders.Go(func() {
+			for ; ctx.Err() == nil; workload.Sleep(ctx, feedInterval) {
+				if t.pace.wants(p, time.Now()) {
+					// The broker may be down. The checks go by what is stored.
+					_ = t.messages.AppendTo(ctx, p, t.messages.Issue(history.Reference, 1))
+				}
+			}
+		})
+	}
+	feeders.Wait()
+}
+
+// pacedStore reports all messages of the reference client to the topic's pace.
+type pacedStore struct {
+	workload.Store
+	topic *Topic
+}
+
+func (s pacedStore) Append(ctx context.Context, partition int, numbers []string) error {
+	for _, number := range numbers {
+		s.topic.pace.noteAppended(s.topic.find(number), partition, time.Now())
+	}
+	err := s.Store.Append(ctx, partition, numbers)
+	if err != nil {
+		s.topic.pace.noteFailed(partition, len(numbers))
+	}
+	return err
+}
+
+// awaitConsumer waits until the consumer reads every partition, and has caught up with what was fed before its start.
+func (t *Topic) awaitConsumer() {
+	t.report.T.Helper()
+	limit := hooks.Of(t.env).Scaled(check.ConsumerLimit)
+	hasUnknown := func() bool { return history.Query(t.history, hasUnknownValues) }
+	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
+		if hasUnknown() {
+			return nil
+		}
+		return t.reachesAllPartitions(ctx)
+	})
+	if hasUnknown() {
+		if topic := t.readBack(t.messages.Peek); topic != nil {
+			t.rejectUnknownHandled(topic)
+		}
+		// The case has stored these values itself.
+		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
+	}
+	workload.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
+	// The backlog of Append is meant to meet the fault.
+	if !t.appended {
+		t.await(limit, t.pace.isSettled)
+	}
+}
+
+func (t *Topic) reachesAllPartitions(context.Context) error {
+	if p := t.pace.firstUnreached(); p >= 0 {
+		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it", p, t.Name)
+	}
+	return nil
+}

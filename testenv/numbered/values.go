@@ -1,0 +1,128 @@
+package numbered
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// Key returns the key of a message, which a producer under test has to send with it. value is as for [Topic.Handled].
+// The result is empty without Spec.Keys, and for a value that nobody sent.
+func (t *Topic) Key(value []byte) string { return t.keyOf(t.form.Value(value)) }
+
+func (t *Topic) keyOf(number string) string {
+	id := t.find(number)
+	if t.spec.Keys == 0 || id == 0 {
+		return ""
+	}
+	// The reference client chooses partitions itself, so it shares no key with a producer that hashes them.
+	if at, appended := t.pace.placeOf(id); appended {
+		return fmt.Sprintf("key-%d-%d", at.partition, at.index%t.spec.Keys)
+	}
+	return fmt.Sprintf("key-%d", int(id)%(t.spec.Keys*t.backend.partitions))
+}
+
+// find returns the message with a number, or zero if nobody sent it.
+func (t *Topic) find(number string) history.ID {
+	return history.Query(t.history, func(s *history.State) history.ID { return s.Find(number) })
+}
+
+// decode returns the number of a value, which may be that number as text. Such a text can be valid in the case's format
+// too, as "34" is in protobuf. It counts as encoded only if Spec.Encode returns these very bytes.
+func (t *Topic) decode(value []byte) (string, error) {
+	text := string(value)
+	if t.spec.Decode == nil {
+		return text, nil
+	}
+	number, err := t.callDecode(value)
+	if t.find(text) == 0 {
+		return number, err
+	}
+	if err == nil && t.find(number) != 0 && bytes.Equal(t.form.Stored(number), value) {
+		return number, nil
+	}
+	return text, nil
+}
+
+// callDecode returns a panic as an error, since the decoder of a binary format need not expect a short text.
+func (t *Topic) callDecode(value []byte) (number string, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic in Spec.Decode: %v", cause)
+		}
+	}()
+	return t.spec.Decode(value)
+}
+
+func hasUnknownValues(s *history.State) bool { return len(s.Foreign) > 0 }
+
+// rejectUnknownHandled ends the case if Handled has got a value that is not in the topic.
+func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
+	t.report.T.Helper()
+	if unknown := topic.Evaluate(check.ConsumerNoPhantoms).Violations; len(unknown) > 0 {
+		hooks.Of(t.env).Reject("Handled has got %s, which is no message of %q: pass it the message's value, or %s",
+			unknown[0], t.Name, t.decodingAdvice())
+	}
+}
+
+// rejectUnknownStored ends the case if the topic has unknown values in place of all messages of the producer.
+func (t *Topic) rejectUnknownStored(topic *check.Topic) {
+	t.report.T.Helper()
+	unknown := check.Query(topic, check.NeverSent)
+	known := check.Query(topic, func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool { return p.Caller != history.Reference })
+	})
+	if len(unknown) > 0 && len(known) == 0 {
+		hooks.Of(t.env).Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",
+			t.Name, unknown[0], t.decodingAdvice())
+	}
+}
+
+func (t *Topic) decodingAdvice() string {
+	if t.spec.Decode == nil {
+		return "set Spec.Decode to a function that returns the number in such a value"
+	}
+	return "correct Spec.Decode, which has to return the message's number"
+}
+
+// checkSentValues looks at what the producer has stored so far. It appends nothing, and does not delay the fault for long.
+func (t *Topic) checkSentValues() {
+	t.report.T.Helper()
+	if !history.Query(t.history, hasAcknowledgedSends) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(5*time.Second))
+	defer cancel()
+	if topic, err := t.readWithoutAppending(ctx); err == nil { // RequireStored looks again.
+		t.rejectUnknownStored(topic)
+	}
+}
+
+func hasAcknowledgedSends(s *history.State) bool {
+	for id := range s.All().IDs() {
+		if outcome, _ := s.Outcome(id); outcome == history.Acknowledged && s.Record(id).Caller != history.Reference {
+			return true
+		}
+	}
+	return false
+}
+
+// readWithoutAppending may lack the latest messages, so none is due in its result.
+func (t *Topic) readWithoutAppending(ctx context.Context) (*check.Topic, error) {
+	partitions := make([][]history.Stored, t.messages.Partitions())
+	for p := range partitions {
+		records, err := t.backend.store.Read(ctx, p, "")
+		if err != nil {
+			return nil, fmt.Errorf("read partition %d of %q: %w", p, t.Name, err)
+		}
+		for _, r := range records {
+			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
+		}
+	}
+	return check.Peek(t.history, 0, partitions), nil
+}
