@@ -42,6 +42,8 @@ func (f KafkaFrames) Only(n int) KafkaFrames {
 
 // Of returns only those of these frames that list a topic, by its name or its ID. [Kafka.Fail] then fails only that
 // topic, and the other faults hit the whole frame. A request in a version that the build's kmsg does not know passes.
+//
+// A Fetch request is of all topics in its session (KIP-227), and an error of the session hits them all.
 func (f KafkaFrames) Of(topic string) KafkaFrames {
 	f.Topic = topic
 	return f
@@ -106,6 +108,8 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 			return framing.Match{}, fmt.Errorf("%s does not hit a single partition of %s: use Fail", failure.Name(), failure.Key.Name())
 		case only != nil && partition < AnyPartition:
 			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
+		case f.Topic != "" && failure.Key == frames.ConsumerGroupHeartbeat:
+			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: leave out Of")
 		case k.Before(0, 10):
 			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
 		}
@@ -162,11 +166,13 @@ func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Faul
 
 // topicOf returns the topic that frames are selected by, with its ID if it has one.
 func (k *Kafka) topicOf(ctx context.Context, f KafkaFrames) (topic frames.Topic, err error) {
-	topic.Name = f.Topic
+	topic = frames.Topic{Name: f.Topic, Sessions: k.sessions}
 	switch {
 	case f.Topic == "":
 	case !frames.HasTopics(f.Key):
 		err = fmt.Errorf("%s requests list no topics: leave out Of", kmsg.NameForKey(f.Key))
+	case f.Answers && !frames.RespondsWithTopics(f.Key):
+		err = fmt.Errorf("responses to %s list no topics: leave out Of", kmsg.NameForKey(f.Key))
 	case !k.Before(2, 8):
 		topic.ID, err = kafka.TopicID(ctx, k.anyAdmin(), f.Topic)
 	}

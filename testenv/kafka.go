@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
@@ -73,6 +74,8 @@ type Kafka struct {
 	reference *reference.Client
 	// groups has the latest reference.Group of each group that was seen with a subscription.
 	groups *sync.Map
+	// sessions is nil in a suite, whose faults select no topic.
+	sessions *frames.Sessions
 	// hosts maps each link to its *hostnames.Host. It is nil without host names.
 	hosts *sync.Map
 	// inherited are the partitions that earlier tests have left on a reused cluster. The pointer keeps Kafka comparable.

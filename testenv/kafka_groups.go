@@ -10,18 +10,10 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-const (
-	// rejoinPause is the time between two requests of the harness's member.
-	rejoinPause = 200 * time.Millisecond
-	// A member without partitions waits for secondRebalance, in which a cooperative assignor hands them over.
-	secondRebalance = 2 * time.Second
-	// rebalanceLimit is how long the proof of a rebalance waits for its end. A member that never joins again is the
-	// client's bug, and must not count as a fault without effect.
-	rebalanceLimit = 10 * time.Second
-)
+// rejoinPause is the time between two requests of the harness's member.
+const rejoinPause = 200 * time.Millisecond
 
 // Members returns the size of a consumer group, including the members that are still joining.
 func (k *Kafka) Members(ctx context.Context, group string) (int, error) {
@@ -41,81 +33,56 @@ func (k *Kafka) describe(ctx context.Context, group string) (reference.Group, er
 // Rebalance returns the fault of a second member that joins a consumer group, and takes its share of the partitions of
 // the group's first topic. That member reads and commits nothing. The fault takes effect when the rebalance is over,
 // or has lasted ten seconds. Healing removes the member, so the group rebalances again.
+//
+// In a group of KIP-848, only a member that loses a partition rebalances. There, the topic needs more partitions than
+// the group has members, and the fault takes effect only once a member has been told to give one up.
+//
+// Share groups and the groups of Kafka Streams and Kafka Connect are rejected.
 func (k *Kafka) Rebalance(group string) Fault {
-	var settled atomic.Bool
-	var began time.Time
-	f := k.withMember(fmt.Sprintf("another member joins group %q", group), group, false, func(ctx context.Context, m *reference.Member) {
-		var since time.Time // when the member got its current assignment
-		var assigned []int32
-		for ; ctx.Err() == nil; k.env.pause(rejoinPause) {
-			if !since.IsZero() && m.Heartbeat(ctx) == nil {
-				settled.Store(len(assigned) > 0 || time.Since(since) > secondRebalance)
-				continue
-			}
-			since = time.Time{}
-			err := m.Join(ctx)
-			if err == nil {
-				assigned, err = m.Sync(ctx)
-			}
-			if err == nil {
-				since = time.Now()
-			}
-		}
-	})
-	join, hasJoined := f.Apply, f.Bites
-	f.Apply = func(ctx context.Context) error {
-		settled.Store(false)
-		err := join(ctx)
-		began = time.Now()
-		return err
-	}
-	f.Bites = inOrder(hasJoined, func(context.Context) error {
-		if !settled.Load() && time.Since(began) < k.env.scaled(rebalanceLimit) {
-			return errors.New("the rebalance is not over")
-		}
-		return nil
-	})
-	f.BitesWithin = time.Minute
-	return f
+	return k.withMember(fmt.Sprintf("another member joins group %q", group), group, false)
 }
 
 // KeepRebalancing returns the fault of a member that keeps restarting: it starts the next rebalance of a consumer group
 // as soon as all members have joined, so none finishes. Healing removes the member.
+//
+// In a group of KIP-848, no member can hold a rebalance up. There, the member takes its partitions and leaves, again
+// and again, and the fault takes effect when it has them for the second time. The limits of [Kafka.Rebalance] apply.
 func (k *Kafka) KeepRebalancing(group string) Fault {
-	return k.withMember("the group keeps rebalancing", group, true, func(ctx context.Context, m *reference.Member) {
-		for ; ctx.Err() == nil; k.env.pause(rejoinPause) {
-			_ = m.Join(ctx) // The proof fails if it never joins.
-		}
-	})
+	return k.withMember("the group keeps rebalancing", group, true)
 }
 
-// withMember returns the fault of a further member in a group, which act drives until its context ends. A member that
-// stalls may be the group's first one.
-func (k *Kafka) withMember(name, group string, stalls bool, act func(context.Context, *reference.Member)) Fault {
+// withMember returns the fault of a further member in a group. A member that restarts may be the group's first one.
+func (k *Kafka) withMember(name, group string, restarts bool) Fault {
 	leave := func(context.Context) error { return nil }
-	var members int
+	var added atomic.Pointer[addedMember]
+	added.Store(new(addedMember))
 	return Fault{
-		Name: name + k.suffix, causesErrors: !k.opaque(),
-		effect: func() string { return effectIf(members > 0 && k.mayBeOfClient(group), "had to rebalance") },
+		Name: name + k.suffix, causesErrors: !k.opaque(), BitesWithin: time.Minute,
+		effect: func() string {
+			return effectIf(added.Load().progress().hitClient() && k.mayBeOfClient(group), "had to rebalance")
+		},
 		Apply: func(ctx context.Context) error {
-			g, err := k.describe(ctx, group)
-			if err == nil && !stalls {
-				g, err = k.settledGroup(ctx, group)
-			}
+			g, err := k.joinableGroup(ctx, group, restarts)
 			if err != nil {
 				return err
 			}
-			members = len(g.Members)
-			m := k.newMember(group, g)
-			m.Stalls = stalls
-			if members == 0 {
+			m := &addedMember{Member: k.newMember(group, g)}
+			if m.Assignor == "stream" {
+				return fmt.Errorf("group %q is of Kafka Streams, whose assignor fails on a member of another application: use EvictMembers", group)
+			}
+			m.Stalls = restarts
+			m.seen = rebalancing{restarts: restarts, hadMembers: len(g.Members) > 0, group: g, changed: time.Now()}
+			added.Store(m)
+			if len(g.Members) == 0 {
 				err = m.Join(ctx) // The first member leads.
 			}
 			active, stop := context.WithCancel(k.env.ctx)
 			done := make(chan struct{})
 			go func() {
 				defer close(done)
-				act(active, m)
+				for ; active.Err() == nil; k.env.pause(rejoinPause) {
+					m.step(active)
+				}
 			}()
 			leave = func(ctx context.Context) error {
 				stop()
@@ -126,10 +93,11 @@ func (k *Kafka) withMember(name, group string, stalls bool, act func(context.Con
 		},
 		Bites: func(ctx context.Context) error {
 			g, err := k.describe(ctx, group)
-			if err == nil && len(g.Members) < 2 {
-				err = errors.New("the group has no second member")
+			if err != nil {
+				return err
 			}
-			return err
+			seen := added.Load().progress()
+			return seen.proof(g, time.Since(seen.changed) >= k.env.scaled(rebalanceLimit))
 		},
 		Heal: func(ctx context.Context) error { return leave(ctx) },
 	}
@@ -149,24 +117,46 @@ func (k *Kafka) newMember(group string, g reference.Group) *reference.Member {
 	return &reference.Member{Client: k.reference, Group: group, Topic: append(g.Topics, "any")[0], Assignor: cmp.Or(g.Assignor, "range")}
 }
 
-// settledGroup waits until a group has a member with a subscription, which is not visible during a rebalance.
-func (k *Kafka) settledGroup(ctx context.Context, group string) (reference.Group, error) {
-	var g atomic.Pointer[reference.Group]
-	g.Store(new(reference.Group))
-	_, err := poll.Until(ctx, poll.Options{Budget: k.env.scaled(2 * rebalanceLimit), Every: rejoinPause}, func(ctx context.Context) error {
-		described, err := k.describe(ctx, group)
-		g.Store(&described)
-		if err == nil && len(described.Topics) == 0 {
-			err = fmt.Errorf("group %q has no member with a subscription: check its name, and start the consumer first", group)
+// joinableGroup waits until a group has a member with a subscription, which is not visible during a rebalance. With
+// anyState, it only rejects a group of another kind.
+func (k *Kafka) joinableGroup(ctx context.Context, group string, anyState bool) (reference.Group, error) {
+	noMember := fmt.Errorf("group %q has no member with a subscription: check its name, and start the consumer first", group)
+	var waitsFor error
+	for began := time.Now(); ; k.env.pause(rejoinPause) {
+		g, err := k.describe(ctx, group)
+		if err == nil {
+			err = k.requireConsumerGroup(ctx, group)
 		}
+		switch {
+		case ctx.Err() != nil:
+			return g, cmp.Or(waitsFor, err, ctx.Err())
+		case err != nil:
+			return g, err
+		case g.ServerSide && g.Owned == 0:
+			waitsFor = fmt.Errorf("no member of group %q has a partition: create its topic first", group)
+		case len(g.Topics) == 0 && !anyState:
+			waitsFor = noMember
+		default:
+			return g, nil
+		}
+		if limit := k.env.scaled(2 * rebalanceLimit); time.Since(began) > limit {
+			return g, fmt.Errorf("after %v, %w", limit, waitsFor)
+		}
+	}
+}
+
+// requireConsumerGroup returns an error that names the kind of any other group.
+func (k *Kafka) requireConsumerGroup(ctx context.Context, group string) error {
+	kind, err := k.reference.ProtocolType(ctx, group)
+	if err != nil || kind == "" || kind == "consumer" {
 		return err
-	})
-	return *g.Load(), err
+	}
+	return fmt.Errorf("group %q is a %s group, and this fault needs a consumer group: use MoveCoordinator or a network fault", group, kind)
 }
 
 // EvictMembers returns a one-shot fault: the coordinator removes every member of a consumer group, as it does after
 // a session timeout. A member learns that from its next heartbeat or commit. The fault takes effect if the group had a
-// member, and once none of those is left.
+// member, and once none of those is left. Share groups (KIP-932) and streams groups (KIP-1071) are rejected.
 func (k *Kafka) EvictMembers(group string) Fault {
 	var evicted []string
 	return Fault{
@@ -174,6 +164,9 @@ func (k *Kafka) EvictMembers(group string) Fault {
 		Apply: func(ctx context.Context) error {
 			g, err := k.describe(ctx, group)
 			evicted = g.Members
+			if err == nil && len(evicted) == 0 {
+				return k.requireConsumerGroup(ctx, group)
+			}
 			for _, id := range evicted {
 				err = errors.Join(err, k.reference.Remove(ctx, group, id))
 			}

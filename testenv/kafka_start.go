@@ -38,6 +38,9 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
 	}
 	e.observe((*observed.Clients).WatchKafka, k.wire)
+	if !e.ofSuite {
+		k.sessions = frames.WatchSessions(k.wire)
+	}
 	e.start(p)
 	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
 	context.AfterFunc(e.ctx, k.reference.Close)

@@ -22,11 +22,13 @@ func (d *driver) Members(ctx context.Context) (int, error) {
 func (d *driver) Evict(ctx context.Context) error { return d.kafka.EvictMembers(d.group).Apply(ctx) }
 
 // classicGroup ends the claim as not run unless the running consumer has joined with the classic protocol.
-var classicGroup = arrange(func(d *driver) {
+var classicGroup = arrange((*driver).requireClassicGroup)
+
+func (d *driver) requireClassicGroup() {
 	if d.kafka.Requests(kmsg.SyncGroup.Int16()) == 0 {
 		d.env.Unsupported("the broker computes the assignments of this group (KIP-848)")
 	}
-})
+}
 
 // keepEmpty evicts all members, as after their session timeout, and holds their requests to join again.
 func (d *driver) keepEmpty() testenv.Fault {
@@ -81,4 +83,8 @@ func (d *driver) killMember(r *conformance.Run) {
 	}})
 }
 
-func (d *driver) KeepRebalancing() testenv.Fault { return d.kafka.KeepRebalancing(d.group) }
+// KeepRebalancing is for claims about a rebalance that blocks the members, which KIP-848 does not have.
+func (d *driver) KeepRebalancing() testenv.Fault {
+	d.requireClassicGroup()
+	return d.kafka.KeepRebalancing(d.group)
+}

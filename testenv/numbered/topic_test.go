@@ -58,6 +58,24 @@ func (want expectation) run(t *testing.T, name string, client any, c testenv.Cas
 	})
 }
 
+// skipping is a test that a mistake of its case ends without a failure.
+type skipping struct{ attributes }
+
+func (s skipping) Fatalf(format string, args ...any) { s.Skipf(format, args...) }
+
+// rejected runs a case that has to end with the verdict environment, and with a text in its reason.
+func rejected(t *testing.T, name, says string, steps func(*testenv.Env)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		reported := map[string]string{}
+		t.Run("case", func(t *testing.T) {
+			steps(testenv.Incident(skipping{attributes{t, reported}}, "", kgo.NewClient, concurrent))
+		})
+		assert.Equal(t, "environment", reported["verdict"])
+		assert.Contains(t, reported["reason"], says)
+	})
+}
+
 var concurrent = testenv.Case{Concurrent: true}
 
 func consumeKafka(env *testenv.Env, kafka *testenv.Kafka, topic *numbered.Topic, handle func(*kgo.Record), options ...kgo.Opt) error {

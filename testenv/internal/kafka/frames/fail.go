@@ -61,18 +61,17 @@ func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
 
 // evictSession has the broker close the fetch session (KIP-227), so that a client that keeps using it keeps failing.
 func (e *editor) evictSession(x *exchange, take func() bool) *framing.Outcome {
-	if !take() {
+	fetch, rejection := x.request.(*kmsg.FetchRequest), x.request.ResponseKind()
+	if !e.spoil(x, rejection) || !take() {
 		return nil
 	}
-	fetch, rejection := x.request.(*kmsg.FetchRequest), x.request.ResponseKind()
 	fetch.SessionEpoch, fetch.Topics, fetch.ForgottenTopics, fetch.MaxWaitMillis = -1, nil, nil, 0
-	e.spoil(x, rejection)
 	return &framing.Outcome{Forward: x.encodeRequest(), Opposite: x.onResponse(func([]byte) kmsg.Response { return rejection })}
 }
 
 // spoil puts the error into the successful parts of a response, and reports whether there were any.
 func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
-	for _, part := range e.targets(response) {
+	for _, part := range e.targets(x.request, response) {
 		if part.FieldByName("ErrorCode").Int() == 0 {
 			setError(part, e.Code)
 			spoiled = true
@@ -87,14 +86,15 @@ func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
 		}
 	case *kmsg.MetadataResponse:
 		if !e.OfPartition() && len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
-			r.Topics = nil // a list of all topics leaves out the unknown and the denied ones
+			// A list of all topics leaves out the unknown and the denied ones.
+			r.Topics = slices.DeleteFunc(r.Topics, func(t kmsg.MetadataResponseTopic) bool { return t.ErrorCode != 0 })
 		}
 	}
 	return spoiled
 }
 
 // targets returns the parts of a response that carry the error.
-func (e *editor) targets(response kmsg.Response) []reflect.Value {
+func (e *editor) targets(request kmsg.Request, response kmsg.Response) []reflect.Value {
 	top := fieldsOf(response)
 	switch {
 	case e.Key == kmsg.Metadata && !e.OfPartition():
@@ -102,7 +102,7 @@ func (e *editor) targets(response kmsg.Response) []reflect.Value {
 	case e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && e.Code != unknownTopicID && response.GetVersion() >= 2,
 		e.Key == kmsg.Fetch && e.Code == serverError,
 		e.Code == unknownFetchSession, e.Code == invalidFetchEpoch, !top.FieldByName("Topics").IsValid():
-		if e.topic.Name != "" && len(e.topic.partsOf(response)) == 0 {
+		if !e.topic.isRequested(request) && len(e.topic.partsOf(response)) == 0 {
 			return nil
 		}
 		if batched := slices.Concat(children("Groups", top), children("Coordinators", top)); len(batched) > 0 {
@@ -117,7 +117,9 @@ func (e *editor) targets(response kmsg.Response) []reflect.Value {
 func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 	rejection, forwards := x.request.ResponseKind(), false
 	if !fieldsOf(rejection).FieldByName("Topics").IsValid() {
-		e.spoil(x, rejection)
+		if !e.spoil(x, rejection) {
+			return nil
+		}
 	} else if slices.ContainsFunc(e.topic.partitionsOf(x.request), e.hits) {
 		forwards = e.split(x.request, rejection)
 	} else {

@@ -15,18 +15,37 @@ type Topic struct {
 	Name string
 	// ID is zero if it is unknown.
 	ID [16]byte
+	// Sessions has the topics that incremental fetches leave out. It may be nil.
+	Sessions *Sessions
 }
 
-// HasTopics reports whether the requests with a key, or their responses, list topics.
+// HasTopics reports whether the requests with a key list topics.
 func HasTopics(key int16) bool {
 	request := kmsg.RequestForKey(key)
 	return request != nil && fieldsOf(request).FieldByName("Topics").IsValid()
 }
 
-// InRequest is the condition that a request lists the topic.
+// RespondsWithTopics reports whether the responses to the requests with a key list topics.
+func RespondsWithTopics(key int16) bool {
+	response := kmsg.ResponseForKey(key)
+	return response != nil && fieldsOf(response).FieldByName("Topics").IsValid()
+}
+
+// InRequest is the condition that a request lists the topic, or fetches it in a session.
 func (t Topic) InRequest(frame []byte, _ framing.Frame) bool {
 	request := Request(frame)
-	return request != nil && len(t.partsOf(request)) > 0
+	return request != nil && t.isRequested(request)
+}
+
+func (t Topic) isRequested(request kmsg.Request) bool {
+	if fetch, is := request.(*kmsg.FetchRequest); is {
+		for p := range t.Sessions.partitionsOf(fetch) {
+			if p.topic == t.Name || p.topicID == t.ID && t.ID != [16]byte{} {
+				return true
+			}
+		}
+	}
+	return t.Name == "" || len(t.partsOf(request)) > 0
 }
 
 // InResponse is the condition that a response lists the topic.

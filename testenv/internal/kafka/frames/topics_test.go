@@ -62,6 +62,76 @@ func TestRejectionOfOneTopicForwardsTheOthers(t *testing.T) {
 	assert.Empty(t, forwarded.Topics[1].Partitions)
 }
 
+func TestErrorOfAWholeResponseHitsOnlyRequestsOfTheTopic(t *testing.T) {
+	fetchOf := func(id [16]byte) kmsg.Request {
+		return &kmsg.FetchRequest{Version: 13, SessionID: 1, SessionEpoch: 1, Topics: []kmsg.FetchRequestTopic{{TopicID: id}}}
+	}
+	heartbeatOf := func(id [16]byte) kmsg.Request {
+		return &kmsg.ConsumerGroupHeartbeatRequest{Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{{TopicID: id}}}
+	}
+	for code, requestOf := range map[int16]func([16]byte) kmsg.Request{
+		unknownFetchSession: fetchOf, invalidFetchEpoch: fetchOf, serverError: fetchOf, notCoordinator: heartbeatOf,
+	} {
+		for id, want := range map[[16]byte]int16{orders.ID: code, {8}: 0} {
+			r, request := New(), requestOf(id)
+			failure := Failure{Key: kmsg.Key(request.Key()), Code: code}
+			rule := r.Add(framing.Match{Type: int(request.Key())}, framing.Edit(failure.editorOf(orders, AllPartitions)))
+			w, x := framingtest.NewWire(t, r), decodeRequest(encode(request))
+			w.Up.Pass(encode(request))
+			w.Down.Pass(x.encodeResponse(request.ResponseKind()))
+			assert.EqualValues(t, want, fieldsOf(x.decodeResponse(w.Client())).FieldByName("ErrorCode").Int(), failure.Name())
+			assert.Equal(t, want != 0, rule.Acted() > 0, failure.Name())
+			if want == 0 {
+				assert.Equal(t, encode(request), w.Server(), failure.Name())
+			}
+		}
+	}
+}
+
+func TestListOfAllTopicsLacksOnlyTheUnknownOne(t *testing.T) {
+	request := encode(&kmsg.MetadataRequest{Version: 4})
+	x := decodeRequest(request)
+	all := &kmsg.MetadataResponse{Version: 4, Topics: []kmsg.MetadataResponseTopic{{Topic: new("orders")}, {Topic: new("refunds")}}}
+	edit := Failure{Key: kmsg.Metadata, Code: unknownTopic}.editorOf(orders, AllPartitions)
+	frame, _ := edit(request, always).Opposite(x.encodeResponse(all))
+	left := x.decodeResponse(frame).(*kmsg.MetadataResponse).Topics
+	require.Len(t, left, 1)
+	assert.Equal(t, "refunds", *left[0].Topic)
+}
+
+func TestIncrementalFetchIsOfTheTopicsOfItsSession(t *testing.T) {
+	for _, version := range []int16{7, 12, 13} {
+		r, topic := New(), orders
+		topic.Sessions = WatchSessions(r)
+		w := framingtest.NewWire(t, r)
+		list := func(of Topic) []kmsg.FetchRequestTopic {
+			return []kmsg.FetchRequestTopic{{Topic: of.Name, TopicID: of.ID, Partitions: []kmsg.FetchRequestTopicPartition{{}}}}
+		}
+		forgotten := []kmsg.FetchRequestForgottenTopic{{Topic: orders.Name, TopicID: orders.ID, Partitions: []int32{0}}}
+		for i, step := range []struct {
+			request kmsg.FetchRequest
+			opens   int32
+			want    bool
+		}{
+			{kmsg.FetchRequest{Topics: list(orders)}, 5, true},
+			{kmsg.FetchRequest{Topics: list(Topic{Name: "refunds", ID: [16]byte{8}})}, 6, false},
+			{kmsg.FetchRequest{SessionID: 5, SessionEpoch: 1}, 0, true},
+			{kmsg.FetchRequest{SessionID: 6, SessionEpoch: 1}, 0, false},
+			{kmsg.FetchRequest{SessionID: 6, SessionEpoch: 2, Topics: list(orders)}, 0, true},
+			{kmsg.FetchRequest{SessionID: 6, SessionEpoch: 3}, 0, true},
+			{kmsg.FetchRequest{SessionID: 6, SessionEpoch: 4, ForgottenTopics: forgotten}, 0, false},
+			{kmsg.FetchRequest{SessionID: 6, SessionEpoch: 5}, 0, false},
+			{kmsg.FetchRequest{SessionID: 5, SessionEpoch: -1}, 0, false},
+		} {
+			step.request.Version = version
+			frame := encode(&step.request)
+			assert.Equal(t, step.want, topic.InRequest(frame, framing.Frame{}), "v%d, step %d", version, i)
+			w.Up.Pass(frame)
+			w.Down.Pass(decodeRequest(frame).encodeResponse(&kmsg.FetchResponse{Version: version, SessionID: step.opens}))
+		}
+	}
+}
+
 func TestErrorsAreFoundInEveryPartOfAResponse(t *testing.T) {
 	inPartition := &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: 6}}}}}
 	for response, want := range map[kmsg.Response]bool{

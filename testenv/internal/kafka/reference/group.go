@@ -50,6 +50,14 @@ type Group struct {
 	Assignor string
 	// Members has the member IDs, and Topics their subscriptions.
 	Members, Topics []string
+	// Clients is the number of members that are not the harness's.
+	Clients int
+	// ServerSide says that the broker assigns the partitions (KIP-848). Only then are the other fields set.
+	ServerSide bool
+	// Stable says that every member has confirmed its latest assignment.
+	Stable bool
+	// Owned is the number of partitions that those clients have, without those that they were told to give up.
+	Owned int
 }
 
 // Describe returns the zero Group if there is none of this name.
@@ -62,6 +70,9 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 			var subscription kmsg.ConsumerMemberMetadata
 			_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
 			g.Members, g.Topics = append(g.Members, m.MemberID), append(g.Topics, subscription.Topics...)
+			if m.ClientID != ID {
+				g.Clients++
+			}
 		}
 		return kerr.ErrorForCode(described.ErrorCode)
 	})
@@ -85,16 +96,37 @@ func (c *Client) describeConsumerGroup(ctx context.Context, group string) (g Gro
 	}
 	var response struct {
 		Groups []struct {
+			State   string
 			Members []struct {
-				MemberID         string
+				MemberID, ClientID string
+				Assignment         struct {
+					TopicPartitions []struct {
+						Topic      string
+						Partitions []int32
+					}
+				}
 				SubscribedTopics []string
 			}
 		}
 	}
 	// Older brokers reject the request, and have no such groups.
 	_ = once(ctx, c, coordinatorOf(group), request, func(r kmsg.Response) error { return convert(r, &response) })
-	for _, m := range first(response.Groups).Members {
-		g.Members, g.Topics = append(g.Members, m.MemberID), append(g.Topics, m.SubscribedTopics...)
+	described := first(response.Groups)
+	g.ServerSide = len(described.Members) > 0
+	g.Stable = described.State == "Stable"
+	for _, m := range described.Members {
+		g.Members = append(g.Members, m.MemberID)
+		if m.ClientID == ID {
+			continue
+		}
+		g.Clients++
+		g.Topics = append(g.Topics, m.SubscribedTopics...)
+		for _, assigned := range m.Assignment.TopicPartitions {
+			g.Owned += len(assigned.Partitions)
+			if !slices.Contains(g.Topics, assigned.Topic) { // The member has subscribed to a regular expression.
+				g.Topics = append(g.Topics, assigned.Topic)
+			}
+		}
 	}
 	return g
 }
@@ -111,6 +143,20 @@ func (c *Client) Groups(ctx context.Context) (names []string, err error) {
 		}
 	}
 	return names, nil
+}
+
+// ProtocolType returns the kind of a group, such as "consumer", "share", "streams" or "connect". It is empty if the
+// group does not exist, or has never had a member.
+func (c *Client) ProtocolType(ctx context.Context, group string) (kind string, err error) {
+	err = retry(ctx, c, coordinatorOf(group), new(kmsg.ListGroupsRequest), func(r *kmsg.ListGroupsResponse) error {
+		for _, g := range r.Groups {
+			if g.Group == group {
+				kind = g.ProtocolType
+			}
+		}
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	return kind, err
 }
 
 // Remove takes a member out of its group. If the coordinator rejects that, the member has left or will time out.
