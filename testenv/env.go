@@ -82,6 +82,9 @@ type Env struct {
 	// activity counts the probes and goroutines that the case has started.
 	activity atomic.Int64
 
+	// claimedGroups has the names of [hooks.Env.ClaimGroup].
+	claimedGroups sync.Map
+
 	// clients is what the links have seen of the client under test.
 	clients observed.Clients
 

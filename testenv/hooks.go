@@ -49,6 +49,9 @@ func (p privateEnv) ReportTrait(t evidence.Trait) { p.e.attrJSON(evidence.Traits
 func (p privateEnv) RequireMeeting()              { p.e.faults.Strict = true }
 func (p privateEnv) AwaitMeeting()                { p.e.awaitMeeting() }
 
+func (p privateEnv) Faults() *lifecycle.Faults { return &p.e.faults }
+func (p privateEnv) ClaimGroup(name string)    { p.e.claimedGroups.Store(name, true) }
+
 func (p privateEnv) HitBrokers() bool {
 	return p.e.faults.Any(func(i *lifecycle.Injection) bool { return i.OfBroker })
 }

@@ -44,6 +44,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.start(p)
 	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
 	context.AfterFunc(e.ctx, k.reference.Close)
+	k.watchCommits()
 	if spec.HostNames {
 		k.publishNames()
 	}

@@ -30,6 +30,13 @@ type backend struct {
 	// hidesDelivered reports whether the broker delivers a message again only after a time, if its first delivery was
 	// lost. It is nil if the broker never does.
 	hidesDelivered func() bool
+	// acknowledged returns the offsets after the last committed messages, which may follow uncommitted ones.
+	// It is nil except on Pulsar.
+	acknowledged func(ctx context.Context, partitions int) ([]int64, error)
+	// members returns how many members of the case the group has, or zero after an error. It is nil except on Kafka.
+	members func(context.Context) int
+	// failsOver says that another node can take over the writes to a partition.
+	failsOver bool
 	// subscriptionTypes is nil except on Pulsar.
 	subscriptionTypes func(context.Context) ([]string, error)
 }
@@ -48,8 +55,13 @@ func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys sto
 }
 
 func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
-	b := backend{partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true}
-	b.store = store.Kafka{Client: store.KafkaClient(env, k), Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys}
+	b := backend{partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
+	client := store.KafkaClient(env, k)
+	b.store = store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys}
+	b.members = func(ctx context.Context) int {
+		g, _ := client.Describe(ctx, spec.Group)
+		return g.Clients
+	}
 	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
 }
 
@@ -68,7 +80,8 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
 		Partitioned: spec.Partitions > 0, Form: form, Keys: keys,
 	}
-	b := backend{store: s, partitions: max(1, spec.Partitions), subscriptionTypes: s.SubscriptionTypes}
+	b := backend{store: s, partitions: max(1, spec.Partitions), failsOver: true}
+	b.subscriptionTypes, b.acknowledged = s.SubscriptionTypes, s.Acknowledged
 	if s.Partitioned {
 		if err := p.CreatePartitionedTopic(env.Context(), topic, spec.Partitions); err != nil {
 			return b, err

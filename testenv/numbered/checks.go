@@ -9,11 +9,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -22,6 +24,8 @@ const (
 	commitLimit = 7 * time.Second
 	// lingerLimit is how long a producer gets to send what it has acknowledged early.
 	lingerLimit = 10 * time.Second
+	// lookLimit bounds a step of the reference client whose failure is no error.
+	lookLimit = 5 * time.Second
 	// settleFor lets the acknowledgements and the duplicates that are on their way arrive.
 	settleFor = 2 * time.Second
 )
@@ -30,8 +34,8 @@ const allowRepeats = "if duplicates are acceptable, set Repeats in the topic's S
 
 // RequireStored reads the topic back, and checks the messages of [Topic.Send] and [Topic.Next]: each acknowledged one
 // is stored, in order, and as often as the [Spec] allows. Without ExactlyOnce, a duplicate is only a warning on Pulsar
-// and RocketMQ, where a retry may store a message twice. A producer that still calls Next has to get a new
-// acknowledgement first, within 45 seconds.
+// and RocketMQ, where a retry may store a message twice. A producer that still sends has to get a new
+// acknowledgement first, within 45 seconds. A message that is stored up to ten seconds after its acknowledgement is a warning.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.checked = true
@@ -87,21 +91,27 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), missing
 }
 
-// requireNewAcknowledgement finds an asynchronous producer that takes messages but delivers none, since its calls
-// succeed all the same.
+// requireNewAcknowledgement finds a producer that hangs in Send, or that takes messages but delivers none.
 func (t *Topic) requireNewAcknowledgement() {
 	t.report.T.Helper()
+	private := hooks.Of(t.env)
 	before := t.lastQueued.Load()
-	if before == 0 {
+	// A case sees the failures of Send itself, and may have listed them under another check.
+	isReported := private.HasFailures() && t.callers.wereUsed()
+	if before == 0 || isReported || !commits.ArePossible(private.Faults()) {
 		return
 	}
 	isSending := func() bool { return t.lastQueued.Load() > before }
-	if t.await(settleFor, isSending); !isSending() {
+	if t.await(settleFor, isSending); !isSending() && !t.callers.hasCallUpTo(before) {
 		return
 	}
 	defer t.takeWitness()()
-	t.report.Within(check.ProducerResumes.Saying("a new message of the producer is acknowledged"), check.ProducerLimit, nil, func(context.Context) error {
-		if t.lastAcknowledged.Load() <= before {
+	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
+	t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
+		switch {
+		case t.callers.hasCallUpTo(before):
+			return errors.New("a call of Send has not returned")
+		case isSending() && t.lastAcknowledged.Load() <= before:
 			return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", t.lastQueued.Load()-before)
 		}
 		return nil
@@ -111,7 +121,10 @@ func (t *Topic) requireNewAcknowledgement() {
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
 // fails if that takes longer than the budget. It repeats that a few seconds later, because one success is not a
 // recovery. Then it checks the order and the duplicates that the [Spec] allows, and that the group's position has
-// never gone back. If the client has not met the latest fault yet, it first gets ten seconds to do so.
+// never gone back. A group that committed before the fault has to commit again. If the client has not met the latest
+// fault yet, it first gets ten seconds to do so.
+//
+// If an active fault prevents writes, it requires only the backlog that [Topic.Append] has left before that fault.
 func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.T.Helper()
 	t.checked = true
@@ -120,11 +133,16 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		private.Reject("RequireHandled(%v): the budget must be positive", budget)
 	}
 	private.AwaitMeeting()
-	topic, took, complete := t.awaitHandled(budget)
+	met := time.Now()
+	topic := t.readForConsumer()
+	took, complete := t.awaitHandled(topic, budget)
 	if complete {
 		private.RecordRecovery(hooks.Recovery{Claim: check.ConsumerComplete.Text, At: time.Now(), Reading: took, Limit: private.Scaled(budget)})
+	}
+	if complete && !t.isReadOnly() {
 		t.awaitCommits(handledUpTo(topic))
-		topic, _, _ = t.awaitHandled(budget)
+		topic = t.readBack(t.messages.Read)
+		t.awaitHandled(topic, budget)
 	}
 	if topic == nil {
 		return
@@ -135,7 +153,40 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 	if !t.deliversInAnyOrder() {
 		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a pool of workers, set Keys or AnyOrder in the topic's Spec"))
 	}
+	t.requireCommits(met, private.Scaled(budget))
 }
+
+// readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
+// the messages from before that fault.
+func (t *Topic) readForConsumer() *check.Topic {
+	t.report.T.Helper()
+	private := hooks.Of(t.env)
+	faults := private.Faults().All()
+	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
+	if t.preventsWrites = nil; i < 0 {
+		return t.readBack(t.messages.Read)
+	}
+	limit := lookLimit
+	if t.backend.failsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
+		limit = check.ConsumerLimit
+	}
+	_, err := poll.Until(t.env.Context(), poll.Options{Budget: private.Scaled(limit), Every: time.Second}, func(ctx context.Context) error {
+		_, err := t.messages.AppendToAll(ctx, 1)
+		return err
+	})
+	if err == nil || t.env.Context().Err() != nil {
+		return t.readBack(t.messages.Read)
+	}
+	t.preventsWrites = faults[i]
+	if t.backlog == nil {
+		private.Reject("the active fault %q prevents writes to %q, and the consumer had no backlog: "+
+			"heal the fault before RequireHandled, or call Append before the fault; %v", faults[i].Name, t.Name, err)
+	}
+	t.env.Note("%s: that prevents writes, so only the messages from before the fault are required", faults[i].Name)
+	return check.Record(t.history, 0, t.backlog.Read.Partitions)
+}
+
+func (t *Topic) isReadOnly() bool { return t.preventsWrites != nil && t.preventsWrites.IsActive() }
 
 func (t *Topic) deliversInAnyOrder() bool {
 	t.report.T.Helper()
@@ -149,7 +200,7 @@ func (t *Topic) deliversInAnyOrder() bool {
 // anew knows a type only once a consumer is back.
 func (t *Topic) noteSubscriptionTypes() {
 	t.report.T.Helper()
-	if t.backend.subscriptionTypes == nil {
+	if t.backend.subscriptionTypes == nil || t.isReadOnly() {
 		return
 	}
 	t.withReference(func(ctx context.Context) error {
@@ -159,11 +210,11 @@ func (t *Topic) noteSubscriptionTypes() {
 	})
 }
 
-// awaitHandled reads the topic, and reports whether all its messages are handled within the budget.
-func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took time.Duration, complete bool) {
+// awaitHandled reports whether all messages of a read, which may be nil, are handled within the budget.
+func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took time.Duration, complete bool) {
 	t.report.T.Helper()
-	if topic = t.readBack(t.messages.Read); topic == nil {
-		return nil, 0, false
+	if topic == nil {
+		return 0, false
 	}
 	limit, began := hooks.Of(t.env).Scaled(budget), time.Now()
 	t.await(limit, func() bool { return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 })
@@ -171,7 +222,7 @@ func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took tim
 	c, result := check.ConsumerComplete, topic.Evaluate(check.ConsumerComplete)
 	err := t.report.Describe(result)
 	if err == nil {
-		return topic, took, t.report.ConcludeAt(c, &result, nil)
+		return took, t.report.ConcludeAt(c, &result, nil)
 	}
 	if !history.Query(t.history, hasDeliveries) {
 		t.rejectUnknownHandled(topic)
@@ -185,12 +236,12 @@ func (t *Topic) awaitHandled(budget time.Duration) (topic *check.Topic, took tim
 		// The reference client cannot show whether the broker has offered these messages again, so it is no witness.
 		c.Hint = "RocketMQ hides a message whose delivery was lost for its invisible time, which the proxy renews for a push consumer; give the check a longer budget"
 		defer hooks.Of(t.env).WithWitness("", nil)()
-		return topic, took, t.report.ConcludeAt(c, &result, err)
-	case skipped && (keepsPartitionOrder || len(t.commits.behind(handledUpTo(topic))) == 0):
+		return took, t.report.ConcludeAt(c, &result, err)
+	case skipped && (keepsPartitionOrder || t.group.Reaches(handledUpTo(topic))):
 		c.Symptom, err = evidence.Loss, fmt.Errorf("%w, although later messages were", err)
 	}
 	defer t.takeWitness()()
-	return topic, took, t.report.ConcludeAt(c, &result, err)
+	return took, t.report.ConcludeAt(c, &result, err)
 }
 
 // hasSkipped reports whether a message is not handled although a later one of its partition is.
@@ -203,52 +254,6 @@ func hasSkipped(v *check.View) bool {
 		missing[p.Partition] = missing[p.Partition] || p.Handled == 0
 	}
 	return false
-}
-
-func (t *Topic) judgeDuplicates(topic *check.Topic) {
-	t.report.T.Helper()
-	again := check.Query(topic, func(v *check.View) int {
-		return len(v.Where(func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
-	})
-	t.env.RecordCount("handled again", again)
-	switch {
-	case t.spec.Repeats:
-		return
-	case !t.backend.keepsCommits && hooks.Of(t.env).HitBrokers():
-		t.env.Note("the broker may have forgotten commits during the fault, so the group's position is not checked")
-	default:
-		setback := check.ConsumerNoStaleCommit.At(check.Required)
-		setback.Symptom, setback.Hint = evidence.Duplicates, "look for a commit of a partition that the member had lost; "+allowRepeats
-		if !t.report.Conclude(setback, check.Listing("the group's committed position went back", t.commits.wentBack())) || !t.judgeRewind(topic) {
-			return
-		}
-	}
-	if t.spec.ExactlyOnce {
-		once := check.ConsumerNoReplay.Saying("no message is handled twice")
-		once.Finding = "handled twice"
-		t.report.Judge(topic, once)
-	}
-}
-
-// judgeRewind checks that the messages which were handled well before the first fault have not come again.
-func (t *Topic) judgeRewind(topic *check.Topic) bool {
-	t.report.T.Helper()
-	c := withHint(check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again"), allowRepeats)
-	c.Finding = "handled again"
-	result := topic.Evaluate(c)
-	err := t.report.Describe(result)
-	isViolation := func(p check.Placed) bool {
-		return slices.ContainsFunc(result.Violations, func(v check.Violation) bool { return v.ID == p.ID })
-	}
-	wasCommitted := func(v *check.View) bool {
-		return len(v.Where(func(p check.Placed) bool { return p.Below(t.positionAtFault) && isViolation(p) })) > 0
-	}
-	if err != nil && !check.Query(topic, wasCommitted) {
-		c.ID = check.ConsumerDeliversOnce.ID
-		err = fmt.Errorf("%w; the committed position of %q never advanced past them, in %v before the fault", err, t.Group, hooks.Of(t.env).Scaled(commitLimit))
-		c.Hint = "the broker delivers what is not committed again, so make sure that your code commits or acknowledges every message that it has handled; " + allowRepeats
-	}
-	return t.report.ConcludeAt(c, &result, err)
 }
 
 // prepareForFault makes sure that the consumer runs, and notes which messages must not come again.
@@ -271,13 +276,29 @@ func (t *Topic) prepareForFault() {
 	if t.feeding {
 		t.excuseMessagesBeforeStart(topic)
 	}
-	if t.spec.Repeats {
+	if t.spec.Repeats && (t.appended || !t.feeding) {
 		return
 	}
 	floor := handledUpTo(topic)
 	t.awaitCommits(floor)
-	t.positionAtFault = t.commits.position()
+	t.positionAtFault = t.group.Position()
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
+}
+
+// noteFault runs before each fault.
+func (t *Topic) noteFault() {
+	private := hooks.Of(t.env)
+	if history.Query(t.history, hasDeliveries) {
+		private.ClaimGroup(t.Group)
+		t.countMembers(t.env.Context())
+	}
+	if t.appended && !private.FaultIsActive() {
+		t.backlog = nil
+		if topic, err := t.readWithoutAppending(); err == nil && len(check.Query(topic, check.Unhandled)) > 0 {
+			t.backlog = topic
+		}
+	}
+	t.group.NoteFault()
 }
 
 func hasDeliveries(s *history.State) bool {
@@ -323,7 +344,7 @@ func handledUpTo(topic *check.Topic) []int64 {
 // awaitCommits gives the consumer time to commit up to these offsets. It need not do so.
 func (t *Topic) awaitCommits(offsets []int64) {
 	workload.Sleep(t.env.Context(), settleFor)
-	t.await(hooks.Of(t.env).Scaled(commitLimit)-settleFor, func() bool { return len(t.commits.behind(offsets)) == 0 })
+	t.await(hooks.Of(t.env).Scaled(commitLimit)-settleFor, func() bool { return t.group.Reaches(offsets) })
 }
 
 // await returns when a condition holds or the limit has passed. The caller judges the state.
@@ -348,6 +369,23 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 	return topic.Load()
 }
 
+// readWithoutAppending may lack the latest messages, so none is due in its result.
+func (t *Topic) readWithoutAppending() (*check.Topic, error) {
+	partitions := make([][]history.Stored, t.messages.Partitions())
+	for p := range partitions {
+		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(lookLimit))
+		records, err := t.backend.store.Read(ctx, p, "")
+		cancel()
+		if err != nil {
+			return nil, fmt.Errorf("read partition %d of %q: %w", p, t.Name, err)
+		}
+		for _, r := range records {
+			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
+		}
+	}
+	return check.Peek(t.history, 0, partitions), nil
+}
+
 // withReference repeats a step of the reference client until it succeeds. Its failure says nothing about the client.
 func (t *Topic) withReference(step func(context.Context) error) {
 	t.report.T.Helper()
@@ -360,6 +398,9 @@ func (t *Topic) withReference(step func(context.Context) error) {
 
 // takeWitness makes the reference client the witness, until restore is called.
 func (t *Topic) takeWitness() (restore func()) {
+	if t.isReadOnly() {
+		return hooks.Of(t.env).WithWitness("", nil)
+	}
 	return hooks.Of(t.env).WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
 		topic, err := t.messages.Peek(ctx)
 		if err != nil {

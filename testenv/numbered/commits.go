@@ -2,73 +2,258 @@ package numbered
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
-// commitInterval is the time between two readings of a group's position.
-const commitInterval = 150 * time.Millisecond
-
-// commits follows the committed position of a group. Its readings stay out of the history, where a commit that
-// precedes its handler would count as loss: most clients commit automatically, and only an actual loss fails a case.
-type commits struct {
-	read func(context.Context) ([]int64, error)
-
-	mu     sync.Mutex
-	latest []int64
-	// setbacks describes each time that the position went back.
-	setbacks []string
+// group is what a topic has observed of its consumer group.
+type group struct {
+	*commits.Log
+	commits.Timeline
+	// began is when the topic's history did.
+	began time.Time
+	// repeating says that the latest handled message was a repeat, and repeats counts those.
+	repeating atomic.Bool
+	repeats   atomic.Int64
+	// unresponsive says that a handler has waited for the position in vain, and no reading has succeeded since.
+	unresponsive atomic.Bool
+	// shared says that the group was seen with several members of the case.
+	shared atomic.Bool
+	// judgedFaults and judgedRepeats are their numbers at the latest check.
+	judgedFaults  int
+	judgedRepeats int64
 }
 
-// watch reads the position while wanted reports true, until ctx ends.
-func (c *commits) watch(ctx context.Context, wanted func() bool) {
-	for ; ctx.Err() == nil; workload.Sleep(ctx, commitInterval) {
-		if !wanted() {
-			continue
-		}
-		if offsets, err := c.read(ctx); err == nil { // The broker may be down.
-			c.note(offsets)
-		}
+func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
+	offsets, err := t.Committed(ctx)
+	if err != nil || t.backend.keepsCommits {
+		return offsets, err
 	}
-}
-
-func (c *commits) note(offsets []int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for p, former := range c.latest {
-		switch {
-		case offsets[p] <= 0: // A subscription is not listed while its topic loads.
+	for p, former := range t.group.Position() {
+		if offsets[p] <= 0 { // A subscription is not listed while its topic loads.
 			offsets[p] = former
-		case offsets[p] < former:
-			c.setbacks = append(c.setbacks, fmt.Sprintf("partition %d from %d to %d", p, former, offsets[p]))
 		}
 	}
-	c.latest = offsets
+	return offsets, nil
 }
 
-func (c *commits) position() []int64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.latest
-}
-
-func (c *commits) wentBack() []string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.setbacks)
-}
-
-// behind returns the partitions in which the position is below these offsets.
-func (c *commits) behind(offsets []int64) (partitions []int) {
-	position := c.position()
-	for p, offset := range offsets {
-		if offset > 0 && (p >= len(position) || position[p] < offset) {
-			partitions = append(partitions, p)
+func (t *Topic) watchPosition(ctx context.Context) {
+	for ; ctx.Err() == nil; workload.Sleep(ctx, commits.Interval) {
+		if t.used.Load() && t.group.Update(ctx) == nil { // The broker may be down.
+			t.group.unresponsive.Store(false)
 		}
 	}
-	return partitions
+}
+
+// beforeHandled reads the position where repeats begin, since they can follow a commit within microseconds. The reading
+// where they end shows whether the consumer commits a message before it handles it.
+func (t *Topic) beforeHandled(id history.ID) {
+	g := &t.group
+	isRepeat := history.Query(t.history, func(s *history.State) bool { return len(s.Record(id).Deliveries) > 0 })
+	if isRepeat {
+		g.repeats.Add(1)
+	}
+	if t.spec.Repeats || g.repeating.Swap(isRepeat) == isRepeat || g.unresponsive.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(t.env.Context(), time.Second)
+	defer cancel()
+	g.unresponsive.Store(g.Update(ctx) != nil)
+	t.countMembers(ctx)
+}
+
+func (t *Topic) countMembers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if t.backend.members != nil && t.backend.members(ctx) > 1 {
+		t.group.shared.Store(true)
+	}
+}
+
+// observe returns the input of the rules. It leaves out messages that are stored twice.
+func (t *Topic) observe(topic *check.Topic) commits.Observation {
+	g := &t.group
+	o := commits.Observation{Began: g.began, Faults: g.Faults(), Partitions: make([][]commits.Message, t.messages.Partitions())}
+	isPool := t.spec.AnyOrder || t.spec.Keys > 0
+	o.Sequential = t.backend.members != nil && !g.shared.Load() && !isPool
+	sent, handled := map[history.ID]time.Time{}, map[history.ID][]time.Time{}
+	for e := range t.history.Events() {
+		switch at := g.began.Add(e.At); e.Kind {
+		case history.Sent:
+			for id := range e.IDs() {
+				sent[id] = at
+			}
+		case history.Handled:
+			handled[e.First] = append(handled[e.First], at)
+		}
+	}
+	for p, records := range topic.Read.Partitions {
+		for _, r := range records {
+			if len(handled[r.ID]) > 0 && topic.Copies(r.ID) == 1 {
+				m := commits.Message{Number: int(r.ID), Partition: p, Offset: r.Offset, Sent: sent[r.ID], Handled: handled[r.ID]}
+				o.Partitions[p] = append(o.Partitions[p], m)
+			}
+		}
+	}
+	o.Readings = g.Readings()
+	return o
+}
+
+// judgeAtEnd applies the rules of the group to what no RequireHandled has covered.
+func (t *Topic) judgeAtEnd() {
+	t.report.T.Helper()
+	g, private := &t.group, hooks.Of(t.env)
+	hasNewFaults := len(g.Faults()) > g.judgedFaults
+	hasNewRepeats := len(g.Faults()) > 0 && g.repeats.Load() > g.judgedRepeats
+	if (hasNewFaults || hasNewRepeats) && history.Query(t.history, hasDeliveries) {
+		defer t.takeWitness()()
+		if hasNewFaults {
+			t.requireCommits(g.Of.Clock.Start, g.Budget())
+		}
+		if topic, err := t.readWithoutAppending(); err != nil {
+			t.env.Note("duplicates are not checked: %v", err)
+		} else {
+			t.judgeDuplicates(topic)
+		}
+	}
+	if t.used.Load() && !t.checked && !private.HasFailures() {
+		private.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
+	}
+}
+
+// requireCommits waits until the group has committed a message that it has handled since a time, in each partition in
+// which it committed before the fault.
+func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
+	t.report.T.Helper()
+	g, private := &t.group, hooks.Of(t.env)
+	g.judgedFaults = len(g.Faults())
+	canCommit := commits.ArePossible(g.Of) && !t.isReadOnly()
+	if g.judgedFaults == 0 || private.HasFailures() || !canCommit {
+		return
+	}
+	c := withHint(check.ConsumerCommits.Saying(commits.Claim), commits.Hint)
+	c.Symptom = evidence.Stall
+	ctx, stopFeeding := context.WithCancel(t.env.Context())
+	defer stopFeeding()
+	began, usual, feeding := time.Now(), private.Scaled(commitLimit), t.feeding
+	for ; ctx.Err() == nil; workload.Sleep(ctx, time.Second) {
+		debts := t.debts(since)
+		overdue := slices.IndexFunc(debts, func(d commits.Debt) bool { return d.IsOverdue(since.Add(max(budget, usual))) })
+		mayBeAtWork := func(d commits.Debt) bool {
+			recently := time.Now().Add(-max(usual, d.Rhythm.Patience()))
+			isInTime := time.Since(began) < budget+d.Rhythm.Patience()+commits.LongestInterval
+			return isInTime && (began.After(recently) || d.WorkedAfter(recently))
+		}
+		switch {
+		case len(debts) == 0:
+			return
+		case overdue >= 0:
+			t.report.Conclude(c, errors.New(debts[overdue].String()))
+			return
+		case !slices.ContainsFunc(debts, mayBeAtWork):
+			t.env.Note("the consumer handles too few messages to show whether it still commits: %v", debts[0])
+			return
+		case !feeding: // The consumer may commit only after a number of messages.
+			feeding = true
+			t.env.Go(func(context.Context) { t.feed(ctx) })
+		}
+	}
+}
+
+// debts returns none if the broker cannot be read.
+func (t *Topic) debts(since time.Time) []commits.Debt {
+	t.report.T.Helper()
+	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending() })
+	if topic == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(check.UsualLimit))
+	defer cancel()
+	read := t.backend.store.Committed
+	if t.backend.acknowledged != nil {
+		read = t.backend.acknowledged
+	}
+	offsets, err := read(ctx, t.messages.Partitions())
+	if err != nil {
+		t.env.Note("the commits of %q are not checked: %v", t.Group, err)
+		return nil
+	}
+	o := t.observe(topic)
+	o.Readings = append(o.Readings, commits.Reading{At: time.Now(), Offsets: offsets})
+	return o.Debts(since)
+}
+
+func (t *Topic) judgeDuplicates(topic *check.Topic) {
+	t.report.T.Helper()
+	t.group.judgedRepeats = t.group.repeats.Load()
+	again := check.Query(topic, func(v *check.View) int {
+		return len(v.Where(func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
+	})
+	t.env.RecordCount("handled again", again)
+	if !t.spec.Repeats && t.judgePosition(topic) && t.spec.ExactlyOnce {
+		once := check.ConsumerNoReplay.Saying("no message is handled twice")
+		once.Finding = "handled twice"
+		t.report.Judge(topic, once)
+	}
+}
+
+// judgePosition checks that neither the group's position nor the consumer has gone back behind a commit.
+func (t *Topic) judgePosition(topic *check.Topic) bool {
+	t.report.T.Helper()
+	o := t.observe(topic)
+	setbacks := o.Setbacks()
+	mayHaveForgotten := !t.backend.keepsCommits && hooks.Of(t.env).HitBrokers()
+	if mayHaveForgotten || slices.ContainsFunc(setbacks, func(s commits.Setback) bool { return s.ByFault }) {
+		t.env.Note("the fault may have undone commits, so the group's position is not checked")
+		return true
+	}
+	stale := check.ConsumerNoStaleCommit.At(check.Required)
+	stale.Hint = "look for a commit of a partition that the member had lost; " + allowRepeats
+	if !t.report.Conclude(stale, check.Listing("the group's committed position went back", setbacks)) || !t.judgeRewind(topic) {
+		return false
+	}
+	// A broker that hides messages advances the position without a commit. ExactlyOnce has a stricter check.
+	if t.backend.hidesDelivered != nil && t.backend.hidesDelivered() || t.spec.ExactlyOnce {
+		return true
+	}
+	c := withHint(check.ConsumerNoRewind.Saying("a message below a confirmed commit is not handled again"), allowRepeats)
+	return t.report.Conclude(c, check.Listing("although the broker had confirmed their commit, the consumer went back to", o.Repeated()))
+}
+
+// judgeRewind checks that the messages which were handled well before the first fault have not come again.
+func (t *Topic) judgeRewind(topic *check.Topic) bool {
+	t.report.T.Helper()
+	c := withHint(check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again"), allowRepeats)
+	c.Finding = "handled again"
+	result := topic.Evaluate(c)
+	err := t.report.Describe(result)
+	isViolation := func(p check.Placed) bool {
+		return slices.ContainsFunc(result.Violations, func(v check.Violation) bool { return v.ID == p.ID })
+	}
+	wasCommitted := func(v *check.View) bool {
+		return len(v.Where(func(p check.Placed) bool { return p.Below(t.positionAtFault) && isViolation(p) })) > 0
+	}
+	if err != nil && !check.Query(topic, wasCommitted) {
+		// A consumer with a long interval or large batches commits them in the end.
+		floor := history.Query(t.history, func(s *history.State) []int64 { return s.Floor.Offsets })
+		t.await(max(time.Second, commits.LongestInterval-time.Since(t.group.Faults()[0].Began)), func() bool { return t.group.Reaches(floor) })
+		if t.group.Reaches(floor) {
+			return true
+		}
+		c.ID = check.ConsumerDeliversOnce.ID
+		err = fmt.Errorf("%w; the committed position of %q never advanced past them", err, t.Group)
+		c.Hint = "the broker delivers what is not committed again, " +
+			"so make sure that your code commits or acknowledges every message that it has handled; " + allowRepeats
+	}
+	return t.report.ConcludeAt(c, &result, err)
 }

@@ -9,12 +9,15 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 )
 
 // maxPartitions and maxAppend bound the work of the reference client.
@@ -36,7 +39,7 @@ type Spec struct {
 	// for Key_Shared ones without Keys.
 	AnyOrder bool
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
-	// handle a message again only if the fault can have interrupted its commit.
+	// handle a message again only if it was not committed, or if the fault has undone its commit.
 	Repeats bool
 	// ExactlyOnce allows no duplicates.
 	ExactlyOnce bool
@@ -67,7 +70,7 @@ type Topic struct {
 	history  *history.History
 	messages *workload.Topic
 	report   report.Reporter
-	commits  *commits
+	group    group
 	pace     *pace
 
 	callers callers
@@ -75,11 +78,15 @@ type Topic struct {
 	feeding, appended, checked bool
 	// subscriptionTypes has those that Pulsar has reported so far.
 	subscriptionTypes []string
+	// backlog is a read from before the active faults that had unhandled messages, or nil.
+	backlog *check.Topic
+	// preventsWrites is the fault under which the reference client could not append, or nil.
+	preventsWrites *lifecycle.Injection
 	// positionAtFault is the group's committed position when the first fault began.
 	positionAtFault []int64
 	// used says that the client under test has sent or handled a message.
 	used atomic.Bool
-	// lastQueued counts the calls of Next, and lastAcknowledged is that count for the latest acknowledged message.
+	// lastQueued counts the calls of Send and Next, and lastAcknowledged is that count for the latest acknowledged message.
 	lastQueued, lastAcknowledged atomic.Int64
 }
 
@@ -111,16 +118,13 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history}
-	t.commits = &commits{read: t.Committed}
+	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: private.Faults()}, began: time.Now()}
 	private.KeepHistory(t.history)
 	private.RequireMeeting()
 	private.BeforeFault(t.prepareForFault)
-	env.Go(func(ctx context.Context) { t.commits.watch(ctx, t.used.Load) })
-	test.Cleanup(func() {
-		if t.used.Load() && !t.checked && !test.Failed() && !test.Skipped() && !private.HasFailures() {
-			private.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
-		}
-	})
+	private.BeforeEachFault(t.noteFault)
+	private.AtEnd(t.judgeAtEnd)
+	env.Go(t.watchPosition)
 	return t
 }
 
@@ -142,7 +146,11 @@ func (t *Topic) Append(n int) {
 // before the first fault, and fails [Topic.RequireHandled] after it.
 func (t *Topic) Handled(value []byte) int {
 	t.used.Store(true)
-	id, _ := t.history.Deliver(0, t.form.Value(value))
+	number := t.form.Value(value)
+	if id := t.find(number); id != 0 {
+		t.beforeHandled(id)
+	}
+	id, _ := t.history.Deliver(0, number)
 	if id == 0 {
 		return 0
 	}
@@ -155,9 +163,10 @@ func (t *Topic) Handled(value []byte) int {
 // has to be stored. Otherwise it may be stored or not. Calls that do not overlap have to be stored in order. If send
 // only queues the message, use [Topic.Next].
 func (t *Topic) Send(send func(value []byte) error) error {
-	caller := t.callers.take()
+	n := t.lastQueued.Add(1)
+	caller := t.callers.take(n)
 	defer t.callers.release(caller)
-	value, done := t.issue(caller)
+	value, done := t.issue(caller, n)
 	err := send(value)
 	done(err)
 	return err
@@ -166,16 +175,11 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // Next is [Topic.Send] for an asynchronous producer. Call done with the result of the send, if there ever is one. The
 // messages have to be stored in the order of the calls of Next.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	n := t.lastQueued.Add(1)
-	value, record := t.issue(0)
-	return value, func(err error) {
-		if record(err); err == nil {
-			t.lastAcknowledged.Store(n)
-		}
-	}
+	return t.issue(0, t.lastQueued.Add(1))
 }
 
-func (t *Topic) issue(caller int) (value []byte, done func(error)) {
+// issue returns the n-th message of the producer.
+func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 	t.used.Store(true)
 	message := t.messages.Issue(caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
@@ -184,6 +188,7 @@ func (t *Topic) issue(caller int) (value []byte, done func(error)) {
 			return
 		}
 		t.history.Append(history.Event{Kind: history.Acknowledged, Span: message})
+		t.lastAcknowledged.Store(n)
 	}
 }
 
@@ -216,21 +221,22 @@ func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
 
 // callers numbers the concurrent calls of Send from 1. A number is used again once its call has returned.
 type callers struct {
-	mu    sync.Mutex
-	inUse map[int]bool
+	mu sync.Mutex
+	// inUse has the count of Topic.lastQueued for each call in progress.
+	inUse map[int]int64
 }
 
-func (c *callers) take() int {
+func (c *callers) take(count int64) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inUse == nil {
-		c.inUse = map[int]bool{}
+		c.inUse = map[int]int64{}
 	}
 	n := 1
-	for c.inUse[n] {
+	for c.inUse[n] > 0 {
 		n++
 	}
-	c.inUse[n] = true
+	c.inUse[n] = count
 	return n
 }
 
@@ -238,4 +244,22 @@ func (c *callers) release(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.inUse, n)
+}
+
+// hasCallUpTo reports whether one of the first calls is still in progress.
+func (c *callers) hasCallUpTo(count int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, call := range c.inUse {
+		if call <= count {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *callers) wereUsed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.inUse != nil
 }

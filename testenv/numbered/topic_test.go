@@ -79,8 +79,11 @@ func rejected(t *testing.T, name, says string, steps func(*testenv.Env)) {
 var concurrent = testenv.Case{Concurrent: true}
 
 func consumeKafka(env *testenv.Env, kafka *testenv.Kafka, topic *numbered.Topic, handle func(*kgo.Record), options ...kgo.Opt) error {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(topic.Group), kgo.ConsumeTopics(topic.Name),
-		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Second))...)
+	defaults := []kgo.Opt{
+		kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(topic.Group), kgo.ConsumeTopics(topic.Name),
+		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Second),
+	}
+	client, err := kgo.NewClient(append(defaults, options...)...)
 	if err != nil {
 		return err
 	}
@@ -268,7 +271,7 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 	rmq.ResetLogger()
 	env := testenv.Incident(t, "", rmq.NewSimpleConsumer)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
-	orders := numbered.NewTopic(env, broker, numbered.Spec{})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: 2})
 	consumer, err := rmq.NewSimpleConsumer(
 		&rmq.Config{Endpoint: broker.Endpoint(), ConsumerGroup: orders.Group, Credentials: &credentials.SessionCredentials{}},
 		rmq.WithSimpleAwaitDuration(5*time.Second), rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{orders.Name: rmq.SUB_ALL}))
@@ -279,6 +282,8 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 		for ; ctx.Err() == nil; <-time.After(20 * time.Millisecond) {
 			messages, _ := consumer.Receive(ctx, 32, 10*time.Second) // It fails during the fault.
 			for _, m := range messages {
+				assert.Equal(t, []string{orders.Key(m.GetBody())}, m.GetKeys())
+				time.Sleep(100 * time.Millisecond) // The feed has to follow.
 				orders.Handled(m.GetBody())
 				_ = consumer.Ack(ctx, m) // The message comes again.
 			}

@@ -2,9 +2,7 @@ package numbered
 
 import (
 	"bytes"
-	"context"
 	"fmt"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
@@ -96,9 +94,7 @@ func (t *Topic) checkSentValues() {
 	if !history.Query(t.history, hasAcknowledgedSends) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(5*time.Second))
-	defer cancel()
-	if topic, err := t.readWithoutAppending(ctx); err == nil { // RequireStored looks again.
+	if topic, err := t.readWithoutAppending(); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
 	}
 }
@@ -110,19 +106,4 @@ func hasAcknowledgedSends(s *history.State) bool {
 		}
 	}
 	return false
-}
-
-// readWithoutAppending may lack the latest messages, so none is due in its result.
-func (t *Topic) readWithoutAppending(ctx context.Context) (*check.Topic, error) {
-	partitions := make([][]history.Stored, t.messages.Partitions())
-	for p := range partitions {
-		records, err := t.backend.store.Read(ctx, p, "")
-		if err != nil {
-			return nil, fmt.Errorf("read partition %d of %q: %w", p, t.Name, err)
-		}
-		for _, r := range records {
-			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
-		}
-	}
-	return check.Peek(t.history, 0, partitions), nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 )
 
 // SuiteWaitLimit is the longest wait of a suite. The extra time before the first fault does not extend it.
@@ -53,6 +54,10 @@ type Env interface {
 	RequireMeeting()
 	// AwaitMeeting gives the client time to notice the latest fault.
 	AwaitMeeting()
+	// Faults returns the injections so far, for the test's goroutine to read.
+	Faults() *lifecycle.Faults
+	// ClaimGroup says that the caller checks the commits of a group, so the Env does not.
+	ClaimGroup(name string)
 	// HitBrokers reports whether a fault so far has hit the processes or the disks of brokers.
 	HitBrokers() bool
 	// WithWitness replaces the witness with an independent one until restore is called. While no fault is active,

@@ -78,10 +78,20 @@ func (s Pulsar) Read(ctx context.Context, partition int, _ string) ([]workload.R
 // Committed returns the positions after the subscription's mark-delete positions. It asks for each
 // partition, because a broker that is asked for all of them makes the same requests to itself.
 func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	return s.positions(ctx, partitions, false)
+}
+
+// Acknowledged returns the positions after the last acknowledged entries. They advance even if one lost acknowledgement
+// holds the mark-delete position back.
+func (s Pulsar) Acknowledged(ctx context.Context, partitions int) ([]int64, error) {
+	return s.positions(ctx, partitions, true)
+}
+
+func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([]int64, error) {
 	offsets := make([]int64, partitions)
 	for p := range offsets {
 		var stats struct {
-			Cursors map[string]struct{ MarkDeletePosition string }
+			Cursors map[string]struct{ MarkDeletePosition, IndividuallyDeletedMessages string }
 		}
 		if err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(p)+"/internalStats", nil, &stats); err != nil {
 			return nil, err
@@ -90,9 +100,14 @@ func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) 
 		if !ok {
 			continue
 		}
+		position := cursor.MarkDeletePosition
+		// The ranges have the form "[(3:5..3:9],(3:11..3:12]]".
+		if ends := strings.Split(cursor.IndividuallyDeletedMessages, ".."); pastGaps && len(ends) > 1 {
+			position = ends[len(ends)-1]
+		}
 		var ledger, entry int64
-		if _, err := fmt.Sscanf(cursor.MarkDeletePosition, "%d:%d", &ledger, &entry); err != nil {
-			return nil, fmt.Errorf("read the position %q: %w", cursor.MarkDeletePosition, err)
+		if _, err := fmt.Sscanf(position, "%d:%d", &ledger, &entry); err != nil {
+			return nil, fmt.Errorf("read the position %q: %w", position, err)
 		}
 		offsets[p] = PulsarOffset(ledger, entry+1)
 	}

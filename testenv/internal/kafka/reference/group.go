@@ -26,6 +26,44 @@ func (c *Client) Committed(ctx context.Context, group, topic string, partitions 
 	})
 }
 
+// Position is a group's committed offset of one partition.
+type Position struct {
+	Topic     string
+	Partition int
+	Offset    int64
+}
+
+// Positions returns all committed offsets of a group. It needs Kafka 0.10.2.
+func (c *Client) Positions(ctx context.Context, group string) (all []Position, err error) {
+	err = retry(ctx, c, coordinatorOf(group), &kmsg.OffsetFetchRequest{Group: group}, func(r *kmsg.OffsetFetchResponse) error {
+		all = nil
+		code := r.ErrorCode
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				code = cmp.Or(code, p.ErrorCode)
+				if p.Offset >= 0 {
+					all = append(all, Position{t.Topic, int(p.Partition), p.Offset})
+				}
+			}
+		}
+		return kerr.ErrorForCode(code)
+	})
+	return all, err
+}
+
+// Uncommitted returns how many records follow a group's [Client.Positions], as far as one fetch of each shows them.
+func (c *Client) Uncommitted(ctx context.Context, group string) (records int, err error) {
+	positions, err := c.Positions(ctx, group)
+	for _, p := range positions {
+		l := log{next: p.Offset, open: map[int64][]Record{}}
+		if _, err := c.fetch(ctx, p.Topic, p.Partition, &l, 0); err != nil {
+			return 0, err
+		}
+		records += len(slices.DeleteFunc(l.committed, func(r Record) bool { return r.Offset < p.Offset }))
+	}
+	return records, err
+}
+
 // Commit stores the offsets of a topic's first partitions for a group without members.
 func (c *Client) Commit(ctx context.Context, group, topic string, offsets ...int64) error {
 	request := kmsg.NewPtrOffsetCommitRequest()

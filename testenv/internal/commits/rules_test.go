@@ -1,0 +1,158 @@
+package commits
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+var epoch = time.Unix(0, 0)
+
+// observe returns what a script shows of one partition. Its steps are 10 ms apart: "h3" handles offset 3, "c4" is a
+// reading, "wait" takes five seconds, and "fault", "reset" and "truncation" are faults that end immediately.
+func observe(script string) Observation {
+	o, now := Observation{Began: epoch, Partitions: make([][]Message, 1)}, epoch
+	for step := range strings.FieldsSeq(script) {
+		now = now.Add(10 * time.Millisecond)
+		n, _ := strconv.Atoi(step[1:])
+		switch step[0] {
+		case 'h':
+			if n == len(o.Partitions[0]) {
+				o.Partitions[0] = append(o.Partitions[0], Message{Number: n, Offset: int64(n), Sent: now})
+			}
+			o.Partitions[0][n].Handled = append(o.Partitions[0][n].Handled, now)
+		case 'c':
+			o.Readings = append(o.Readings, Reading{After: now.Add(-Interval), At: now, Offsets: []int64{int64(n)}})
+		case 'w':
+			now = now.Add(5 * time.Second)
+		default:
+			o.Faults = append(o.Faults, Fault{Began: now, Ended: now, MayReset: step == "reset", MayTruncate: step == "truncation"})
+		}
+	}
+	return o
+}
+
+func TestMessageBelowAConfirmedCommitMustNotArriveAgain(t *testing.T) {
+	for name, tt := range map[string]struct {
+		script                 string
+		sequential, concurrent bool
+	}{
+		"committed before the fault":      {"h0 h1 c2 fault h1", true, true},
+		"committed between two faults":    {"fault h0 h1 c2 fault h0", true, true},
+		"committed after the fault":       {"h0 fault h1 h2 c3 h0 h1 h2 h3", true, false},
+		"the latest one, much later":      {"fault h0 c1 wait h0", true, false},
+		"the latest one, again and again": {"fault h0 c1 h0 h1 c2 h1", true, false},
+		"a copy from the earlier fault":   {"h0 h1 fault c2 fault h0", true, false},
+		"not committed":                   {"h0 c1 h1 h2 fault h1 h2 c3", false, false},
+		"never commits":                   {"h0 c-1 fault h0", false, false},
+		"commits before it handles":       {"h0 h1 fault c2 h0 h1 c4 h2 h3", false, false},
+		"a timer commits this message":    {"h0 h1 fault c1 h0 h1", false, false},
+		"a timer commits the repeats":     {"h0 h1 h2 h3 fault h0 c4 h1 h2 h3", false, false},
+		"the commit was undone":           {"h0 h1 c2 reset c0 h0 h1", false, false},
+		"before any fault":                {"h0 h1 c2 h0 fault", false, false},
+	} {
+		o := observe(tt.script)
+		assert.Equal(t, tt.concurrent, len(o.Repeated()) > 0, "%s, concurrent", name)
+		o.Sequential = true
+		assert.Equal(t, tt.sequential, len(o.Repeated()) > 0, "%s, sequential", name)
+	}
+}
+
+func TestSetbackIsTheClientsUnlessAFaultExplainsIt(t *testing.T) {
+	for script, want := range map[string][]Setback{
+		"c-1 c0 c5 fault c6":    nil,
+		"c5 fault c-1 c5":       nil,
+		"c-1 reset c-1":         nil,
+		"c5 fault c0":           {{From: 5}},
+		"c5 fault c-1 c3":       {{From: 5, To: 3}},
+		"c5 c3 reset":           {{From: 5, To: 3}},
+		"c5 reset wait c3":      {{From: 5, To: 3}},
+		"c5 reset c3":           {{From: 5, To: 3, ByFault: true}},
+		"c5 reset c-1 wait c1":  {{From: 5, To: -1, ByFault: true}},
+		"c5 truncation wait c3": {{From: 5, To: 3, ByFault: true}},
+	} {
+		assert.Equal(t, want, observe(script).Setbacks(), script)
+	}
+}
+
+func TestOnlyACommitThatIsCertainToFollowTheFaultCounts(t *testing.T) {
+	for script, want := range map[string]bool{"c1 fault wait c2": true, "c1 fault c2": false, "c2 fault wait c1": false} {
+		o := observe(script)
+		assert.Equal(t, want, o.HasAdvanced(0, o.Faults[0].Ended), script)
+	}
+}
+
+func TestGroupThatCommittedBeforeTheFaultCommitsAfterIt(t *testing.T) {
+	// A tick is a second. The consumer handles one message in each tick for which handles reports true.
+	const fault, budget = 50, 10 * time.Second
+	always := func(int) bool { return true }
+	for name, tt := range map[string]struct {
+		handles func(tick int) bool
+		commits func(tick, handled int) bool
+		overdue bool
+	}{
+		"stops":                     {always, func(tick, _ int) bool { return tick < fault }, true},
+		"stops its batches":         {always, func(tick, n int) bool { return tick < fault && n%20 == 0 }, true},
+		"stops after one interval":  {always, func(tick, _ int) bool { return tick == 40 }, true},
+		"resumes after the budget":  {always, func(tick, _ int) bool { return tick < fault || tick > fault+20 }, true},
+		"resumes within the budget": {always, func(tick, _ int) bool { return tick < fault || tick > fault+8 }, false},
+		"never commits":             {always, func(int, int) bool { return false }, false},
+		"long interval":             {always, func(tick, _ int) bool { return tick%45 == 0 }, false},
+		"first message, then rare":  {always, func(_, n int) bool { return n%250 == 1 }, false},
+		"interval, and more work": {
+			func(tick int) bool { return tick > fault || tick%10 == 0 }, func(tick, _ int) bool { return tick%45 == 0 }, false,
+		},
+		"batches, and less work": {
+			func(tick int) bool { return tick < fault || tick%10 == 0 }, func(_, n int) bool { return n%12 == 0 }, false,
+		},
+		"closed by the case": {func(tick int) bool { return tick < fault+9 }, func(tick, _ int) bool { return tick < fault }, false},
+	} {
+		since := epoch.Add(fault * time.Second)
+		o := Observation{Began: epoch, Partitions: make([][]Message, 1), Faults: []Fault{{Began: since, Ended: since}}}
+		overdue := false
+		for tick := 1; tick < 300; tick++ {
+			now := epoch.Add(time.Duration(tick) * time.Second)
+			if tt.handles(tick) {
+				o.Partitions[0] = append(o.Partitions[0], Message{Offset: int64(len(o.Partitions[0])), Handled: []time.Time{now}})
+			}
+			if n := len(o.Partitions[0]); tt.commits(tick, n) {
+				o.Readings = append(o.Readings, Reading{At: now, Offsets: []int64{int64(n)}})
+			}
+			overdue = overdue || slices.ContainsFunc(o.Debts(since), func(d Debt) bool { return d.IsOverdue(since.Add(budget)) })
+		}
+		assert.Equal(t, tt.overdue, overdue, name)
+	}
+}
+
+func TestSilentGroupIsBlamedOnlyWhileItConsumes(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*Silence)
+		want   Finding
+	}{
+		"fetches":                {func(*Silence) {}, Stopped},
+		"evicted, and rejected":  {func(s *Silence) { s.HasMember, s.Tries = false, true }, Stopped},
+		"within the budget":      {func(s *Silence) { s.Budget = time.Minute }, Undecided},
+		"long interval":          {func(s *Silence) { s.Rhythm.Interval = 20 * time.Second }, Undecided},
+		"unknown interval":       {func(s *Silence) { s.Rhythm.Commits = 1 }, Undecided},
+		"its batch is filling":   {func(s *Silence) { s.Lasted, s.Uncommitted, s.Grows = 0, 5, true }, Undecided},
+		"its batch never fills":  {func(s *Silence) { s.Uncommitted, s.Grows = 5, true }, Idle},
+		"nothing new":            {func(s *Silence) { s.Lasted, s.Uncommitted = 0, 0 }, Idle},
+		"no longer polled":       {func(s *Silence) { s.Fetches = false }, Idle},
+		"closed":                 {func(s *Silence) { s.HasMember = false }, Idle},
+		"closed, with TLS":       {func(s *Silence) { s.HasMember, s.Opaque = false, true }, Idle},
+		"another group fetches":  {func(s *Silence) { s.Alone = false }, Suspect},
+		"a member, with TLS":     {func(s *Silence) { s.Opaque = true }, Suspect},
+		"a busy client, and TLS": {func(s *Silence) { s.HasMember, s.Opaque, s.Busy = false, true, true }, Suspect},
+	} {
+		s := Silence{
+			Rhythm: Rhythm{Commits: 5, Interval: time.Second, Batch: 10}, Lasted: 31 * time.Second, Budget: 30 * time.Second,
+			Uncommitted: 100, HasMember: true, Fetches: true, Alone: true,
+		}
+		tt.change(&s)
+		assert.Equal(t, tt.want, s.Finding(), name)
+	}
+}
