@@ -14,6 +14,8 @@ const (
 	feedInterval = 50 * time.Millisecond
 	// paceSpan is the time over which the consumer's speed is measured.
 	paceSpan = 2 * time.Second
+	// longPause is more than most consumers take to store a batch.
+	longPause = 10 * time.Second
 	// A partition with a full backlog is fed trickle times slower than it was consumed. It cannot be left alone, because
 	// the consumer may have skipped that backlog.
 	trickle = 20
@@ -62,19 +64,28 @@ func (p *pace) wants(partition int, now time.Time) bool {
 	if p.began.IsZero() {
 		p.began = now
 	}
+	at := p.partitions[partition]
 	limit, pause := p.opening(now), time.Second
 	if p.peak > 0 {
 		limit = p.window()
-		if mayAwaitBatch := now.Sub(p.recent[len(p.recent)-1]) > paceSpan; mayAwaitBatch {
+		if p.mayAwaitBatch(now) {
 			limit = max(limit, p.batch)
 		}
 		pause = max(pause, trickle*paceSpan*time.Duration(len(p.partitions))/time.Duration(p.peak))
+		// The peak overrates a consumer that works in bursts, so the trickle slows as the backlog grows.
+		pause = time.Duration(float64(pause) * float64(at.backlog()) / float64(1+limit/len(p.partitions)))
 	}
-	at := p.partitions[partition]
 	if at.handled == 0 { // The consumer may have begun at its end.
 		pause = min(pause, paceSpan*time.Duration(len(p.partitions)))
 	}
 	return at.backlog()*len(p.partitions) < limit || now.Sub(at.appendedAt) >= pause
+}
+
+// mayAwaitBatch reports whether the consumer has been silent for long. While its batch is measured, a mere pause must
+// not fill the backlog up again.
+func (p *pace) mayAwaitBatch(now time.Time) bool {
+	silence := now.Sub(p.recent[len(p.recent)-1])
+	return silence > longPause || p.keepsBatch && silence > paceSpan
 }
 
 // opening returns the backlog for a consumer that has handled nothing yet. It is small during the seconds of a usual
