@@ -161,7 +161,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 			t.report.Conclude(c, errors.New(debts[overdue].String()))
 			return
 		case !slices.ContainsFunc(debts, mayBeAtWork):
-			t.env.Note("the consumer handles too few messages to show whether it still commits: %v", debts[0])
+			t.env.Note("too few messages of partition %d are handled to show whether the group still commits", debts[0].Partition)
 			return
 		case !feeding: // The consumer may commit only after a number of messages.
 			feeding = true
@@ -226,7 +226,7 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	if t.backend.hidesDelivered != nil && t.backend.hidesDelivered() || t.spec.ExactlyOnce {
 		return true
 	}
-	c := withHint(check.ConsumerNoRewind.Saying("a message below a confirmed commit is not handled again"), allowRepeats)
+	c := withHint(check.ConsumerNoReplay.Saying("a message below a confirmed commit is not handled again"), allowRepeats)
 	return t.report.Conclude(c, check.Listing("although the broker had confirmed their commit, the consumer went back to", o.Repeated()))
 }
 

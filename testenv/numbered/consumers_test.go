@@ -72,7 +72,7 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 				b.commit(ctx)
 			}
 		}},
-		"repeats": {expectation{"consumer/no-rewind", testenv.Duplicates, "confirmed"}, func(ctx context.Context, b *batcher) {
+		"repeats": {expectation{"consumer/no-replay", testenv.Duplicates, "confirmed"}, func(ctx context.Context, b *batcher) {
 			if b.handle(); b.commit(ctx) && b.afterFault.Swap(false) {
 				b.handle()
 			}
