@@ -106,12 +106,15 @@ func (t *Topic) requireNewAcknowledgement() {
 		return
 	}
 	defer t.takeWitness()()
+	// The case may have closed a producer that had recovered, and its sends fail from then on.
+	sent := t.lastSent.Load()
+	hasRecovered := sent != nil && sent.After(private.Faults().Clock.Start)
 	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
 	t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
 		switch {
 		case t.callers.hasCallUpTo(before):
 			return errors.New("a call of Send has not returned")
-		case isSending() && t.lastAcknowledged.Load() <= before:
+		case !hasRecovered && isSending() && t.lastAcknowledged.Load() <= before:
 			return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", t.lastQueued.Load()-before)
 		}
 		return nil

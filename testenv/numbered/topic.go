@@ -88,6 +88,8 @@ type Topic struct {
 	used atomic.Bool
 	// lastQueued counts the calls of Send and Next, and lastAcknowledged is that count for the latest acknowledged message.
 	lastQueued, lastAcknowledged atomic.Int64
+	// lastSent is when the latest successful Send began.
+	lastSent atomic.Pointer[time.Time]
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, the client has to meet each fault, as in a
@@ -167,8 +169,11 @@ func (t *Topic) Send(send func(value []byte) error) error {
 	caller := t.callers.take(n)
 	defer t.callers.release(caller)
 	value, done := t.issue(caller, n)
+	began := time.Now()
 	err := send(value)
-	done(err)
+	if done(err); err == nil {
+		t.lastSent.Store(&began)
+	}
 	return err
 }
 

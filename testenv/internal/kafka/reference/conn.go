@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
 const (
@@ -62,7 +64,7 @@ func (c *Client) acquire(ctx context.Context, address string) (*conn, error) {
 		return idle[0], nil
 	}
 	c.mu.Unlock()
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	raw, err := dial.TCP(ctx, address)
 	if err != nil {
 		return nil, err
 	}
