@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -23,7 +23,8 @@ func newPin() *cobra.Command {
 		Use:   "pin [DIRECTORY]",
 		Short: "update a tests module to the client versions of its service",
 		Long: "pin updates the replace directives of the tests module in DIRECTORY, or in the current directory, so that go test\n" +
-			"builds with the client versions of the service. It also updates go.sum and the vendor directory.\n" +
+			"builds with the service's versions of the clients and of the modules that they import. It names the modules with\n" +
+			"which the tests do not compile, and updates go.sum and the vendor directory.\n" +
 			"Run it after the service's go.mod has changed. The commands with --own do not need it.",
 		Example: "  faultgate pin brokertests",
 		Args:    arguments(0, 1, "at most one directory"),
@@ -56,7 +57,7 @@ func pin(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	written, err := followServices(c.Context(), s, tests, services)
+	written, err := followServices(c, s, tests, services)
 	if err != nil {
 		return exitEnvironment(c, errors.Join(err, restore()))
 	}
@@ -66,13 +67,20 @@ func pin(c *cobra.Command, args []string) error {
 
 // followServices pins the clients that are pinned already, and then those that the tests import. The imports may not
 // resolve while a pin is out of date.
-func followServices(ctx context.Context, s *suite.Suite, tests *pins.Module, services []*pins.Module) ([]string, error) {
-	clients := tests.PinnedClients()
+func followServices(c *cobra.Command, s *suite.Suite, tests *pins.Module, services []*pins.Module) ([]string, error) {
+	ctx, clients := c.Context(), tests.PinnedClients()
+	if _, err := tests.PinDependencies(nil); err != nil {
+		return nil, err
+	}
 	if _, err := tests.Follow(ctx, services, clients); err != nil {
 		return nil, err
 	}
 	imported, _ := s.ClientsInSource(ctx)
 	written, err := tests.Follow(ctx, services, slices.Concat(clients, imported))
+	if err != nil {
+		return nil, err
+	}
+	ofDependencies, err := pinDependencies(c, s, tests)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +93,29 @@ func followServices(ctx context.Context, s *suite.Suite, tests *pins.Module, ser
 			return nil, fmt.Errorf("%s: %w\n%s", command, err, strings.TrimSpace(string(out)))
 		}
 	}
-	return written, nil
+	return append(written, ofDependencies...), nil
+}
+
+// pinDependencies pins the modules that the clients import, and names those that it cannot.
+func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) ([]string, error) {
+	s.Stderr = c.ErrOrStderr()
+	deployed, err := comparison.ServiceOf(c.Context(), s, true, tests.Dir)
+	if err != nil {
+		return nil, err
+	}
+	shipped, err := s.ShippedDependencies(c.Context(), slices.Concat(deployed...))
+	if err != nil {
+		return nil, err
+	}
+	var dependencies []pins.Dependency
+	for _, d := range shipped {
+		if tests.InWorkspace() {
+			tell(c, "not pinned: %s %s, because a pin in a workspace would hold back the service too", d.Module, d.Version)
+		} else {
+			dependencies = append(dependencies, d.Dependency())
+		}
+	}
+	return tests.PinDependencies(dependencies)
 }
 
 // saveModuleFiles returns the function that gives a module's go.mod and go.sum their present content.

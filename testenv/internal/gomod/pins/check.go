@@ -56,6 +56,9 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 	}
 	var pins []Dependency
 	var differences []string
+	if len(chosen) == 0 { // Otherwise faultgate has chosen the dependencies too.
+		pins, differences = m.staleDependencies(s)
+	}
 	for _, client := range b.Clients {
 		path := s.PathOf(client)
 		if path == "" || isChosen(client) || client == m.Path {
@@ -69,7 +72,7 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 			got, want := b.Sources[module], s.Source(module)
 			if PartOf(module, client) && module != m.Path && !isChosen(module) && want != (Source{}) && !want.Same(got) {
 				pins = append(pins, Dependency{module, want})
-				differences = append(differences, fmt.Sprintf("%s is %s in the test and %s in the service", module, got, want))
+				differences = append(differences, difference(module, got, want))
 			}
 		}
 	}

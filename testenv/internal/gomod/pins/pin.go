@@ -34,19 +34,31 @@ func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, e
 		if d.Module == m.Path || slices.ContainsFunc(m.peers, func(peer *Module) bool { return peer.Path == d.Module }) {
 			continue // The workspace provides it.
 		}
-		to := m.target(d)
-		err := m.file.AddReplace(d.Module, "", to.Path, to.Version)
+		directive, err := m.replace(d)
 		if d.Module == s.Path && !m.dependsOn(s) {
 			_, major, _ := module.SplitPathVersion(s.Path)
 			err = errors.Join(err, m.file.AddRequire(s.Path, cmp.Or(module.PathMajorPrefix(major), "v0")+".0.0"))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("pin %s: %w", d.Module, err)
+			return nil, err
 		}
-		written = append(written, strings.TrimSpace(d.Module+" => "+to.Path+" "+to.Version))
+		written = append(written, directive)
 	}
+	return written, m.save()
+}
+
+// replace adds a replace directive, and returns it as "OLD => NEW".
+func (m *Module) replace(d Dependency) (string, error) {
+	to := m.target(d)
+	if err := m.file.AddReplace(d.Module, "", to.Path, to.Version); err != nil {
+		return "", fmt.Errorf("pin %s: %w", d.Module, err)
+	}
+	return strings.TrimSpace(d.Module + " => " + to.Path + " " + to.Version), nil
+}
+
+func (m *Module) save() error {
 	m.file.Cleanup()
-	return written, directory.ReplaceFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
+	return directory.ReplaceFile(m.file.Syntax.Name, modfile.Format(m.file.Syntax), 0o644)
 }
 
 // PinnedClients returns the client libraries that the module replaces.

@@ -125,6 +125,22 @@ func TestCheckGivesTheCommandThatPinsTheServicesVersions(t *testing.T) {
 	}
 }
 
+func TestCheckRejectsAPinOfADependencyThatTheServiceHasChanged(t *testing.T) {
+	tests, services := files{"go.mod": orders + ";require a.org/lz4 v1.1.0"}.load(t)
+	b := Build{Clients: []string{franz}}
+	pin := func(version string) {
+		_, err := tests.PinDependencies([]Dependency{{"a.org/lz4", Source{Version: version}}})
+		require.NoError(t, err)
+		tests, err = Load(tests.Dir)
+		require.NoError(t, err)
+	}
+	pin("v1.0.0")
+	require.ErrorContains(t, tests.Check(t.Context(), services, b, nil), "a.org/lz4 is v1.0.0 in the test and v1.1.0 in the service")
+	require.NoError(t, tests.Check(t.Context(), services, b, []string{franz}))
+	pin("v1.1.0")
+	require.NoError(t, tests.Check(t.Context(), services, b, nil))
+}
+
 func TestCheckRejectsAnotherPathOfTheLibrary(t *testing.T) {
 	tests, services := files{"go.mod": "module orders;require github.com/Shopify/sarama v1.38.1"}.load(t)
 	require.ErrorContains(t, tests.Check(t.Context(), services, Build{Clients: []string{sarama}}, nil), "new -client github.com/Shopify/sarama")

@@ -45,6 +45,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
+	s.FollowService(shippedBy(services, former, files))
 	deployed, err := deployedIn(ctx, s, true, tests, services, former)
 	if err != nil {
 		return nil, err

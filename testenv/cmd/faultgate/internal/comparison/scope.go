@@ -76,6 +76,9 @@ func (sc *Scope) Find(ctx context.Context, headFiles *buildlist.Export) (err err
 		if s.Dir, err = headFiles.Dir(ctx, here); err != nil {
 			return err
 		}
+		if err := sc.followHead(headFiles); err != nil {
+			return err
+		}
 	}
 	var parts suite.Parts
 	sc.tested, parts = s.ClientsInSource(ctx)

@@ -107,6 +107,11 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 	if dir == "" || err != nil || !own && !s.Builtin() {
 		return nil, err
 	}
+	return ServiceOf(ctx, s, own, dir)
+}
+
+// ServiceOf is [ServiceHere] for the module in a directory. With own, the suite follows that service from then on.
+func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deployed, error) {
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
 	if err != nil || pins.IsBrokerfault(here.Path()) {
 		return nil, err
@@ -118,7 +123,51 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 	if dirs == nil {
 		dirs = []string{dir}
 	}
+	if own {
+		s.FollowService(shippedBy(dirs, here, here.Export()))
+	}
 	return deployedIn(ctx, s, own, here, dirs, here)
+}
+
+// shippedBy looks up versions in the services in dirs, as the side of a module has them.
+func shippedBy(dirs []string, side *buildlist.Module, files *buildlist.Export) suite.ServiceVersions {
+	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
+		versions, unknown := map[string]string{}, map[string]error{}
+		for _, dir := range dirs {
+			service, err := side.In(ctx, dir)
+			var found map[string]buildlist.Version
+			if service != nil && err == nil {
+				found, err = service.Versions(ctx, modules)
+			}
+			if err != nil {
+				return nil, nil, err
+			}
+			for module, v := range found {
+				version := cmp.Or(v.Release, v.Source)
+				if v.IsDirectory() {
+					version, v.Err = files.Dir(ctx, v.Source)
+				}
+				switch other := versions[module]; {
+				case v.Err != nil:
+					unknown[module] = v.Err
+				case other != "" && other != version:
+					unknown[module] = fmt.Errorf("one service has %s, and another %s", other, version)
+				default:
+					versions[module] = version
+				}
+			}
+		}
+		return versions, unknown, nil
+	}
+}
+
+// followHead makes the user's cases follow the services as the head's commit has them, not as the working tree does.
+func (sc *Scope) followHead(files *buildlist.Export) error {
+	dirs, err := servicesOf(sc.Head, true)
+	if dirs != nil {
+		sc.Suite.FollowService(shippedBy(dirs, sc.Head, files))
+	}
+	return err
 }
 
 // deployedIn returns the clients of the services in dirs, as the side of a module has them. here is the module that

@@ -70,11 +70,11 @@ func (s *Suite) buildKey(clients []Client) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
 }
 
-// withKeptClients is withClients, which Build calls for all later runs of its set.
+// withKeptClients is withShipped, which Build calls for all later runs of its set.
 func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
 	b, key := s.Builds, s.buildKey(clients)
 	if b == nil {
-		return s.withClients(ctx, clients)
+		return s.withShipped(ctx, clients)
 	}
 	b.mu.Lock()
 	env = b.envs[key]
@@ -82,7 +82,7 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 	if env != nil {
 		return env, func() {}, nil
 	}
-	if env, done, err = s.withClients(ctx, clients); err != nil || !s.builds {
+	if env, done, err = s.withShipped(ctx, clients); err != nil || !s.builds {
 		return env, done, err
 	}
 	b.mu.Lock()

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Client is the code to build a client module, or a part of one, from.
@@ -26,6 +27,8 @@ type Client struct {
 
 	// isDependency marks one of a set's Dependencies.
 	isDependency bool
+	// isResolved says that the go command has reported Version, so that it needs no lookup.
+	isResolved bool
 }
 
 func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }
@@ -41,6 +44,15 @@ func (c Client) query() string {
 		return c.Module + "@" + c.Version
 	}
 	return c.Version
+}
+
+// Dependency returns the client as a tests module pins it.
+func (c Client) Dependency() pins.Dependency {
+	if c.isDirectory() {
+		return pins.Dependency{Module: c.Module, Source: pins.Source{Dir: c.Version}}
+	}
+	from, version, _ := strings.Cut(c.query(), "@")
+	return pins.Dependency{Module: c.Module, Source: pins.Release(c.Module, from, version)}
 }
 
 // parseSource validates one version of --client, and makes a directory absolute.
@@ -77,11 +89,14 @@ func (s *Suite) replacement(ctx context.Context, gomod string, c Client) (gomodu
 	if c.isDirectory() {
 		return gomodule.Version{Path: c.Version}, nil
 	}
+	module, version, _ := strings.Cut(c.query(), "@")
+	if c.isResolved {
+		return gomodule.Version{Path: module, Version: version}, nil
+	}
 	version, err := s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.query())
 	if err != nil {
 		return gomodule.Version{}, fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
 	}
-	module, _, _ := strings.Cut(c.query(), "@")
 	return gomodule.Version{Path: module, Version: version}, nil
 }
 

@@ -78,7 +78,7 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 			one = one.Only(cases)
 		}
 		set.Clients = one.withPinned(set.Clients)
-		env, done, err := one.withClients(ctx, set.modules())
+		env, done, err := one.withShipped(ctx, set.modules())
 		if err != nil {
 			return err
 		}

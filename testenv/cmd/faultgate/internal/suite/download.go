@@ -18,7 +18,7 @@ func (s *Suite) Download(ctx context.Context, clients []Client) error {
 }
 
 func (s *Suite) download(ctx context.Context, clients []Client) error {
-	env, done, err := s.withClients(ctx, s.withPinned(clients))
+	env, done, err := s.withShipped(ctx, s.withPinned(clients))
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // isOutvoted reports whether a go.mod cannot choose its clients by requiring them: it has them
@@ -57,6 +59,9 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 	f, err := parse(gomod)
 	if err != nil {
 		return err
+	}
+	if s.shipped != nil {
+		pins.DropDependencies(f)
 	}
 	for _, r := range f.Replace {
 		if !overrides(clients, r.Old.Path) {

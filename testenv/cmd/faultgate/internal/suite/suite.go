@@ -55,6 +55,8 @@ type Suite struct {
 	// Grace is how long tests have to end after an interrupt. Zero is 20 s.
 	Grace time.Duration
 
+	// shipped is nil unless the suite follows a service.
+	shipped *shipped
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
 	// installed reports whether Dir is the checkout that the command was installed from, and not where it runs.

@@ -1,0 +1,160 @@
+package suite
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+)
+
+// loadedBuild has the packages of the tests and all that they import, also those that fail, by import path.
+type loadedBuild map[string]loadedPackage
+
+type loadedPackage struct {
+	ImportPath, Name string
+	Imports, Deps    []string
+	Module           loadedModule
+	Error            *struct{ Err string }
+}
+
+type loadedModule struct {
+	Path, Version, Dir, GoMod string
+	Replace                   *loadedModule
+}
+
+func (m loadedModule) source() pins.Source {
+	from := m
+	if m.Replace != nil {
+		from = *m.Replace
+	}
+	if from.Version == "" {
+		return pins.Source{Dir: from.Dir}
+	}
+	return pins.Release(m.Path, from.Path, from.Version)
+}
+
+// loadBuild lists the packages. With the flag -export, it compiles them too.
+func (s *Suite) loadBuild(ctx context.Context, env []string, flags ...string) (loadedBuild, error) {
+	list := []string{"list", "-e", "-deps", "-test", "-json=ImportPath,Name,Imports,Deps,Module,Error,Export"}
+	text, err := s.goCommandIn(ctx, env, slices.Concat(list, flags, picked(s.Flags, "tags"), s.Packages)...)
+	if err != nil {
+		return nil, err
+	}
+	build := loadedBuild{}
+	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
+		var p loadedPackage
+		if err := d.Decode(&p); err != nil {
+			return nil, fmt.Errorf("read the output of go list: %w", err)
+		}
+		build[p.ImportPath] = p
+	}
+	return build, nil
+}
+
+// versions returns that of each module, in the form of [Client.Version].
+func (b loadedBuild) versions() map[string]string {
+	all := map[string]string{}
+	for _, p := range b {
+		all[p.Module.Path] = p.Module.source().String()
+	}
+	return all
+}
+
+// modulesBelow returns the modules that the packages of some modules import, directly or not, sorted.
+func (b loadedBuild) modulesBelow(modules []string) []string {
+	below := map[string]bool{}
+	for _, p := range b {
+		if slices.Contains(modules, p.Module.Path) {
+			for _, path := range p.Deps {
+				below[b[path].Module.Path] = true
+			}
+		}
+	}
+	delete(below, "") // The standard library has no module.
+	return slices.Sorted(maps.Keys(below))
+}
+
+// requirementsOf returns the versions in the go.mod of a module.
+func (b loadedBuild) requirementsOf(module string) map[string]string {
+	var text []byte
+	for _, p := range b {
+		if p.Module.Path == module {
+			text, _ = os.ReadFile(p.Module.GoMod) // A module without the file requires nothing.
+			break
+		}
+	}
+	required := map[string]string{}
+	if f, err := modfile.ParseLax(module, text, nil); err == nil {
+		for _, r := range f.Require {
+			required[r.Mod.Path] = r.Mod.Version
+		}
+	}
+	return required
+}
+
+func (b loadedBuild) failed() (all []loadedPackage) {
+	for _, path := range slices.Sorted(maps.Keys(b)) {
+		if b[path].Error != nil {
+			all = append(all, b[path])
+		}
+	}
+	return all
+}
+
+// position matches the compiler's heading and the place of its first error.
+var position = regexp.MustCompile(`^# .*\n(.*?:\d+:\d+: )?`)
+
+// failure returns the first error of a package that has failed.
+func (p loadedPackage) failure() string {
+	path, _, _ := strings.Cut(p.ImportPath, " ")
+	first, _, _ := strings.Cut(position.ReplaceAllString(p.Error.Err, ""), "\n")
+	return path + ": " + first
+}
+
+// qualifier matches the name of a package before an exported name, or at the end of its quoted path.
+var qualifier = regexp.MustCompile(`(\w+)"?\.\p{Lu}`)
+
+// suspects returns those of the replaced modules that most likely make a package fail.
+func (b loadedBuild) suspects(p loadedPackage, replaced []Client) []Client {
+	if p.Module.Path == "" { // No module, or more than one, has the package.
+		return Set{Clients: replaced}.where(func(c Client) bool { return pins.Within(p.ImportPath, c.Module) }).Clients
+	}
+	names := map[string]bool{}
+	for _, match := range qualifier.FindAllStringSubmatch(p.Error.Err, -1) {
+		names[match[1]] = true
+	}
+	named := func(paths []string) []string {
+		return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !names[b[path].Name] })
+	}
+	// The service builds a replaced module. If that fails here, it does not go with a module that has stayed newer.
+	circles := [][]string{{p.ImportPath}, named(p.Imports), named(p.Deps), p.Imports}
+	if p.Module.source().Dir == "" { // A release, unlike a working tree, has no typing errors.
+		circles = append(circles, p.Deps)
+	}
+	for _, paths := range circles {
+		found := Set{Clients: replaced}.where(func(c Client) bool {
+			return slices.ContainsFunc(paths, func(path string) bool { return b[path].Module.Path == c.Module })
+		})
+		if len(found.Clients) > 0 {
+			return found.Clients
+		}
+	}
+	return nil
+}
+
+// namedIn returns the modules that an error of the go command names, or all if it names none.
+func namedIn(message string, modules []Client) []Client {
+	named := Set{Clients: modules}.where(func(c Client) bool { return strings.Contains(message, c.Module+"@") })
+	if len(named.Clients) == 0 {
+		return modules
+	}
+	return named.Clients
+}

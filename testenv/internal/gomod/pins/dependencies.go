@@ -1,0 +1,64 @@
+package pins
+
+import (
+	"fmt"
+	"slices"
+
+	"golang.org/x/mod/modfile"
+)
+
+// dependencyMark tells the pins of a client's dependencies from the user's own replace directives. They suit one
+// version of the client, so they are chosen anew for any other.
+const dependencyMark = "// faultgate pin: a dependency of the client"
+
+func isDependencyPin(r *modfile.Replace) bool {
+	return r.Syntax != nil && slices.ContainsFunc(r.Syntax.Suffix, func(c modfile.Comment) bool { return c.Token == dependencyMark })
+}
+
+// DropDependencies removes what [Module.PinDependencies] has written from a go.mod.
+func DropDependencies(f *modfile.File) {
+	for _, r := range f.Replace {
+		if isDependencyPin(r) {
+			_ = f.DropReplace(r.Old.Path, r.Old.Version) // It never fails.
+		}
+	}
+	f.Cleanup()
+}
+
+// PinDependencies replaces the pins of the modules that the clients import. It returns the directives, as "OLD => NEW".
+func (m *Module) PinDependencies(all []Dependency) (written []string, err error) {
+	DropDependencies(m.file)
+	for _, d := range all {
+		directive, err := m.replace(d)
+		if err != nil {
+			return nil, err
+		}
+		written = append(written, directive)
+		for _, r := range m.file.Replace {
+			if r.Old.Path == d.Module {
+				r.Syntax.Suffix = []modfile.Comment{{Token: dependencyMark, Suffix: true}}
+			}
+		}
+	}
+	return written, m.save()
+}
+
+// staleDependencies returns a service's versions of the pinned dependencies that it has changed since, and a
+// sentence for each.
+func (m *Module) staleDependencies(s *Module) (current []Dependency, differences []string) {
+	for _, r := range m.file.Replace {
+		module := r.Old.Path
+		got, want := m.replacement(module, ""), s.Source(module)
+		// An incomplete go.mod may list a lower version than the service is built with.
+		isKnown := want != (Source{}) && s.listsAll()
+		if isDependencyPin(r) && isKnown && !want.Same(got) {
+			current = append(current, Dependency{module, want})
+			differences = append(differences, difference(module, got, want))
+		}
+	}
+	return current, differences
+}
+
+func difference(module string, got, want Source) string {
+	return fmt.Sprintf("%s is %s in the test and %s in the service", module, got, want)
+}
