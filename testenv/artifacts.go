@@ -62,6 +62,14 @@ func (e *Env) gather() {
 	e.addHistories(b)
 	e.addSnapshot(b)
 	e.addClientLogs(b)
+	e.addNodes(b)
+	if err := b.Summarize(e.bundleHead()); err != nil {
+		e.t.Logf("keep the evidence: %v", err)
+	}
+	e.say("note", "evidence: %s", dir)
+}
+
+func (e *Env) addNodes(b *evidence.Bundle) {
 	for _, broker := range e.brokers {
 		for _, n := range broker.nodes {
 			if broker.state.isAbsent(n.Name()) && size(n.LogFile()) == 0 {
@@ -70,10 +78,6 @@ func (e *Env) gather() {
 			e.addNode(b, n, n.Name()+broker.suffix, broker.logFrom[n.Name()])
 		}
 	}
-	if err := b.Summarize(e.bundleHead()); err != nil {
-		e.t.Logf("keep the evidence: %v", err)
-	}
-	e.say("note", "evidence: %s", dir)
 }
 
 func (e *Env) isTrial() bool {
@@ -144,7 +148,7 @@ func (e *Env) addNode(b *evidence.Bundle, n runtime.Node, name string, from int6
 	at, hurt := e.logsAtFault[log]
 	at = max(at, from)
 	b.Add("broker-"+name+".log", "the log of "+name+" during the test; for a trial, its end", copies(log, from))
-	since := "since the start, for no fault was injected"
+	since := "since the start"
 	if hurt {
 		since = "since the first fault"
 		b.Add("broker-"+name+"-since-fault.log", "the same, "+since, copies(log, at))

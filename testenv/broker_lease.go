@@ -65,7 +65,7 @@ func (e *Env) startIn(rt runtime.Runtime, among scheduler.Turnstile, p plan) {
 		e.requireStart(p, p.fits(rt.Name()))
 	}
 	if e.relaunch != nil {
-		p.nodes = launchedWith(p.nodes, func(l *broker.Launch) { e.relaunch(p.name, l) })
+		p = p.launchedWith(func(l *broker.Launch) { e.relaunch(p.name, l) })
 	}
 	b := e.acquire(p)
 	for ready := false; !ready; {

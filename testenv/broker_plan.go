@@ -91,15 +91,21 @@ func (p plan) node(name string) broker.Node {
 	return broker.Node{}
 }
 
-// launchedWith are the nodes with their launches changed.
-func launchedWith(nodes []broker.Node, change func(*broker.Launch)) []broker.Node {
-	nodes = slices.Clone(nodes)
-	for i, n := range nodes {
-		nodes[i].Launch = func(at broker.Site) broker.Launch {
+// launchedWith returns the plan with its launches changed, also after a restart with another version.
+func (p plan) launchedWith(change func(*broker.Launch)) plan {
+	if with := p.with; with != nil {
+		p.with = func(c Change) (plan, error) {
+			next, err := with(c)
+			return next.launchedWith(change), err
+		}
+	}
+	p.nodes = slices.Clone(p.nodes)
+	for i, n := range p.nodes {
+		p.nodes[i].Launch = func(at broker.Site) broker.Launch {
 			l := n.Launch(at)
 			change(&l)
 			return l
 		}
 	}
-	return nodes
+	return p
 }

@@ -3,9 +3,12 @@ package testenv
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"syscall"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -30,6 +33,18 @@ func (h heldEnv) LogDir() string           { return h.e.brokers[0].logDir }
 func (h heldEnv) Connected() int64 { return h.e.clientCounts().Connected }
 
 func (h heldEnv) Begin(f Fault) *lifecycle.Injection { return lifecycle.Begin(h.e.stepsOf(f, true)) }
+
+func (h heldEnv) AddJVMFlags(flags []string) {
+	h.e.relaunch = func(_ string, l *broker.Launch) { l.JVM = slices.Concat(l.JVM, flags) }
+}
+
+func (h heldEnv) KeepEvidence(dir string) error {
+	// The logs of a broker that was up for hours take longer to copy than those of a case.
+	bundle := &evidence.Bundle{Dir: dir, Limit: time.Minute}
+	h.e.addTimeline(bundle)
+	h.e.addNodes(bundle)
+	return bundle.Summarize("faultgate up: " + h.e.c.Broker + " " + h.e.version + "\n")
+}
 
 func (h heldEnv) ListenOnIPv6() error {
 	for name, l := range h.e.brokers[0].links {

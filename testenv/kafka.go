@@ -52,6 +52,7 @@ type KafkaSpec struct {
 	HostNames bool
 	// Authorizer makes the brokers enforce ACLs, which [Kafka.Revoke] needs. Everything without an ACL is
 	// allowed. It needs Kafka 2.4.
+	// With several brokers, it implies DedicatedController.
 	Authorizer bool
 	// DataLimit gives each broker's log directory a file system of its own, of so many bytes, in
 	// memory: what [Broker.FillDisk] needs. The data outlive Kill and Restart: a second

@@ -26,8 +26,10 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 		spec.Brokers = 1
 	}
 	k := &Kafka{version: spec.Version, wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{}, inherited: new([]kafka.Partition), groups: new(sync.Map)}
+	// An authorizer rejects the votes of other controllers until it has read the ACLs, for which it needs their quorum.
+	needsController := spec.Spares > 0 || spec.Authorizer && spec.Brokers > 1
 	k.topology = &kafka.Topology{
-		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || spec.Spares > 0,
+		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || needsController,
 		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
 		HostNames: spec.HostNames, Authorizer: spec.Authorizer,
 	}

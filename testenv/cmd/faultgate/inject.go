@@ -40,7 +40,8 @@ func newInject() *cobra.Command {
 	f.addFlags(c)
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print the response of the API")
 	c.Flags().IntVar(&f.request.Only, "only", 0, "only the n-th request or response of the type, counted from the injection")
-	c.Flags().StringVar(&f.request.Within, "within", "", "how long to wait for the proof, such as 5s; the default is 30s for most faults")
+	c.Flags().StringVar(&f.request.Within, "within", "", "how long the injection may take, such as 5s; the default is 30s for most faults")
+	c.Flags().BoolVar(&f.request.Arm, "arm", false, "do not wait for a request or response of the type; heal fails if none has come")
 	return c
 }
 

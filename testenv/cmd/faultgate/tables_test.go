@@ -21,7 +21,7 @@ import (
 )
 
 // The command is a main package, so only its own test can render its help.
-//go:generate go test -vet=off -run TestCommandTable -update
+//go:generate go test -vet=off -run TestCommandTable|TestUpTables -update
 
 var update = flag.Bool("update", false, "write the generated parts of README.md and docs")
 

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -40,7 +39,7 @@ func newUp() *cobra.Command {
 		Long: "up starts a real broker, prints its addresses, and runs until it is interrupted.\n" +
 			"faultgate inject and faultgate heal, or a JSON API, control its faults.\n\n" +
 			"With a command, up runs it and exits with its code. Its arguments and --env may have the placeholders\n" +
-			"{brokers}, {dir}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
+			"{brokers}, {dir}, {registry}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
 			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.",
 		Example: "  faultgate up -broker kafka -port 9092\n" +
@@ -55,12 +54,14 @@ func newUp() *cobra.Command {
 	f.IntVar(&s.Nodes, "nodes", 1, "the number of brokers")
 	f.IntVar(&s.Proxies, "proxies", 0, "the number of RocketMQ's gRPC proxies; the default is one")
 	f.StringArrayVar(&u.settings, "set", nil, "a setting of the broker: NAME=VALUE; repeat it for more")
-	f.StringSliceVar(&u.topics, "topic", nil, "create these topics: NAME or NAME=PARTITIONS")
+	f.StringSliceVar(&u.topics, "topic", nil,
+		"create these topics: NAME or NAME=PARTITIONS; for RocketMQ, :fifo, :delay or :transaction may follow")
 	f.BoolVar(&s.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
 	f.StringVar(&s.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&s.ACLs, "acls", false, "Kafka enforces ACLs, and allows whatever has none")
 	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of so many MiB, for the fault fill-disk; it needs containers")
 	f.StringVar(&u.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
+	f.StringVar(&u.artifacts, "artifacts", "", "keep the broker's logs and settings and the times of the faults in this directory")
 	f.BoolVar(&u.asJSON, "json", false, "print the addresses as one line of JSON")
 	f.StringArrayVar(&u.command.Env, "env", nil, "a variable of the command: NAME=VALUE")
 	f.StringArrayVar(&u.faults, "fault", nil, "a fault to repeat while the command runs, as it follows faultgate inject; repeat it for more")
@@ -79,6 +80,14 @@ func (u *upCommand) run(c *cobra.Command, args []string) error {
 	}
 	if err := u.parseCommand(c); err != nil {
 		return err
+	}
+	if err := u.check(); err != nil {
+		return err
+	}
+	for _, d := range u.spec.Differences() {
+		if d.Risk != "" {
+			tell(c, "%s", d)
+		}
 	}
 	if len(args) == 0 {
 		return u.withBroker(c, c.OutOrStdout(), func(b *up.Broker) error {
@@ -101,7 +110,7 @@ func (u *upCommand) parseSpec() (err error) {
 	if s.Broker, s.Version, s.Runtime = name, release, u.runtime; settings.IsImage(release) {
 		s.Version, s.Image = "", release
 	}
-	s.Settings, s.Topics = map[string]string{}, map[string]int{}
+	s.Settings, s.Topics = map[string]string{}, map[string]up.Topic{}
 	for _, setting := range u.settings {
 		key, value, hasValue := strings.Cut(setting, "=")
 		if key == "" || !hasValue {
@@ -110,11 +119,13 @@ func (u *upCommand) parseSpec() (err error) {
 		s.Settings[key] = value
 	}
 	for _, topic := range u.topics {
-		name, partitions, hasPartitions := strings.Cut(topic, "=")
-		if s.Topics[name], _ = strconv.Atoi(partitions); name == "" || hasPartitions && (s.Topics[name] < 1 || s.Topics[name] > 1000) {
-			return fmt.Errorf("--topic %q: it takes NAME, or NAME=PARTITIONS with 1 to 1000 partitions", topic)
+		name, t, err := up.ParseTopic(s.Broker, topic)
+		if err != nil {
+			return fmt.Errorf("--topic %q: %w", topic, err)
 		}
+		s.Topics[name] = t
 	}
+	s.Artifacts = u.artifacts
 	if *s, err = s.Checked(); err != nil {
 		return err
 	}
@@ -207,11 +218,15 @@ func tell(c *cobra.Command, format string, args ...any) {
 func (u *upCommand) runCommand(c *cobra.Command) error {
 	ctx, hasFaults := c.Context(), len(u.faults) > 0
 	var exitCode int
+	var without, with up.Stored
 	if hasFaults {
 		tell(c, "run 1 of 2, without faults")
 	}
 	if err := u.withBroker(c, c.ErrOrStderr(), func(b *up.Broker) (err error) {
 		exitCode, err = b.Run(ctx, u.command)
+		if hasFaults && exitCode == 0 && err == nil {
+			without = b.Stored(ctx)
+		}
 		return err
 	}); err != nil {
 		return err
@@ -229,6 +244,9 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	var tallies []up.Tally
 	if err := u.withBroker(c, c.ErrOrStderr(), func(b *up.Broker) (err error) {
 		exitCode, tallies, err = b.RunWithFaults(ctx, u.command, u.schedule)
+		if err == nil {
+			with = b.Stored(ctx)
+		}
 		return err
 	}); err != nil {
 		return err
@@ -236,7 +254,7 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	if ctx.Err() != nil {
 		return exitEnvironment(c, errors.New("interrupted during the run with faults"))
 	}
-	for _, line := range up.Summary(exitCode, tallies) {
+	for _, line := range up.Summary(exitCode, tallies, without, with) {
 		tell(c, "%s", line)
 	}
 	return code(exitCode)

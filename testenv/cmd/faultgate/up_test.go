@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,7 +28,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
-func TestUpFaultTable(t *testing.T) { sectionsUpToDate(t, docgen.UpFaultsSection()) }
+func TestUpTables(t *testing.T) {
+	sectionsUpToDate(t, docgen.UpFaultsSection(), docgen.UpSettingsSection())
+}
 
 func TestUpRejectsAWrongCommandLine(t *testing.T) {
 	for line, want := range map[string]string{
@@ -42,6 +45,9 @@ func TestUpRejectsAWrongCommandLine(t *testing.T) {
 		"-broker kafka -auth token":              "unknown authentication",
 		"-broker kafka -set linger":              "NAME=VALUE",
 		"-broker kafka -topic orders=0":          "1 to 1000 partitions",
+		"-broker kafka -topic a:fifo":            "only the topics of RocketMQ",
+		"-broker rocketmq -topic a=4:lifo":       "normal, fifo, delay or transaction",
+		"-broker kafka -artifacts /dev/null/a":   "--artifacts",
 		"-broker kafka -fault kill":              "need a command",
 		"-broker kafka -fault kil -- true":       "did you mean kill?",
 		"-broker kafka -fault latency -- true":   "write latency DURATION",
@@ -128,7 +134,13 @@ func TestUpKeepsItsBrokerThroughFaultsAndMistakes(t *testing.T) {
 	tier.Harness(t)
 	isolateUp(t)
 	port := freePort(t)
-	process, status := startUp(t, "-broker", "kafka", "-port", port, "-topic", "orders", "-set", "message.max.bytes=5000")
+	kept := t.TempDir()
+	process, status := startUp(t, "-broker", "kafka", "-port", port, "-topic", "orders",
+		"-set", "message.max.bytes=5000", "-artifacts", kept)
+	schemas, err := http.Get(status.Values["registry"] + "/subjects")
+	require.NoError(t, err)
+	defer schemas.Body.Close()
+	assert.Equal(t, http.StatusOK, schemas.StatusCode)
 	require.Equal(t, "127.0.0.1:"+port, status.Values["brokers"])
 	token, err := os.Stat(status.TokenFile)
 	require.NoError(t, err)
@@ -145,6 +157,18 @@ func TestUpKeepsItsBrokerThroughFaultsAndMistakes(t *testing.T) {
 	defer client.Close()
 	require.NoError(t, produce(t.Context(), client), "the drop without effect was undone")
 
+	says(t, results.ExitOK, "inject", "lose-response", "Produce", "-only", "1", "-arm")
+	require.NoError(t, produce(t.Context(), client))
+	says(t, results.ExitOK, "heal")
+	says(t, results.ExitOK, "inject", "drop-request", "Produce", "-arm")
+	_, stderr = says(t, results.ExitFailed, "heal")
+	assert.Contains(t, stderr, "hit nothing")
+	says(t, exitUsage, "inject", "kill", "-arm")
+	_, stderr = says(t, results.ExitFailed, "inject", "rebalance", "typo", "-within", "500ms")
+	assert.Contains(t, stderr, "not within 500ms")
+	assert.NotRegexp(t, "20s|1m0s", stderr)
+	assertNoCallWaitsForAProof(t)
+
 	says(t, results.ExitOK, "inject", "latency", "200ms")
 	began := time.Now()
 	require.NoError(t, produce(t.Context(), client))
@@ -160,9 +184,59 @@ func TestUpKeepsItsBrokerThroughFaultsAndMistakes(t *testing.T) {
 	require.NoError(t, produce(t.Context(), client))
 	require.ErrorIs(t, client.ProduceSync(t.Context(), kgo.SliceRecord(make([]byte, 6000))).FirstErr(), kerr.MessageTooLarge)
 
+	_, stderr = says(t, results.ExitFailed, "inject", "restart", "-within", "200ms")
+	assert.Contains(t, stderr, "not within 200ms")
+	says(t, results.ExitOK, "heal")
+	require.NoError(t, produce(t.Context(), client), "the restart was finished")
+
 	require.NoError(t, process.Process.Signal(syscall.SIGTERM))
 	require.NoError(t, process.Wait())
 	says(t, results.ExitEnvironment, "heal")
+	for name, want := range map[string]string{
+		"timeline.txt":       `(?s)\d:\d\d\.\d{3}\S+ injected kill.* healed kill`,
+		"broker-kafka-1.log": "Kafka version",
+		"config-kafka-1.txt": "-Xmx1g",
+	} {
+		files, _ := filepath.Glob(filepath.Join(kept, "*", name))
+		require.Len(t, files, 1, name)
+		text, _ := os.ReadFile(files[0])
+		assert.Regexp(t, want, string(text))
+	}
+}
+
+// assertNoCallWaitsForAProof makes its calls while a fault waits an hour for a request that no client sends.
+func assertNoCallWaitsForAProof(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	api, err := up.Find(ctx, 0)
+	require.NoError(t, err)
+	waiting := make(chan error, 1)
+	go func() {
+		_, err := api.Inject(ctx, up.Request{Fault: "drop-request", Args: []up.Word{"EndTxn"}, Within: "1h"})
+		waiting <- err
+	}()
+	require.Eventually(t, func() bool {
+		now, err := up.Find(ctx, 0)
+		return err == nil && len(now.Status.Active) == 1
+	}, time.Minute, 10*time.Millisecond)
+	_, err = api.Inject(ctx, up.Request{Fault: "cut"})
+	require.NoError(t, err)
+	_, err = api.Inject(ctx, up.Request{Fault: "latency", Args: []up.Word{"100ms"}, Within: "1h"})
+	require.ErrorContains(t, err, "cut is active")
+	healed, err := api.Heal(ctx, up.Request{})
+	require.NoError(t, err)
+	assert.Equal(t, []string{"cut"}, healed)
+	require.ErrorContains(t, <-waiting, "healed before it was proven")
+}
+
+func TestUpRevokesPermissionsOnThreeKafkaNodes(t *testing.T) {
+	tier.Harness(t)
+	isolateUp(t)
+	startUp(t, "-broker", "kafka", "-nodes", "3", "-acls", "-topic", "orders")
+	for _, fault := range []string{"revoke-write", "revoke-read", "revoke-join"} {
+		says(t, results.ExitOK, "inject", fault, "orders")
+	}
+	says(t, results.ExitOK, "heal")
 }
 
 func TestNothingIsLeftOfAKilledUp(t *testing.T) {
@@ -224,6 +298,7 @@ func TestUpTellsWhetherACommandFailsOnlyWithFaults(t *testing.T) {
 	assert.Contains(t, stderr, "fails only with faults")
 	assert.Contains(t, stderr, fault+": 1 injected, 1 hit")
 	assert.Contains(t, stderr, "cut: the command ended before")
+	assert.Regexp(t, `run 1 stored [1-9]\d* records?\n.*run 2 stored 0 records\n`, stderr)
 }
 
 // BenchmarkUp reports what up adds to the start of its broker, and inject to the proof of a fault, in milliseconds.

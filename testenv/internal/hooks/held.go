@@ -18,6 +18,10 @@ type Held[Fault any] interface {
 	StartTook() time.Duration
 	// LogDir returns the directory with the logs of the broker's nodes.
 	LogDir() string
+	// KeepEvidence copies the timeline and the nodes' logs and settings into a directory, also after a failed start.
+	KeepEvidence(dir string) error
+	// AddJVMFlags is called before the broker starts. The flags override those of the harness.
+	AddJVMFlags(flags []string)
 	// ListenOnIPv6 opens the broker's client addresses on ::1 too.
 	ListenOnIPv6() error
 	// Expose returns a stable address for a port that has no link. A zero number is any free port.

@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/registry"
 	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 )
 
@@ -37,11 +38,19 @@ type Broker struct {
 	// intercepts says that RocketMQ's gRPC calls pass a relay.
 	intercepts bool
 
-	// turn is full while a fault is injected or healed. It is taken before mu.
-	turn   chan struct{}
+	// registry is the URL of the schema registry.
+	registry string
+
+	// turn is full while a fault is injected, because the proofs would disturb each other. Healing needs no turn.
+	turn chan struct{}
+	// processes keeps an injection and a healing from stopping and starting nodes concurrently.
+	processes sync.RWMutex
+	// working is shared by injections and healings, so that Close can wait for them.
+	working sync.RWMutex
+
 	mu     sync.Mutex
 	status Status
-	active []*activeFault
+	faults []*injected
 }
 
 // Status describes a running broker.
@@ -81,6 +90,7 @@ func Start(ctx context.Context, s Spec, progress func(line string)) (_ *Broker, 
 func (b *Broker) start(ctx context.Context) error {
 	b.env = testenv.New(b.owner, testenv.Case{Name: "up/" + b.spec.Broker, Broker: b.spec.Broker, Client: testenv.Program("your clients")})
 	b.held = hooks.Hold(b.env, b.spec.Runtime, b.spec.portsOfLinks())
+	b.held.AddJVMFlags(stockMemory[b.spec.Broker])
 	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Cause(ctx)) })()
 	session, err := supervisor.Current()
 	if err != nil {
@@ -92,7 +102,15 @@ func (b *Broker) start(ctx context.Context) error {
 	if b.cluster, err = startCluster(b.env, b.held, b.spec); err != nil {
 		return err
 	}
-	b.env.Go(b.trimLogs)
+	schemas, err := registry.Listen(ctx, nil)
+	if err != nil {
+		return err
+	}
+	b.env.CloseAtEnd("the schema registry", schemas.Close)
+	b.registry = schemas.URL
+	if b.spec.Artifacts == "" {
+		b.env.Go(b.trimLogs)
+	}
 	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, Nodes: b.spec.nodes(), StartMS: b.held.StartTook().Milliseconds(), Logs: b.held.LogDir()}
 	if err := b.readValues(); err != nil {
 		return err
@@ -111,9 +129,32 @@ func (b *Broker) trimLogs(ctx context.Context) {
 	}
 }
 
+// log prints an event with its time, which the logs of the broker and the clients can be compared with.
+func (b *Broker) log(format string, args ...any) {
+	line := time.Now().Format("15:04:05.000Z07:00 ") + fmt.Sprintf(format, args...)
+	b.env.Note("%s", line)
+	b.owner.progress(line)
+}
+
+// keepEvidence gives each broker a new directory, so that no run overwrites another.
+func (b *Broker) keepEvidence() {
+	if b.spec.Artifacts == "" || b.held == nil {
+		return
+	}
+	dir, err := os.MkdirTemp(b.spec.Artifacts, dirPrefix+time.Now().Format("20060102-150405-"))
+	if err == nil {
+		err = b.held.KeepEvidence(dir)
+	}
+	if err != nil {
+		b.owner.progress("keep the logs: " + err.Error())
+		return
+	}
+	b.owner.progress("the logs are in " + dir)
+}
+
 // readValues updates the values of the placeholders, and their files.
 func (b *Broker) readValues() error {
-	all, values := b.cluster.values(), map[string]string{}
+	all, values := b.cluster.values(), map[string]string{"registry": b.registry}
 	for _, name := range b.spec.placeholders() {
 		if values[name] = all[name]; slices.Contains(placeholders.InFiles, name) {
 			values[name] = filepath.Join(b.dir, name+".pem")
@@ -134,8 +175,10 @@ func (b *Broker) Status() Status {
 	defer b.mu.Unlock()
 	s := b.status
 	s.Values, s.Active = maps.Clone(s.Values), []string{}
-	for _, f := range b.active {
-		s.Active = append(s.Active, f.String())
+	for _, f := range b.faults {
+		if f.isActive {
+			s.Active = append(s.Active, f.String())
+		}
 	}
 	return s
 }
@@ -149,7 +192,9 @@ func (b *Broker) Close() {
 	if b.held != nil {
 		b.held.Interrupt(errors.New("the broker is shutting down"))
 	}
-	b.turn <- struct{}{}
+	b.working.Lock()
+	defer b.working.Unlock()
+	b.keepEvidence()
 	b.owner.end()
 	_ = os.RemoveAll(b.dir)
 }

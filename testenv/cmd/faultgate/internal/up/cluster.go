@@ -31,7 +31,7 @@ type cluster struct {
 	nodes map[string]*testenv.Broker
 	// values returns the present values of the placeholders, with the content of files.
 	values      func() map[string]string
-	createTopic func(ctx context.Context, name string, partitions int) error
+	createTopic func(ctx context.Context, name string, t Topic) error
 }
 
 func startCluster(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (c cluster, err error) {
@@ -53,17 +53,6 @@ func startCluster(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (c c
 	return c, held.ListenOnIPv6()
 }
 
-// settingsWith returns the user's settings on top of switches that are on. Existing tests expect a broker that
-// creates topics on demand, as the brokers' own images do.
-func (s Spec) settingsWith(switches ...string) map[string]string {
-	all := map[string]string{}
-	for _, name := range switches {
-		all[name] = "true"
-	}
-	maps.Copy(all, s.Settings)
-	return all
-}
-
 func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker) map[string]*testenv.Broker {
 	nodes := map[string]*testenv.Broker{"": whole}
 	for id := 1; id <= s.Nodes; id++ {
@@ -74,7 +63,7 @@ func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker)
 
 func startKafka(env *testenv.Env, s Spec) cluster {
 	k := env.StartKafka(testenv.KafkaSpec{
-		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.settingsWith("auto.create.topics.enable"),
+		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.config(),
 		Security: placeholders.KafkaSecurity(s.TLS, s.Auth), Authorizer: s.ACLs, DataLimit: int64(s.DiskMiB) << 20,
 		DedicatedController: s.Nodes == 2, // Two controllers would lose their quorum with either node.
 	})
@@ -85,15 +74,15 @@ func startKafka(env *testenv.Env, s Spec) cluster {
 			v["brokers"] = strings.Join(k.Addresses(), ",")
 			return v
 		},
-		createTopic: func(ctx context.Context, name string, partitions int) error {
-			return k.CreateTopic(ctx, name, max(1, partitions))
+		createTopic: func(ctx context.Context, name string, t Topic) error {
+			return k.CreateTopic(ctx, name, max(1, t.Partitions))
 		},
 	}
 }
 
 func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (cluster, error) {
 	p := env.StartPulsar(testenv.PulsarSpec{
-		Version: s.Version, Image: s.Image, Brokers: s.pulsarTopology().Brokers, Config: s.Settings,
+		Version: s.Version, Image: s.Image, Brokers: s.pulsarTopology().Brokers, Config: s.config(),
 		Security: testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}, DataLimit: int64(s.DiskMiB) << 20,
 	})
 	admin, err := held.Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
@@ -102,9 +91,9 @@ func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (clus
 		values: func() map[string]string {
 			return map[string]string{"brokers": p.ServiceURL(), "admin": "http://" + admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
 		},
-		createTopic: func(ctx context.Context, name string, partitions int) error {
-			if partitions > 0 {
-				return p.CreatePartitionedTopic(ctx, name, partitions)
+		createTopic: func(ctx context.Context, name string, t Topic) error {
+			if t.Partitions > 0 {
+				return p.CreatePartitionedTopic(ctx, name, t.Partitions)
 			}
 			return p.Admin(ctx, http.MethodPut, "/admin/v2/"+strings.Replace(wire.FullName(name), "://", "/", 1), nil, nil)
 		},
@@ -117,7 +106,7 @@ func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (clus
 
 func startRocketMQ(env *testenv.Env, s Spec) cluster {
 	r := env.StartRocketMQ(testenv.RocketMQSpec{
-		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.settingsWith("autoCreateTopicEnable", "autoCreateSubscriptionGroup"),
+		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.config(),
 		Proxies: s.Proxies, ACL: s.Auth != "", DataLimit: int64(s.DiskMiB) << 20,
 	})
 	c := cluster{
@@ -127,8 +116,8 @@ func startRocketMQ(env *testenv.Env, s Spec) cluster {
 			v["user"], v["password"] = r.Credentials()
 			return v
 		},
-		createTopic: func(ctx context.Context, name string, queues int) error {
-			return r.CreateTopic(ctx, testenv.RocketMQTopic{Name: name, Queues: queues})
+		createTopic: func(ctx context.Context, name string, t Topic) error {
+			return r.CreateTopic(ctx, testenv.RocketMQTopic{Name: name, Queues: t.Partitions, Type: t.Type})
 		},
 	}
 	c.nodes["nameserver"] = r.NameServer()

@@ -36,7 +36,7 @@ func (c Command) Check(s Spec) error {
 			return fmt.Errorf("--env takes NAME=VALUE, such as %q", "KAFKA_BROKERS={brokers}")
 		}
 	}
-	known := append(s.placeholders(), "dir")
+	known := append(s.placeholders(), "dir", "registry")
 	for _, name := range placeholders.In(slices.Concat(c.Args, c.Env)...) {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf(`unknown placeholder {%s}: use {%s}, or write \{%[1]s} to keep the text`, name, strings.Join(known, "}, {"))

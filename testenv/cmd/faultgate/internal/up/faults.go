@@ -31,6 +31,8 @@ type row struct {
 	oneShot bool
 	// restarts says that it may stop or start processes, whatever its scope.
 	restarts bool
+	// awaitsClient says that only a frame of a client can prove it.
+	awaitsClient bool
 	// newSecrets says that it changes the values of placeholders.
 	newSecrets bool
 	needs      need
@@ -180,7 +182,7 @@ var table = slices.Concat([]row{
 		fault: ofEither((*testenv.Kafka).RefuseLogins, (*testenv.Pulsar).RefuseLogins),
 	},
 	{
-		name: "reject-reauthentication", brokers: kafkaOnly, does: "fails the next reauthentication",
+		name: "reject-reauthentication", brokers: kafkaOnly, awaitsClient: true, does: "fails the next reauthentication",
 		needs: need{"-auth, -set connections.max.reauth.ms, no -tls", func(s Spec) bool { return s.Auth != "" && !s.TLS && s.Settings["connections.max.reauth.ms"] != "" }},
 		fault: func(t target) testenv.Fault { return t.kafka.RejectReauthentication() },
 	},
@@ -235,6 +237,14 @@ func Describe(broker string) (all []Description) {
 }
 
 func (r row) takesNode() bool { return r.scope == ofProcess || r.scope == ofNetwork }
+
+// changesProcesses leaves out fill-disk, so that a broker that has exited because of it can be restarted meanwhile.
+func (r row) changesProcesses() bool {
+	return r.restarts || r.scope == ofProcess && r.name != "fill-disk"
+}
+
+// occupies reports whether the broker is not as usual until the fault is healed or over.
+func (r row) occupies() bool { return !r.oneShot || r.changesProcesses() }
 
 // parseReplicas reads the brokers of each partition: "2,3/3,1".
 func parseReplicas(text string) (partitions [][]int, err error) {

@@ -37,7 +37,7 @@ func frameRows() (rows []row) {
 			rows = append(rows, row{
 				name: action.name + "-" + direction, params: append([]param{typeParam}, action.param...), scope: ofFrames,
 				does: fmt.Sprintf(action.does, direction), needs: need{"no -tls", func(s Spec) bool { return !s.TLS }},
-				check: f.check, fault: f.fault,
+				awaitsClient: true, check: f.check, fault: f.fault,
 			})
 		}
 	}

@@ -6,12 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Code tells the kinds of [Error] apart.
@@ -23,7 +22,7 @@ const (
 	Invalid Code = "invalid"
 	// Conflict is a request that does not go with the faults that are active.
 	Conflict Code = "conflict"
-	// NoEffect is a fault that could not be applied or proven. It has been undone.
+	// NoEffect is a fault that could not be applied or proven, or an armed one that has hit nothing. It has been undone.
 	NoEffect Code = "no_effect"
 	// NotHealed is a fault that is still active.
 	NotHealed Code = "not_healed"
@@ -45,6 +44,11 @@ func failure(code Code, format string, args ...any) error {
 	return &Error{code, fmt.Sprintf(format, args...)}
 }
 
+func hasCode(err error, code Code) bool {
+	failed, is := errors.AsType[*Error](err)
+	return is && failed.Code == code
+}
+
 // Injection is the result of a fault that took effect.
 type Injection struct {
 	// Description says what is wrong: "kafka is killed".
@@ -60,79 +64,192 @@ type Injection struct {
 	life *lifecycle.Injection
 }
 
-type activeFault struct {
+// injected is a fault from its admission until it is healed, undone or over.
+type injected struct {
 	Request
-	heal func() error
+	// abandon ends the wait for its turn and for its proof.
+	abandon context.CancelCauseFunc
+	// isActive says that the status lists it. The broker's mu guards it.
+	isActive bool
+
+	// busy is held while the fault is injected or healed, and guards the fields below.
+	busy   sync.Mutex
+	life   *lifecycle.Injection
+	proof  poll.Probe
+	isOver bool
 }
 
-// excludes reports whether healing or undoing one of the two faults would also end the other.
-func (f *activeFault) excludes(r Request) bool {
-	if f.Node != r.Node && f.Node != "" && r.Node != "" {
-		return false
-	}
-	// A broker that has exited because of its full disk can be restarted meanwhile.
-	restarts := func(r row) bool { return r.restarts || r.scope == ofProcess && r.name != "fill-disk" }
-	if row := r.row(); f.Fault != r.Fault || row.takesNode() {
-		return f.Fault == r.Fault || restarts(f.row()) && restarts(row)
-	}
-	return f.text(0) == r.text(0) && f.Only == r.Only
-}
-
-// takeTurn waits until no other fault is being injected or healed.
-func (b *Broker) takeTurn(ctx context.Context) (end func(), err error) {
-	select {
-	case b.turn <- struct{}{}:
-		return func() { <-b.turn }, nil
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	case <-b.Context().Done():
-		return nil, context.Cause(b.Context())
-	}
-}
-
-// Inject returns once a fault is proven. If ctx ends before that, the fault is undone.
+// Inject returns once a fault is proven or armed. If ctx ends before that, the fault is undone.
 func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	if err := b.spec.Check(r); err != nil {
 		return Injection{}, failure(Invalid, "%v", err)
 	}
-	end, err := b.takeTurn(ctx)
-	if err != nil {
+	var late <-chan time.Time
+	if r.Within != "" {
+		late = time.After(r.limit())
+	}
+	ctx, abandon := context.WithCancelCause(ctx)
+	defer abandon(nil)
+	defer context.AfterFunc(b.Context(), func() { abandon(context.Cause(b.Context())) })()
+	f := &injected{Request: r, abandon: abandon}
+	f.busy.Lock()
+	if err := b.reserve(f); err != nil {
 		return Injection{}, err
 	}
-	defer end()
-	for _, f := range b.active {
-		if f.excludes(r) {
-			return Injection{}, failure(Conflict, "inject %s: %s is active; heal it first", r, f)
+	var result Injection
+	done := make(chan error, 1)
+	b.working.RLock()
+	go func() {
+		defer b.working.RUnlock()
+		defer f.busy.Unlock()
+		var err error
+		result, err = b.inject(ctx, f)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-late:
+	}
+	abandon(fmt.Errorf("not within %s", r.Within))
+	if r.row().changesProcesses() && !b.isActive(f) {
+		const background = "a stop or start that has begun continues, and heal waits until the broker is back"
+		return Injection{}, failure(NoEffect, "%s did not take effect: %v; %s", r, context.Cause(ctx), background)
+	}
+	err := <-done
+	return result, err
+}
+
+// reserve adds a fault, unless it conflicts with one that is active or is being injected.
+func (b *Broker) reserve(f *injected) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, other := range b.faults {
+		switch reason := b.spec.conflict(other.Request, f.Request); {
+		case reason == "" || !other.row().occupies():
+		case other.row().oneShot:
+			return failure(Conflict, "inject %s: %s is in progress; heal waits for its end", f, other)
+		default:
+			return failure(Conflict, "inject %s: %s is active, and %s; heal it first", f, other, reason)
 		}
 	}
-	var fault testenv.Fault
-	if err := b.owner.run(func() {
-		b.prepare(ctx, r)
-		fault = r.row().fault(target{b.cluster, r, b.cluster.nodes[string(r.Node)]})
-	}); err != nil {
-		return Injection{}, failure(Invalid, "inject %s: %v", r, err)
+	b.faults = append(b.faults, f)
+	return nil
+}
+
+// activate lists a fault in the status, unless ctx has ended: Inject may then have reported it as without effect.
+func (b *Broker) activate(ctx context.Context, f *injected) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !f.isActive && ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-	life, began := b.held.Begin(fault), time.Now()
-	within, _ := time.ParseDuration(r.Within) // Empty is zero.
-	life.ProofLimit = cmp.Or(within, life.ProofLimit)
-	heal := func() error { return life.Undo(b.env.Context()) }
-	if err := life.Inject(b.env.Context(), ctx); err != nil {
-		if unhealed := heal(); unhealed != nil {
+	f.isActive = true
+	return nil
+}
+
+func (b *Broker) isActive(f *injected) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return f.isActive
+}
+
+func (b *Broker) forget(f *injected) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	f.isOver = true
+	b.faults = slices.DeleteFunc(b.faults, func(other *injected) bool { return other == f })
+}
+
+// inject takes a reserved fault through its turn and its proof, and undoes it if that fails.
+func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err error) {
+	defer func() {
+		if !result.Active {
+			b.forget(f)
+		}
+	}()
+	select {
+	case b.turn <- struct{}{}:
+	case <-ctx.Done():
+		return result, cmp.Or(context.Cause(b.Context()),
+			failure(NoEffect, "%s did not take effect: %v; it waited for another injection", f, context.Cause(ctx)))
+	}
+	endTurn := sync.OnceFunc(func() { <-b.turn })
+	defer endTurn()
+	if err := context.Cause(b.Context()); err != nil {
+		return result, err
+	}
+	if err := b.owner.run(func() {
+		b.prepare(ctx, f.Request)
+		f.life = b.held.Begin(f.row().fault(target{b.cluster, f.Request, b.cluster.nodes[string(f.Node)]}))
+	}); err != nil {
+		return result, failure(Invalid, "inject %s: %v", f, err)
+	}
+	began := time.Now()
+	if err := b.applyAndProve(ctx, f, endTurn); err != nil {
+		if unhealed := b.undo(f); unhealed != nil {
 			err = fmt.Errorf("%w; undo it: %w", err, unhealed)
 		}
-		return Injection{life: life}, failure(NoEffect, "%s did not take effect: %v", r, err)
+		b.log("%s did not take effect", f)
+		return Injection{life: f.life}, failure(NoEffect, "%s did not take effect: %v", f, err)
 	}
-	result := Injection{Description: fault.Name, Active: life.IsActive(), ProofMS: time.Since(began).Milliseconds(), life: life}
-	if result.Active {
-		b.mu.Lock()
-		b.active = append(b.active, &activeFault{r, heal})
-		b.mu.Unlock()
+	result = Injection{Description: f.life.Name, Active: f.life.IsActive(), ProofMS: time.Since(began).Milliseconds(), life: f.life}
+	if f.Arm {
+		b.log("armed %s", f)
+	} else {
+		b.log("injected %s, which took %dms", f, result.ProofMS)
 	}
-	if r.row().newSecrets {
+	if f.row().newSecrets {
 		err = b.readValues()
 		result.Values = b.Status().Values
 	}
 	return result, err
+}
+
+func (b *Broker) applyAndProve(ctx context.Context, f *injected, endTurn func()) error {
+	life, row := f.life, f.row()
+	if row.changesProcesses() {
+		b.processes.Lock()
+		defer b.processes.Unlock()
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	life.ApplyLimit = max(life.ApplyLimit, f.limit())
+	life.ProofLimit = max(life.ProofLimit, f.limit())
+	f.proof = life.Proof
+	if row.awaitsClient {
+		life.Proof = func(probe context.Context) error {
+			endTurn() // This proof only watches, so other faults need not wait for it.
+			if err := b.activate(ctx, f); err != nil || f.Arm {
+				return err
+			}
+			return f.proof(probe)
+		}
+	}
+	steps, apply := ctx, life.Apply
+	if row.changesProcesses() { // Half of a restart would leave the broker down.
+		steps = b.Context()
+	}
+	life.Apply = func(applying context.Context) error { // Inject waits for it, so that it cannot overtake the undoing.
+		applying, cancel := context.WithCancel(applying)
+		defer cancel()
+		defer context.AfterFunc(steps, cancel)()
+		return apply(applying)
+	}
+	err := life.Inject(b.Context(), steps)
+	ended, wasEnded := errors.AsType[*poll.Ended](err)
+	switch {
+	case err == nil && life.IsActive():
+		return b.activate(ctx, f)
+	case !wasEnded || steps.Err() == nil:
+		return err
+	case errors.Is(context.Cause(ctx), errHealedEarly) && b.isActive(f) && f.proof(b.Context()) == nil:
+		return nil // A frame has come since the latest probe.
+	case ended.Last == nil || ended.Last == context.Canceled: //nolint:errorlint // A wrapped one has more to say.
+		return context.Cause(ctx)
+	}
+	return fmt.Errorf("%w; last: %w", context.Cause(ctx), ended.Last) // The limit of the step itself has played no part.
 }
 
 // prepare puts a relay in front of RocketMQ's proxy before the first fault that needs one. It is not there from the
@@ -145,45 +262,4 @@ func (b *Broker) prepare(ctx context.Context, r Request) {
 	b.cluster.rocketMQ.Intercept()
 	// Clients reconnect through the relay. An error means that none was connected.
 	_ = b.held.Begin(b.cluster.rocketMQ.Proxy().CloseConnections()).Inject(b.env.Context(), ctx)
-}
-
-// Heal undoes the active faults that have the request's name, arguments and node, as far as it gives them, and returns them.
-func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err error) {
-	if r.Fault != "" && !r.IsKnown() {
-		return nil, failure(Invalid, "%v", UnknownFault(r.Fault))
-	}
-	end, err := b.takeTurn(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer end()
-	selected := slices.DeleteFunc(slices.Clone(b.active), func(f *activeFault) bool {
-		return f.Fault != cmp.Or(r.Fault, f.Fault) || f.Node != cmp.Or(r.Node, f.Node) || f.Only != cmp.Or(r.Only, f.Only) ||
-			len(r.Args) > len(f.Args) || !slices.Equal(r.Args, f.Args[:len(r.Args)])
-	})
-	if name := strings.TrimSpace(r.String()); len(selected) == 0 && name != "" {
-		return nil, failure(Conflict, "heal %s: no such fault is active; the active faults are: %s", name, cmp.Or(strings.Join(b.Status().Active, ", "), "none"))
-	}
-	// They heal concurrently, because a node may need others for its quorum before it is ready.
-	errs := make([]error, len(selected))
-	var healing sync.WaitGroup
-	for i, f := range selected {
-		healing.Go(func() { errs[i] = f.heal() })
-	}
-	healing.Wait()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	healed = []string{}
-	for i, f := range selected {
-		if errs[i] != nil {
-			err = errors.Join(err, fmt.Errorf("heal %s: %w", f, errs[i]))
-			continue
-		}
-		healed = append(healed, f.String())
-		b.active = slices.DeleteFunc(b.active, func(other *activeFault) bool { return other == f })
-	}
-	if err != nil {
-		return healed, failure(NotHealed, "%v", err)
-	}
-	return healed, nil
 }

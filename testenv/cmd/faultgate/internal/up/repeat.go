@@ -3,7 +3,6 @@ package up
 import (
 	"cmp"
 	"context"
-	"errors"
 	"sync"
 	"time"
 )
@@ -11,7 +10,7 @@ import (
 // frameWait is how long a repeating fault waits for a matching frame, before the next fault has its turn.
 const frameWait = "10s"
 
-// retryPause follows a fault without effect.
+// retryPause follows a fault without effect. It doubles with each further one, so that their lines flood no log.
 const retryPause = 100 * time.Millisecond
 
 // Schedule repeats faults, one at a time and in order.
@@ -29,6 +28,8 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 			return 0, nil, err
 		}
 	}
+	// After an interrupt, nobody needs the broker any more, so a restart need not finish.
+	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Canceled) })()
 	running, end := context.WithCancel(ctx)
 	defer end()
 	connected := b.held.Connected()
@@ -46,9 +47,10 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 	})
 	code, err = b.Run(running, c)
 	end()
-	// Nobody needs the broker any more, so a restart need not finish.
-	b.held.Interrupt(context.Canceled)
 	repeating.Wait()
+	if ctx.Err() != nil {
+		return code, tallies, nil
+	}
 	return code, tallies, cmp.Or(err, unhealed)
 }
 
@@ -68,7 +70,8 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	injection, err := b.Inject(ctx, r)
 	if err != nil && ctx.Err() == nil {
 		t.Missed = err
-		pause(ctx, retryPause)
+		pause(ctx, retryPause<<min(t.misses, 4))
+		t.misses++
 		return nil
 	}
 	if err != nil {
@@ -84,7 +87,7 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	injection.life.NoteEnd()
 	// Any other error means that nothing is left to heal: the fault is a one-shot, or the command has healed it.
 	_, err = b.Heal(ctx, r)
-	if failed, is := errors.AsType[*Error](err); is && failed.Code == NotHealed && ctx.Err() == nil {
+	if hasCode(err, NotHealed) && ctx.Err() == nil {
 		return err
 	}
 	pause(ctx, s.Gap)

@@ -20,8 +20,10 @@ type Request struct {
 	Node Word `json:"node,omitempty"`
 	// Only limits a fault of frames to the n-th frame. Zero is all.
 	Only int `json:"only,omitempty"`
-	// Within limits the wait for the proof, such as "5s". Empty is the fault's own limit.
+	// Within limits the time until the fault is proven, such as "5s". Empty is the fault's own limit.
 	Within string `json:"within,omitempty"`
+	// Arm leaves the proof of a fault of frames to its healing, so that the caller can send the frame in between.
+	Arm bool `json:"arm,omitempty"`
 }
 
 // Word is a word of a command line. In JSON it is a string or a number.
@@ -49,6 +51,8 @@ func ParseRequest(line string) (r Request, err error) {
 		case !isFlag:
 			r.Args = append(r.Args, Word(words[i]))
 			continue
+		case name == "arm":
+			return r, errors.New("-arm is for faultgate inject, outside any quotes")
 		case i+1 == len(words):
 			return r, fmt.Errorf("%s has no value", words[i])
 		}
@@ -107,6 +111,8 @@ func (s Spec) Check(r Request) error {
 		return fmt.Errorf("there is no node %q: the nodes are %s", r.Node, strings.Join(s.nodes(), ", "))
 	case r.Only != 0 && row.scope != ofFrames:
 		return errors.New("-only is for faults of requests and responses")
+	case r.Arm && !row.awaitsClient:
+		return errors.New("-arm is for faults of requests and responses")
 	case r.Only < 0:
 		return fmt.Errorf("-only %d: it takes a number from 1 on", r.Only)
 	case err != nil || within <= 0:
@@ -132,6 +138,12 @@ func (r Request) row() row {
 		return table[i]
 	}
 	return row{}
+}
+
+// limit returns zero without Within.
+func (r Request) limit() time.Duration {
+	d, _ := time.ParseDuration(r.Within)
+	return d
 }
 
 // text, number and duration return an argument, or zero if there is none of that type.

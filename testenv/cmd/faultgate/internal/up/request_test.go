@@ -73,14 +73,32 @@ func TestRequestThatTheBrokerCannotTakeIsRejected(t *testing.T) {
 	}
 }
 
-func TestFaultsThatWouldEndEachOtherAreNotActiveTogether(t *testing.T) {
+func TestFaultsThatWouldEndOrHideEachOtherAreNotActiveTogether(t *testing.T) {
 	for pair, excluded := range map[[2]string]bool{
 		{"kill", "pause"}: true, {"pause -node 1", "restart"}: true, {"cut", "cut -node 2"}: true, {"latency 1s", "latency 2s"}: true,
 		{"kill -node 1", "change-secret"}: true, {"drop-request Produce", "drop-request Produce"}: true,
 		{"kill -node 1", "kill -node 2"}: false, {"latency 1s", "kill"}: false, {"fill-disk", "restart"}: false,
 		{"drop-request Produce", "drop-request Fetch"}: false,
+
+		{"cut", "latency 1s"}: true, {"kill -node 1", "reset"}: true, {"pause", "rebalance a"}: true, {"cut", "drop-request Fetch"}: true,
+		{"pause", "drop-response Fetch"}: true, {"hold-request Metadata", "latency 1s"}: true,
+		{"latency 1s", "cut"}: false, {"cut", "kill"}: false, {"cut -node 1", "latency 1s -node 2"}: false, {"cut", "rebalance a"}: false,
+		{"kill -node 1", "drop-request Fetch"}: false, {"refuse", "drop-response Fetch"}: false, {"kill -node 1", "move-leaders a"}: false,
 	} {
-		assert.Equal(t, excluded, (&activeFault{Request: parsed(t, pair[0])}).excludes(parsed(t, pair[1])), pair)
+		reason := Spec{Broker: "kafka", Nodes: 3}.conflict(parsed(t, pair[0]), parsed(t, pair[1]))
+		assert.Equal(t, excluded, reason != "", pair)
+	}
+}
+
+func TestTopicHasPartitionsAndOnRocketMQAType(t *testing.T) {
+	for given, want := range map[[3]string]Topic{
+		{"rocketmq", "a", "=4:fifo"}: {4, "FIFO"}, {"rocketmq", "a", ":Delay"}: {0, "DELAY"},
+		{"kafka", "a", "=2"}: {2, ""}, {"pulsar", "persistent://public/default/a", "=3"}: {3, ""},
+	} {
+		name, got, err := ParseTopic(given[0], given[1]+given[2])
+		require.NoError(t, err)
+		assert.Equal(t, given[1], name)
+		assert.Equal(t, want, got)
 	}
 }
 
@@ -92,6 +110,9 @@ func FuzzRequest(f *testing.F) {
 		ofLine, err := ParseRequest(text)
 		ofBody, _ := readRequest(strings.NewReader(text))
 		for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
+			if name, _, err := ParseTopic(broker, text); err == nil {
+				require.NotEmpty(t, name)
+			}
 			s := Spec{Broker: broker, Nodes: 3}
 			if _ = s.Check(ofBody); err != nil || s.Check(ofLine) != nil {
 				continue

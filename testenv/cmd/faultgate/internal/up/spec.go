@@ -40,8 +40,8 @@ type Spec struct {
 	AdminPort, NameServerPort int
 	// Settings are those of the broker's own file.
 	Settings map[string]string
-	// Topics has the number of partitions of each topic to create. Zero is one, or for Pulsar a topic without partitions.
-	Topics map[string]int
+	// Topics are created at the start, by name.
+	Topics map[string]Topic
 	// TLS and Auth are those of a service.
 	TLS  bool
 	Auth string
@@ -49,6 +49,8 @@ type Spec struct {
 	ACLs bool
 	// DiskMiB gives each node a dedicated disk. Zero is none.
 	DiskMiB int
+	// Artifacts is an existing directory that gets the logs at the end. Empty keeps nothing.
+	Artifacts string
 }
 
 // Checked returns the spec in its canonical form, or what is wrong with it.

@@ -14,9 +14,12 @@ type Tally struct {
 	Effects []string
 	// Missed is why the latest attempt without effect had none, or nil.
 	Missed error
+	// misses counts those attempts since it last took effect.
+	misses int
 }
 
 func (t *Tally) add(effects []string) {
+	t.misses = 0
 	if t.Injected++; len(effects) > 0 {
 		t.Hit, t.Effects = t.Hit+1, effects
 	}
@@ -35,7 +38,7 @@ func (t *Tally) String() string {
 }
 
 // Summary returns the lines that explain a run with faults and its exit code, after a run without faults has passed.
-func Summary(code int, tallies []Tally) (lines []string) {
+func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 	injected, hit := 0, 0
 	var untested []string
 	for _, t := range tallies {
@@ -44,11 +47,17 @@ func Summary(code int, tallies []Tally) (lines []string) {
 			untested = append(untested, t.Fault.String())
 		}
 	}
+	lines = append(lines, "run 1 stored "+without.String(), "run 2 stored "+with.String())
+	unchecked := "; faultgate did not check for loss"
+	if without.Err == nil && with.Err == nil && with.Records != without.Records {
+		unchecked += fmt.Sprintf(", and the stored records went from %d to %d", without.Records, with.Records)
+	}
 	switch {
 	case code == 0 && hit > 0 && len(untested) > 0:
-		return append(lines, "the command passes, but not every fault hit a client: the run says nothing about "+strings.Join(untested, ", "))
+		const partly = "the command passes, but not every fault hit a client: the run says nothing about "
+		return append(lines, partly+strings.Join(untested, ", ")+unchecked)
 	case code == 0 && hit > 0:
-		return append(lines, "the command passes with faults too")
+		return append(lines, "the command passes with faults too"+unchecked)
 	case code == 0:
 		return append(lines, "no fault hit a client, so the command's pass says nothing about faults")
 	case hit > 0:

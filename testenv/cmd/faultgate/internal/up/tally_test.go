@@ -19,14 +19,19 @@ func TestSummaryClaimsNoMoreThanTheFaultsHaveShown(t *testing.T) {
 		tallies []Tally
 		want    string
 	}{
-		{0, []Tally{met}, "^the command passes with faults too"},
-		{0, []Tally{met, never}, "^the command passes, but not every fault hit a client: the run says nothing about cut$"},
+		{0, []Tally{met}, "^the command passes with faults too; faultgate did not check for loss$"},
+		{0, []Tally{met, never}, "^the command passes, but not every fault hit a client: the run says nothing about cut; .* loss$"},
 		{0, []Tally{unmet, met}, "^the command passes, but not every fault hit a client"},
 		{0, []Tally{unmet}, "^no fault hit a client"},
 		{1, []Tally{never, met}, "^the command fails only with faults: it exited with 1$"},
 		{1, []Tally{unmet}, "^the command fails only with faults.*flaky"},
 		{1, []Tally{never}, "^no fault hit a client.*flaky"},
 	} {
-		assert.Regexp(t, c.want, Summary(c.code, c.tallies)[len(c.tallies)])
+		assert.Regexp(t, c.want, Summary(c.code, c.tallies, Stored{}, Stored{})[len(c.tallies)+2])
 	}
+
+	lines := Summary(0, []Tally{met}, Stored{Records: 10}, Stored{})
+	assert.Equal(t, []string{"run 1 stored 10 records", "run 2 stored 0 records"}, lines[1:3])
+	assert.Contains(t, lines[3], "went from 10 to 0")
+	assert.NotContains(t, Summary(0, []Tally{met}, Stored{Records: 10}, Stored{Err: assert.AnError})[3], "went from")
 }

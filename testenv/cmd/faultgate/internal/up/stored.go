@@ -1,0 +1,183 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+)
+
+// countLimit lets partitions get their leaders after the last fault.
+const countLimit = 30 * time.Second
+
+// Stored is what the user's topics have after a run.
+type Stored struct {
+	Records int64
+	// Remark explains the number, if it needs that. Err says why there is none.
+	Remark string
+	Err    error
+}
+
+func (s Stored) String() string {
+	switch {
+	case s.Err != nil:
+		return fmt.Sprintf("an unknown number of records: %v", s.Err)
+	case s.Records == 1:
+		return "1 record" + s.Remark
+	}
+	return fmt.Sprintf("%d records%s", s.Records, s.Remark)
+}
+
+// Stored heals all faults, and counts the records past the links.
+func (b *Broker) Stored(ctx context.Context) Stored {
+	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Canceled) })()
+	if _, err := b.Heal(ctx, Request{}); err != nil && !hasCode(err, NoEffect) {
+		return Stored{Err: err}
+	}
+	count := b.countOnRocketMQ
+	if b.cluster.kafka != nil {
+		count = b.countOnKafka
+	} else if b.cluster.pulsar != nil {
+		count = b.countOnPulsar
+	}
+	var stored Stored
+	_, err := poll.Until(ctx, poll.Options{Budget: countLimit, Every: time.Second / 4}, func(ctx context.Context) (err error) {
+		stored, err = count(ctx)
+		return err
+	})
+	if err != nil {
+		return Stored{Err: err}
+	}
+	return stored
+}
+
+// countOnKafka adds the end offsets, which neither retention nor compaction lowers.
+func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
+	if b.cluster.kafka.Before(2, 1) {
+		return Stored{Err: errors.New("counting them needs Kafka 2.1")}, nil
+	}
+	brokers := b.cluster.kafka.AdminAddresses()
+	partitions, err := kafka.Partitions(ctx, cmp.Or(slices.Collect(maps.Values(brokers))...), "")
+	if err != nil {
+		return stored, err
+	}
+	for _, p := range partitions {
+		ofTransactions := p.Topic == "__transaction_state"
+		if strings.HasPrefix(p.Topic, "__") && !ofTransactions {
+			continue
+		}
+		switch end, err := endOffset(ctx, brokers[p.Leader], p); {
+		case err != nil:
+			return stored, fmt.Errorf("read the end of %s: %w", p, err)
+		case !ofTransactions:
+			stored.Records += end
+		case end > 0:
+			stored.Remark = ", including the markers and aborted records of transactions"
+		}
+	}
+	if slices.Contains(b.env.Observed("acks"), "0") {
+		stored.Remark += "; a client sent with acks=0, so it cannot notice a lost record"
+	}
+	return stored, nil
+}
+
+func endOffset(ctx context.Context, leader string, p kafka.Partition) (int64, error) {
+	if leader == "" {
+		return 0, kerr.LeaderNotAvailable
+	}
+	const latest, consumer = -1, -1
+	partitions := []kmsg.ListOffsetsRequestTopicPartition{{Partition: p.Index, Timestamp: latest}}
+	topics := []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: partitions}}
+	response, err := kafka.RoundTrip(ctx, leader, &kmsg.ListOffsetsRequest{Version: 1, ReplicaID: consumer, Topics: topics})
+	if err != nil {
+		return 0, err
+	}
+	results := response.(*kmsg.ListOffsetsResponse).Topics
+	if len(results) == 0 || len(results[0].Partitions) == 0 {
+		return 0, kerr.UnknownTopicOrPartition
+	}
+	return results[0].Partitions[0].Offset, kerr.ErrorForCode(results[0].Partitions[0].ErrorCode)
+}
+
+// countOnPulsar reads the topics, because their counters begin at zero after a restart, and an entry can be a batch.
+func (b *Broker) countOnPulsar(ctx context.Context) (stored Stored, err error) {
+	names := []string{""}
+	for _, list := range []string{"tenants", "namespaces", "persistent"} {
+		var below []string
+		for _, name := range slices.DeleteFunc(names, func(tenant string) bool { return tenant == "pulsar" }) {
+			var some []string
+			if err := b.cluster.pulsar.Admin(ctx, http.MethodGet, path.Join("/admin/v2", list, name), nil, &some); err != nil {
+				return stored, err
+			}
+			below = append(below, some...)
+		}
+		names = below
+	}
+	client := store.PulsarClient(b.env, b.cluster.pulsar)
+	for _, topic := range slices.DeleteFunc(names, func(topic string) bool { return strings.Contains(topic, "/__") }) {
+		messages, err := client.Read(ctx, topic)
+		if err != nil {
+			return stored, err
+		}
+		stored.Records += int64(len(messages))
+	}
+	stored.Remark = ", without any that Pulsar has deleted because no subscription needed them"
+	return stored, nil
+}
+
+// systemTopic matches the topics in which RocketMQ keeps its own messages, and copies of the user's.
+var systemTopic = regexp.MustCompile(`(?i)^(%RETRY%|%DLQ%|rmq_sys_|SCHEDULE_TOPIC_|TRANS_CHECK_|DefaultHeartBeatSyncerTopic$)`)
+
+func (b *Broker) countOnRocketMQ(ctx context.Context) (stored Stored, err error) {
+	for id := 1; id <= b.spec.Nodes; id++ {
+		n, err := countOnMaster(ctx, store.RocketMQServer(b.cluster.rocketMQ, b.cluster.rocketMQ.NodeAddress(id)))
+		if err != nil {
+			return stored, err
+		}
+		stored.Records += n
+	}
+	return stored, nil
+}
+
+func countOnMaster(ctx context.Context, master rocketmq.Server) (records int64, err error) {
+	const getAllTopicConfig = 21
+	_, body, err := master.Request(ctx, getAllTopicConfig, nil, nil)
+	if err != nil {
+		return 0, err
+	}
+	var all struct {
+		TopicConfigTable map[string]struct{ WriteQueueNums int }
+	}
+	if err := json.Unmarshal(body, &all); err != nil {
+		return 0, fmt.Errorf("read the list of topics: %w", err)
+	}
+	for topic, config := range all.TopicConfigTable {
+		if systemTopic.MatchString(topic) || topic == "BenchmarkTest" { // That one has 1,024 empty queues.
+			continue
+		}
+		for queue := range config.WriteQueueNums {
+			end, err := master.MaxOffset(ctx, topic, queue)
+			if err != nil {
+				return 0, err
+			}
+			records += end
+		}
+	}
+	return records, nil
+}

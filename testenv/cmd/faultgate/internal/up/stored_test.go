@@ -1,0 +1,52 @@
+package up
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+)
+
+func started(t *testing.T, broker string, orders Topic) *Broker {
+	t.Helper()
+	tier.Harness(t)
+	spec := Spec{Broker: broker, Nodes: 1, Topics: map[string]Topic{"orders": orders}}
+	b, err := Start(t.Context(), spec, func(line string) { t.Log(line) })
+	require.NoError(t, err)
+	t.Cleanup(b.Close)
+	return b
+}
+
+func TestPulsarHasTopicPoliciesAndCountsOnlyTheUsersMessages(t *testing.T) {
+	b, ctx := started(t, "pulsar", Topic{Partitions: 2}), t.Context()
+	p, connected := b.cluster.pulsar, b.held.Connected()
+	require.NoError(t, p.Admin(ctx, http.MethodPost, "/admin/v2/persistent/public/default/orders/messageTTL?messageTTL=600", nil, nil))
+	assert.Equal(t, connected, b.held.Connected(), "the broker's own client of system topics has passed the links")
+	require.NoError(t, p.CreateSubscription(ctx, "orders", "billing"))
+	batch := wire.Entry{Payloads: [][]byte{{1}, {2}, {3}}}
+	require.NoError(t, store.PulsarClient(b.env, p).Append(ctx, wire.FullName("orders-partition-1"), batch))
+	_, err := b.Inject(ctx, Request{Fault: "kill"})
+	require.NoError(t, err)
+	stored := b.Stored(ctx)
+	require.NoError(t, stored.Err)
+	assert.EqualValues(t, 3, stored.Records)
+}
+
+func TestRocketMQHasTypedTopicsAndCountsOnlyTheUsersMessages(t *testing.T) {
+	b, ctx := started(t, "rocketmq", Topic{Partitions: 2, Type: "FIFO"}), t.Context()
+	master := store.RocketMQServer(b.cluster.rocketMQ, b.cluster.rocketMQ.NodeAddress(1))
+	require.NoError(t, master.Send(ctx, "orders", 1, "customer", [][]byte{{'a'}, {'b'}}))
+	_, err := store.RocketMQ{Master: func(int) rocketmq.Server { return master }, Topic: "orders", Queues: 2}.Read(ctx, 1, "b")
+	require.NoError(t, err)
+	assert.Equal(t, Stored{Records: 2}, b.Stored(ctx))
+	const getTopicConfig = 351
+	_, config, err := master.Request(ctx, getTopicConfig, map[string]string{"topic": "orders"}, nil)
+	require.NoError(t, err)
+	assert.Contains(t, string(config), `"message.type":"FIFO"`)
+}
