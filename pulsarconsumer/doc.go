@@ -21,4 +21,7 @@
 //
 // A broker announces added partitions before their subscriptions are ready. A consumer that is rejected for one
 // of them stops reading all the others (apache/pulsar-client-go#1426).
+//
+// A reader resubscribes at its latest message. With StartMessageIDInclusive it then returns that message a second
+// time (apache/pulsar-client-go#605).
 package pulsarconsumer

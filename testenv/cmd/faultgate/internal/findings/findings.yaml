@@ -143,6 +143,17 @@
           - checks: [consumer/no-replay, consumer/complete, consumer/order]
             schedule: '_api=reader.*((ms|start)\.(connections|topic|message|flow|ack|last-message-id)\.|(_client=kept|_seek=true).*\.(metadata|lookup|subscribe)\.)'
 
+    - title: A reader with an inclusive start repeats a message after a reconnect
+      cases: [pulsarconsumer/reader-repeats]
+      impact: duplicates
+      description: >-
+        A reader with `StartMessageIDInclusive` reconnects, for example because its topic is unloaded. It resubscribes at
+        the latest message that `Next` has returned, and returns that message a second time.
+      workaround: >-
+        Leave `StartMessageIDInclusive` out, which a reader from `EarliestMessageID` does not need. Otherwise skip a message
+        whose ID equals that of the previous one.
+      workaround_run: A reader without that option repeated nothing in the same test.
+
     - title: A zero-queue consumer stalls after a broker restart
       cases: [pulsarconsumer/zero-queue-killed]
       impact: stall

@@ -1,0 +1,96 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+const readerRepeats = "https://github.com/apache/pulsar-client-go/issues/605"
+
+func TestReaderWithAnInclusiveStartRepeatsNothingAfterAReconnect(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, readerRepeats, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/reader-repeats",
+		Claim:      "a reader with an inclusive start does not repeat its latest message after a reconnect",
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/no-replay", Symptom: testenv.Duplicates, Open: readerRepeats,
+			Evidence: "the reader resubscribes at its latest message, and applies StartMessageIDInclusive to that position too",
+			Helps:    "leave StartMessageIDInclusive out",
+		}},
+	})
+	readAcrossAnUnload(t, env, pulsar.ReaderOptions{StartMessageIDInclusive: true})
+}
+
+func TestReaderWithAnExclusiveStartRepeatsNothingAfterAReconnect(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, readerRepeats, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/reader-exclusive-start",
+		Claim:      "a reader without an inclusive start does not repeat its latest message after a reconnect",
+		Concurrent: true,
+		KnownGood:  []testenv.Combination{{Client: "v0.21.0"}},
+	})
+	readAcrossAnUnload(t, env, pulsar.ReaderOptions{})
+}
+
+// readAcrossAnUnload lets the reader catch up before the fault, because one with queued messages has another bug.
+func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOptions) {
+	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
+	// A reader alone does not keep the broker from deleting messages.
+	require.NoError(t, s.broker.CreateSubscription(env.Context(), s.topic, "retention"))
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic})
+	require.NoError(t, err)
+	options.Topic, options.StartMessageID = s.topic, pulsar.EarliestMessageID()
+	reader, err := client.CreateReader(options)
+	require.NoError(t, err)
+	copies := map[string]int{}
+	reads := func(order string) testenv.Probe {
+		return func(ctx context.Context) error {
+			if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(order)}); err != nil {
+				return err
+			}
+			for copies[order] == 0 {
+				m, err := reader.Next(ctx)
+				if err != nil {
+					return err
+				}
+				copies[string(m.Payload())]++
+			}
+			return nil
+		}
+	}
+	env.Witness("a fresh reader finds the first message once", func(ctx context.Context) error {
+		fresh, err := client.CreateReader(options)
+		if err != nil {
+			return err
+		}
+		defer fresh.Close()
+		for _, want := range []string{"first", "second"} {
+			if m, err := fresh.Next(ctx); err != nil {
+				return err
+			} else if string(m.Payload()) != want {
+				return fmt.Errorf("it has read %q in place of %q", m.Payload(), want)
+			}
+		}
+		return nil
+	})
+
+	env.Within("the reader gets a message before the fault", 30*time.Second, testenv.NoRetry(reads("first")))
+	env.Inject(s.broker.Unload(s.topic))
+	env.Recovers("the same reader gets the next message", 30*time.Second, reads("second"))
+	env.Named("consumer/no-replay").Check("the reader has returned the first message once", func(context.Context) error {
+		if copies["first"] > 1 {
+			return testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("it has returned %d copies", copies["first"]))
+		}
+		return nil
+	})
+}
