@@ -168,7 +168,8 @@ func countOnMaster(ctx context.Context, master rocketmq.Server) (records int64, 
 		return 0, fmt.Errorf("read the list of topics: %w", err)
 	}
 	for topic, config := range all.TopicConfigTable {
-		if systemTopic.MatchString(topic) || topic == "BenchmarkTest" { // That one has 1,024 empty queues.
+		// Every broker has BenchmarkTest, with 1,024 empty queues.
+		if systemTopic.MatchString(topic) || topic == rocketmq.Readiness || topic == "BenchmarkTest" {
 			continue
 		}
 		for queue := range config.WriteQueueNums {
