@@ -33,6 +33,9 @@ type BusyClient struct {
 type busyState struct {
 	env   *Env
 	calls *calls
+	// precedesMessages says that the links had seen no message when it was opened.
+	precedesMessages bool
+	opened           time.Time
 	// claim is what the links have to see of its recovery.
 	claim lifecycle.Claim
 	// recoveredFrom is the latest fault after which it has worked, or nil.
@@ -75,7 +78,8 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
 	e.busy, e.faults.Strict = append(e.busy, c), true
 	c.takeWitness()
-	opened, published := time.Now(), publishedTo(e.brokers)
+	c.opened = time.Now()
+	c.precedesMessages = publishedTo(e.brokers) == 0
 	started := c.starter(open, c.calls, &c.retire)
 	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
 		if err := started(); err != nil {
@@ -83,15 +87,8 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 		}
 		return c.calls.steady(ctx)
 	})
-	c.claim = lifecycle.Claim{Busy: true, Unlinked: trafficOf(e.brokers).Exchanged.Before(opened)}
-	if publishedTo(e.brokers) > published {
-		c.recognizeProducer()
-	}
-	for _, other := range e.busy {
-		if other == c || e.faults.Latest() == nil { // A consumer may have had nothing to receive during that pause.
-			other.calls.setBaseline()
-		}
-	}
+	c.claim.Busy = true
+	c.calls.setBaseline()
 	e.atEnd = append(e.atEnd, c.requireWorkAtEnd)
 	return c
 }

@@ -137,6 +137,14 @@ func (c *calls) setBaseline() {
 	c.failed, c.first, c.slowFrom = 0, nil, 2*c.longest+slowMargin
 }
 
+// forgetTroubles forgets the calls that have failed or were slow.
+func (c *calls) forgetTroubles() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed, c.slow = 0, 0
+	c.first = nil
+}
+
 func (c *calls) setPaused(paused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

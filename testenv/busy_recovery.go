@@ -15,8 +15,6 @@ const (
 	recoversCheck, recoversClaim = "client/recovers", "the same client works steadily again"
 	// unaskedLimit is the least budget of a busy client that the case has not asked about.
 	unaskedLimit = 45 * time.Second
-	// lingerFor is how long a producer may keep a message before it sends it, if the links are to recognize it.
-	lingerFor = 250 * time.Millisecond
 )
 
 // Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls
@@ -47,7 +45,8 @@ func (c *BusyClient) confirm(r *claimedRecovery, deadline time.Time) {
 	c.recoveredFrom = e.faults.Latest()
 	r.watch(e, deadline, e.confirmation(c.claim))
 	// The closed client of an asynchronous probe looks like a stalled one, so one that the case has left needs only one message.
-	mayBeClosed := r.budget == 0 && (c.calls.latestError() != nil || len(c.otherProducers()) == 0)
+	hasRival := slices.ContainsFunc(c.others(), func(other *BusyClient) bool { return other.claim.Publishes })
+	mayBeClosed := r.budget == 0 && (c.calls.latestError() != nil || !hasRival)
 	// The first messages may have been retries, or those of another client.
 	if r.missing == nil && c.claim.Publishes && !mayBeClosed {
 		if !c.publishesAlone(max(time.Until(deadline), e.scaled(meetLimit))) {
@@ -60,49 +59,6 @@ func (c *BusyClient) confirm(r *claimedRecovery, deadline time.Time) {
 		return
 	}
 	e.judgeRecovery(r, awaitResponse)
-}
-
-// recognizeProducer notes whether the client's calls send messages: the links see some, and none while the calls pause.
-// The heartbeats of such a client do not show that it has recovered, and neither does the traffic of other clients.
-func (c *BusyClient) recognizeProducer() {
-	if c.publishesAlone(steadyFor / 2) {
-		defer c.env.pauseCalls(append(c.otherProducers(), c))()
-		c.claim.Publishes = !c.env.seesMessage(lingerFor)
-	}
-}
-
-// publishesAlone reports whether the links see a message within a limit, while the other busy producers pause.
-func (c *BusyClient) publishesAlone(limit time.Duration) bool {
-	defer c.env.pauseCalls(c.otherProducers())()
-	return c.env.seesMessage(limit)
-}
-
-func (c *BusyClient) otherProducers() []*BusyClient {
-	return slices.DeleteFunc(slices.Clone(c.env.busy), func(other *BusyClient) bool { return other.calls == c.calls || !other.claim.Publishes })
-}
-
-// pauseCalls returns once these clients have had time to send their last messages.
-func (e *Env) pauseCalls(clients []*BusyClient) (resume func()) {
-	setPaused := func(paused bool) {
-		for _, c := range clients {
-			c.calls.setPaused(paused)
-		}
-	}
-	setPaused(true)
-	if len(clients) > 0 {
-		e.pause(lingerFor)
-	}
-	return func() { setPaused(false) }
-}
-
-func (e *Env) seesMessage(limit time.Duration) bool {
-	before := publishedTo(e.brokers)
-	for began := time.Now(); time.Since(began) < limit && e.pause(confirmInterval); {
-		if publishedTo(e.brokers) > before {
-			return true
-		}
-	}
-	return false
 }
 
 // requireWorkAtEnd requires that the client works again, if the case has not asked about it since the last fault.

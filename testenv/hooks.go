@@ -44,6 +44,7 @@ func (p privateEnv) BeforeEachFault(step func()) {
 }
 
 func (p privateEnv) AtEnd(step func())            { p.e.atEnd = append(p.e.atEnd, step) }
+func (p privateEnv) HasBusyClient() bool          { return len(p.e.busy) > 0 }
 func (p privateEnv) FaultIsActive() bool          { return p.e.faults.AnyActive() }
 func (p privateEnv) ReportTrait(t evidence.Trait) { p.e.attrJSON(evidence.TraitsAttr, t) }
 func (p privateEnv) RequireMeeting()              { p.e.faults.Strict = true }

@@ -43,6 +43,9 @@ func (e *Env) Inject(f Fault) *Injected {
 	for _, step := range e.beforeEachFault {
 		step()
 	}
+	if e.faults.Latest() == nil {
+		e.studyBusyClients()
+	}
 	e.reportMeetings(e.faults.SettleEarlier())
 	wait, began := evidence.Begun(f.Name, within), time.Now()
 	defer e.announce("the injection of a fault (" + f.Name + ")")()

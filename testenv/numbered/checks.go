@@ -102,7 +102,13 @@ func (t *Topic) requireNewAcknowledgement() {
 		return
 	}
 	isSending := func() bool { return t.lastQueued.Load() > before }
-	if t.await(settleFor, isSending); !isSending() && !t.callers.hasCallUpTo(before) {
+	// A producer whose buffer is full takes no further message.
+	isStuck := func() bool {
+		at := t.acknowledgedAt.Load()
+		isPending := t.results.Load() < before && t.lastAcknowledged.Load() < before
+		return isPending && (at == nil || at.Before(private.Faults().Clock.Start))
+	}
+	if t.await(settleFor, isSending); !isSending() && !t.callers.hasCallUpTo(before) && !isStuck() {
 		return
 	}
 	defer t.takeWitness()()
@@ -116,6 +122,8 @@ func (t *Topic) requireNewAcknowledgement() {
 			return errors.New("a call of Send has not returned")
 		case !hasRecovered && isSending() && t.lastAcknowledged.Load() <= before:
 			return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", t.lastQueued.Load()-before)
+		case isStuck():
+			return fmt.Errorf("%d messages have no result, and none was acknowledged after the fault", before-t.results.Load())
 		}
 		return nil
 	})
@@ -263,6 +271,8 @@ func hasSkipped(v *check.View) bool {
 func (t *Topic) prepareForFault() {
 	t.report.T.Helper()
 	defer t.pace.keepBatch()
+	// The calls of an asynchronous producer succeed before it has even connected.
+	t.await(hooks.Of(t.env).Scaled(check.UsualLimit), func() bool { return !t.isAwaitingFirstResult() })
 	t.checkSentValues()
 	if t.feeding {
 		t.awaitConsumer()
@@ -286,6 +296,12 @@ func (t *Topic) prepareForFault() {
 	t.awaitCommits(floor)
 	t.positionAtFault = t.group.Position()
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
+}
+
+// isAwaitingFirstResult reports whether a busy producer has not finished a send yet. A case that has
+// queued some messages itself wants the fault to hit those.
+func (t *Topic) isAwaitingFirstResult() bool {
+	return hooks.Of(t.env).HasBusyClient() && t.lastQueued.Load() > 0 && t.results.Load() == 0
 }
 
 // noteFault runs before each fault.

@@ -88,6 +88,9 @@ type Topic struct {
 	used atomic.Bool
 	// lastQueued counts the calls of Send and Next, and lastAcknowledged is that count for the latest acknowledged message.
 	lastQueued, lastAcknowledged atomic.Int64
+	// results counts the sends that have ended, and acknowledgedAt is when the latest of them has succeeded.
+	results        atomic.Int64
+	acknowledgedAt atomic.Pointer[time.Time]
 	// lastSent is when the latest successful Send began.
 	lastSent atomic.Pointer[time.Time]
 }
@@ -188,12 +191,14 @@ func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 	t.used.Store(true)
 	message := t.messages.Issue(caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
+		defer t.results.Add(1)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
 			return
 		}
 		t.history.Append(history.Event{Kind: history.Acknowledged, Span: message})
 		t.lastAcknowledged.Store(n)
+		t.acknowledgedAt.Store(new(time.Now()))
 	}
 }
 

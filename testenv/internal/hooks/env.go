@@ -46,6 +46,8 @@ type Env interface {
 	// AtEnd runs a step after the test's function has returned, if the case has passed so far. The faults are not yet
 	// healed then, and the clients of CloseAtEnd are still open. The step may wait, and may fail the case.
 	AtEnd(step func())
+	// HasBusyClient reports whether the case has called Env.Busy.
+	HasBusyClient() bool
 	// FaultIsActive reports whether a fault is not healed, even a lasting one.
 	FaultIsActive() bool
 	// ReportTrait records a trait of the client.

@@ -37,9 +37,9 @@ func (f *fixture) copies(b behavior) func(context.Context) int {
 		case b == hangs && f.hurt.Load():
 			<-ctx.Done()
 			return 0
-		case b == loses && sinceHealing == 10:
+		case b == loses && sinceHealing == 2:
 			return 0
-		case b == repeats && sinceHealing == 10:
+		case b == repeats && sinceHealing == 2:
 			return 2
 		}
 		return 1

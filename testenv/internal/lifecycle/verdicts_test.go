@@ -5,6 +5,7 @@ package lifecycle_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -46,7 +47,9 @@ var symptoms = map[behavior]testenv.Symptom{
 var ways = map[string]struct {
 	// consumes says that the client commits, and weak that the waits of the case can pass during its stall.
 	consumes, weak bool
-	run            func(*fixture)
+	// readsRequests says that it needs requests which the links can read, unlike those of gRPC.
+	readsRequests bool
+	run           func(*fixture)
 }{
 	"synchronous": {run: func(f *fixture) {
 		f.env.Busy(f.producer(f.behavior, true)).Rounds(1).Survives(f.budget(), f.cut())
@@ -60,6 +63,15 @@ var ways = map[string]struct {
 	"two clients": {weak: true, run: func(f *fixture) {
 		f.env.Busy(f.producer(f.behavior, true))
 		f.env.Busy(f.producer("", true)).Rounds(1).Survives(healthyBudget, f.cut())
+		f.topic.RequireStored()
+	}},
+	"asynchronous beside another": {weak: true, readsRequests: true, run: func(f *fixture) {
+		producer := f.env.Busy(f.producer(f.behavior, false))
+		// If its queue is long, the links recognize it as the client with which the messages began.
+		f.env.Within("it has sent a message", healthyBudget, f.hasStored)
+		f.env.Busy(f.producer("", true))
+		producer.Rounds(1).Survives(f.budget(), f.cut())
+		f.requireNoStall()
 		f.topic.RequireStored()
 	}},
 	"prefetching": {consumes: true, weak: true, run: func(f *fixture) {
@@ -104,6 +116,9 @@ func TestNoPlantedBugIsGreenAndNoHealthyClientIsBlamed(t *testing.T) {
 			for _, behavior := range b.behaviors {
 				for name, way := range ways {
 					if behavior == stopsCommitting && !way.consumes {
+						continue
+					}
+					if way.readsRequests && b.name == "rocketmq" {
 						continue
 					}
 					running.Go(func() error {
@@ -192,6 +207,14 @@ func (f *fixture) requireNoStall() {
 	if f.stalls() {
 		f.t.Fatal("Survives has passed")
 	}
+}
+
+func (f *fixture) hasStored(ctx context.Context) error {
+	values, err := f.topic.Read(ctx)
+	if err == nil && len(values[0]) == 0 {
+		return errors.New("the topic is empty")
+	}
+	return err
 }
 
 func (f *fixture) cut() testenv.Fault {
