@@ -2,19 +2,26 @@ package rewrite
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
+const topicMigrated = 68
+
 // pulsarURLs lists the fields of PulsarApi.proto that hold a broker's URL, by the field of BaseCommand
-// that contains them.
+// that contains them. The second is the URL with TLS.
 var pulsarURLs = map[protowire.Number][]protowire.Number{
-	15: {3, 4}, // CLOSE_PRODUCER (PIP-307)
-	16: {3, 4}, // CLOSE_CONSUMER
-	24: {1, 2}, // LOOKUP_RESPONSE
-	68: {3, 4}, // TOPIC_MIGRATED
+	wire.CloseProducer:  {3, 4}, // PIP-307
+	wire.CloseConsumer:  {3, 4},
+	wire.LookupResponse: {1, 2},
+	topicMigrated:       {3, 4},
 }
 
 // Pulsar returns the rewrite of Pulsar's commands, or nil without routes.
@@ -22,6 +29,48 @@ func Pulsar(routes Routes) Func {
 	if len(routes) == 0 {
 		return nil
 	}
+	return pulsarCommands(func(kind protowire.Number, content []byte) []byte {
+		return mapURLs(kind, content, func(address string) string { return cmp.Or(routes[address], address) })
+	})
+}
+
+// AttachedPulsar returns the rewrite for brokers whose addresses are not known beforehand. All links of a cluster share it.
+// A command can name a broker's ports with and without TLS. Both lead to the link of the port that clients use.
+func AttachedPulsar(usesTLS bool, route func(advertised string) (link string)) Func {
+	// The clients of a proxy stay at the address that they have. They pass the URL on to the proxy, which needs the real one.
+	var isProxied atomic.Bool
+	return pulsarCommands(func(kind protowire.Number, content []byte) []byte {
+		fields := wire.Fields(content)
+		proxied := isProxied.Load() && kind != topicMigrated
+		if kind == wire.LookupResponse && fields.Uint(wire.LookupResponseKind) != wire.LookupFailed {
+			proxied = fields.Uint(wire.LookupResponseProxied) != 0
+			isProxied.Store(proxied)
+		}
+		if proxied {
+			return content
+		}
+		used := pulsarURLs[kind][0]
+		if usesTLS {
+			used = pulsarURLs[kind][1]
+		}
+		_, advertised, _ := strings.Cut(fields.Text(used), "://")
+		return mapURLs(kind, content, func(address string) string { return route(cmp.Or(advertised, address)) })
+	})
+}
+
+// mapURLs returns the content of a command with change applied to the host:port of each broker.
+func mapURLs(kind protowire.Number, content []byte, change func(address string) string) []byte {
+	return mapFields(content, func(field protowire.Number, url []byte) []byte {
+		scheme, address, isURL := strings.Cut(string(url), "://")
+		if !isURL || !slices.Contains(pulsarURLs[kind], field) {
+			return url
+		}
+		return []byte(scheme + "://" + change(address))
+	})
+}
+
+// pulsarCommands returns the rewrite that changes the content of the commands which have a URL.
+func pulsarCommands(change func(kind protowire.Number, content []byte) []byte) Func {
 	return func(frame []byte) []byte {
 		const header = 8 // the sizes of the frame and of its command
 		// Commands with a URL have no payload.
@@ -29,13 +78,10 @@ func Pulsar(routes Routes) Func {
 			return frame
 		}
 		command := mapFields(frame[header:], func(kind protowire.Number, content []byte) []byte {
-			return mapFields(content, func(field protowire.Number, url []byte) []byte {
-				scheme, address, _ := bytes.Cut(url, []byte("://"))
-				if private, ok := routes[string(address)]; ok && slices.Contains(pulsarURLs[kind], field) {
-					return []byte(string(scheme) + "://" + private)
-				}
-				return url
-			})
+			if pulsarURLs[kind] == nil {
+				return content
+			}
+			return change(kind, content)
 		})
 		sizes := binary.BigEndian.AppendUint32(nil, uint32(4+len(command)))
 		return append(binary.BigEndian.AppendUint32(sizes, uint32(len(command))), command...)

@@ -1,11 +1,15 @@
 // Package rewrite replaces the addresses that brokers advertise with those of one test's links, so
-// that any number of tests can share a cluster, each with its own network faults.
+// that any number of tests can share a cluster, each with its own network faults, and so that the clients
+// of an attached broker stay on its links.
 //
 // It is the layer of a link next to the broker: frame faults see responses after the rewrite.
 package rewrite
 
 import (
+	"bytes"
 	"encoding/binary"
+	"math"
+	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -26,49 +30,87 @@ func Responses(inner link.Inspector, rewrite Func) link.Inspector {
 	}
 	return func(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 		up, down = inner(c, nextUp, nextDown)
-		return up, &filter{next: down, rewrite: rewrite}
+		return up, &filter{next: down, choose: func([]byte) Func { return rewrite }}
 	}
 }
 
+// buffers spares each large frame its allocation.
+var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // filter splits a stream into frames.
 type filter struct {
-	next    link.Filter
+	next link.Filter
+	// choose returns the rewrite of a frame, given its first header bytes, or all of a shorter frame.
+	// With nil, the frame passes as its bytes arrive.
+	choose func(header []byte) Func
+	header int
+
+	// rewrite is that of the current frame, and left the number of its bytes that have not been passed on.
 	rewrite Func
-	// partial is the beginning of a frame.
-	partial []byte
-	foreign bool
+	left    int
+	// partial is the beginning of a frame, or nil.
+	partial *bytes.Buffer
 }
 
 // Pass implements link.Filter.
 func (f *filter) Pass(data []byte) {
-	buffered := f.partial != nil
-	if buffered {
-		data, f.partial = append(f.partial, data...), nil
+	if f.partial == nil {
+		if rest := f.passFrames(data); len(rest) > 0 {
+			f.partial = buffers.Get().(*bytes.Buffer)
+			f.partial.Reset()
+			f.partial.Write(rest)
+		}
+		return
 	}
-	for len(data) > 0 {
-		if f.foreign = f.foreign || data[0] >= framing.MostBytes>>24; f.foreign {
-			f.next.Pass(data)
-			return
-		}
-		size := framing.SizeBytes
-		if len(data) >= size {
-			size += int(binary.BigEndian.Uint32(data))
-		}
-		if len(data) < size {
-			if f.partial = data; !buffered {
-				f.partial = append([]byte(nil), data...)
-			}
-			return
-		}
-		f.next.Pass(f.rewrite(data[:size:size]))
-		data = data[size:]
+	f.partial.Write(data)
+	rest := f.passFrames(f.partial.Bytes())
+	f.partial.Next(f.partial.Len() - len(rest))
+	if len(rest) == 0 {
+		buffers.Put(f.partial)
+		f.partial = nil
 	}
+}
+
+// passFrames returns the bytes that have to wait for more.
+func (f *filter) passFrames(data []byte) []byte {
+	for len(data) > 0 && (f.left > 0 || f.beginFrame(data)) {
+		n := min(f.left, len(data))
+		switch {
+		case f.rewrite == nil:
+			f.next.Pass(data[:n:n])
+		case n < f.left:
+			return data
+		default:
+			f.next.Pass(f.rewrite(data[:n:n]))
+		}
+		f.left -= n
+		data = data[n:]
+	}
+	return data
+}
+
+// beginFrame reports whether the data has enough of the next frame to choose its rewrite.
+func (f *filter) beginFrame(data []byte) bool {
+	if data[0] >= framing.MostBytes>>24 { // The stream is of another protocol.
+		f.left, f.rewrite = math.MaxInt, nil
+		return true
+	}
+	if len(data) < framing.SizeBytes {
+		return false
+	}
+	size := framing.SizeBytes + int(binary.BigEndian.Uint32(data))
+	header := min(size, f.header)
+	if len(data) < header {
+		return false
+	}
+	f.left, f.rewrite = size, f.choose(data[:header])
+	return true
 }
 
 // End implements link.Filter.
 func (f *filter) End() {
 	if f.partial != nil {
-		f.next.Pass(f.partial)
+		f.next.Pass(f.partial.Bytes())
 		f.partial = nil
 	}
 	f.next.End()
