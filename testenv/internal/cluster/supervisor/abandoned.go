@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
@@ -84,20 +85,25 @@ func removeAbandoned(root string) {
 // does not respond, it keeps the file that names the engine, so that a later run can retry, and
 // returns false.
 func removeSession(dir string, engine Engine, pingLimit time.Duration) bool {
+	notResumed := resumeContainers(dir)
 	if engine.Host != "" && removeContainers(engine, filepath.Base(dir), pingLimit) != nil {
 		keepManifest(dir)
 		return false
+	}
+	if notResumed != nil {
+		keepManifest(dir)
+		return true
 	}
 	_ = os.RemoveAll(dir)
 	return true
 }
 
 // keepManifest removes everything in a session directory except the files that a later run needs
-// to remove the containers.
+// to remove or resume the containers.
 func keepManifest(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
-		if name := entry.Name(); name != lockFile && name != engineFile {
+		if name := entry.Name(); name != lockFile && name != engineFile && !strings.HasPrefix(name, pausedPrefix) {
 			_ = os.RemoveAll(filepath.Join(dir, name))
 		}
 	}

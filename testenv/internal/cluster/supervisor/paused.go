@@ -1,0 +1,78 @@
+package supervisor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/client"
+)
+
+// pausedPrefix and the ID of a container name a file of the session, which has that container's engine.
+const pausedPrefix = "paused-"
+
+// ResumeAtEnd has a container that is not the session's resumed when the session ends, unless forget was called.
+// Call it before the container is paused. The container is never removed.
+func (s *Session) ResumeAtEnd(engine Engine, container string) (forget func(), err error) {
+	file := filepath.Join(s.Dir, pausedPrefix+container)
+	text, err := json.Marshal(engine)
+	if err == nil {
+		err = os.WriteFile(file, text, 0o600)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("note the paused container: %w", err)
+	}
+	return func() { _ = os.Remove(file) }, nil
+}
+
+// resumeContainers resumes the containers that a session has left paused. After an error, a later run tries again.
+func resumeContainers(dir string) (errs error) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		container, isPaused := strings.CutPrefix(entry.Name(), pausedPrefix)
+		if !isPaused {
+			continue
+		}
+		file := filepath.Join(dir, entry.Name())
+		var engine Engine
+		if text, _ := os.ReadFile(file); json.Unmarshal(text, &engine) != nil {
+			continue // The process died while it wrote the file, so before the pause.
+		}
+		err := resume(engine, container)
+		if err == nil {
+			err = os.Remove(file)
+		}
+		errs = errors.Join(errs, err)
+	}
+	return errs
+}
+
+func resume(engine Engine, container string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	cli, err := engine.Client()
+	if err != nil {
+		return err
+	}
+	defer cli.Close()
+	return Unpause(ctx, cli, container)
+}
+
+// Unpause resumes a container. It succeeds for one that is not paused or is gone, for which engines have different errors.
+func Unpause(ctx context.Context, engine client.APIClient, container string) error {
+	_, err := engine.ContainerUnpause(ctx, container, client.ContainerUnpauseOptions{})
+	if err == nil || errdefs.IsNotFound(err) {
+		return nil
+	}
+	now, unknown := engine.ContainerInspect(ctx, container, client.ContainerInspectOptions{})
+	if unknown != nil || now.Container.State.Paused {
+		return fmt.Errorf("resume the container %.12s: %w", container, err)
+	}
+	return nil
+}
