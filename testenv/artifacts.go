@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -72,6 +73,9 @@ func (e *Env) gather() {
 func (e *Env) addNodes(b *evidence.Bundle) {
 	for _, broker := range e.brokers {
 		for _, n := range broker.nodes {
+			if broker.isAttached() {
+				continue // Its logs and settings are its owner's.
+			}
 			if broker.state.isAbsent(n.Name()) && size(n.LogFile()) == 0 {
 				continue // a spare that never ran
 			}
@@ -247,7 +251,7 @@ func (e *Env) bundleHead() string {
 		for _, n := range b.nodes {
 			if where := n.Where(); !slices.Contains(seen, where) {
 				seen = append(seen, where)
-				line("runs on", "%s: %s", e.runtime, where)
+				line("runs on", "%s: %s", cmp.Or(e.runtime, attachedVersion), where)
 			}
 		}
 	}

@@ -32,6 +32,7 @@ type Broker struct {
 // them alone. It is ready when the whole broker is.
 func (b *Broker) part(nodes ...string) *Broker {
 	some := newSelection(b.lease, strings.Join(nodes, " and ")+b.suffix)
+	b = b.current()
 	for _, n := range b.nodes {
 		if !slices.Contains(nodes, n.Name()) {
 			continue
@@ -45,26 +46,39 @@ func (b *Broker) part(nodes ...string) *Broker {
 	}
 	if len(some.nodes) < len(nodes) && b.env != nil {
 		b.env.t.Helper()
-		b.env.endUnproven(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, strings.Join(nodeNames(b.plan), ", "))
+		b.env.endUnproven(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, strings.Join(b.nodeNames(), ", "))
 	}
 	return some
 }
 
 // present returns the selection without spares and removed nodes, which faults leave alone.
 func (b *Broker) present() *Broker {
+	b = b.current()
 	some := *b
-	some.nodes = slices.DeleteFunc(slices.Clone(b.nodes), func(n runtime.Node) bool { return b.state.isAbsent(n.Name()) })
+	some.nodes = slices.DeleteFunc(slices.Clone(b.nodes), func(n runtime.Node) bool { return b.isAbsent(n.Name()) })
 	some.links = maps.Clone(b.links)
-	maps.DeleteFunc(some.links, func(name string, _ *link.Link) bool { return b.state.isAbsent(path.Dir(name)) })
+	maps.DeleteFunc(some.links, func(name string, _ *link.Link) bool { return b.isAbsent(path.Dir(name)) })
 	return &some
 }
 
-func (b *Broker) ports(node string) []broker.Port { return b.plan.node(node).Ports }
+func (b *Broker) nodeNames() (names []string) {
+	for _, n := range b.nodes {
+		names = append(names, n.Name())
+	}
+	return names
+}
+
+func (b *Broker) ports(node string) []broker.Port {
+	if b.isAttached() {
+		return []broker.Port{{Name: b.attached.Protocol.Port, Client: true}}
+	}
+	return b.plan.node(node).Ports
+}
 
 // address is where a port is reached: at its link, if it has one that no fault of the network blocks. So a
-// broker can be started, stopped and frozen while clients are cut off.
+// broker can be started, stopped and frozen while clients are cut off. An attached broker is always reached past its links.
 func (b *Broker) address(node, port string) (string, error) {
-	if l := b.links[node+"/"+port]; l != nil && !l.Blocked() {
+	if l := b.links[node+"/"+port]; l != nil && !l.Blocked() && !b.isAttached() {
 		return l.Address(), nil
 	}
 	return b.pastLink(node, port)
@@ -72,7 +86,7 @@ func (b *Broker) address(node, port string) (string, error) {
 
 // pastLink returns the address of a port itself.
 func (b *Broker) pastLink(node, port string) (string, error) {
-	for _, n := range b.nodes {
+	for _, n := range b.current().nodes {
 		if n.Name() == node {
 			return n.Address(port)
 		}
@@ -84,7 +98,7 @@ func (b *Broker) pastLink(node, port string) (string, error) {
 // while a client sends, that client is connected elsewhere, and faults of these nodes do not affect it.
 func (b *Broker) BytesFromClients() int64 {
 	n := int64(0)
-	for _, l := range b.links {
+	for _, l := range b.current().links {
 		n += l.Counts().BytesUp
 	}
 	return n

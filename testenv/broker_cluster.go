@@ -95,7 +95,10 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 }
 
 func (c *cluster) advertisedAddress(node, port string) string {
-	return c.advertised[node+"/"+port].Address()
+	if l := c.advertised[node+"/"+port]; l != nil {
+		return l.Address()
+	}
+	return "" // The cluster is attached.
 }
 
 // forward connects a link to a port, node/port.

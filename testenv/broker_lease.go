@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
@@ -26,6 +27,8 @@ type lease struct {
 	plan  plan
 	ready Probe
 	grant *scheduler.Lease
+	// attached is nil unless somebody else has started the broker. Then grant is nil, and the cluster has only its state.
+	attached *attached.Cluster
 	// shared means that other tests use the cluster concurrently, so the test has private links.
 	shared bool
 	// inCohort means that those tests also meet the same process faults.
@@ -106,6 +109,12 @@ func (e *Env) acquire(p plan) *Broker {
 	}
 	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: p.ready, grant: grant, inCohort: r.Cohort != "", active: grant.Joined()}
 	l.shared = r.Mode == scheduler.Shared || l.inCohort
+	return e.addLease(l)
+}
+
+// addLease names a cluster of the test, and returns the selection of all its nodes.
+func (e *Env) addLease(l *lease) *Broker {
+	p := l.plan
 	if n := len(slices.DeleteFunc(slices.Clone(e.brokers), func(b *Broker) bool { return b.plan.name != p.name })); n > 0 {
 		l.suffix = fmt.Sprintf(" (cluster %d)", n+1)
 	}
@@ -173,6 +182,10 @@ func (b *Broker) discard() {
 func (e *Env) stopBrokers() {
 	e.t.Helper()
 	for _, b := range slices.Backward(e.brokers) {
+		if b.isAttached() {
+			b.detach()
+			continue
+		}
 		b.state.leave(e)
 		if !b.active {
 			b.discard()
@@ -217,5 +230,5 @@ func (e *Env) clearsBroker() bool {
 // isWaitedFor reports whether another test waits for a multi-node cluster like one of this test's.
 // Restarting the nodes that are down is then cheaper than a new cluster.
 func (e *Env) isWaitedFor() bool {
-	return slices.ContainsFunc(e.brokers, func(b *Broker) bool { return len(b.nodes) > 1 && b.grant.Wanted() })
+	return slices.ContainsFunc(e.brokers, func(b *Broker) bool { return len(b.nodes) > 1 && !b.isAttached() && b.grant.Wanted() })
 }

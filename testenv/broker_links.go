@@ -13,6 +13,13 @@ import (
 // fault or satisfy its proof. The result may change when the broker restarts. Bypass also accepts the
 // addresses that brokers advertise on such connections.
 func (b *Broker) Bypass(address string) (string, error) {
+	if b.isAttached() {
+		for _, n := range b.attached.Nodes() {
+			if address == n.Link.Address() || address == n.Bypass.Address() {
+				return n.Bypass.Address(), nil
+			}
+		}
+	}
 	for name, l := range b.links {
 		if l.Address() == address || b.shared && b.advertised[name].Address() == address {
 			return l.Target()
@@ -24,7 +31,7 @@ func (b *Broker) Bypass(address string) (string, error) {
 // ConnectionCounts returns how many connections were made to the broker's client addresses, the proofs
 // of faults included, and how many are open now. Dials to a killed or unreachable broker are not seen.
 func (b *Broker) ConnectionCounts() (made, open int) {
-	for _, l := range b.links {
+	for _, l := range b.current().links {
 		made += int(l.Counts().Accepted)
 		open += l.Open()
 	}

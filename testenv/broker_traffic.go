@@ -16,7 +16,7 @@ import (
 // linksOf returns the links through which clients reach these brokers.
 func linksOf(brokers []*Broker) (all []*link.Link) {
 	for _, b := range brokers {
-		all = slices.AppendSeq(all, maps.Values(b.links))
+		all = slices.AppendSeq(all, maps.Values(b.current().links))
 	}
 	return all
 }

@@ -216,7 +216,7 @@ func (d *brokerExited) Unwrap() error { return d.err }
 // explain adds the end of each node's log to an error that has none.
 func (b *Broker) explain(err error) error {
 	var exited *brokerExited
-	if errors.As(err, &exited) {
+	if errors.As(err, &exited) || b.isAttached() {
 		return err
 	}
 	for _, n := range b.nodes {

@@ -9,7 +9,7 @@ func (e *Env) isBypassed() bool {
 		return false
 	}
 	for _, b := range e.brokers {
-		for name, l := range b.links {
+		for name, l := range b.current().links {
 			if l.Clients().Connected > b.clientsAtStart[name].Connected {
 				return false
 			}

@@ -44,6 +44,7 @@ func (c *addressChange) vacated(ctx context.Context) error {
 // like a rescheduled pod. Clients of the remoting protocol learn the address from the name server. The proxy keeps its
 // route, so gRPC clients meet only a restart. It takes effect once the former address refuses connections.
 func (r *RocketMQ) MoveBroker(id int) Fault {
+	r.requireOwn("MoveBroker")
 	r.env.t.Helper()
 	var move addressChange
 	node := r.Node(id)

@@ -21,6 +21,7 @@ import (
 // full, as Kafka does when its only log directory fails, does not end the test. Heal this fault,
 // then inject [Broker.Restart] to start the broker.
 func (b *Broker) FillDisk() Fault {
+	b.requireOwn("FillDisk")
 	var filled []dataDisk
 	return Fault{
 		ofBroker: true,

@@ -18,6 +18,7 @@ import (
 // while it runs (KIP-226); brokers before 2.7 are restarted for it. It takes effect once each shows
 // it. Open connections go on with the old one: [Broker.ResetConnections] has clients see the new one.
 func (k *Kafka) RenewCertificates() Fault {
+	k.requireOwn("RenewCertificates")
 	return Fault{
 		Name:        "the certificates of " + k.name + " are renewed",
 		Apply:       func(ctx context.Context) error { return k.installCertificates(ctx, k.security.Renew) },
@@ -31,6 +32,7 @@ func (k *Kafka) RenewCertificates() Fault {
 // [Fault.Lasting] it is for clients that are given the new one. Open connections go on, as with
 // RenewCertificates.
 func (k *Kafka) ReplaceAuthority() Fault {
+	k.requireOwn("ReplaceAuthority")
 	f := certified{k.Broker, k.security.ReplaceAuthority, k.installCertificates, k.showsCertificates}.
 		replaceAuthority("the certificates of " + k.name + " come from another authority")
 	f.BitesWithin = readyLimit + 2*stopGrace
@@ -41,6 +43,7 @@ func (k *Kafka) ReplaceAuthority() Fault {
 // expiry, and [Kafka.TLSConfig] has a new one. They replace the CA that they trust; those before 2.7 are restarted
 // for it. Open connections are not affected, as with RenewCertificates.
 func (k *Kafka) RevokeClientCertificate() Fault {
+	k.requireOwn("RevokeClientCertificate")
 	var former handshake
 	return Fault{
 		Name: "the certificate of clients of " + k.name + " is revoked",
@@ -116,6 +119,7 @@ func (k *Kafka) onEachThread(ctx context.Context, try handshake) error {
 // Open connections go on, unless the setting connections.max.reauth.ms has clients log in again
 // (KIP-368). With PLAIN the brokers are restarted, for they read passwords at their start.
 func (k *Kafka) ChangePassword() Fault {
+	k.requireOwn("ChangePassword")
 	var former handshake
 	return Fault{
 		Name: "the password of clients of " + k.name + " is changed",
@@ -144,6 +148,7 @@ func (k *Kafka) ChangePassword() Fault {
 // SCRAM. It takes effect once every broker refuses a login, and heals by adding the user again, with
 // the same password. Open connections go on, as with ChangePassword.
 func (k *Kafka) RefuseLogins() Fault {
+	k.requireOwn("RefuseLogins")
 	return Fault{
 		Name: k.name + " refuses logins",
 		Apply: func(ctx context.Context) error {
@@ -176,7 +181,7 @@ func (k *Kafka) RejectReauthentication() Fault {
 	f := frameFault{
 		name: "a reauthentication is rejected", rules: k.wire, become: "rejected", action: framing.Edit(frames.SpoilCredentials), suffix: k.suffix,
 		match: func(context.Context) (framing.Match, error) {
-			if !k.topology.Reauthenticates() {
+			if !k.topology.Reauthenticates() && !k.isAttached() {
 				return framing.Match{}, errors.New("no client reauthenticates: set KafkaSpec.Security.SASL, and connections.max.reauth.ms in KafkaSpec.Config")
 			}
 			m, err := KafkaRequests(kmsg.SASLAuthenticate.Int16()).match(k.opaque())

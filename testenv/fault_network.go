@@ -231,7 +231,7 @@ func (b *Broker) SilenceConnections() Fault {
 		return at.swallowsAll(own, b.env.scaled(silentFor))
 	})
 	f.Heal = func(context.Context) error {
-		for _, l := range b.links {
+		for _, l := range b.current().links {
 			l.ForgetSilent()
 		}
 		return nil
@@ -249,6 +249,7 @@ func (b *Broker) onOpenConnections(what string, act func(l *link.Link) int, seen
 		hits:    b,
 		Name:    "the connections to " + b.name + " " + what,
 		Apply: func(ctx context.Context) error {
+			b.refreshMembers(ctx)
 			ports, err := b.linkPorts()
 			if err != nil {
 				return err
@@ -443,6 +444,7 @@ func (l *activeFaults) release(ports []linkPort, kind string) {
 // onLinks returns the fault of all of the broker's links.
 func (b *Broker) onLinks(name string, f linkFault) Fault {
 	var active []linkPort
+	healLaterLinks := func() error { return nil }
 	return Fault{
 		ofLinks: true,
 		hits:    b,
@@ -453,6 +455,7 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 					return err
 				}
 			}
+			b.refreshMembers(ctx)
 			ports, err := b.linkPorts()
 			if err != nil {
 				return err
@@ -468,6 +471,10 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 				if err := f.prepare(ctx, at); err != nil {
 					return err
 				}
+			}
+			if b.isAttached() && b == b.whole {
+				healLaterLinks, err = b.attached.OnEveryLink(f.apply, f.undo)
+				return err
 			}
 			for _, at := range ports {
 				if err := f.apply(at.link); err != nil {
@@ -485,7 +492,7 @@ func (b *Broker) onLinks(name string, f linkFault) Fault {
 			}
 			b.env.activeFaults.release(active, f.kind)
 			active = nil
-			return nil
+			return healLaterLinks()
 		},
 	}
 }

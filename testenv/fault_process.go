@@ -23,6 +23,7 @@ import (
 // Kill returns the fault of a crash: all nodes get SIGKILL, open connections end, and new ones are
 // refused. Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Kill() Fault {
+	b.requireControl("Kill", true)
 	return Fault{
 		ofBroker: true,
 		hits:     b,
@@ -46,6 +47,7 @@ func (b *Broker) Kill() Fault {
 // PowerOff returns the fault of a host that disappears: [Broker.Kill] and [Broker.Unreachable]
 // together. The cluster fails over, but clients get no reset, and their dials time out.
 func (b *Broker) PowerOff() Fault {
+	b.requireControl("PowerOff", true)
 	network, process := b.Unreachable(), b.Kill()
 	f := process
 	f.Name = b.name + " is powered off"
@@ -71,6 +73,7 @@ func inOrder(steps ...func(context.Context) error) func(context.Context) error {
 // connections are refused. A node that takes longer than 20 s is killed, which the timeline records.
 // Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Stop() Fault {
+	b.requireControl("Stop", true)
 	return Fault{
 		ofBroker:     true,
 		hits:         b,
@@ -102,6 +105,7 @@ func (b *Broker) setLinksDown(down bool) error {
 
 // eachNodeLink applies a function to the links of the selected nodes.
 func (b *Broker) eachNodeLink(apply func(*link.Link) error) error {
+	b = b.current()
 	var errs error
 	for name, l := range b.present().links {
 		if slices.ContainsFunc(b.nodes, func(n runtime.Node) bool { return n.Name() == path.Dir(name) }) {
@@ -114,6 +118,7 @@ func (b *Broker) eachNodeLink(apply func(*link.Link) error) error {
 // startAgain starts the nodes that are still down: the heal of another fault may have started them
 // already.
 func (b *Broker) startAgain(ctx context.Context) error {
+	b = b.current()
 	down := *b
 	down.nodes = nil
 	for _, n := range b.nodes {
@@ -127,6 +132,7 @@ func (b *Broker) startAgain(ctx context.Context) error {
 // Restart returns a one-shot fault: the broker is stopped (SIGTERM), started again with
 // its data, and ready when Inject returns.
 func (b *Broker) Restart() Fault {
+	b.requireControl("Restart", true)
 	wasGone := false
 	return Fault{
 		ofBroker: true,
@@ -155,6 +161,7 @@ func (b *Broker) Restart() Fault {
 // Pause returns the fault of a broker that hangs: its nodes are frozen, their
 // connections stay open. It heals by letting them go on.
 func (b *Broker) Pause() Fault {
+	b.requireControl("Pause", false)
 	return Fault{
 		ofBroker: true,
 		hits:     b,
@@ -303,6 +310,7 @@ func (c Change) on(config map[string]string) map[string]string {
 // and without a ZooKeeper. Whether it can read the data is the broker's own matter: if it
 // does not come up, the verdict is environment, with its last words.
 func (b *Broker) RestartWith(c Change) Fault {
+	b.requireOwn("RestartWith")
 	logs := map[string]int64{}
 	return Fault{
 		ofBroker: true,

@@ -13,6 +13,7 @@ import (
 // it runs. It takes effect once a new connection is shown it. Open connections keep the old
 // one: [Broker.ResetConnections] has clients see the new one.
 func (p *Pulsar) RenewCertificate() Fault {
+	p.requireOwn("RenewCertificate")
 	return Fault{
 		Name:  "the certificate of the broker is renewed",
 		Apply: func(ctx context.Context) error { return p.installCertificate(ctx, p.security.Renew) },
@@ -25,6 +26,7 @@ func (p *Pulsar) RenewCertificate() Fault {
 // former CA; with [Fault.Lasting] it is for clients that are given the new one. Open
 // connections stay, as with RenewCertificate.
 func (p *Pulsar) ReplaceAuthority() Fault {
+	p.requireOwn("ReplaceAuthority")
 	return certified{p.Broker, p.security.ReplaceAuthority, p.installCertificate, p.showsCertificate}.
 		replaceAuthority("the certificate of the broker comes from another authority")
 }
@@ -50,6 +52,7 @@ func (p *Pulsar) showsCertificate(ctx context.Context) error {
 // ChangeTokenKey is a one-shot fault: the broker is restarted with another key for tokens, so that it
 // rejects all that there are. [Pulsar.Token] signs with the new one.
 func (p *Pulsar) ChangeTokenKey() Fault {
+	p.requireOwn("ChangeTokenKey")
 	var former string
 	return Fault{
 		Name: "the key for tokens is changed",
@@ -70,6 +73,7 @@ func (p *Pulsar) ChangeTokenKey() Fault {
 // RefuseLogins is the fault of a broker that was restarted with a wrong key for tokens: it rejects all
 // clients, while the harness still authenticates. It heals by a restart with the right one.
 func (p *Pulsar) RefuseLogins() Fault {
+	p.requireOwn("RefuseLogins")
 	applied := false
 	return Fault{
 		Name: "the broker refuses logins",
@@ -103,6 +107,7 @@ func (p *Pulsar) restartWithKey(ctx context.Context, change func()) error {
 // ExpireToken is the fault of a token that has expired. It waits until the broker rejects the token,
 // which is due when its time is over: take one of a few seconds.
 func (p *Pulsar) ExpireToken(token string) Fault {
+	p.requireOwn("ExpireToken")
 	return Fault{
 		Name:        "a token has expired",
 		Apply:       func(context.Context) error { return nil }, // time does it

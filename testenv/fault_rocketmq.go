@@ -133,6 +133,9 @@ func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Acti
 	if f.isGRPC() {
 		return r.calls(f, become, grpc)
 	}
+	if r.isAttached() {
+		return f.invalid(become, errOnlyProxy)
+	}
 	match := func(context.Context) (framing.Match, error) { return f.match() }
 	return frameFault{name: frameName(f, f.Nth, become), rules: r.wire, match: match, become: become, action: remoting, suffix: r.suffix}.fault()
 }

@@ -43,7 +43,7 @@ func (e *Env) clientCounts() (sum link.Clients) {
 }
 
 func (b *Broker) clientCounts() (sum link.Clients) {
-	for _, l := range b.links {
+	for _, l := range b.current().links {
 		sum = sum.Plus(l.Clients())
 	}
 	return sum

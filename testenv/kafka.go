@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -87,11 +88,11 @@ type Kafka struct {
 	refusesLogins atomic.Bool
 }
 
-// Version returns the version that the brokers were started with first.
-func (k *Kafka) Version() string { return k.version }
+// Version returns the version that the brokers were started with first, or "attached".
+func (k *Kafka) Version() string { return k.Broker.plan.version }
 
 // Before reports whether that version is older than a release: Before(0, 11) is true for
-// 0.10.2.2. Missing parts count as zero.
+// 0.10.2.2. Missing parts count as zero. For an attached broker, it is an estimate from the versions of its requests.
 func (k *Kafka) Before(release ...int) bool { return dist.Before(k.version, release...) }
 
 // Addresses returns the client address of each broker, in the order of [Kafka.IDs]. Restarts do not
@@ -107,13 +108,13 @@ func (k *Kafka) Addresses() (all []string) {
 // the harness's own probes included.
 func (k *Kafka) Connections() int {
 	n := 0
-	for _, l := range k.links {
+	for _, l := range k.current().links {
 		n += int(l.Counts().Accepted)
 	}
 	return n
 }
 
-// Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1.
+// Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1, unless the cluster is attached.
 func (k *Kafka) Node(id int) *Broker {
 	k.env.t.Helper()
 	if k.state.isAbsent(kafka.NodeName(id)) {
@@ -123,12 +124,17 @@ func (k *Kafka) Node(id int) *Broker {
 }
 
 func (k *Kafka) link(id int) string {
-	return k.Broker.links[kafka.NodeName(id)+"/"+kafka.ClientPort].Address()
+	return k.current().links[kafka.NodeName(id)+"/"+kafka.ClientPort].Address()
 }
 
 // runningBrokers returns the IDs of the brokers that no fault has taken down: these are queried,
 // and have to know each other, when one of several comes back.
-func (k *Kafka) runningBrokers() []int { return k.running(k.topology.Size(), kafka.NodeName) }
+func (k *Kafka) runningBrokers() []int {
+	if k.isAttached() {
+		return slices.DeleteFunc(k.IDs(), func(id int) bool { return k.state.isDown(kafka.NodeName(id)) })
+	}
+	return k.running(k.topology.Size(), kafka.NodeName)
+}
 
 // lacksMajority returns what the cluster cannot do because half of its controllers or more are down,
 // or "". From 3.3 on each broker is one.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -51,6 +52,7 @@ func (k *Kafka) Bootstrap() string {
 // back. It takes effect once they advertise the new addresses and the old ones refuse connections.
 // It needs Kafka 0.11.
 func (k *Kafka) MoveBrokers(ids ...int) Fault {
+	k.requireOwn("MoveBrokers")
 	var move addressChange
 	return Fault{
 		Name: "new addresses for " + brokerNames(ids) + k.suffix, ofBroker: true, BitesWithin: changeLimit,
@@ -115,7 +117,7 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 				return err
 			}
 			defer conn.Close()
-			if got := from.Upstream(conn.LocalAddr().String()); got != want {
+			if got := from.Upstream(conn.LocalAddr().String()); !isAddressOf(ctx, want, got) {
 				return fmt.Errorf("%s leads to %q, not to %s", address, got, want)
 			}
 			return target.shake(conn)
@@ -124,11 +126,18 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 	}
 }
 
+// isAddressOf reports whether a host:port, which may have a name if the broker is attached, resolves to an IP address and port.
+func isAddressOf(ctx context.Context, target, address string) bool {
+	host, port, _ := net.SplitHostPort(target)
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host)
+	return slices.ContainsFunc(ips, func(ip string) bool { return net.JoinHostPort(ip, port) == address })
+}
+
 // linkAtAddress returns nil for an address that does not belong to the cluster.
 func (k *Kafka) linkAtAddress(address string) *link.Link {
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
-	for _, l := range slices.Concat(slices.Collect(maps.Values(k.links)), k.other.former, []*link.Link{k.other.bootstrap}) {
+	for _, l := range slices.Concat(slices.Collect(maps.Values(k.current().links)), k.other.former, []*link.Link{k.other.bootstrap}) {
 		if l != nil && (l.Address() == address || k.topology.Advertised(l.Address()) == address) {
 			return l
 		}

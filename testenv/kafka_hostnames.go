@@ -52,6 +52,7 @@ func (k *Kafka) namedLinks(ids []int) ([]*link.Link, error) {
 // the old addresses refuse connections and a handshake by name succeeds. It needs [KafkaSpec.HostNames], and Linux:
 // elsewhere the test ends as not run.
 func (k *Kafka) MoveHosts(ids ...int) Fault {
+	k.requireOwn("MoveHosts")
 	k.env.t.Helper()
 	if runtime.GOOS != "linux" {
 		k.env.Unsupported("a host can move only on Linux, which has loopback addresses besides 127.0.0.1")
@@ -99,6 +100,7 @@ func (k *Kafka) respondsByName(ctx context.Context, address string) error {
 // connections are reset, so that clients have to look the names up. It takes effect once a client's lookup has failed:
 // [Fault.Then] can start a call of an idle client. It needs [KafkaSpec.HostNames].
 func (k *Kafka) FailLookups(ids ...int) Fault {
+	k.requireOwn("FailLookups")
 	deniedBefore := map[*hostnames.Host]int64{}
 	return Fault{
 		Name: "the names of " + brokerNames(ids) + " do not resolve", ofBroker: true,

@@ -18,6 +18,7 @@ import (
 // the partitions, from 0 on, get these replicas, of which the first leads. The fault takes effect once the new leaders
 // serve clients and the former ones reject them. It needs two brokers and Kafka 2.4.
 func (k *Kafka) MoveLeaders(topic string, placements ...[]int) Fault {
+	k.requireOwn("MoveLeaders")
 	return k.moveLeaders("every partition gets another leader", topic, func(ctx context.Context) (int, [][]int, error) {
 		if len(placements) > 0 {
 			return 0, placements, nil
@@ -37,6 +38,7 @@ func (k *Kafka) MoveLeaders(topic string, placements ...[]int) Fault {
 // share its partition of __consumer_offsets. It takes effect once the new coordinator has loaded the group and the former
 // one rejects its requests. It needs two brokers and Kafka 2.4.
 func (k *Kafka) MoveCoordinator(group string) Fault {
+	k.requireOwn("MoveCoordinator")
 	var lookups int
 	f := k.moveLeaders(fmt.Sprintf("the coordinator of group %q moves", group), kafka.OffsetsTopic, func(ctx context.Context) (int, [][]int, error) {
 		now, err := k.partitions(ctx, kafka.OffsetsTopic)

@@ -17,7 +17,12 @@ const changeLimit = readyLimit + 2*stopGrace
 
 // IDs returns the IDs of the cluster's brokers in ascending order, whether they run or not. It omits
 // spares and removed brokers.
-func (k *Kafka) IDs() []int { return k.idsWhere(false) }
+func (k *Kafka) IDs() []int {
+	if k.isAttached() {
+		return k.attached.IDs()
+	}
+	return k.idsWhere(false)
+}
 
 func (k *Kafka) spares() []int { return k.idsWhere(true) }
 
@@ -34,6 +39,7 @@ func (k *Kafka) idsWhere(absent bool) (ids []int) {
 // cluster. It takes effect once every broker lists it. It has no partitions until [Kafka.Reassign].
 // It needs Kafka 2.4.
 func (k *Kafka) AddBroker(id int) Fault {
+	k.requireOwn("AddBroker")
 	return k.changeMembers(kafka.NodeName(id)+" is added", func() (join, leave []int, err error) {
 		if !slices.Contains(k.spares(), id) {
 			err = fmt.Errorf("broker %d is not among the spares %v: see KafkaSpec.Spares", id, k.spares())
@@ -46,6 +52,7 @@ func (k *Kafka) AddBroker(id int) Fault {
 // down and becomes a spare. It takes effect once no broker lists it and its address refuses
 // connections. It needs Kafka 2.4, and from 3.3 on [KafkaSpec.DedicatedController].
 func (k *Kafka) RemoveBroker(id int) Fault {
+	k.requireOwn("RemoveBroker")
 	return k.changeMembers(kafka.NodeName(id)+" is removed", func() (join, leave []int, err error) {
 		switch needed := min(2, k.topology.Brokers); {
 		case k.topology.Combined(k.version):
@@ -61,6 +68,7 @@ func (k *Kafka) RemoveBroker(id int) Fault {
 // move to them, and the former brokers are removed. No former ID or address remains valid, except
 // [Kafka.Bootstrap]. It needs Kafka 2.4.
 func (k *Kafka) RotateBrokers() Fault {
+	k.requireOwn("RotateBrokers")
 	return k.changeMembers("all brokers are rotated", func() (join, leave []int, err error) {
 		if join, leave = k.spares(), k.IDs(); len(join) < len(leave) {
 			return nil, nil, fmt.Errorf("each of the brokers %v needs a spare, but the spares are %v: set KafkaSpec.Spares", leave, join)
@@ -141,6 +149,7 @@ func (k *Kafka) decommission(ctx context.Context, ids []int) error {
 // every ISR. It needs Kafka 2.4, a second replica of each of its partitions, and a controller quorum
 // without it.
 func (k *Kafka) ReplaceBroker(id int) Fault {
+	k.requireOwn("ReplaceBroker")
 	var log string
 	var logFrom int64
 	return Fault{

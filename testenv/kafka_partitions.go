@@ -18,6 +18,7 @@ const partitionLimit = time.Minute
 // takes effect once every broker reports the new replicas with a full ISR, and the former leaders reject requests.
 // A leader that remains a replica keeps leading until [Kafka.ElectPreferred]. It needs Kafka 2.4.
 func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
+	k.requireOwn("Reassign")
 	want := make([]kafka.Partition, len(partitions))
 	for i, replicas := range partitions {
 		want[i] = kafka.Partition{Topic: topic, Index: int32(i), Replicas: replicas}
@@ -50,6 +51,7 @@ func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 // its leader, as it does some minutes after a restart. At least one leader must change. It needs
 // Kafka 2.4.
 func (k *Kafka) ElectPreferred(topic string) Fault {
+	k.requireOwn("ElectPreferred")
 	var want []kafka.Partition
 	return Fault{
 		Name: fmt.Sprintf("the preferred leaders of %q are elected%s", topic, k.suffix), BitesWithin: partitionLimit, causesErrors: !k.opaque(),
@@ -79,6 +81,7 @@ func (k *Kafka) ElectPreferred(topic string) Fault {
 // the former leader. It takes effect if the new leader's log was shorter than the old one's. A nil
 // write waits for a running producer. It needs three brokers and Kafka 2.4.
 func (k *Kafka) ElectUnclean(topic string, partition int, write func(ctx context.Context) error) Fault {
+	k.requireOwn("ElectUnclean")
 	u := &uncleanElection{k: k, write: write, old: kafka.Partition{Topic: topic, Index: int32(partition)}}
 	return Fault{
 		Name: fmt.Sprintf("%v is truncated by an unclean election", u.old), ofBroker: true, BitesWithin: 2 * changeLimit,

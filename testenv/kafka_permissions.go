@@ -37,6 +37,7 @@ func KafkaJoin(group string) KafkaPermission {
 // open connections. It takes effect once each running broker rejects such a request, and heals by granting the
 // permission again. It needs [KafkaSpec.Authorizer].
 func (k *Kafka) Revoke(p KafkaPermission) Fault {
+	k.requireOwn("Revoke")
 	revoked := false
 	isDenied := func(want bool) Probe {
 		return func(ctx context.Context) error {

@@ -12,6 +12,7 @@ import (
 
 // AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS
 // nor authentication, and no network fault affects them. They may change when a broker restarts.
+// Those of an attached broker require the same TLS and authentication as [Kafka.Addresses].
 func (k *Kafka) AdminAddresses() map[int]string {
 	k.env.offersBypass.Store(true)
 	return k.adminAddresses()

@@ -39,7 +39,7 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 			accepted, err := kafka.AcceptedVersions(limited, k.admin(id), cmp.Or(upgraded.release, k.version))
 			cancel()
 			if err == nil {
-				found = k.sent.at(k.links[kafka.NodeName(id)+"/"+kafka.ClientPort]).Unsupported(accepted, upgraded.at, times)
+				found = k.sent.at(k.current().links[kafka.NodeName(id)+"/"+kafka.ClientPort]).Unsupported(accepted, upgraded.at, times)
 			}
 		}
 		if found != "" {

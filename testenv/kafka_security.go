@@ -38,11 +38,21 @@ func (k *Kafka) TLSConfig() *tls.Config {
 }
 
 // Credentials returns the user and the present password to log in with, for PLAIN and SCRAM.
-func (k *Kafka) Credentials() (user, password string) { return k.security.Credentials() }
+func (k *Kafka) Credentials() (user, password string) {
+	if k.isAttached() {
+		return k.attached.User, k.attached.Password
+	}
+	return k.security.Credentials()
+}
 
 // Token returns a new token to log in with, for OAUTHBEARER. It is valid for so long, in whole
 // seconds.
-func (k *Kafka) Token(valid time.Duration) string { return kafka.Token(valid) }
+func (k *Kafka) Token(valid time.Duration) string {
+	if k.isAttached() {
+		return k.attached.Token
+	}
+	return kafka.Token(valid)
+}
 
 // admitsClients returns an error unless a client with the present secrets can log in at each broker
 // that is there, or a fault has logins refused. It adds the user for SCRAM, once.

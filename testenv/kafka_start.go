@@ -25,7 +25,8 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := &Kafka{version: spec.Version, wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{}, inherited: new([]kafka.Partition), groups: new(sync.Map)}
+	k := e.newKafka()
+	k.version = spec.Version
 	// An authorizer rejects the votes of other controllers until it has read the ACLs, for which it needs their quorum.
 	needsController := spec.Spares > 0 || spec.Authorizer && spec.Brokers > 1
 	k.topology = &kafka.Topology{
@@ -39,14 +40,8 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
 	}
-	e.observe((*observed.Clients).WatchKafka, k.wire)
-	if !e.ofSuite {
-		k.sessions = frames.WatchSessions(k.wire)
-	}
 	e.start(p)
-	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
-	context.AfterFunc(e.ctx, k.reference.Close)
-	k.watchCommits()
+	k.openReference()
 	if spec.HostNames {
 		k.publishNames()
 	}
@@ -54,6 +49,25 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 		*k.inherited, _ = k.partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
 	}
 	return k
+}
+
+// newKafka returns a handle that has no cluster yet.
+func (e *Env) newKafka() *Kafka {
+	k := &Kafka{
+		wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{},
+		inherited: new([]kafka.Partition), groups: new(sync.Map),
+	}
+	e.observe((*observed.Clients).WatchKafka, k.wire)
+	if !e.ofSuite {
+		k.sessions = frames.WatchSessions(k.wire)
+	}
+	return k
+}
+
+func (k *Kafka) openReference() {
+	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
+	context.AfterFunc(k.env.ctx, k.reference.Close)
+	k.watchCommits()
 }
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -20,6 +21,7 @@ const topicLimit = 30 * time.Second
 // have, and returns once every broker names a leader of each partition and the leaders
 // take requests for them.
 func (k *Kafka) CreateTopic(ctx context.Context, topic string, partitions int) error {
+	k.refreshMembers(ctx)
 	return k.createTopicAndWait(ctx, kafka.Topic{Name: topic, Partitions: partitions, Replicas: min(3, len(k.IDs()))}, partitions)
 }
 
@@ -27,6 +29,7 @@ func (k *Kafka) CreateTopic(ctx context.Context, topic string, partitions int) e
 // brokers that store it, as many for each. The first of them leads the partition, as long as it
 // runs.
 func (k *Kafka) CreateTopicOn(ctx context.Context, topic string, partitions ...[]int) error {
+	k.refreshMembers(ctx)
 	return k.createTopicAndWait(ctx, kafka.Topic{Name: topic, Placement: partitions}, len(partitions))
 }
 
@@ -93,7 +96,11 @@ func (k *Kafka) createTopicAndWait(ctx context.Context, t kafka.Topic, partition
 	case <-ctx.Done():
 		return fmt.Errorf("create topic %q: %w", topic, context.Cause(ctx))
 	}
-	if err := k.createTopic(ctx, t); err != nil {
+	create := k.createTopic
+	if k.isAttached() {
+		create = k.createOwnTopic
+	}
+	if err := create(ctx, t); err != nil {
 		return fmt.Errorf("create topic %q: %w", topic, err)
 	}
 	err := k.awaitTopic(ctx, topic, func(seen int) error {
@@ -127,11 +134,18 @@ func (k *Kafka) metadataOf(ctx context.Context, address, topic string) (*kmsg.Me
 // DeleteTopic deletes a topic and returns once no broker knows it. Brokers before
 // 0.10.1 have no such request.
 func (k *Kafka) DeleteTopic(ctx context.Context, topic string) error {
+	if k.isAttached() && !k.attached.Created.Has(topic) {
+		return fmt.Errorf("delete topic %q: the broker is attached, and CreateTopic has not created this topic", topic)
+	}
+	k.refreshMembers(ctx)
 	err := k.changeTopic(ctx, topic, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
 		return kafka.DeleteTopic(ctx, address, k.version, topic)
 	})
 	if err != nil {
 		return fmt.Errorf("delete topic %q: %w", topic, err)
+	}
+	if k.isAttached() {
+		k.attached.Created.Forget(topic)
 	}
 	return k.awaitTopic(ctx, topic, func(seen int) error {
 		if seen > 0 {
@@ -245,7 +259,7 @@ func (k *Kafka) awaitLeaders(ctx context.Context, topic string) error {
 				continue
 			}
 			for _, p := range t.Partitions {
-				if p.Leader < 1 || int(p.Leader) > k.topology.Size() {
+				if !slices.Contains(k.IDs(), int(p.Leader)) {
 					return fmt.Errorf("partition %d: %w", p.Partition, kerr.LeaderNotAvailable)
 				}
 				if err := kafka.Leads(ctx, k.admin(int(p.Leader)), k.version, topic, p.Partition); err != nil {

@@ -61,7 +61,7 @@ type Pulsar struct {
 	terminatesTLS bool
 }
 
-// Version returns the version that the broker was started with first.
+// Version returns the version that the broker was started with first, or "attached".
 func (p *Pulsar) Version() string { return p.version }
 
 // ServiceURL returns where clients connect: the links in front of the brokers, separated by
@@ -75,6 +75,14 @@ func (p *Pulsar) ServiceURL() string {
 }
 
 func (p *Pulsar) addresses() (all []string) {
+	if p.isAttached() {
+		for _, n := range p.attached.Nodes() {
+			if !n.HasLeft() {
+				all = append(all, n.Link.Address())
+			}
+		}
+		return all
+	}
 	if p.topology.Proxy {
 		return []string{p.links[pulsar.Proxy+"/"+pulsar.BinaryPort].Address()}
 	}
@@ -100,6 +108,9 @@ const adminLimit = 20 * time.Second
 func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
 	defer cancel()
+	if p.isAttached() {
+		return p.attached.PulsarAdmin(ctx, method, path, body, response)
+	}
 	return p.probes().Admin(ctx, method, path, body, response)
 }
 
@@ -199,6 +210,7 @@ func topicPath(topic string) string {
 // clients, as it does where load is balanced between brokers. It is open again once a client has
 // asked for it, which is the proof: a topic that nobody uses is rejected.
 func (p *Pulsar) Unload(topic string) Fault {
+	p.requireOwn("Unload")
 	var before string
 	return Fault{
 		Name:         topic + " is unloaded" + p.suffix,

@@ -34,6 +34,7 @@ func lookupPath(topic string) string { return strings.TrimPrefix(topicPath(topic
 // in load balancing. The other topics of its namespace bundle move too. It takes effect once a lookup
 // returns the new owner.
 func (p *Pulsar) MoveTopic(topic string) Fault {
+	p.requireOwn("MoveTopic")
 	var from int
 	return Fault{
 		Name:         topic + " moves to another broker" + p.suffix,

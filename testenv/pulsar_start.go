@@ -23,9 +23,7 @@ import (
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
 	spec.Version, spec.Image = e.pick("pulsar", spec.Version, spec.Image, e.settings.Pulsar)
-	p := &Pulsar{wire: frames.New(), topics: new(frames.Topics)}
-	p.topics.Watch(p.wire)
-	e.observe((*observed.Clients).WatchPulsar, p.wire)
+	p := e.newPulsar()
 	plan, err := p.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)
@@ -35,6 +33,14 @@ func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 		e.attr("proxy_version", cmp.Or(plan.node(pulsar.Proxy).Bill.Version, spec.Version))
 	}
 	e.start(plan)
+	return p
+}
+
+// newPulsar returns a handle that has no cluster yet.
+func (e *Env) newPulsar() *Pulsar {
+	p := &Pulsar{wire: frames.New(), topics: new(frames.Topics)}
+	p.topics.Watch(p.wire)
+	e.observe((*observed.Clients).WatchPulsar, p.wire)
 	return p
 }
 

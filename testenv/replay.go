@@ -30,7 +30,7 @@ func (e *Env) replay() string {
 		if e.settings.UpgradeStart(b.plan.name) != "" {
 			continue // The setting is the upgrade's target, which need not be the version that was started.
 		}
-		if name, _, _ := strings.Cut(b.plan.setting, "="); !slices.Contains(named, name) {
+		if name, _, _ := strings.Cut(b.plan.setting, "="); !b.isAttached() && !slices.Contains(named, name) {
 			r.Settings, named = append(r.Settings, b.plan.setting), append(named, name)
 		}
 	}

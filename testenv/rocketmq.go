@@ -101,7 +101,10 @@ func (r *RocketMQ) proxyNames() (nodes []string) {
 //
 // Two addresses bypass the links: the broker's address inside a message ID, and the broker's second
 // port for clients that are set to use it (VIP channel).
-func (r *RocketMQ) NameServerAddress() string { return r.link(rocketmq.NameServer, rocketmq.NamesPort) }
+func (r *RocketMQ) NameServerAddress() string {
+	r.requireOwn("NameServerAddress")
+	return r.link(rocketmq.NameServer, rocketmq.NamesPort)
+}
 
 func (r *RocketMQ) link(node, port string) string { return r.links[node+"/"+port].Address() }
 
@@ -119,6 +122,7 @@ func (r *RocketMQ) NameServer() *Broker { return r.part(rocketmq.NameServer) }
 
 // BrokerNode returns the broker alone, or all masters, without replicas, proxy and name server.
 func (r *RocketMQ) BrokerNode() *Broker {
+	r.requireOwn("BrokerNode")
 	var nodes []string
 	for id := 1; id <= r.brokers; id++ {
 		nodes = append(nodes, rocketmq.NodeName(id))
@@ -257,10 +261,18 @@ func (r *RocketMQ) hasRoute(ctx context.Context, topic string) error {
 }
 
 func (r *RocketMQ) onBrokers(request func(rocketmq.Server) error) error {
+	if r.isAttached() {
+		return errOnlyProxy
+	}
 	return r.probes().OnBrokers(request)
 }
 
-func (r *RocketMQ) admin(id int) (rocketmq.Server, error) { return r.probes().Admin(id) }
+func (r *RocketMQ) admin(id int) (rocketmq.Server, error) {
+	if r.isAttached() {
+		return rocketmq.Server{}, errOnlyProxy
+	}
+	return r.probes().Admin(id)
+}
 
 // verifyChange returns an error unless the brokers run with the changed version and settings.
 func (r *RocketMQ) verifyChange(ctx context.Context, b *Broker, c Change, _ map[string]int64) error {

@@ -36,6 +36,7 @@ func (r *RocketMQ) login() rocketmq.Login {
 // old one, and [RocketMQ.Credentials] returns the new one. It heals by changing the key back. For a
 // client that is given the new key, it is [Fault.Lasting].
 func (r *RocketMQ) ChangeSecret() Fault {
+	r.requireOwn("ChangeSecret")
 	var former, next rocketmq.Login
 	change := func(ctx context.Context, to rocketmq.Login) error {
 		if running := len(r.runningBrokers()); running < r.brokers {

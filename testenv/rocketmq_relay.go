@@ -101,6 +101,10 @@ func (r *RocketMQ) Intercept() *Relay {
 	if r.proxies > 1 {
 		r.env.endUnproven(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
 	}
+	if r.intercepted == nil && r.isAttached() {
+		r.intercepted = newRelay(r.attached.Nodes()[0].Relay)
+		r.intercepted.relay.Record()
+	}
 	if r.intercepted == nil {
 		proxy := func() (string, error) { return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort) }
 		relay, l := r.openRelay(proxy), r.links[rocketmq.Proxy+"/"+rocketmq.GRPCPort]

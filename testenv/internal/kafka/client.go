@@ -85,14 +85,18 @@ func DescribeConfigs(ctx context.Context, address, version string, id int) (map[
 // RoundTrip sends one request on a connection of its own, and returns the response.
 func RoundTrip(ctx context.Context, address string, r kmsg.Request) (kmsg.Response, error) {
 	conn, err := dial.Within(ctx, address, dial.Limit)
+	if err == nil {
+		conn, err = dial.Authenticate(ctx, conn)
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	return exchange(conn, r)
+	return Exchange(conn, r)
 }
 
-func exchange(conn net.Conn, r kmsg.Request) (kmsg.Response, error) {
+// Exchange sends one request on an open connection, and returns the response.
+func Exchange(conn net.Conn, r kmsg.Request) (kmsg.Response, error) {
 	const correlation = 1
 	request := kmsg.NewRequestFormatter(kmsg.FormatterClientID("brokerfault")).AppendRequest(nil, r, correlation)
 	if _, err := conn.Write(request); err != nil {

@@ -32,12 +32,12 @@ func HandshakeOver(p Protocol) func(conn net.Conn) error {
 		return handshakeTLS
 	case p.sasl():
 		return func(conn net.Conn) error {
-			_, err := exchange(conn, kmsg.NewPtrApiVersionsRequest())
+			_, err := Exchange(conn, kmsg.NewPtrApiVersionsRequest())
 			return err
 		}
 	}
 	return func(conn net.Conn) error {
-		_, err := exchange(conn, kmsg.NewPtrMetadataRequest()) // every version of every broker answers it
+		_, err := Exchange(conn, kmsg.NewPtrMetadataRequest()) // every version of every broker answers it
 		return err
 	}
 }

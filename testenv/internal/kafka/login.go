@@ -28,12 +28,10 @@ func (s *Security) Login() func(conn net.Conn) error {
 			config.ServerName = host
 			conn = tls.Client(conn, config)
 		}
-		if mechanism != nil {
-			if err := login(conn, mechanism); err != nil {
-				return fmt.Errorf("log in with %s: %w", mechanism.Name(), err)
-			}
+		if err := Authenticate(conn, mechanism); err != nil {
+			return err
 		}
-		_, err := exchange(conn, kmsg.NewPtrMetadataRequest())
+		_, err := Exchange(conn, kmsg.NewPtrMetadataRequest())
 		return err
 	}
 }
@@ -41,7 +39,12 @@ func (s *Security) Login() func(conn net.Conn) error {
 // client returns the client's side of the mechanism, or nil without one.
 func (s *Security) client() sasl.Mechanism {
 	user, password := s.Credentials()
-	switch s.mechanism {
+	return Mechanism(s.mechanism, user, password, Token(time.Minute))
+}
+
+// Mechanism returns the client's side of a SASL mechanism, or nil for an unknown one. Only OAUTHBEARER uses the token.
+func Mechanism(name, user, password, token string) sasl.Mechanism {
+	switch name {
 	case Plain:
 		return plain.Auth{User: user, Pass: password}.AsMechanism()
 	case Scram256:
@@ -49,7 +52,18 @@ func (s *Security) client() sasl.Mechanism {
 	case Scram512, AllMechanisms: // the last that [Security.AddUser] adds
 		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
 	case OAuthBearer:
-		return oauth.Auth{Token: Token(time.Minute)}.AsMechanism()
+		return oauth.Auth{Token: token}.AsMechanism()
+	}
+	return nil
+}
+
+// Authenticate authenticates on a new connection, unless the mechanism is nil.
+func Authenticate(conn net.Conn, mechanism sasl.Mechanism) error {
+	if mechanism == nil {
+		return nil
+	}
+	if err := login(conn, mechanism); err != nil {
+		return fmt.Errorf("log in with %s: %w", mechanism.Name(), err)
 	}
 	return nil
 }
@@ -58,7 +72,7 @@ func (s *Security) client() sasl.Mechanism {
 func login(conn net.Conn, mechanism sasl.Mechanism) error {
 	chosen := kmsg.NewPtrSASLHandshakeRequest()
 	chosen.Version, chosen.Mechanism = 1, mechanism.Name()
-	response, err := exchange(conn, chosen)
+	response, err := Exchange(conn, chosen)
 	if err != nil {
 		return err
 	}
@@ -69,7 +83,7 @@ func login(conn net.Conn, mechanism sasl.Mechanism) error {
 	for done := false; err == nil && !done; {
 		r := kmsg.NewPtrSASLAuthenticateRequest()
 		r.SASLAuthBytes = message
-		if response, err = exchange(conn, r); err != nil {
+		if response, err = Exchange(conn, r); err != nil {
 			break
 		}
 		challenge := response.(*kmsg.SASLAuthenticateResponse)

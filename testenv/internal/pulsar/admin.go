@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -33,16 +34,27 @@ type AdminError struct {
 
 func (e *AdminError) Error() string { return e.Call + ": " + e.Status + ": " + e.Message }
 
+// IsNotFound reports whether a call was rejected because its resource does not exist.
+func IsNotFound(err error) bool {
+	rejected, is := errors.AsType[*AdminError](err)
+	return is && rejected.code == http.StatusNotFound
+}
+
 // Admin sends a request to the admin interface at an address, with a token unless that is empty. body and response may be nil; both
 // are JSON. A status other than 2xx is returned as an [AdminError].
 func Admin(ctx context.Context, address, token, method, path string, body, response any) error {
+	return AdminWith(ctx, client, "http://"+address, token, method, path, body, response)
+}
+
+// AdminWith is [Admin] with another client, for the admin interface at a URL.
+func AdminWith(ctx context.Context, client *http.Client, base, token, method, path string, body, response any) error {
 	var in bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&in).Encode(body); err != nil {
 			return fmt.Errorf("encode the request of %s %s: %w", method, path, err)
 		}
 	}
-	r, err := http.NewRequestWithContext(ctx, method, "http://"+address+path, &in)
+	r, err := http.NewRequestWithContext(ctx, method, base+path, &in)
 	if err != nil {
 		return fmt.Errorf("make the request of %s %s: %w", method, path, err)
 	}

@@ -1,6 +1,7 @@
 package pulsar
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/base64"
@@ -29,6 +30,8 @@ const ownTokens = 24 * time.Hour
 type Security struct {
 	// TLS has clients connect with TLS, and Tokens has them log in with a token.
 	TLS, Tokens bool
+	// GivenToken is that of an attached broker, whose key the harness does not have.
+	GivenToken string
 
 	mu        sync.Mutex
 	authority *certificates.Authority
@@ -120,14 +123,14 @@ func (s *Security) RestoreKey() {
 func (s *Security) Token(valid time.Duration) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return token(s.clientKey, clientRole, valid)
+	return cmp.Or(s.GivenToken, token(s.clientKey, clientRole, valid))
 }
 
 // OwnToken returns a token that the broker accepts in any case, or nothing if it asks for none.
 func (s *Security) OwnToken() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return token(s.key, harnessRole, ownTokens)
+	return cmp.Or(s.GivenToken, token(s.key, harnessRole, ownTokens))
 }
 
 func token(key []byte, role string, valid time.Duration) string {

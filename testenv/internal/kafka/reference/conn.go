@@ -65,6 +65,9 @@ func (c *Client) acquire(ctx context.Context, address string) (*conn, error) {
 	}
 	c.mu.Unlock()
 	raw, err := dial.TCP(ctx, address)
+	if err == nil {
+		raw, err = dial.Authenticate(ctx, raw)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,9 @@ func (c *Client) Committed(ctx context.Context, group, topic string, partitions 
 	request := &kmsg.OffsetFetchRequest{Group: group, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: UpTo(partitions)}}}
 	return offsets, retry(ctx, c, coordinatorOf(group), request, func(r *kmsg.OffsetFetchResponse) error {
 		code := r.ErrorCode
+		if code == kerr.GroupIDNotFound.Code { // Apache Kafka has no error for an unknown group, but kfake has.
+			return nil
+		}
 		for _, p := range first(r.Topics).Partitions {
 			offsets[p.Partition], code = p.Offset, cmp.Or(code, p.ErrorCode)
 		}
@@ -38,6 +41,9 @@ func (c *Client) Positions(ctx context.Context, group string) (all []Position, e
 	err = retry(ctx, c, coordinatorOf(group), &kmsg.OffsetFetchRequest{Group: group}, func(r *kmsg.OffsetFetchResponse) error {
 		all = nil
 		code := r.ErrorCode
+		if code == kerr.GroupIDNotFound.Code {
+			return nil
+		}
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
 				code = cmp.Or(code, p.ErrorCode)

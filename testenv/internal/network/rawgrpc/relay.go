@@ -31,11 +31,13 @@ type Relay struct {
 	listener net.Listener
 	server   *grpc.Server
 	conn     *grpc.ClientConn
+	edit     Edit
 	serving  sync.WaitGroup
 
-	mu    sync.Mutex
-	rules []*Rule
-	calls []*Call
+	mu      sync.Mutex
+	rules   []*Rule
+	calls   []*Call
+	records bool
 }
 
 // Listen opens a relay to a server at host:port. streams are the methods in which the client
@@ -56,11 +58,24 @@ func Listen(target func() (string, error), certificate tls.Certificate, streams 
 	if err != nil {
 		return nil, fmt.Errorf("make the relay's connection: %w", err)
 	}
+	r, err := ListenFor(conn, func(_ string, _, response []byte) ([]byte, error) { return response, nil }, certificate, streams...)
+	if err == nil {
+		r.Record()
+	}
+	return r, err
+}
+
+// Edit returns what replaces a response of the server, before any rule sees it. An error fails the call.
+type Edit func(method string, request, response []byte) ([]byte, error)
+
+// ListenFor is [Listen] for a connection of [Dial], which the relay takes over. It edits the responses of all methods but
+// the streams, and keeps no calls until [Relay.Record].
+func ListenFor(conn *grpc.ClientConn, edit Edit, certificate tls.Certificate, streams ...string) (*Relay, error) {
 	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen for the relay: %w", err), conn.Close())
 	}
-	r := &Relay{streams: streams, listener: listener, conn: conn}
+	r := &Relay{streams: streams, listener: listener, conn: conn, edit: edit}
 	// The size of messages is limited by the server behind the relay, not by gRPC's default of 4 MiB.
 	r.server = grpc.NewServer(grpc.ForceServerCodec(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(r.handle))
 	either := tlsOrPlain{listener, &tls.Config{
@@ -92,6 +107,13 @@ func (r *Relay) Remove(rule *Rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rules = slices.DeleteFunc(r.rules, func(other *Rule) bool { return other == rule })
+}
+
+// Record makes the relay keep the calls from now on, for Calls and Count.
+func (r *Relay) Record() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.records = true
 }
 
 // Calls returns the calls of a method so far, in the order in which they arrived.
@@ -152,7 +174,9 @@ func (r *Relay) handle(_ any, client grpc.ServerStream) error {
 func (r *Relay) record(call *Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.calls = append(r.calls, call)
+	if r.records {
+		r.calls = append(r.calls, call)
+	}
 }
 
 // rule returns the first rule that applies to the call, before it is forwarded (Unmade) or after.
@@ -217,6 +241,9 @@ func (r *Relay) forward(ctx context.Context, method string, call *Call, sent []b
 		var answer []byte
 		if err := server.RecvMsg(&answer); err != nil {
 			return unlessEOF(err)
+		}
+		if answer, err = r.edit(call.Method, sent, answer); err != nil {
+			return status.Error(codes.FailedPrecondition, err.Error())
 		}
 		r.heard(call, answer)
 	}

@@ -1,0 +1,201 @@
+// Package attached is the source of nodes for a broker that somebody else has started.
+//
+// Each node has two links. Clients use the first, which takes the faults. The harness uses the second, so that its requests
+// neither meet a fault nor count as a client's. Responses on either lead only to links of the same kind.
+package attached
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// Protocol is what differs between the kinds of brokers.
+type Protocol struct {
+	// Port is the name of the port that clients use, and Handshake proves faults there.
+	Port      string
+	Handshake func(net.Conn) error
+
+	// title completes "does not respond like".
+	title    string
+	nodeName func(id int) string
+	// alpn has the protocols that a TLS handshake must offer.
+	alpn []string
+	// hasIDs says that the brokers list each other with IDs. Otherwise, nodes are told apart by their addresses.
+	hasIDs bool
+	// survey authenticates on a new connection, and asks which nodes there are.
+	survey func(net.Conn) (listing, error)
+	// diagnose, if it is not nil, may have a better error for an address that has failed the survey.
+	diagnose func(ctx context.Context, address string) error
+	// equip installs the layers of a new node's links.
+	equip func(*Node) error
+}
+
+// Options are the harness's part of an attachment.
+type Options struct {
+	// Ports are those of the first nodes' links. Further nodes get any free port.
+	Ports []int
+	// Limit bounds the check of one address.
+	Limit time.Duration
+	// Report is told about nodes that appear later, on any goroutine.
+	Report func(format string, args ...any)
+}
+
+// Cluster is an attached broker. Any goroutine may call its methods.
+type Cluster struct {
+	Spec
+	Protocol Protocol
+	Created  Created
+
+	options   Options
+	container *container // nil without one
+	adminURL  func() string
+	// first is what the first address has listed when it was attached.
+	first listing
+
+	life   context.Context
+	end    context.CancelFunc
+	checks sync.WaitGroup
+
+	mu    sync.Mutex
+	nodes []*Node
+	// faults are applied to the link of each new node.
+	faults []*func(*link.Link) error
+}
+
+// Open checks the addresses of a checked spec and those that they advertise, and opens the links.
+func Open(ctx context.Context, s Spec, p Protocol, o Options) (_ *Cluster, err error) {
+	c := &Cluster{Spec: s, Protocol: p, options: o}
+	c.life, c.end = context.WithCancel(context.WithoutCancel(ctx))
+	defer func() {
+		if err != nil {
+			c.Close()
+		}
+	}()
+	if s.Container != nil {
+		if c.container, err = openContainer(ctx, s.Container); err != nil {
+			return nil, err
+		}
+	}
+	c.adminURL = c.followAdmin()
+	found, err := c.discover(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range found {
+		if _, err := c.add(e); err != nil {
+			return nil, err
+		}
+	}
+	if c.container != nil && !slices.ContainsFunc(c.nodes, (*Node).inContainer) {
+		return nil, fmt.Errorf("the container %.12s is not the broker's: it does not publish %s", c.container.id, found[0].address)
+	}
+	return c, nil
+}
+
+// Nodes returns all nodes that were ever seen, in the order of their IDs.
+func (c *Cluster) Nodes() []*Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.SortedFunc(slices.Values(c.nodes), func(a, b *Node) int { return a.ID - b.ID })
+}
+
+// IDs returns the IDs of the nodes that have not left the cluster, in ascending order.
+func (c *Cluster) IDs() (ids []int) {
+	for _, n := range c.Nodes() {
+		if !n.HasLeft() {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+// route returns the node that a response names, which may be new. It returns nil if no link can be opened.
+func (c *Cluster) route(id int, advertised string) *Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.life.Err() != nil {
+		return nil
+	}
+	for _, n := range c.nodes {
+		if n.is(id, advertised) {
+			n.noteListed(advertised)
+			return n
+		}
+	}
+	n, err := c.add(endpoint{id, advertised, advertised})
+	if err != nil {
+		c.options.Report("the broker at %s has no link, so clients cannot reach it: %v", advertised, err)
+		return nil
+	}
+	c.options.Report("%s has appeared at %s, and has the link %s", n.Name(), advertised, n.Link.Address())
+	c.checks.Go(func() {
+		if _, err := c.survey(c.life, n.target()); err != nil && c.life.Err() == nil {
+			c.options.Report("clients cannot use %s: %v", n.Name(), err)
+		}
+	})
+	return n
+}
+
+// add opens the links of a new node. The caller holds the mutex.
+func (c *Cluster) add(e endpoint) (*Node, error) {
+	if !c.Protocol.hasIDs {
+		e.id = len(c.nodes) + 1
+	}
+	port := 0
+	if len(c.nodes) < len(c.options.Ports) {
+		port = c.options.Ports[len(c.nodes)]
+	}
+	n := &Node{ID: e.id, cluster: c, inside: c.container.locate(e.address)}
+	n.at.Store(&e)
+	if err := n.openLinks(port); err != nil {
+		n.closeLinks()
+		return nil, err
+	}
+	c.nodes = append(c.nodes, n)
+	var errs error
+	for _, apply := range c.faults {
+		errs = errors.Join(errs, (*apply)(n.Link))
+	}
+	return n, errs
+}
+
+// OnEveryLink applies a network fault to the clients' links, also to those that are opened before heal is called.
+func (c *Cluster) OnEveryLink(apply, undo func(*link.Link) error) (heal func() error, err error) {
+	each := func(change func(*link.Link) error) (errs error) {
+		for _, n := range c.nodes {
+			errs = errors.Join(errs, change(n.Link))
+		}
+		return errs
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.faults = append(c.faults, &apply)
+	return sync.OnceValue(func() error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		i := slices.Index(c.faults, &apply)
+		c.faults = slices.Delete(c.faults, i, i+1)
+		return each(undo)
+	}), each(apply)
+}
+
+// Close closes the links. It leaves the broker as it is.
+func (c *Cluster) Close() {
+	c.end()
+	for _, n := range c.Nodes() {
+		n.closeLinks()
+	}
+	c.checks.Wait()
+	if c.container != nil {
+		c.container.engine.Close()
+	}
+}

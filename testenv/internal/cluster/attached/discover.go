@@ -1,0 +1,169 @@
+package attached
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+)
+
+var (
+	errUnreachable = errors.New("is unreachable")
+	errRejected    = errors.New("rejects the harness")
+)
+
+// endpoint is where a node is.
+type endpoint struct {
+	id int
+	// advertised is the address in responses, and address the one that is dialled. They differ behind a mapped port.
+	advertised, address string
+}
+
+// listing is what one node says about its cluster.
+type listing struct {
+	clusterID string
+	nodes     []endpoint
+	// serves says that the node has finished its start.
+	serves bool
+	// release is Kafka's: see [Cluster.KafkaRelease].
+	release string
+}
+
+// discover returns the nodes that the cluster has now, each of which has responded.
+func (c *Cluster) discover(ctx context.Context) (found []endpoint, err error) {
+	listings, errs := c.surveyAll(ctx, c.Addresses)
+	for i, address := range c.Addresses {
+		isNew := !slices.ContainsFunc(found, func(e endpoint) bool { return isSame(e.address, address) })
+		switch {
+		case errs[i] != nil && c.Protocol.diagnose != nil:
+			return nil, cmp.Or(c.Protocol.diagnose(ctx, address), errs[i])
+		case errs[i] != nil:
+			return nil, errs[i]
+		case listings[i].clusterID != listings[0].clusterID:
+			return nil, fmt.Errorf("%s and %s belong to different clusters", c.Addresses[0], address)
+		case isNew && !c.Protocol.hasIDs:
+			found = append(found, endpoint{advertised: address, address: address})
+		}
+	}
+	c.first = listings[0]
+	var advertised []string
+	for _, e := range c.first.nodes {
+		advertised = append(advertised, e.advertised)
+	}
+	listings, errs = c.surveyAll(ctx, advertised)
+	for i, e := range c.first.nodes {
+		if errs[i] == nil && listings[i].clusterID != c.first.clusterID {
+			errs[i] = fmt.Errorf("%s belongs to another cluster", e.advertised)
+		}
+		switch {
+		case errs[i] != nil && c.isBehindMappedPort(e):
+			return []endpoint{{e.id, e.advertised, c.Addresses[0]}}, nil
+		case errs[i] != nil:
+			return nil, fmt.Errorf("%s advertises an address that clients on this machine cannot use: %w", c.Addresses[0], errs[i])
+		case c.Protocol.hasIDs || !slices.ContainsFunc(found, func(given endpoint) bool { return isSame(given.address, e.address) }):
+			found = append(found, e)
+		}
+	}
+	if len(found) == 0 {
+		return nil, fmt.Errorf("%s lists no brokers: wait until it has started", c.Addresses[0])
+	}
+	slices.SortStableFunc(found, func(a, b endpoint) int { return a.id - b.id })
+	return found, nil
+}
+
+// isBehindMappedPort reports whether the only node advertises a port that it is known to have lost: to a restart of its
+// container, or to the link, so that the clients need no new address.
+func (c *Cluster) isBehindMappedPort(e endpoint) bool {
+	host, port := split(e.advertised)
+	givenHost, _ := split(c.Addresses[0])
+	isAlone := len(c.first.nodes) == 1 && len(c.Addresses) == 1
+	isSameHost := isLoopback(host) || host == givenHost
+	hasLostPort := slices.Contains(c.options.Ports, port) || c.container.locate(c.Addresses[0]) != nil
+	return isAlone && isSameHost && hasLostPort
+}
+
+// Ready is the readiness probe of the nodes that no fault has taken down. It also notes which nodes have joined or left.
+func (c *Cluster) Ready(ctx context.Context) error {
+	nodes := slices.DeleteFunc(c.Nodes(), (*Node).isDown)
+	var addresses []string
+	for _, n := range nodes {
+		addresses = append(addresses, n.target())
+	}
+	listings, errs := c.surveyAll(ctx, addresses)
+	anyResponds := slices.Contains(errs, nil)
+	isListed := map[*Node]bool{}
+	for _, l := range listings {
+		for _, e := range l.nodes {
+			isListed[c.route(e.id, e.advertised)] = true
+		}
+	}
+	for i, n := range nodes {
+		isGone := errors.Is(errs[i], errUnreachable) && !isListed[n] && !n.inContainer()
+		n.left.Store(isGone && anyResponds)
+		if n.HasLeft() {
+			errs[i] = nil
+		} else if errs[i] == nil && c.first.serves && !listings[i].serves {
+			errs[i] = fmt.Errorf("%s does not serve clients yet", n.Name())
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+func (c *Cluster) surveyAll(ctx context.Context, addresses []string) ([]listing, []error) {
+	listings, errs := make([]listing, len(addresses)), make([]error, len(addresses))
+	var all sync.WaitGroup
+	for i, address := range addresses {
+		all.Go(func() { listings[i], errs[i] = c.survey(ctx, address) })
+	}
+	all.Wait()
+	return listings, errs
+}
+
+func (c *Cluster) survey(ctx context.Context, address string) (listing, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Limit)
+	defer cancel()
+	conn, err := c.dial(ctx, address)
+	if err != nil {
+		return listing{}, err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	l, err := c.Protocol.survey(conn)
+	switch {
+	case err == nil:
+		return l, nil
+	case ctx.Err() != nil:
+		err = fmt.Errorf("no response within %v", c.options.Limit)
+	case errors.Is(err, errRejected):
+		return l, fmt.Errorf("%s %w", address, err)
+	}
+	requirement := "TLS"
+	if c.TLS != nil {
+		requirement = "a client certificate"
+	}
+	return l, fmt.Errorf("%s does not respond like %s (%w): check the port, and whether it requires %s",
+		address, c.Protocol.title, err, requirement)
+}
+
+// dial connects to a broker itself, and verifies its certificate.
+func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w: %w", address, errUnreachable, err)
+	}
+	if c.TLS == nil {
+		return conn, nil
+	}
+	config := c.tlsFor(address)
+	config.NextProtos = c.Protocol.alpn
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, fmt.Errorf("connect to %s with TLS: %w", address, err)
+	}
+	return secure, nil
+}

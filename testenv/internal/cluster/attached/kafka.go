@@ -1,0 +1,93 @@
+package attached
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
+)
+
+// tlsHandshake proves faults for any broker with TLS. It sends no credentials, and accepts a link's certificate like a broker's.
+var tlsHandshake = kafka.HandshakeOver("SSL")
+
+// Kafka returns the protocol of a Kafka. security has the certificates of the links, and faults returns the layers of a clients' link.
+func Kafka(s Spec, security *kafka.Security, faults func(*link.Link) link.Inspector) Protocol {
+	p := Protocol{Port: kafka.ClientPort, title: "Kafka", nodeName: kafka.NodeName, hasIDs: true}
+	p.Handshake = kafka.HandshakeOver("SASL_PLAINTEXT") // It works without SASL too, and does not list the user's topics.
+	var asBroker, asClient *tls.Config
+	if s.TLS != nil {
+		p.Handshake = tlsHandshake
+		asBroker, asClient = security.LinkTLS()
+	}
+	mechanism := kafka.Mechanism(s.SASL, s.User, s.Password, s.Token)
+	p.survey = func(conn net.Conn) (listing, error) { return surveyKafka(conn, mechanism) }
+	authenticate := func(_ context.Context, conn net.Conn) (net.Conn, error) {
+		if asClient != nil {
+			conn = tls.Client(conn, asClient)
+		}
+		return conn, kafka.Authenticate(conn, mechanism)
+	}
+	p.equip = func(n *Node) error {
+		n.inspect(n.Link, rewrite.AttachedKafka(faults(n.Link), n.cluster.linkOf), asBroker)
+		n.inspect(n.Bypass, rewrite.AttachedKafka(frames.New().Inspect, n.cluster.bypassOf), asBroker)
+		n.closers = append(n.closers, dial.RequireAuthentication(n.Bypass.Address(), authenticate))
+		return nil
+	}
+	return p
+}
+
+// KafkaRelease returns a release of Apache Kafka whose requests the broker has. It chooses the harness's own requests, and
+// does not say what the broker is.
+func (c *Cluster) KafkaRelease() string { return c.first.release }
+
+// releases has the first release with a version of Metadata, the oldest first.
+var releases = []struct {
+	metadata int16
+	name     string
+}{{5, "1.0"}, {7, "2.1"}, {9, "2.4"}, {10, "2.8"}, {12, "3.1"}, {13, "4.0"}}
+
+func surveyKafka(conn net.Conn, mechanism sasl.Mechanism) (l listing, err error) {
+	response, err := kafka.Exchange(conn, kmsg.NewPtrApiVersionsRequest())
+	if err != nil {
+		return l, err
+	}
+	for _, api := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
+		for _, r := range releases {
+			if api.ApiKey == kmsg.Metadata.Int16() && api.MaxVersion >= r.metadata {
+				l.release = r.name
+			}
+		}
+	}
+	if l.release == "" {
+		return l, fmt.Errorf("%w: it is a controller, or older than Kafka 1.0", errRejected)
+	}
+	if err := kafka.Authenticate(conn, mechanism); err != nil {
+		return l, fmt.Errorf("%w: %w", errRejected, err)
+	}
+	response, err = kafka.Exchange(conn, &kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{}})
+	if err != nil && mechanism == nil {
+		err = fmt.Errorf("%w, as a broker that requires SASL does: %w", errRejected, err)
+	}
+	if err != nil {
+		return l, err
+	}
+	metadata := response.(*kmsg.MetadataResponse)
+	if metadata.ClusterID != nil {
+		l.clusterID = *metadata.ClusterID
+	}
+	for _, b := range metadata.Brokers {
+		address := join(b.Host, int(b.Port))
+		l.nodes = append(l.nodes, endpoint{int(b.NodeID), address, address})
+	}
+	l.serves = len(l.nodes) > 0
+	return l, nil
+}

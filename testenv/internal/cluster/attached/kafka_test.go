@@ -1,0 +1,200 @@
+package attached_test
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
+	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+const (
+	secret = "s3cret-of-the-team"
+	moment = 200 * time.Millisecond
+)
+
+func newFake(t testing.TB, options ...kfake.Opt) (*kfake.Cluster, testenv.Attached) {
+	fake, err := kfake.NewCluster(options...)
+	require.NoError(t, err)
+	t.Cleanup(fake.Close)
+	return fake, testenv.Attached{Addresses: fake.ListenAddrs()[:1]}
+}
+
+// newClient returns a client that fails the test if it dials anything but a link.
+func newClient(t testing.TB, k *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, error) {
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		bypass, err := k.Bypass(address)
+		assert.NoError(t, err)
+		assert.NotEqual(t, bypass, address)
+		if config := k.TLSConfig(); config != nil {
+			return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	return kgo.NewClient(append(options, kgo.SeedBrokers(k.Addresses()[0]), kgo.Dialer(dial), kgo.MetadataMinAge(moment))...)
+}
+
+func produce(t testing.TB, env *testenv.Env, k *testenv.Kafka, topic *numbered.Topic, options ...kgo.Opt) *testenv.BusyClient {
+	options = append(options, kgo.DefaultProduceTopic(topic.Name), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	return env.Busy(func() (testenv.Probe, io.Closer, error) {
+		client, err := newClient(t, k, options...)
+		return func(ctx context.Context) error {
+			return topic.Send(func(value []byte) error { return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr() })
+		}, testenv.Closer(client.Close), err
+	}).Rounds(1)
+}
+
+func loseResponse(k *testenv.Kafka) testenv.Fault {
+	return k.Lose(testenv.KafkaResponses(0).Only(1)).For(moment)
+}
+
+// testFaults runs a case for each kind of fault, concurrently on one cluster.
+func testFaults(t *testing.T, a testenv.Attached, options ...kgo.Opt) {
+	run := func(name string, steps func(*testing.T, *testenv.Env, *testenv.Kafka, *numbered.Topic)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
+				k := env.AttachKafka(a)
+				require.Len(t, k.IDs(), 3)
+				steps(t, env, k, numbered.NewTopic(env, k, numbered.Spec{Partitions: 3}))
+			})
+			o.requireVerdict("recovered", "")
+			assert.NotContains(t, o.text.String(), secret)
+			assert.NotContains(t, o.text.String(), " is left")
+		})
+	}
+	run("network", func(t *testing.T, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+		leader, err := k.Leader(env.Context(), orders.Name, 0)
+		require.NoError(t, err)
+		producer := produce(t, env, k, orders, options...)
+		producer.Survives(budget, k.Node(leader).Cut().For(moment), k.CutToClients().For(moment), k.ResetConnections())
+		orders.RequireStored()
+	})
+	run("frames", func(t *testing.T, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+		rejected := k.Fail(testenv.KafkaRequests(0).Of(orders.Name).Only(1), kerr.NotLeaderForPartition.Code)
+		produce(t, env, k, orders, options...).Survives(budget, loseResponse(k), rejected.For(moment))
+		orders.RequireStored()
+	})
+	run("group", func(t *testing.T, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+		client, err := newClient(t, k, append(slices.Clone(options), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+			kgo.HeartbeatInterval(moment), kgo.AutoCommitInterval(moment), kgo.FetchMaxWait(moment))...)
+		require.NoError(t, err)
+		env.CloseAtEnd("the consumer", client.Close)
+		env.Go(func(ctx context.Context) {
+			for ctx.Err() == nil {
+				client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+			}
+		})
+		orders.Feed()
+		env.Inject(k.Rebalance(orders.Group).For(moment))
+		orders.RequireHandled(budget)
+	})
+}
+
+func TestFakeKafkaTakesFaults(t *testing.T) {
+	t.Parallel()
+	_, a := newFake(t)
+	testFaults(t, a)
+}
+
+func TestFakeKafkaWithMutualTLSAndSASLTakesFaults(t *testing.T) {
+	t.Parallel()
+	ca := certificates.NewAuthority()
+	server := &tls.Config{Certificates: []tls.Certificate{ca.Server().TLS()}}
+	server.ClientAuth, server.ClientCAs = tls.RequireAndVerifyClientCert, ca.ClientConfig().RootCAs
+	_, a := newFake(t, kfake.TLS(server), kfake.EnableSASL(), kfake.Superuser(kafka.Scram256, "team", secret))
+	a.TLS = ca.ClientConfig(ca.Client("team"))
+	a.SASL, a.User, a.Password = "scram-sha-256", "team", secret
+	testFaults(t, a, kgo.SASL(kafka.Mechanism(kafka.Scram256, "team", secret, "")))
+}
+
+func TestRealKafkaWithHostNamesTakesFaults(t *testing.T) {
+	tier.Harness(t)
+	security := testenv.KafkaSecurity{TLS: true, SASL: kafka.Plain}
+	theirs := newOwner(t).StartKafka(testenv.KafkaSpec{Brokers: 3, HostNames: true, Security: security})
+	a := testenv.Attached{Addresses: theirs.Addresses()[:1], TLS: theirs.TLSConfig(), SASL: kafka.Plain}
+	a.User, a.Password = theirs.Credentials()
+	testFaults(t, a, kgo.SASL(kafka.Mechanism(a.SASL, a.User, a.Password, "")))
+}
+
+func TestFailureOnAnAttachedBrokerMatchesNoBugOfARelease(t *testing.T) {
+	t.Parallel()
+	_, a := newFake(t)
+	var c testenv.Case
+	for _, release := range []string{"3.9.2", "4.0"} {
+		c.KnownBad = append(c.KnownBad, testenv.Combination{Broker: release, Open: "on purpose", Evidence: "a bug of " + release})
+	}
+	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
+		k := env.AttachKafka(a)
+		orders := numbered.NewTopic(env, k, numbered.Spec{ExactlyOnce: true})
+		produce(t, env, k, orders, kgo.DisableIdempotentWrite()).Survives(budget, loseResponse(k))
+		orders.RequireStored()
+	}, c)
+	o.requireVerdict("not recovered", "stored more often than promised")
+	assert.Equal(t, "client", o.attrs["at_fault"])
+	assert.Equal(t, "attached", o.attrs["broker_version"])
+	assert.Empty(t, o.attrs["known_bad"])
+	assert.NotRegexp(t, `BROKERFAULT_BACKEND|(^| )=|''`, o.attrs["replay"])
+}
+
+func TestFaultsFollowNodesThatJoinAndLeave(t *testing.T) {
+	t.Parallel()
+	fake, a := newFake(t, kfake.NumBrokers(2))
+	env := testenv.Incident(t, "", kgo.NewClient)
+	k := env.AttachKafka(a)
+	orders := numbered.NewTopic(env, k, numbered.Spec{})
+	producer := produce(t, env, k, orders)
+
+	cut := env.Inject(k.Cut())
+	_, _, err := fake.AddNode(1001, 0)
+	require.NoError(t, err)
+	require.NoError(t, k.InSync(env.Context()))
+	require.Equal(t, []int{0, 1, 1001}, k.IDs())
+	_, err = kafka.Metadata(env.Context(), k.Addresses()[2])
+	require.Error(t, err, "the active fault applies to the new link")
+	require.NoError(t, fake.RemoveNode(1))
+	require.NoError(t, fake.MoveTopicPartition(orders.Name, 0, 1001))
+	cut.Heal()
+	producer.Recovers(budget)
+
+	producer.Survives(budget, k.Latency(10*time.Millisecond).For(time.Second), k.Node(1001).ResetConnections())
+	require.Equal(t, []int{0, 1001}, k.IDs())
+	orders.RequireStored()
+}
+
+func TestOnlyTheHarnessesOwnTopicsAreDeleted(t *testing.T) {
+	t.Parallel()
+	_, a := newFake(t, kfake.SeedTopics(1, "theirs"))
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(a.Addresses...))
+	require.NoError(t, err)
+	defer admin.Close()
+	runCase(t, kgo.NewClient, func(env *testenv.Env) {
+		k, ctx := env.AttachKafka(a), env.Context()
+		require.ErrorIs(t, k.CreateTopic(ctx, "theirs", 1), kerr.TopicAlreadyExists)
+		require.ErrorContains(t, k.DeleteTopic(ctx, "theirs"), "attached")
+		require.NoError(t, k.CreateTopic(ctx, "reused", 1))
+		require.NoError(t, k.DeleteTopic(ctx, "reused"))
+		_, err := admin.CreateTopic(ctx, 1, 1, nil, "reused")
+		require.NoError(t, err)
+		numbered.NewTopic(env, k, numbered.Spec{}).Append(3)
+		assert.Zero(t, k.Connections(), "the harness has links of its own")
+	})
+	topics, err := admin.ListTopics(t.Context())
+	require.NoError(t, err)
+	require.ElementsMatch(t, []string{"theirs", "reused"}, topics.Names())
+}

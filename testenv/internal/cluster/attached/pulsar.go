@@ -1,0 +1,73 @@
+package attached
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+)
+
+// anyTopic is looked up to learn what a broker advertises. A lookup creates no topic.
+const anyTopic = "persistent://public/default/brokerfault-is-it-ready"
+
+// Pulsar returns the protocol of a Pulsar. security has the certificate of the links, and faults are the layers of the clients' links.
+func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
+	usesTLS := s.TLS != nil
+	p := Protocol{Port: pulsar.BinaryPort, Handshake: security.Handshake, title: "Pulsar", nodeName: pulsar.Topology{}.BrokerName}
+	var asBroker *tls.Config
+	if usesTLS {
+		p.Handshake, asBroker = tlsHandshake, security.ServerTLS()
+	}
+	p.survey = func(conn net.Conn) (listing, error) { return surveyPulsar(conn, s) }
+	var toLinks, toBypasses rewrite.Func
+	p.equip = func(n *Node) error {
+		if toLinks == nil {
+			toLinks = rewrite.AttachedPulsar(usesTLS, func(address string) string { return n.cluster.linkOf(0, address) })
+			toBypasses = rewrite.AttachedPulsar(usesTLS, func(address string) string { return n.cluster.bypassOf(0, address) })
+		}
+		n.inspect(n.Link, rewrite.Responses(faults, toLinks), asBroker)
+		n.inspect(n.Bypass, rewrite.Responses(frames.New().Inspect, toBypasses), asBroker)
+		if !usesTLS { // Its handshakes would expect the link's certificate.
+			n.Link.Settles(security.Settled)
+		}
+		return nil
+	}
+	return p
+}
+
+func surveyPulsar(conn net.Conn, s Spec) (listing, error) {
+	err := new(pulsar.Security).Login(s.Token)(conn)
+	if errors.Is(err, pulsar.ErrLogin) {
+		err = fmt.Errorf("%w: it requires a valid token, or has not finished its start", errRejected)
+	}
+	if err != nil {
+		return listing{}, err
+	}
+	return lookUpAnyTopic(conn, s.TLS != nil), nil
+}
+
+// lookUpAnyTopic lists nothing if the lookup fails: the namespace may be missing or forbidden.
+func lookUpAnyTopic(conn net.Conn, usesTLS bool) listing {
+	lookup := wire.Fields{}.WithText(wire.Topic, anyTopic).WithUint(wire.RequestID[wire.Lookup], 1)
+	_, _ = conn.Write(wire.Command{Type: wire.Lookup, Fields: lookup}.Frame()) // The read fails too.
+	found, err := wire.Read(conn)
+	if err != nil || found.Type != wire.LookupResponse || found.Uint(wire.LookupResponseKind) == wire.LookupFailed {
+		return listing{}
+	}
+	field := wire.LookupResponseURL
+	if usesTLS {
+		field = wire.LookupResponseTLSURL
+	}
+	_, address, hasURL := strings.Cut(found.Text(field), "://")
+	if !hasURL || found.Uint(wire.LookupResponseProxied) != 0 {
+		return listing{serves: true}
+	}
+	return listing{serves: true, nodes: []endpoint{{advertised: address, address: address}}}
+}
