@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -251,7 +252,7 @@ func (e *Env) bundleHead() string {
 		for _, n := range b.nodes {
 			if where := n.Where(); !slices.Contains(seen, where) {
 				seen = append(seen, where)
-				line("runs on", "%s: %s", cmp.Or(e.runtime, attachedVersion), where)
+				line("runs on", "%s: %s", cmp.Or(e.runtime, attached.Version), where)
 			}
 		}
 	}

@@ -40,16 +40,13 @@ type Attached struct {
 	Admin string
 }
 
-// attachedVersion stands for the version and the runtime in results. So no known bug of a broker's release applies.
-const attachedVersion = "attached"
-
 // checkAttached returns the canonical form of a spec, or ends the test.
 func (e *Env) checkAttached(name string, a Attached) attached.Spec {
 	e.t.Helper()
-	e.version = attachedVersion
+	e.version = attached.Version
 	e.attr("broker", name)
-	e.attr("broker_version", attachedVersion)
-	e.attr("runtime", attachedVersion)
+	e.attr("broker_version", attached.Version)
+	e.attr("runtime", attached.Version)
 	spec, err := attached.Spec(a).Checked(name)
 	if err != nil {
 		e.endUnproven(evidence.BadScenario, "attach to %s: %v", name, err)
@@ -74,7 +71,7 @@ func (e *Env) attachTo(spec attached.Spec, protocol attached.Protocol, p plan) *
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "attach to %s: %v", p.name, err)
 	}
-	p.version = attachedVersion
+	p.version = attached.Version
 	p.handshakes = map[string]handshake{protocol.Port: protocol.Handshake}
 	b := e.addLease(&lease{cluster: newCluster(p), env: e, plan: p, ready: c.Ready, attached: c})
 	*b = *b.current()

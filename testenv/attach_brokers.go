@@ -64,7 +64,7 @@ func (e *Env) AttachPulsar(a Attached) *Pulsar {
 	e.t.Helper()
 	spec := e.checkAttached("pulsar", a)
 	p := e.newPulsar()
-	p.version = attachedVersion
+	p.version = attached.Version
 	p.terminatesTLS = spec.TLS != nil
 	p.security = pulsar.NewSecurity(p.terminatesTLS, false)
 	p.security.GivenToken = spec.Token

@@ -30,6 +30,8 @@ func (h heldEnv) Ending() string           { return h.e.ending.Reason }
 func (h heldEnv) StartTook() time.Duration { return h.e.timings[starting] }
 func (h heldEnv) LogDir() string           { return h.e.brokers[0].logDir }
 
+func (h heldEnv) AttachedIDs() []int { return h.e.brokers[0].attached.IDs() }
+
 func (h heldEnv) Connected() int64 { return h.e.clientCounts().Connected }
 
 func (h heldEnv) Begin(f Fault) *lifecycle.Injection { return lifecycle.Begin(h.e.stepsOf(f, true)) }

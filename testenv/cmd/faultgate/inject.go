@@ -123,10 +123,10 @@ func (f *faultCommand) list(c *cobra.Command, client *up.Client) error {
 		status = client.Status
 	}
 	if f.asJSON {
-		return json.NewEncoder(c.OutOrStdout()).Encode(up.Describe(status.Broker))
+		return json.NewEncoder(c.OutOrStdout()).Encode(status.Faults())
 	}
 	table := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
-	for _, d := range up.Describe(status.Broker) {
+	for _, d := range status.Faults() {
 		var limits []string
 		if client == nil {
 			limits = append(limits, d.Brokers...)

@@ -28,6 +28,7 @@ type upCommand struct {
 	schedule                 up.Schedule
 	broker                   string
 	settings, topics, faults []string
+	attach                   []string
 	asJSON                   bool
 }
 
@@ -41,13 +42,17 @@ func newUp() *cobra.Command {
 			"With a command, up runs it and exits with its code. Its arguments and --env may have the placeholders\n" +
 			"{brokers}, {dir}, {registry}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
-			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.",
+			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.\n\n" +
+			"With --attach, up uses your running broker. --tls and --auth then say what that broker requires, and\n" +
+			"read variables that are named after the placeholders, such as FAULTGATE_CA and FAULTGATE_PASSWORD.",
 		Example: "  faultgate up -broker kafka -port 9092\n" +
+			"  faultgate up -broker kafka -attach localhost:29092 -port 9092\n" +
 			"  faultgate up -broker kafka -env 'KAFKA_BROKERS={brokers}' -fault 'latency 200ms' -- go test ./integration",
 		RunE: u.run,
 	}
 	f, s := c.Flags(), &u.spec
 	f.StringVar(&u.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
+	f.StringSliceVar(&u.attach, "attach", nil, "start no broker, and put the faults in front of the one that runs at HOST:PORT")
 	f.IntSliceVar(&s.Ports, "port", nil, "the port of {brokers}, which for RocketMQ is the gRPC proxy; further nodes count up, unless you list their ports; the default is any free port")
 	f.IntVar(&s.AdminPort, "admin-port", 0, "the port of Pulsar's HTTP API, such as 8080")
 	f.IntVar(&s.NameServerPort, "nameserver-port", 0, "the port of RocketMQ's name server, such as 9876")
@@ -75,7 +80,11 @@ func (u *upCommand) run(c *cobra.Command, args []string) error {
 		return fmt.Errorf("%q belongs to no flag: up takes flags, then optionally -- and a command; quote a fault with its arguments", args[0])
 	}
 	u.command.Args, u.command.Stdin, u.command.Stdout, u.command.Stderr = args, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
-	if err := u.parseSpec(); err != nil {
+	parse := u.parseSpec
+	if len(u.attach) > 0 {
+		parse = func() error { return u.parseAttached(c) }
+	}
+	if err := parse(); err != nil {
 		return err
 	}
 	if err := u.parseCommand(c); err != nil {
@@ -188,6 +197,9 @@ func (u *upCommand) printStatus(out io.Writer, s up.Status) {
 	switch {
 	case u.asJSON:
 		_ = json.NewEncoder(out).Encode(s)
+	case len(u.command.Args) == 0 && u.spec.IsAttached():
+		_, _ = fmt.Fprintf(out, "%s is attached\n", s.Broker)
+		printValues(out, s.Values, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
 	case len(u.command.Args) == 0: // The log of a CI job should not have the credentials.
 		_, _ = fmt.Fprintf(out, "%s %s is up\n", s.Broker, s.Version)
 		printValues(out, s.Values, [2]string{"logs", s.Logs}, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
@@ -240,7 +252,11 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 		tell(c, "the command fails anyway: it exited with %d without any fault, so no fault was injected", exitCode)
 		return code(exitCode)
 	}
-	tell(c, "run 2 of 2, with faults, on a new broker")
+	where := "a new broker"
+	if u.spec.IsAttached() {
+		where = "the same broker, where the topics and offsets of run 1 can also fail the command"
+	}
+	tell(c, "run 2 of 2, with faults, on %s", where)
 	var tallies []up.Tally
 	if err := u.withBroker(c, c.ErrOrStderr(), func(b *up.Broker) (err error) {
 		exitCode, tallies, err = b.RunWithFaults(ctx, u.command, u.schedule)

@@ -26,6 +26,8 @@ type Held[Fault any] interface {
 	ListenOnIPv6() error
 	// Expose returns a stable address for a port that has no link. A zero number is any free port.
 	Expose(node, port string, number int) (address string, err error)
+	// AttachedIDs returns the IDs of the nodes that an attached broker has now.
+	AttachedIDs() []int
 	// Connected returns how many connections clients have made, without those of the harness.
 	Connected() int64
 	// Begin returns the life of a fault, which is not applied yet.
@@ -38,7 +40,7 @@ type Holder[Fault any] interface {
 }
 
 // Hold takes over a new *testenv.Env. Its broker runs in a runtime, unless that is empty, and its links have the
-// port numbers that ports has for node/port.
+// port numbers that ports has for node/port, or for "0", "1" and so on if the broker is attached.
 func Hold[Fault, Injected any](env interface {
 	Context() context.Context
 	Inject(Fault) Injected

@@ -16,6 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
+// Version stands for the version and the runtime in results. So no known bug of a broker's release applies.
+const Version = "attached"
+
 // Protocol is what differs between the kinds of brokers.
 type Protocol struct {
 	// Port is the name of the port that clients use, and Handshake proves faults there.

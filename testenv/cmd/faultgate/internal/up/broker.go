@@ -111,7 +111,7 @@ func (b *Broker) start(ctx context.Context) error {
 	if b.spec.Artifacts == "" {
 		b.env.Go(b.trimLogs)
 	}
-	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, Nodes: b.spec.nodes(), StartMS: b.held.StartTook().Milliseconds(), Logs: b.held.LogDir()}
+	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, StartMS: b.held.StartTook().Milliseconds(), Logs: b.held.LogDir()}
 	if err := b.readValues(); err != nil {
 		return err
 	}
@@ -174,6 +174,7 @@ func (b *Broker) Status() Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.status
+	s.Nodes, _ = b.nodes()
 	s.Values, s.Active = maps.Clone(s.Values), []string{}
 	for _, f := range b.faults {
 		if f.isActive {

@@ -27,7 +27,7 @@ type cluster struct {
 	rocketMQ *testenv.RocketMQ
 
 	version string
-	// nodes has the names of [Spec.nodes] as keys, and "" for the whole cluster.
+	// nodes has the names of [Spec.nodes] as keys, and "" for the whole cluster. It is nil if the cluster is attached.
 	nodes map[string]*testenv.Broker
 	// values returns the present values of the placeholders, with the content of files.
 	values      func() map[string]string
@@ -35,10 +35,12 @@ type cluster struct {
 }
 
 func startCluster(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (c cluster, err error) {
-	switch s.Broker {
-	case "kafka":
+	switch {
+	case s.IsAttached():
+		c = attachCluster(env, s)
+	case s.Broker == "kafka":
 		c = startKafka(env, s)
-	case "rocketmq":
+	case s.Broker == "rocketmq":
 		c = startRocketMQ(env, s)
 	default:
 		if c, err = startPulsar(env, held, s); err != nil {
@@ -67,8 +69,14 @@ func startKafka(env *testenv.Env, s Spec) cluster {
 		Security: placeholders.KafkaSecurity(s.TLS, s.Auth), Authorizer: s.ACLs, DataLimit: int64(s.DiskMiB) << 20,
 		DedicatedController: s.Nodes == 2, // Two controllers would lose their quorum with either node.
 	})
+	c := kafkaCluster(k)
+	c.nodes = s.numbered(k.Broker, k.Node)
+	return c
+}
+
+func kafkaCluster(k *testenv.Kafka) cluster {
 	return cluster{
-		kafka: k, version: k.Version(), nodes: s.numbered(k.Broker, k.Node),
+		kafka: k, version: k.Version(),
 		values: func() map[string]string {
 			v := placeholders.KafkaCredentials(k)
 			v["brokers"] = strings.Join(k.Addresses(), ",")
@@ -86,10 +94,19 @@ func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (clus
 		Security: testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}, DataLimit: int64(s.DiskMiB) << 20,
 	})
 	admin, err := held.Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
-	c := cluster{
-		pulsar: p, version: p.Version(), nodes: s.numbered(p.Broker, p.Node),
+	c := pulsarCluster(p, "http://"+admin)
+	c.nodes = s.numbered(p.Broker, p.Node)
+	if s.Nodes > 1 {
+		c.nodes["bookie"], c.nodes["zookeeper"] = p.Bookie(1), p.MetadataStore()
+	}
+	return c, err
+}
+
+func pulsarCluster(p *testenv.Pulsar, admin string) cluster {
+	return cluster{
+		pulsar: p, version: p.Version(),
 		values: func() map[string]string {
-			return map[string]string{"brokers": p.ServiceURL(), "admin": "http://" + admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
+			return map[string]string{"brokers": p.ServiceURL(), "admin": admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
 		},
 		createTopic: func(ctx context.Context, name string, t Topic) error {
 			if t.Partitions > 0 {
@@ -98,10 +115,6 @@ func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (clus
 			return p.Admin(ctx, http.MethodPut, "/admin/v2/"+strings.Replace(wire.FullName(name), "://", "/", 1), nil, nil)
 		},
 	}
-	if s.Nodes > 1 {
-		c.nodes["bookie"], c.nodes["zookeeper"] = p.Bookie(1), p.MetadataStore()
-	}
-	return c, err
 }
 
 func startRocketMQ(env *testenv.Env, s Spec) cluster {

@@ -92,7 +92,7 @@ func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
 	cmd.Env = append(os.Environ(), apiVariable+"="+status.API, tokenVariable+"="+b.token)
 	for name, value := range values {
-		cmd.Env = append(cmd.Env, "FAULTGATE_"+strings.ToUpper(name)+"="+value)
+		cmd.Env = append(cmd.Env, variableOf(name)+"="+value)
 	}
 	cmd.Env = append(cmd.Env, expand(c.Env)...)
 	cmd.Env = append(cmd.Env, uncached(cmd.Environ()))

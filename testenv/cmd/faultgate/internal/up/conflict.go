@@ -53,7 +53,7 @@ func (s Spec) hides(active, next Request) bool {
 		return slices.Contains([]string{"latency", "refuse", "reset", "close", "silence"}, next.Fault)
 	}
 	during, isOutage := outages[active.Fault]
-	isOnlyNode := len(s.nodes()) == 1
+	isOnlyNode := len(s.nodes()) == 1 && !s.IsAttached()
 	isBehindBrokers := active.Node == "bookie" || active.Node == "zookeeper"
 	switch row := next.row(); {
 	case !isOutage, isBehindBrokers && next.Node == "":
@@ -74,7 +74,7 @@ func (s Spec) hides(active, next Request) bool {
 func (s Spec) breaksHandshakes(r Request) bool {
 	action, _, _ := strings.Cut(r.Fault, "-")
 	handshake := []string{"Metadata", "CONNECT", "CONNECTED"}
-	if s.Auth != "" {
+	if s.Auth != "" || s.IsAttached() {
 		handshake[0] = "ApiVersions"
 	}
 	stopsAll := r.Only == 0 && slices.Contains([]string{"drop", "lose", "hold", "truncate"}, action)

@@ -179,9 +179,13 @@ func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err
 	if err := context.Cause(b.Context()); err != nil {
 		return result, err
 	}
+	names, parts := b.nodes()
+	if f.Node != "" && !slices.Contains(names, string(f.Node)) {
+		return result, failure(Invalid, "%v", unknownNode(f.Node, names))
+	}
 	if err := b.owner.run(func() {
 		b.prepare(ctx, f.Request)
-		f.life = b.held.Begin(f.row().fault(target{b.cluster, f.Request, b.cluster.nodes[string(f.Node)]}))
+		f.life = b.held.Begin(f.row().fault(target{b.cluster, f.Request, parts[string(f.Node)]}))
 	}); err != nil {
 		return result, failure(Invalid, "inject %s: %v", f, err)
 	}

@@ -101,14 +101,16 @@ func (s Spec) Check(r Request) error {
 		return UnknownFault(r.Fault)
 	case !row.isFor(s.Broker):
 		return fmt.Errorf("%s is a fault of %s, not of %s", r.Fault, strings.Join(row.brokers, " and "), s.Broker)
-	case row.needs.isMet != nil && !row.needs.isMet(s):
+	case s.IsAttached() && !row.worksAttached():
+		return fmt.Errorf("%s would change an attached broker, which takes only faults of the network, frames and group members", r.Fault)
+	case !s.IsAttached() && row.needs.isMet != nil && !row.needs.isMet(s):
 		return fmt.Errorf("%s needs a broker that was started with %s", r.Fault, row.needs.flags)
 	case len(r.Args) != len(row.params):
 		return fmt.Errorf("%s has the wrong number of arguments: write %s", r.Fault, row.usage())
 	case r.Node != "" && !row.takesNode():
 		return fmt.Errorf("%s cannot be limited to a node", r.Fault)
-	case r.Node != "" && !slices.Contains(s.nodes(), string(r.Node)):
-		return fmt.Errorf("there is no node %q: the nodes are %s", r.Node, strings.Join(s.nodes(), ", "))
+	case r.Node != "" && !s.IsAttached() && !slices.Contains(s.nodes(), string(r.Node)):
+		return unknownNode(r.Node, s.nodes())
 	case r.Only != 0 && row.scope != ofFrames:
 		return errors.New("-only is for faults of requests and responses")
 	case r.Arm && !row.awaitsClient:
@@ -127,6 +129,10 @@ func (s Spec) Check(r Request) error {
 		return row.check(s, r)
 	}
 	return nil
+}
+
+func unknownNode(node Word, known []string) error {
+	return fmt.Errorf("there is no node %q: the nodes are %s", node, strings.Join(known, ", "))
 }
 
 // IsKnown reports whether any broker has a fault of this name.

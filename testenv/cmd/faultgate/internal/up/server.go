@@ -58,7 +58,7 @@ func (b *Broker) serve() error {
 func (b *Broker) handler() http.Handler {
 	calls := map[string]func(context.Context, Request) (any, error){
 		"GET /status":  func(context.Context, Request) (any, error) { return b.Status(), nil },
-		"GET /faults":  func(context.Context, Request) (any, error) { return Describe(b.spec.Broker), nil },
+		"GET /faults":  func(context.Context, Request) (any, error) { return b.Status().Faults(), nil },
 		"POST /inject": func(ctx context.Context, r Request) (any, error) { return b.Inject(ctx, r) },
 		"POST /heal": func(ctx context.Context, r Request) (any, error) {
 			healed, err := b.Heal(ctx, r)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
@@ -51,6 +52,9 @@ type Spec struct {
 	DiskMiB int
 	// Artifacts is an existing directory that gets the logs at the end. Empty keeps nothing.
 	Artifacts string
+
+	// attached is nil unless [Spec.Attach] was called.
+	attached *testenv.Attached
 }
 
 // Checked returns the spec in its canonical form, or what is wrong with it.
@@ -128,6 +132,9 @@ func (s Spec) pulsarTopology() pulsar.Topology {
 
 // portsOfLinks returns the fixed ports by node/port.
 func (s Spec) portsOfLinks() map[string]int {
+	if s.IsAttached() {
+		return s.attachedPorts()
+	}
 	ports := map[string]int{rocketmq.NameServer + "/" + rocketmq.NamesPort: s.NameServerPort}
 	for i, port := range s.Ports {
 		ports[s.links()[i]] = port
@@ -176,6 +183,9 @@ func (s Spec) nodes() (names []string) {
 
 // placeholders returns the names that have a value for this broker.
 func (s Spec) placeholders() []string {
+	if s.IsAttached() {
+		return s.attachedPlaceholders()
+	}
 	other := map[string][]string{"pulsar": {"admin"}, "rocketmq": {"nameserver"}}[s.Broker]
 	return slices.Concat([]string{"brokers"}, other, placeholders.OfSecurity(s.Broker, s.TLS, s.Auth))
 }

@@ -71,6 +71,9 @@ var wiring = regexp.MustCompile(`(?i)listen|addr|storePath|` +
 
 // Differences returns those that the user has not chosen, by name, without the wiring of the nodes.
 func (s Spec) Differences() (all []Difference) {
+	if s.IsAttached() {
+		return nil
+	}
 	known := map[string]Difference{}
 	for line := range strings.Lines(stockTable) {
 		name, rest, _ := strings.Cut(strings.TrimSpace(line), "\t")

@@ -50,6 +50,9 @@ func (b *Broker) Stored(ctx context.Context) Stored {
 	if _, err := b.Heal(ctx, Request{}); err != nil && !hasCode(err, NoEffect) {
 		return Stored{Err: err}
 	}
+	if b.spec.IsAttached() {
+		return Stored{Err: errors.New("an attached broker also has the records of others")}
+	}
 	count := b.countOnRocketMQ
 	if b.cluster.kafka != nil {
 		count = b.countOnKafka

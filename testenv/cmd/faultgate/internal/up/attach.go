@@ -1,0 +1,164 @@
+package up
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+)
+
+// Attach returns a checked spec with the broker that runs at these addresses in place of a new one. Files and credentials
+// come from the variables in which a command gets them, such as FAULTGATE_PASSWORD, so that no command line shows them.
+func (s Spec) Attach(addresses []string) (_ Spec, err error) {
+	a := attached.Spec{Addresses: addresses}
+	if s.Auth == "keys" {
+		return s, errors.New("--auth is not needed for an attached RocketMQ: clients send their own keys")
+	}
+	for _, name := range placeholders.Mechanisms[s.Broker][s.Auth] {
+		if given(name) == "" {
+			return s, fmt.Errorf("--auth %s with --attach needs the variable %s", s.Auth, variableOf(name))
+		}
+	}
+	switch s.Auth {
+	case "", placeholders.MutualTLS:
+	case "token":
+		a.Token = given("token")
+	default:
+		a.SASL, a.User, a.Password = s.Auth, given("user"), given("password")
+	}
+	if s.Broker == "pulsar" {
+		a.Admin = given("admin")
+	}
+	if a, err = a.Checked(s.Broker); err != nil {
+		return s, fmt.Errorf("--attach: %w", err)
+	}
+	if s.TLS || a.TLS != nil {
+		if a.TLS, err = givenTLS(); err != nil {
+			return s, err
+		}
+	}
+	if len(s.Topics) > 0 && s.Broker != "kafka" && a.Admin == "" {
+		return s, fmt.Errorf("--topic with --attach needs Kafka, or Pulsar with the variable %s", variableOf("admin"))
+	}
+	s.Proxies, s.attached = len(a.Addresses), (*testenv.Attached)(&a)
+	return s, nil
+}
+
+// IsAttached reports whether the broker is the user's own.
+func (s Spec) IsAttached() bool { return s.attached != nil }
+
+func variableOf(placeholder string) string { return "FAULTGATE_" + strings.ToUpper(placeholder) }
+
+func given(placeholder string) string { return os.Getenv(variableOf(placeholder)) }
+
+// givenTLS trusts the CAs of this machine, unless a variable names a file.
+func givenTLS() (*tls.Config, error) {
+	config := new(tls.Config)
+	if file := given("ca"); file != "" {
+		config.RootCAs = x509.NewCertPool()
+		if text, err := os.ReadFile(file); err != nil || !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s does not name a readable file with a certificate in PEM", variableOf("ca"))
+		}
+	}
+	if file := given("client_cert"); file != "" {
+		pair, err := tls.LoadX509KeyPair(file, cmp.Or(given("client_key"), file))
+		if err != nil { // The error would quote a key that was given in place of its file.
+			return nil, fmt.Errorf("%s and %s do not name readable files with a certificate and its key in PEM",
+				variableOf("client_cert"), variableOf("client_key"))
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// attachedPlaceholders omits the user's credentials, because the status shows all values. The files are those of the links.
+func (s Spec) attachedPlaceholders() []string {
+	names := []string{"brokers"}
+	if s.attached.Admin != "" {
+		names = append(names, "admin")
+	}
+	if s.attached.TLS == nil || s.Broker == "rocketmq" {
+		return names
+	}
+	if s.Broker == "kafka" && len(s.attached.TLS.Certificates) > 0 {
+		return append(names, placeholders.InFiles...)
+	}
+	return append(names, "ca")
+}
+
+// attachedPorts returns the fixed ports by the position of their nodes.
+func (s Spec) attachedPorts() map[string]int {
+	ports := map[string]int{}
+	for i, port := range s.Ports {
+		ports[strconv.Itoa(i)] = port
+	}
+	return ports
+}
+
+// worksAttached reports whether a fault leaves the broker's processes, settings and data alone.
+func (r row) worksAttached() bool {
+	others := []string{"rebalance", "keep-rebalancing", "evict-members", "reject-reauthentication"}
+	return r.scope == ofNetwork || r.scope == ofFrames || slices.Contains(others, r.name)
+}
+
+// Faults describes the faults that the broker takes. The zero value has those of all brokers.
+func (s Status) Faults() []Description {
+	all := Describe(s.Broker)
+	if s.Version != attached.Version {
+		return all
+	}
+	for i := range all {
+		all[i].Needs = ""
+	}
+	return slices.DeleteFunc(all, func(d Description) bool { return !Request{Fault: d.Name}.row().worksAttached() })
+}
+
+func attachCluster(env *testenv.Env, s Spec) (c cluster) {
+	switch s.Broker {
+	case "kafka":
+		c = kafkaCluster(env.AttachKafka(*s.attached))
+	case "pulsar":
+		c = pulsarCluster(env.AttachPulsar(*s.attached), s.attached.Admin)
+	default:
+		r := env.AttachRocketMQ(*s.attached)
+		c = cluster{rocketMQ: r, version: r.Version()}
+		c.values = func() map[string]string { return map[string]string{"brokers": r.Endpoints()} }
+	}
+	return c
+}
+
+// nodes returns the parts of the cluster that a fault can select, by name. An attached cluster may gain nodes at any time.
+func (b *Broker) nodes() (names []string, parts map[string]*testenv.Broker) {
+	c := b.cluster
+	if !b.spec.IsAttached() {
+		return b.spec.nodes(), c.nodes
+	}
+	parts = map[string]*testenv.Broker{}
+	var node func(id int) *testenv.Broker
+	switch {
+	case c.kafka != nil:
+		parts[""], node = c.kafka.Broker, c.kafka.Node
+	case c.pulsar != nil:
+		parts[""], node = c.pulsar.Broker, c.pulsar.Node
+	default:
+		parts[""], node = c.rocketMQ.Broker, c.rocketMQ.ProxyNode
+	}
+	for _, id := range b.held.AttachedIDs() {
+		name := strconv.Itoa(id)
+		if c.rocketMQ != nil {
+			name = b.spec.proxies()[id-1]
+		}
+		names = append(names, name)
+		parts[name] = node(id)
+	}
+	return names, parts
+}
