@@ -1,4 +1,4 @@
-package attached_test
+package acceptance
 
 import (
 	"context"
@@ -167,13 +167,13 @@ func TestFaultsFollowNodesThatJoinAndLeave(t *testing.T) {
 	require.Equal(t, []int{0, 1, 1001}, k.IDs())
 	_, err = kafka.Metadata(env.Context(), k.Addresses()[2])
 	require.Error(t, err, "the active fault applies to the new link")
-	require.NoError(t, fake.RemoveNode(1))
+	require.NoError(t, fake.RemoveNode(0))
 	require.NoError(t, fake.MoveTopicPartition(orders.Name, 0, 1001))
 	cut.Heal()
 	producer.Recovers(budget)
 
 	producer.Survives(budget, k.Latency(10*time.Millisecond).For(time.Second), k.Node(1001).ResetConnections())
-	require.Equal(t, []int{0, 1001}, k.IDs())
+	require.Equal(t, []int{1, 1001}, k.IDs())
 	orders.RequireStored()
 }
 

@@ -1,4 +1,4 @@
-package attached_test
+package acceptance
 
 import (
 	"crypto/tls"
