@@ -1,3 +1,3 @@
-// Package acceptance tests attached brokers through package testenv. No package imports it, so its dependencies stay out
-// of the go.sum of users.
+// Package acceptance tests attached brokers through package testenv. No package imports it, so go mod tidy in a
+// user's module ignores its dependencies.
 package acceptance
