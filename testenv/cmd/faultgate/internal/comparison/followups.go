@@ -3,7 +3,6 @@ package comparison
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
@@ -16,12 +15,16 @@ const (
 	maxRepeats = 4
 	// maxOverlapped is the most cases whose repeats on the head run concurrently.
 	maxOverlapped = 2
-	// longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.
-	longWait = 20 * time.Second
 )
 
 // round has the follow-up jobs that one decision has called for.
-type round struct{ jobs []*job }
+type round struct {
+	jobs []*job
+	// immediate means that they wait for no other job.
+	immediate bool
+	// suspect is the one case that they are to confirm, or nil.
+	suspect *gate.Suspect
+}
 
 // owes reports whether a job of the round has yet to report a run of a case or trial. Judging it earlier would block
 // for a flaky failure that the base has not had the same number of chances to show.
@@ -73,13 +76,22 @@ func (r *runner) needsSweep(n gate.Needs, e results.Entry) bool {
 
 // newRound returns the follow-up jobs for some needed cases. g is their group if that runs alone, and otherwise nil.
 func (r *runner) newRound(result *gate.Comparison, cases results.Catalogue, g *group) []*job {
-	faultFree := suite.Sweep{FaultFree: true}
-	onBase := seq.Filter(cases, func(e results.Entry) bool { return r.needsBase(result, e) })
-	for _, e := range onBase {
+	jobs := slices.Concat([]job{r.firstOnBase(result, cases)}, r.caseRepeats(result, cases), r.trialRuns(result.Needs, cases))
+	return r.begin(new(round), g, jobs...)
+}
+
+// firstOnBase returns the job for those of some cases that need their first run on the base.
+func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) job {
+	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsBase(result, e) })
+	for _, e := range cases {
 		r.ranOnBase[e.Case] = true
 	}
-	o := &round{r.separateRaces(slices.Concat(
-		[]job{{side: &r.Base, cases: onBase, sweep: faultFree, urgent: true}}, r.caseRepeats(result, cases), r.trialRuns(result.Needs, cases))...)}
+	return job{side: &r.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true}
+}
+
+// begin makes jobs those of a round, and returns them.
+func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
+	o.jobs = r.separateRaces(jobs...)
 	for _, j := range o.jobs {
 		j.round, j.group = o, g
 	}

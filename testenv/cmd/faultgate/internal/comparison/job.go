@@ -45,9 +45,10 @@ type job struct {
 	cut bool
 }
 
-func (j *job) isFollowUp() bool { return j.round != nil }
-func (j *job) isOptional() bool { return j.share > 0 }
-func (j *job) isAlone() bool    { return j.group != nil && j.group.alone }
+func (j *job) isFollowUp() bool  { return j.round != nil }
+func (j *job) isImmediate() bool { return j.isFollowUp() && j.round.immediate }
+func (j *job) isOptional() bool  { return j.share > 0 }
+func (j *job) isAlone() bool     { return j.group != nil && j.group.alone }
 
 // stragglers is how many cases of a job never need all CPUs.
 const stragglers = 3
@@ -73,6 +74,11 @@ func (j *job) owes(name string) bool {
 		owed = max(1, len(listed[0].Tests))
 	}
 	return owed*max(1, j.runs) > seq.Count(j.ended, func(c results.Cell) bool { return c.Case == name })
+}
+
+// hasAllResults reports whether the job has reported every run of its cases. The trials of a sweep are not known beforehand.
+func (j *job) hasAllResults() bool {
+	return seq.All(j.cases, func(e results.Entry) bool { return !e.IsSweep() && !j.owes(e.Case) })
 }
 
 // start runs a job in a goroutine, which passes what happens to the loop as events.

@@ -49,6 +49,18 @@ func (p *Plan) isListedForHead(e results.Entry) bool {
 	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, p.Head.Set) && p.hasNewBug(e)
 }
 
+// listedForHead returns the cases that are listed as always failing with the head, and not with the base.
+func (p *Plan) listedForHead() map[string]bool {
+	names := map[string]bool{}
+	if p.Suite.Runs() > 1 { // The first two runs would then share a broker.
+		return names
+	}
+	for _, e := range p.Cases {
+		names[e.Case] = alwaysFails(e, p.Head.Set) && !listedAsBad(e, p.Base.Set) && p.hasNewBug(e)
+	}
+	return names
+}
+
 // hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
 func (p *Plan) hasNewBug(e results.Entry) bool {
 	listed := listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set)

@@ -42,6 +42,8 @@ type machine struct {
 	// listed has the claims that are listed as bad, with their versions. The symptom is a loss, unless stalls is set.
 	listed map[string]string
 	stalls bool
+	// overloads reports whether the broker of a job stalls all its cases. It may be nil.
+	overloads func(*job) bool
 	// more are further claims.
 	more []string
 	// flags changes the plan. It may be nil.
@@ -178,6 +180,9 @@ func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string)
 	unseen := e.ClaimID == raceClaim && (!j.race || j.times > 1)
 	if unseen || e.ClaimID == "sweep" && cell.Trial() != failingTrial {
 		letters = ""
+	}
+	if m.overloads != nil && m.overloads(j) {
+		letters = "s"
 	}
 	letters = cmp.Or(letters, ".")
 	m.outcome(&cell, letters[min(n, len(letters)-1)])

@@ -36,8 +36,9 @@ func outOfTime(ctx context.Context) bool { return errors.Is(context.Cause(ctx), 
 
 func scale(d time.Duration, share float64) time.Duration { return time.Duration(float64(d) * share) }
 
-// loop runs the comparison. Whenever there is room, it starts the most valuable job that waits: a required first run,
-// then a repeat, then an optional first run. It returns when no job is running and none can start.
+// loop runs the comparison. Whenever there is room, it starts the most valuable job that waits: what confirms a
+// failure, then a required first run, then any other repeat, then an optional first run.
+// It returns when no job is running and none can start.
 func (r *runner) loop(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -98,14 +99,25 @@ func (r *runner) react(result *gate.Comparison, stop func()) {
 		stop()
 		return
 	}
-	r.waiting = slices.DeleteFunc(r.waiting, (*job).isOptional)
-	for _, j := range seq.Filter(r.running, (*job).isOptional) {
+	// A job that has all its results is about to end, and to write its coverage.
+	isPointless := func(j *job) bool { return j.isOptional() || r.isDecided() && !j.hasAllResults() }
+	r.waiting = slices.DeleteFunc(r.waiting, isPointless)
+	for _, j := range seq.Filter(r.running, isPointless) {
 		j.cancel(errOutOfTime)
 	}
 }
 
+// isDecided reports whether a regression has ended a comparison with a time limit. Without one, all tests run.
+func (r *runner) isDecided() bool { return r.Within > 0 && len(r.announced) > 0 }
+
 // startNext starts the most valuable job if there is room for it. It reports whether the queue has advanced.
 func (r *runner) startNext(ctx context.Context, result *gate.Comparison) bool {
+	if r.isDecided() {
+		return false
+	}
+	if !slices.ContainsFunc(r.waiting, (*job).isImmediate) {
+		r.waiting = append(r.immediateRound(result), r.waiting...)
+	}
 	if !slices.ContainsFunc(r.waiting, (*job).isFollowUp) {
 		cases, g := r.due(r.needed(result))
 		r.waiting = append(r.newRound(result, cases, g), r.waiting...)
@@ -170,6 +182,8 @@ func (r *runner) admits(j *job) bool {
 	switch {
 	case r.Parallel == 1:
 		return len(rivals) == 0
+	case j.isImmediate():
+		return true
 	case j.isFollowUp() && (r.inReserve() || r.FailFast && j.group == nil):
 		return len(rivals) < r.width+extraRepeats
 	case disturbs:

@@ -51,7 +51,9 @@ func TestDecisionWithinALimit(t *testing.T) {
 		"a data race":                {&machine{scripts: onHead(raceClaim)}, "block", "1 regressed"},
 		"a listed regression":        {&machine{scripts: onHead("old-bug"), listed: map[string]string{"old-bug": ">=v1.1.0"}}, "block", "1 regressed"},
 		"a regression before a hang": {&machine{scripts: onHead("core-a"), takes: durations{"core-b": time.Hour}}, "block", "1 regressed"},
-		"no time to confirm":         {&machine{scripts: onHead("rare-a"), takes: durations{"rare-a": 80 * time.Second}}, "undecided", "1 unconfirmed"},
+		"no time to confirm": {
+			&machine{scripts: onHead("core-a"), takes: durations{"core-a": 110 * time.Second}}, "undecided", "1 unconfirmed",
+		},
 		"a loss that does not recur": {
 			&machine{scripts: map[string]script{"core-a": {head: "l."}}}, "allow", "1 seen once",
 		},
@@ -224,13 +226,13 @@ func TestMeasurementsAndEpisodesHaveTheMachineToThemselves(t *testing.T) {
 	}
 }
 
-func TestRepeatsFollowTheRequiredTestsAndPrecedeTheOptionalOnes(t *testing.T) {
+func TestRepeatsOfAFlakyCaseFollowTheRequiredTestsAndPrecedeTheOptionalOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machine{scripts: map[string]script{"feature-codecs": {head: "s."}}}
 		result, _ := m.compare(t.Context())
 		require.Equal(t, "allow", result.Decision())
 		between := m.runs[slices.Index(m.runs, "head core-b")+1 : slices.Index(m.runs, "head rare-a")]
-		require.Len(t, between, 8)
+		require.Len(t, between, 4, "the second and third run of each side were immediate")
 		require.Subset(t, []string{"base feature-codecs", "head feature-codecs"}, between)
 		require.Contains(t, m.beside["head feature-codecs"], "base feature-codecs", "both sides repeat concurrently")
 	})
@@ -258,7 +260,7 @@ func TestRepeatsOnTheHeadOverlapOnlyIfThatDecidesEarlier(t *testing.T) {
 		"a long wait":     {longWait, nil, true},
 		"fail-fast":       {time.Second, func(p *Plan) { p.FailFast = true }, true},
 		"one run at once": {longWait, func(p *Plan) { p.Parallel = 1 }, false},
-		"no limit":        {longWait, func(p *Plan) { p.Within = 0 }, false},
+		"no limit":        {longWait, func(p *Plan) { p.Within = 0 }, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &machine{scripts: onHead("core-a"), takes: durations{"core-a": test.takes}, flags: test.flags}

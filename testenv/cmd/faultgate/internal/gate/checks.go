@@ -26,6 +26,8 @@ type CheckCount struct {
 	baseAsBad int
 	// sometimes says that base is listed as failing this check in some runs.
 	sometimes bool
+	// predicted says that the failure is listed for the head alone, and that every run of the head has it.
+	predicted bool
 	// shared says that a [SharedBug] can explain the failure.
 	shared bool
 	// followsShared says that the failure is a consequence of one that the base has too, and brings no new symptom.
@@ -100,4 +102,11 @@ func followsShared(f evidence.FailedCheck, base, head []*results.Cell) bool {
 	}
 	isNew := f.Symptom.Conclusive() && !anyHas(base, func(g evidence.FailedCheck) bool { return g.Symptom == f.Symptom })
 	return f.Follows != "" && !isNew && anyHas(head, isSharedCause)
+}
+
+// markPredicted marks the failures that a case of [Policy.ListedForHead] has as its list says.
+func (ch *Change) markPredicted() {
+	for i, n := range ch.Checks {
+		ch.Checks[i].predicted = n.example.Listed && !n.example.Sometimes && n.Head == n.HeadRuns
+	}
 }

@@ -158,6 +158,9 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.markShared(p.Shared)
+		if p.ListedForHead[ch.Case] {
+			ch.markPredicted()
+		}
 		ch.showsKnownBug, ch.listedForBoth = slices.Contains(p.AddedBugs, ch.Case), p.ListedForBoth[ch.Case]
 		switch {
 		case ch.Trial() != "":

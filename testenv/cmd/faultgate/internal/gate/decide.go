@@ -35,6 +35,8 @@ type Policy struct {
 	Shared []SharedBug
 	// ListedForBoth has the cases whose listed failures need no repeats, and no run on the base if the bug is open.
 	ListedForBoth map[string]bool
+	// ListedForHead has the cases that are listed as always failing with the head, and not with the base.
+	ListedForHead map[string]bool
 	// AddedBugs has the cases that show the findings which only the head has.
 	AddedBugs []string
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
@@ -51,6 +53,8 @@ type Needs struct {
 	Base []string
 	// Repeats has the cases that need one more run on both sides.
 	Repeats []string
+	// Suspects has those cases of Base and Repeats that are the shortest way to a block, the cheapest first.
+	Suspects []Suspect
 	// Sweeps has the sweeps that have run no trial on the head.
 	Sweeps []string
 	// Trials has the further runs of trials.
@@ -92,7 +96,7 @@ func Compare(base, head string, b, h *results.Report) *Comparison {
 }
 
 func (c *Comparison) needs(r Results, p Policy) Needs {
-	n := Needs{Repeats: c.unsettled()}
+	n := Needs{Repeats: c.unsettled(), Suspects: c.suspects()}
 	onBase, excused := map[string]bool{}, map[string]bool{}
 	for _, cell := range r.Base.Cells {
 		onBase[cell.Case] = true

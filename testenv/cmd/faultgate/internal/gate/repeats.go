@@ -34,7 +34,7 @@ func (n CheckCount) weight() weight {
 		return confirmed
 	case n.varies():
 		return tolerated
-	case onlyHead && min(n.Head, n.BaseRuns) >= confirmations:
+	case onlyHead && min(n.Head, n.BaseRuns) >= n.runsToConfirm():
 		return confirmed
 	case n.Head == 1 && n.HeadRuns > confirmations:
 		return tolerated
@@ -42,6 +42,15 @@ func (n CheckCount) weight() weight {
 		return suspected
 	}
 	return tolerated
+}
+
+// runsToConfirm returns how many failures of head prove a regression if base has none in as many runs. The run that
+// got a failure listed counts as one. Failures of other cases do not count, since one overloaded broker can cause them all.
+func (n CheckCount) runsToConfirm() int {
+	if n.predicted {
+		return confirmations - 1
+	}
+	return confirmations
 }
 
 // varies reports whether both sides are expected to have the failure in some runs. That includes a consequence,

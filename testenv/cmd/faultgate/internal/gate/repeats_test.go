@@ -57,10 +57,14 @@ func runOfLetter(letter byte) results.Cell {
 
 // settle repeats as the gate does, with one letter for each run.
 func settle(base, head string, shared ...SharedBug) (c *Comparison, runs int) {
+	return settleWith(Policy{Base: "old", Head: "new", Shared: shared}, base, head)
+}
+
+func settleWith(p Policy, base, head string) (c *Comparison, runs int) {
 	b, h := results.NewReport(), results.NewReport()
 	for ; c == nil || len(c.Needs.Repeats) > 0; runs++ {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter(base[runs])), append(h.Cells, runOfLetter(head[runs]))
-		c = Decide(Results{Base: b, Head: h}, Policy{Base: "old", Head: "new", Shared: shared})
+		c = Decide(Results{Base: b, Head: h}, p)
 	}
 	return c, runs
 }
@@ -188,22 +192,50 @@ func TestLossThatDoesNotRecurIsShownAndBlocksOnlyIfStrict(t *testing.T) {
 	require.Contains(t, fmt.Sprint(c.Changes[0].Checks), "loss in topic/stored: base 0 of 5 runs, head 1 of 5")
 }
 
-// All 1024 sequences of five runs on each side are weighted by their probability.
-func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
-	for _, rate := range []float64{0.1, 0.2, 0.4, 0.5, 0.6, 0.8} {
-		blocks := 0.0
-		for sequence := range uint(1 << 10) {
-			letters := make([]byte, 10)
-			for i := range letters {
-				letters[i] = ".s"[sequence>>i&1]
-			}
-			if c, _ := settle(string(letters[:5]), string(letters[5:])); c.Blocks() {
-				failures := float64(bits.OnesCount(sequence))
-				blocks += math.Pow(rate, failures) * math.Pow(1-rate, 10-failures)
-			}
+// chanceOfABlock weights all 1024 sequences of five runs on each side by their probability, if both sides have a
+// failure at the same rate.
+func chanceOfABlock(p Policy, failure byte, rate float64) (chance float64) {
+	for sequence := range uint(1 << 10) {
+		letters := make([]byte, 10)
+		for i := range letters {
+			letters[i] = []byte{'.', failure}[sequence>>i&1]
 		}
-		t.Logf("failure rate %.2f: blocks with probability %.4f", rate, blocks)
-		require.Less(t, blocks, 0.05)
+		if c, _ := settleWith(p, string(letters[:5]), string(letters[5:])); c.Blocks() {
+			failures := float64(bits.OnesCount(sequence))
+			chance += math.Pow(rate, failures) * math.Pow(1-rate, 10-failures)
+		}
+	}
+	return chance
+}
+
+var listedForHead = Policy{ListedForHead: map[string]bool{"orders/one": true}}
+
+// docs/reference/gate.md has these figures.
+func TestEquallyFlakyCaseRarelyBlocks(t *testing.T) {
+	for failure, want := range map[byte]string{'s': "0.33 %, at worst 3.3 %", 'k': "0.96 %, at worst 7.2 %"} {
+		worst := 0.0
+		for _, rate := range []float64{0.3, 0.4, 0.45, 0.5, 0.7} {
+			worst = max(worst, chanceOfABlock(listedForHead, failure, rate))
+		}
+		require.Equal(t, want, fmt.Sprintf("%.2f %%, at worst %.1f %%", 100*chanceOfABlock(listedForHead, failure, 0.1), 100*worst))
+	}
+}
+
+func TestOnlyAFailureThatIsListedForTheHeadAloneNeedsNoThirdRun(t *testing.T) {
+	for name, test := range map[string]struct {
+		policy               Policy
+		base, head, decision string
+	}{
+		"as listed":                 {listedForHead, "..", "kk", "block"},
+		"another failure":           {listedForHead, "...", "sss", "block"},
+		"also listed for the base":  {Policy{}, "...", "kkk", "block"},
+		"not in every run":          {listedForHead, ".....", "k.k..", "undecided"},
+		"the base has it too":       {listedForHead, ".kkk", "kkkk", "allow"},
+		"the base has it sometimes": {listedForHead, "~~~~", "kkkk", "block"},
+	} {
+		c, runs := settleWith(test.policy, test.base, test.head)
+		require.Equal(t, test.decision, c.Decision(), name)
+		require.Len(t, test.head, runs, name)
 	}
 }
 

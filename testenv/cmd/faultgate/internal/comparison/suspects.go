@@ -1,0 +1,87 @@
+package comparison
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+)
+
+const (
+	// maxBaseRounds is how many first runs of failed cases the base has concurrently. Further failures share the next one.
+	maxBaseRounds = 2
+	// maxFollowUps is the number of running follow-ups from which even an immediate one waits. Each takes clusters.
+	maxFollowUps = 6
+	// longWait is the time from which a case mostly waits, so that its repeats can overlap without loading the CPUs.
+	longWait = 15 * time.Second
+)
+
+// immediateRound returns the follow-ups that wait for no other job, because they are the shortest way to a decision:
+// the repeats of the cheapest suspect, or else the first run of failed cases on the base. It returns nil if there are none.
+func (r *runner) immediateRound(result *gate.Comparison) []*job {
+	isBusy := r.Parallel == 1 && (len(r.running) > 0 || slices.ContainsFunc(r.waiting, (*job).isFollowUp))
+	if isBusy || seq.Count(r.running, (*job).isFollowUp) >= maxFollowUps {
+		return nil
+	}
+	needed := seq.Filter(r.needed(result), func(e results.Entry) bool { return !e.IsSweep() && !r.wouldDisturb(e) })
+	var onBase results.Catalogue
+	for _, s := range result.Needs.Suspects {
+		one := needed.Among(s.Case)
+		switch {
+		case len(one) == 0:
+		case s.BaseRuns+s.HeadRuns > 0 && r.isCheapest(s):
+			return r.confirmingRound(s, one)
+		case s.BaseRuns+s.HeadRuns == 0 && r.needsBase(result, one[0]) && !onBase.Named(s.Case):
+			onBase = append(onBase, one...)
+		}
+	}
+	isOnBase := func(j *job) bool { return j.isImmediate() && j.round.suspect == nil }
+	if len(onBase) == 0 || seq.Count(r.running, isOnBase) >= maxBaseRounds {
+		return nil
+	}
+	// The packages of one job may run one after another.
+	onBase = seq.Filter(onBase, func(e results.Entry) bool { return e.Package == onBase[0].Package })
+	return r.begin(&round{immediate: true}, r.aloneGroupOf(onBase[0]), r.firstOnBase(result, onBase))
+}
+
+// isCheapest reports whether a suspect takes less than half as long as each one that is being confirmed.
+func (r *runner) isCheapest(s gate.Suspect) bool {
+	return !slices.ContainsFunc(r.running, func(j *job) bool {
+		return j.isImmediate() && j.round.suspect != nil && j.round.suspect.Takes() <= 2*s.Takes()
+	})
+}
+
+// confirmingRound returns all runs that a suspect needs to block, without any other case.
+func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
+	r.repeats[s.Case]++
+	r.ranOnBase[s.Case] = true
+	runs := func(side *Side, n int, takes time.Duration) []job {
+		j := job{side: side, cases: one, sweep: suite.Sweep{FaultFree: true}, times: max(1, n), urgent: true}
+		overlaps := takes >= longWait || r.FailFast && side == &r.Head
+		if r.Parallel == 1 || !overlaps {
+			return []job{j}
+		}
+		// Each job has its own process and clusters, so one overloaded broker cannot fail two of these runs.
+		j.times = 1
+		return slices.Repeat([]job{j}, max(1, n))
+	}
+	jobs := slices.Concat(runs(&r.Head, s.HeadRuns, s.HeadTakes), runs(&r.Base, s.BaseRuns, s.BaseTakes))
+	return r.begin(&round{immediate: true, suspect: &s}, r.aloneGroupOf(one[0]), jobs...)
+}
+
+// wouldDisturb reports whether a required job of another group is running that needs the machine to itself.
+func (r *runner) wouldDisturb(e results.Entry) bool {
+	if r.inReserve() || r.FailFast {
+		return false
+	}
+	return slices.ContainsFunc(r.running, func(j *job) bool { return j.isAlone() && !j.isOptional() && !j.group.cases.Named(e.Case) })
+}
+
+// aloneGroupOf returns the group of a case if that runs alone, and otherwise nil.
+func (r *runner) aloneGroupOf(e results.Entry) *group {
+	return cmp.Or(seq.Filter(r.planned, func(g *group) bool { return g.alone && g.cases.Named(e.Case) })...)
+}
