@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"path"
+	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
@@ -52,7 +53,12 @@ func (e *Env) recognizedBug(f failure) []string {
 	if errors.Is(f.err, poll.ErrHung) {
 		observed += "; it hangs in " + e.clientFunctionBelow(probeFrame)
 	}
-	if bug, found := openbugs.Recognize(module, cmp.Or(e.baseRelease(), version), e.c.Issue, observed); found {
+	issue := e.c.Issue
+	namesCheck := func(c Combination) bool { return evidence.Combination(c).NamesCheck() }
+	if _, isListed := e.listedElsewhere(f); !isListed && slices.ContainsFunc(e.c.KnownBad, namesCheck) {
+		issue = "" // The case says how its bug fails, and this failure is another one.
+	}
+	if bug, found := openbugs.Recognize(module, cmp.Or(e.baseRelease(), version), issue, observed); found {
 		return []string{bug.String()}
 	}
 	return nil

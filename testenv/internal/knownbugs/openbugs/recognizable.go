@@ -39,12 +39,13 @@ type Recognizable struct {
 // A match suggests the cause, and does not excuse the failure.
 func Recognize(module, version, issue, observed string) (Recognizable, bool) {
 	issue, _, _ = strings.Cut(issue, "#")
+	issue = strings.TrimSuffix(issue, "/")
 	candidates := slices.DeleteFunc(slices.Clone(recognizable()), func(b Recognizable) bool {
 		isFixed := b.Fixed != "" && semver.Compare(version, b.Fixed) >= 0
 		return b.Module != library.Current(module) || !semver.IsValid(version) || semver.Compare(version, b.Oldest) < 0 || isFixed
 	})
 	for _, matches := range []func(Recognizable) bool{
-		func(b Recognizable) bool { return slices.Contains(b.Reports, strings.TrimSuffix(issue, "/")) },
+		func(b Recognizable) bool { return b.isIdentifiedBy(issue) },
 		func(b Recognizable) bool {
 			return b.Signature != "" && regexp.MustCompile(b.Signature).MatchString(observed)
 		},
@@ -54,6 +55,14 @@ func Recognize(module, version, issue, observed string) (Recognizable, bool) {
 		}
 	}
 	return Recognizable{}, false
+}
+
+// isIdentifiedBy reports whether a URL is a report of this bug and of no other. A file, such as a changelog, has many.
+func (b Recognizable) isIdentifiedBy(report string) bool {
+	isShared := slices.ContainsFunc(recognizable(), func(other Recognizable) bool {
+		return other.Finding != b.Finding && slices.Contains(other.Reports, report)
+	})
+	return slices.Contains(b.Reports, report) && !isShared && !strings.Contains(report, "/blob/")
 }
 
 // String returns the finding and what to do about it, as a sentence without a period.

@@ -30,3 +30,11 @@ func TestFailureOfACaseIsRecognizedByItsIssueOrItsSignature(t *testing.T) {
 		}
 	}
 }
+
+func TestReportOfSeveralBugsIdentifiesNone(t *testing.T) {
+	const franz = "github.com/twmb/franz-go"
+	for _, report := range []string{"blob/v1.22.4/CHANGELOG.md", "blob/v1.21.3/CHANGELOG.md#v1213", "issues/1426"} {
+		bug, found := Recognize(franz, "v1.20.7", "https://"+franz+"/"+report, "timeout")
+		assert.False(t, found, "%s is taken for %s", report, bug.Finding)
+	}
+}
