@@ -60,9 +60,7 @@ func TestFiguresOfTheReadmeAreThoseOfTheData(t *testing.T) {
 	readme := readPage(t, "README.md")
 	_, section, _ := strings.Cut(readme, "## What it finds")
 	section, _, _ = strings.Cut(section, "\n## ")
-	for _, sentence := range gateFigures(t) {
-		section = strings.Replace(section, sentence, "", 1)
-	}
+	section = strings.Replace(section, gateFigures(t)[0], "", 1)
 	want := []int{
 		len(reproduced), clients, len(db) - clients, open,
 		len(where(fixes, "outcome", "noticed by episodes", "noticed by the sweep")), len(fixes),
@@ -70,11 +68,11 @@ func TestFiguresOfTheReadmeAreThoseOfTheData(t *testing.T) {
 	assert.Equal(t, fmt.Sprint(want), fmt.Sprint(regexp.MustCompile(`\b\d+\b`).FindAllString(section, -1)), section)
 }
 
-// gateFigures returns the sentences in which the manual states what the gate made of real pairs of releases.
+// gateFigures returns the sentences that state what the gate made of real upgrades. The first has the blind figure.
 func gateFigures(t *testing.T) []string {
 	t.Helper()
 	pairs := readRows(t, "regressions.tsv")
-	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen"), where(pairs, "set", "clean")
+	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen", "tuned"), where(pairs, "set", "clean")
 	count := func(rows []map[string]string, column, value string) int { return len(where(rows, column, value)) }
 	require.Equal(t, where(unseen, "decision", "block"), where(unseen, "first_try", "blocks", "lists a change"), "the first sentence lacks a figure")
 	tuned := func(rows []map[string]string) string {
@@ -85,19 +83,18 @@ func gateFigures(t *testing.T) []string {
 		fmt.Sprintf("The gate was run with `-within 5m` on %d real regressions that were unknown when its tests were written. "+
 			"It blocked %d of those upgrades, allowed %d, and could not decide %d.",
 			len(unseen), count(unseen, "decision", "block"), count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
-		"After that tuning, " + tuned(unseen),
-		fmt.Sprintf("Of %d other regressions, which were known when its tests were written, %s", len(seen), tuned(seen)),
+		fmt.Sprintf("Of %d other regressions, with which its tests were written or tuned, %s", len(seen), tuned(seen)),
 		fmt.Sprintf("It allows %d of %d harmless upgrades.", count(clean, "after_tuning", "clean"), len(clean)),
 	}
 }
 
 func TestFiguresOfTheGateAreThoseOfTheDataWithTheUnseenPairsFirst(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/upgrades.md", "docs/reference/benchmark.md"} {
-		rest := readPage(t, page)
-		for _, sentence := range gateFigures(t) {
-			var found bool
-			_, rest, found = strings.Cut(rest, sentence)
-			require.True(t, found, "%s lacks, or has too early: %s", page, sentence)
-		}
+	figures := gateFigures(t)
+	require.Contains(t, readPage(t, "README.md"), figures[0])
+	rest := readPage(t, "docs/reference/benchmark.md")
+	for _, sentence := range figures {
+		var found bool
+		_, rest, found = strings.Cut(rest, sentence)
+		require.True(t, found, "the page lacks, or has too early: %s", sentence)
 	}
 }

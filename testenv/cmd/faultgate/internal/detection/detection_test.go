@@ -1,7 +1,6 @@
 package detection
 
 import (
-	"os"
 	"slices"
 	"testing"
 
@@ -30,15 +29,12 @@ func TestEachBugHasItsOwnPairOfReleases(t *testing.T) {
 	}
 }
 
-func TestPageHasTheRecordedResults(t *testing.T) {
-	const root = "../../../../../"
+func TestTableHasTheRecordedResults(t *testing.T) {
 	bugs, err := Bugs()
 	require.NoError(t, err)
-	results, err := Load(root)
+	results, err := Load("../../../../../")
 	require.NoError(t, err)
-	page, err := os.ReadFile(root + pageFile)
-	require.NoError(t, err)
-	require.Contains(t, string(page), tableBegin+results.table(bugs)+tableEnd, "run the benchmark with -table")
+	require.Regexp(t, `\| pulsar-quota \|.*\| v0.18.0 \| v0.19.0 \| detected \|`, results.Table(bugs))
 }
 
 func TestOnlyClaimsAndSweepsCount(t *testing.T) {
@@ -67,8 +63,9 @@ func TestOnlyAConfirmedNewFailureIsADetection(t *testing.T) {
 func TestPairsOfASetAreReadFromTheData(t *testing.T) {
 	pairs, err := Pairs("../../../../../", "unseen")
 	require.NoError(t, err)
-	require.Len(t, pairs, 11)
-	require.Contains(t, pairs, Pair{"github.com/twmb/franz-go", "v1.20.3", "v1.20.4"})
+	require.Len(t, pairs, 8)
+	require.Contains(t, pairs, Pair{Module: "github.com/twmb/franz-go", Base: "6d06afae", Head: "90bcc2bb", Broker: "kafka=4.4.0"})
+	require.Contains(t, pairs, Pair{Module: "github.com/segmentio/kafka-go", Base: "v0.4.22", Head: "v0.4.23"})
 	_, err = Pairs("../../../../../", "set")
-	require.ErrorContains(t, err, "the sets are unseen, seen and clean")
+	require.ErrorContains(t, err, "the sets are unseen, tuned, seen and clean")
 }

@@ -10,38 +10,47 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/shirou/gopsutil/v4/cpu"
+	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 )
 
 const pairsFile = "testenv/testdata/regressions.tsv"
 
-// Pair is an upgrade of a client from one release to another.
-type Pair struct{ Module, Base, Head string }
+// Pair is an upgrade of a client from one release or commit to another.
+type Pair struct {
+	Module, Base, Head string
+	// Broker is the value of compare's flag -broker, or empty.
+	Broker string
+	// Clones is a directory with clones of the clients' repositories, under their own names. Empty fetches them.
+	Clones string
+}
 
 func (p Pair) String() string { return p.Module + " " + p.Base + " to " + p.Head }
 
-// Pairs returns those of a set in the checkout's data: "unseen", "seen" or "clean".
+// Pairs returns those of a set in the checkout's data: "unseen", "tuned", "seen" or "clean".
 func Pairs(root, set string) (pairs []Pair, err error) {
 	text, err := os.ReadFile(filepath.Join(root, pairsFile))
 	if err != nil {
 		return nil, fmt.Errorf("read the pairs: %w", err)
 	}
 	for line := range strings.Lines(string(text)) {
-		if row := strings.Split(line, "\t"); len(row) > 3 && row[0] == set && semver.IsValid(row[2]) {
-			pairs = append(pairs, Pair{row[1], row[2], row[3]})
+		if row := strings.Split(line, "\t"); len(row) > 4 && row[0] == set && row[1] != "module" {
+			pairs = append(pairs, Pair{Module: row[1], Base: row[2], Head: row[3], Broker: strings.TrimPrefix(row[4], "-")})
 		}
 	}
 	if len(pairs) == 0 {
-		return nil, fmt.Errorf("%s has no set %q: the sets are unseen, seen and clean", pairsFile, set)
+		return nil, fmt.Errorf("%s has no set %q: the sets are unseen, tuned, seen and clean", pairsFile, set)
 	}
 	return pairs, nil
 }
@@ -78,9 +87,12 @@ func (g Gated) String() string {
 // comparison, result.json, in dir.
 func (p Pair) Gate(ctx context.Context, faultgate, dir string, within time.Duration, flags []string) (Gated, error) {
 	for side, version := range map[string]string{"base": p.Base, "head": p.Head} {
-		if err := writeService(ctx, filepath.Join(dir, side), p.Module+"@"+version); err != nil {
+		if err := p.writeService(ctx, filepath.Join(dir, side), version); err != nil {
 			return Gated{}, err
 		}
+	}
+	if p.Broker != "" {
+		flags = append([]string{"-broker", p.Broker}, flags...)
 	}
 	var stdout bytes.Buffer
 	clock := new(limitClock)
@@ -96,18 +108,39 @@ func (p Pair) Gate(ctx context.Context, faultgate, dir string, within time.Durat
 	return g, os.WriteFile(filepath.Join(dir, "result.json"), stdout.Bytes(), 0o600)
 }
 
-func writeService(ctx context.Context, dir, client string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	for _, args := range [][]string{{"mod", "init", "example.com/service"}, {"get", client}} {
-		cmd := exec.CommandContext(ctx, "go", args...)
+// writeService makes a module that requires a version of the client. A commit replaces the release before it by a
+// directory, as a team's fork does.
+func (p Pair) writeService(ctx context.Context, dir, version string) (err error) {
+	err = os.MkdirAll(dir, 0o700)
+	run := func(name string, args ...string) {
+		if err != nil {
+			return
+		}
+		cmd := exec.CommandContext(ctx, name, args...)
 		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("go %s: %w: %s", strings.Join(args, " "), err, out)
+		if out, failure := cmd.CombinedOutput(); failure != nil {
+			err = fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), failure, out)
 		}
 	}
-	return nil
+	run("go", "mod", "init", "example.com/service")
+	if !semver.IsValid(version) {
+		fork := dir + "-client"
+		run("git", "clone", "--no-checkout", p.repository(), fork)
+		run("git", "-C", fork, "checkout", "--detach", version)
+		run("go", "mod", "edit", "-replace", p.Module+"="+fork)
+		version = built.ReplacedRelease("latest", fork)
+	}
+	run("go", "get", p.Module+"@"+version)
+	return err
+}
+
+// repository returns where the commits of the client come from.
+func (p Pair) repository() string {
+	name, _, _ := module.SplitPathVersion(p.Module)
+	if p.Clones != "" {
+		return filepath.Join(p.Clones, path.Base(name))
+	}
+	return "https://" + name
 }
 
 // limitClock reads the progress of a comparison, and notes the machine's CPU times when the time limit starts.

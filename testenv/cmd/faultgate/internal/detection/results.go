@@ -3,7 +3,6 @@ package detection
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,13 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 )
 
-// The files, below the root of the repository, and the marks around the page's table.
-const (
-	resultsFile = "testenv/testdata/detection.json"
-	pageFile    = "docs/reference/benchmark.md"
-	tableBegin  = "<!-- detection:begin -->\n"
-	tableEnd    = "<!-- detection:end -->"
-)
+// resultsFile is below the root of the repository.
+const resultsFile = "testenv/testdata/detection.json"
 
 // Outcome is what the benchmark found for a bug.
 type Outcome string
@@ -59,22 +53,13 @@ func Load(root string) (Results, error) {
 	return results, nil
 }
 
-// Save records the results in a checkout, and updates the page.
-func (r Results) Save(root string, bugs []Bug) error {
-	text, errText := json.MarshalIndent(r, "", "  ")
-	page, errPage := os.ReadFile(filepath.Join(root, pageFile))
-	if err := errors.Join(errText, errPage); err != nil {
+// Save records the results in a checkout.
+func (r Results) Save(root string) error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
 		return err
 	}
-	before, rest, _ := strings.Cut(string(page), tableBegin)
-	_, after, found := strings.Cut(rest, tableEnd)
-	if !found {
-		return fmt.Errorf("%s lacks the marks around its table", pageFile)
-	}
-	return errors.Join(
-		outfile.Write(filepath.Join(root, resultsFile), append(text, '\n')),
-		outfile.Write(filepath.Join(root, pageFile), []byte(before+tableBegin+r.table(bugs)+tableEnd+after)),
-	)
+	return outfile.Write(filepath.Join(root, resultsFile), append(text, '\n'))
 }
 
 // Score returns the totals as a sentence.
@@ -86,7 +71,8 @@ func (r Results) Score(bugs []Bug) string {
 	return fmt.Sprintf("Of %d bugs: %d detected, %d missed, %d undecided, %d not run.", len(bugs), n[Detected], n[Missed], n[Undecided], n[NotRun])
 }
 
-func (r Results) table(bugs []Bug) string {
+// Table returns the result of each bug in Markdown.
+func (r Results) Table(bugs []Bug) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "**%s**\n\n| ID | bug | bad | fixed | outcome | evidence |\n| --- | --- | --- | --- | --- | --- |\n", r.Score(bugs))
 	for _, bug := range bugs {

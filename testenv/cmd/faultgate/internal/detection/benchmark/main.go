@@ -25,9 +25,10 @@ import (
 var (
 	only     = flag.String("only", "", "measure only the bugs whose ID, or the pairs whose module and versions, match this regular expression")
 	again    = flag.Bool("again", false, "also measure the bugs that have a result, and reuse no runs")
-	pairs    = flag.String("pairs", "", "run the gate for a set of upgrades: unseen, seen or clean; the arguments after -- are further flags of compare")
+	pairs    = flag.String("pairs", "", "run the gate for the unseen, tuned, seen or clean upgrades; flags of compare follow after --")
+	clones   = flag.String("clones", "", "a directory with clones of the clients, such as sarama, for the pairs of commits")
 	within   = flag.Duration("within", 5*time.Minute, "the time limit for each of the pairs")
-	table    = flag.Bool("table", false, "measure nothing, only update the table")
+	table    = flag.Bool("table", false, "measure nothing, and print the recorded results")
 	parallel = flag.Int("parallel", 0, "2 overlaps the sweep and the claims; 1 runs the sweep first; the default depends on CPUs and memory")
 )
 
@@ -57,7 +58,7 @@ func run() error {
 	selected := slices.DeleteFunc(slices.Clone(bugs), func(b detection.Bug) bool { return !pattern.MatchString(b.ID) })
 	switch {
 	case flag.NArg() > 0, len(selected) == 0:
-		return errors.New("select bugs with -only and a pattern that matches an ID in docs/reference/benchmark.md")
+		return errors.New("select bugs with -only and a pattern that matches an ID that -table prints")
 	case in.Trials != "", in.SweepBudget > 0:
 		return errors.New("the benchmark runs all single faults and no sequences: unset the sweep's settings")
 	}
@@ -65,12 +66,16 @@ func run() error {
 	if err != nil {
 		return err
 	}
+	if *table {
+		fmt.Print(results.Table(bugs))
+		return nil
+	}
 	meter := &detection.Meter{Suite: s, Parallel: *parallel}
 	if !*again {
 		meter.Cache = &suite.Verdicts{Dir: filepath.Join(in.Cache, "verdicts")}
 	}
 	for _, bug := range selected {
-		if was := results[bug.ID].Outcome; *table || was != "" && was != detection.NotRun && !*again {
+		if was := results[bug.ID].Outcome; was != "" && was != detection.NotRun && !*again {
 			continue
 		}
 		result, err := measure(ctx, meter, bug)
@@ -81,12 +86,12 @@ func run() error {
 			return err
 		}
 		results[bug.ID] = result
-		if err := results.Save(root, bugs); err != nil {
+		if err := results.Save(root); err != nil {
 			return err
 		}
 	}
 	fmt.Println(results.Score(bugs))
-	return results.Save(root, bugs)
+	return nil
 }
 
 func measure(ctx context.Context, meter *detection.Meter, bug detection.Bug) (detection.Result, error) {

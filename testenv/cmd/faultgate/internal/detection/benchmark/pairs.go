@@ -38,6 +38,11 @@ func runPairs(ctx context.Context, root string, only *regexp.Regexp) error {
 	}
 	decisions := map[string]int{}
 	for i, p := range selected {
+		if *clones != "" {
+			if p.Clones, err = filepath.Abs(*clones); err != nil {
+				return err
+			}
+		}
 		gated, err := p.Gate(ctx, faultgate, filepath.Join(dir, strconv.Itoa(i+1)), *within, flag.Args())
 		if err := cmp.Or(ctx.Err(), err); err != nil {
 			return fmt.Errorf("%v: %w", p, err)
