@@ -35,7 +35,8 @@ func Close() string { return "unchanged" }
 
 	for _, flags := range [][]string{nil, {"-within", "1h"}} {
 		out, words := says(t, results.ExitOK, append([]string{"compare", "-base", "old.mod", "-markdown", "report.md"}, flags...)...)
-		require.Contains(t, out, "the tests ran 1 of the 4 changed functions of example.com/client; to cover the calls that you make, add your own tests (--own)\n")
+		require.Contains(t, out, "the tests never entered 3 of the 4 changed functions of example.com/client; "+
+			"a function that was entered may still have a regression; to cover the calls that you make, add your own tests (--own)\n")
 		require.NotContains(t, words, "warning")
 		report, err := os.ReadFile("report.md")
 		require.NoError(t, err)

@@ -32,10 +32,15 @@ func (g graph) baseRelease(path string) string {
 	if !replaced {
 		return ""
 	}
+	return ReplacedRelease(required, g.sources[path].Dir)
+}
+
+// ReplacedRelease is [BaseRelease] for a required version, and for the directory that replaces it or "".
+func ReplacedRelease(required, dir string) string {
 	if module.IsPseudoVersion(required) {
 		required, _ = module.PseudoVersionBase(required)
 	}
-	return cmp.Or(nearestTag(g.sources[path].Dir), required)
+	return cmp.Or(nearestTag(dir), required)
 }
 
 // nearestTag ignores a directory below the top of a repository, whose tags may be those of a service.

@@ -70,11 +70,7 @@ func kindOf(line string) Kind {
 		_, text, _ = strings.Cut(line, m[0])
 		text, _, _ = strings.Cut(text, ";") // franz-go's attributes follow
 	}
-	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' })
-	words = slices.DeleteFunc(words, func(word string) bool {
-		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(word, "-") // as generated names do
-	})
-	kind := Kind{Text: strings.Join(words[:min(len(words), maxWords)], " ")}
+	kind := Kind{Text: Words(text, maxWords)}
 	if m == nil {
 		kind.Warns = trouble.MatchString(line)
 		return kind
@@ -87,4 +83,13 @@ func kindOf(line string) Kind {
 		kind.Warns = true
 	}
 	return kind
+}
+
+// Words returns the first n words of a text, without those that differ between runs.
+func Words(text string, n int) string {
+	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' })
+	words = slices.DeleteFunc(words, func(word string) bool {
+		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(word, "-") // as generated names do
+	})
+	return strings.Join(words[:min(len(words), n)], " ")
 }

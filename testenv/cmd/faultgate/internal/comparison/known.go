@@ -26,8 +26,13 @@ func (sc *Scope) findKnown(ctx context.Context) error {
 	}
 	for _, ch := range sc.changed {
 		sc.findRetractions(ctx, ch)
-		if len(ch.base) > 0 {
-			sc.addKnownBugs(db.Client(ch.module()), ch.base[0].Release, ch.head[0].Release)
+		if len(ch.base) == 0 {
+			continue
+		}
+		reported := sc.Known
+		sc.addKnownBugs(db.Client(ch.module()), sc.releaseOf(ctx, sc.Base, ch.base[0]), sc.releaseOf(ctx, sc.Head, ch.head[0]))
+		if ch.base[0].Release == "" || ch.head[0].Release == "" {
+			sc.Known = reported // A fork may have fixed any of them, so they only order the tests.
 		}
 	}
 	for _, u := range sc.Brokers {
@@ -59,7 +64,7 @@ func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
 	}
 }
 
-// addKnownBugs adds the bugs that one version is known to have and the other to lack. A fork has no version.
+// addKnownBugs adds the bugs that one version is known to have and the other to lack. An empty version is unknown.
 func (sc *Scope) addKnownBugs(product *findings.Product, base, head string) {
 	if product == nil || base == "" || head == "" {
 		return

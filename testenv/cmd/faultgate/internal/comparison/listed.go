@@ -41,18 +41,20 @@ func (p *Plan) isSuspect(e results.Entry) bool {
 	case p.Suspects != nil, p.Base.Cache != nil:
 		return slices.Contains(p.Suspects, e.ClaimID)
 	}
-	return !listedAsBad(e, p.Base.Set) && (alwaysFails(e, p.Head.Set) || p.FailFast && listedAsBad(e, p.Head.Set))
+	head := p.Head.asReleases()
+	mayFail := alwaysFails(e, head) || (p.FailFast && listedAsBad(e, head))
+	return mayFail && !listedAsBad(e, p.Base.asReleases())
 }
 
 // isListedForHead leaves intermittent failures to the core, where they run beside other cases.
 func (p *Plan) isListedForHead(e results.Entry) bool {
-	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, p.Head.Set) && p.hasNewBug(e)
+	return !e.IsSweep() && !e.IsFeature() && alwaysFails(e, p.Head.asReleases()) && p.hasNewBug(e)
 }
 
 // listedForHead returns the cases that are listed as always failing with the head, and not with the base.
 func (p *Plan) listedForHead() map[string]bool {
 	names := map[string]bool{}
-	if p.Suite.Runs() > 1 { // The first two runs would then share a broker.
+	if p.hasFork() || p.Suite.Runs() > 1 { // With -count, the first two runs share a broker.
 		return names
 	}
 	for _, e := range p.Cases {
@@ -63,7 +65,7 @@ func (p *Plan) listedForHead() map[string]bool {
 
 // hasNewBug reports whether a case is known to fail with the head only. Its own list may have single versions.
 func (p *Plan) hasNewBug(e results.Entry) bool {
-	listed := listedAsBad(e, p.Head.Set) && !listedAsBad(e, p.Base.Set)
+	listed := listedAsBad(e, p.Head.asReleases()) && !listedAsBad(e, p.Base.asReleases())
 	return slices.Contains(p.Findings.Added, e.Case) || listed && !slices.Contains(p.Findings.Shared, e.Case)
 }
 
@@ -73,7 +75,7 @@ func (p *Plan) stallsOnBothSides(e results.Entry) bool {
 	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool {
 		return c.Symptom != "" && c.Symptom != evidence.Stall
 	})
-	listed := listedAsBad(e, p.Head.Set) && listedAsBad(e, p.Base.Set)
+	listed := listedAsBad(e, p.Head.asReleases()) && listedAsBad(e, p.Base.asReleases())
 	return p.Base.Code == p.Head.Code && (listed || slices.Contains(p.Findings.Shared, e.Case))
 }
 
@@ -96,7 +98,7 @@ func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 // without running the base: they list nothing for the head alone. An exploration does not say what it lists.
 func (p *Plan) listedForBoth() map[string]bool {
 	names := map[string]bool{}
-	if p.Within == 0 || p.Base.Code != p.Head.Code {
+	if p.Within == 0 || p.Base.Code != p.Head.Code || p.hasFork() {
 		return names
 	}
 	for _, e := range p.Cases {

@@ -18,6 +18,8 @@ type Side struct {
 	suite.Set
 	// Name stands for the side in reports.
 	Name string
+	// Forks has the changed clients that are forks or directories, by module, with the release that each replaces or "".
+	Forks map[string]string
 	// Cache has results of earlier runs with this set. Nil runs everything.
 	Cache *suite.Verdicts
 }

@@ -67,7 +67,7 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 		Base: p.Base.Name, Head: p.Head.Name, Subject: p.Subject,
 		Quick: p.Quick, Strict: p.Strict, Own: p.Own, Known: p.Known, Untested: p.Untested,
 		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), AddedBugs: p.Findings.Added, NamedBrokers: p.NamedBrokers,
-		ListedForHead: p.listedForHead(),
+		ListedForHead: p.listedForHead(), Forked: p.hasFork(),
 	}
 	return r
 }

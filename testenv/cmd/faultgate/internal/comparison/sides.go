@@ -43,6 +43,8 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 		}
 	}
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
+	t.Base.Forks = sc.forksOf(ctx, sc.Base, func(ch clientChange) build { return ch.base })
+	t.Head.Forks = sc.forksOf(ctx, sc.Head, func(ch clientChange) build { return ch.head })
 	t.Cases = sc.selectCases()
 	ofChanged := func(keep func(clientChange) bool) results.Catalogue {
 		return t.Cases.Of(pathsOf(slices.DeleteFunc(slices.Clone(sc.changed), func(ch clientChange) bool { return !keep(ch) }))...)

@@ -21,6 +21,8 @@ const (
 	Environment Kind = "environment"
 	// NotRun is a case that neither side can run here, such as a full disk without containers.
 	NotRun Kind = "not run"
+	// NotTested is a case that fails before its fault in the same way on both sides, although its broker is healthy.
+	NotTested Kind = "not tested"
 	// Holds is a case that recovers with head and was not run with base, or cannot be.
 	Holds Kind = "holds"
 	// KnownFailure is a case that base has not run, and that fails on head with a known bug.
@@ -43,7 +45,7 @@ const (
 // labels has those that need a reader first.
 var labels = []Kind{
 	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, Environment, Changed, flaky, Slower, Fixed, failingOnBoth,
-	KnownFailure, Unchanged, Holds, NotRun,
+	KnownFailure, Unchanged, Holds, NotTested, NotRun,
 }
 
 // Change is one test of a case under both sets.
@@ -71,6 +73,8 @@ type Change struct {
 	showsKnownBug bool
 	// listedForBoth reports whether the case is one of [Policy.ListedForBoth].
 	listedForBoth bool
+	// forked is [Policy.Forked].
+	forked bool
 }
 
 // Comparison is what a change of versions does to the cases.
@@ -161,7 +165,8 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		if p.ListedForHead[ch.Case] {
 			ch.markPredicted()
 		}
-		ch.showsKnownBug, ch.listedForBoth = slices.Contains(p.AddedBugs, ch.Case), p.ListedForBoth[ch.Case]
+		ch.showsKnownBug = !p.Forked && slices.Contains(p.AddedBugs, ch.Case)
+		ch.listedForBoth, ch.forked = p.ListedForBoth[ch.Case], p.Forked
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()
@@ -182,6 +187,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		}
 		c.Changes = append(c.Changes, *ch)
 	}
+	c.markNotTested()
 	c.sort()
 	c.compareTraits()
 	c.listCosts()
@@ -325,7 +331,7 @@ func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return results.ExitFailed
-	case len(c.Other) > 0 || len(c.Untested) > 0 || c.NothingPassed() || c.Limit.Missed(),
+	case len(c.Other) > 0, len(c.Untested) > 0, c.NothingPassed(), c.noFaultMet(), c.Limit.Missed(),
 		slices.ContainsFunc(c.Changes, Change.Undecided):
 		return results.ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):

@@ -18,22 +18,22 @@ type Coverage struct {
 	Raced bool `json:"-"`
 }
 
-// coverageLine says how much of the changed code the decision rests on, or returns "".
+// coverageLine says how much of the changed code no test has reached, or returns "".
 func (c *Comparison) coverageLine() string {
 	var parts, counts []string
 	for _, m := range c.Coverage {
 		if m.Unknown != "" {
 			parts = append(parts, fmt.Sprintf("it is not known which changed functions of %s were run: %s", m.Module, m.Unknown))
 		} else {
-			counts = append(counts, fmt.Sprintf("%d of the %d changed functions of %s", m.Changed-len(m.NotRun), m.Changed, m.Module))
+			counts = append(counts, fmt.Sprintf("%d of the %d changed functions of %s", len(m.NotRun), m.Changed, m.Module))
 		}
 	}
 	if counts != nil {
-		text := "the tests ran " + strings.Join(counts, ", and ")
+		text := "the tests never entered " + strings.Join(counts, ", and ")
 		if slices.ContainsFunc(c.Coverage, func(m Coverage) bool { return m.Raced && len(m.NotRun) > 0 }) {
 			text += ", not counting the tests under the race detector"
 		}
-		parts = slices.Insert(parts, 0, text)
+		parts = slices.Insert(parts, 0, text, "a function that was entered may still have a regression")
 	}
 	if parts != nil && !c.own {
 		parts = append(parts, "to cover the calls that you make, add your own tests (--own)")

@@ -39,6 +39,9 @@ type Policy struct {
 	ListedForHead map[string]bool
 	// AddedBugs has the cases that show the findings which only the head has.
 	AddedBugs []string
+	// Forked reports whether a side has a fork or a directory. It may have fixed or added any bug, so no list stands in
+	// for a run of the base.
+	Forked bool
 	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
 	NamedBrokers []string
 	// Untested returns the changed clients and brokers for which the changes have no verdict. It may be nil.

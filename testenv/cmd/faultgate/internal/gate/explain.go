@@ -30,7 +30,11 @@ func (c *Comparison) Remarks() []string {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
 	}
 	for _, ch := range c.Changes {
-		if ch.Head.MissedFault() && seq.All(ch.HeadRuns.cells, (*results.Cell).MissedFault) {
+		if ch.Kind == NotTested {
+			reason := evidence.OneLine(ch.Head.Reason)
+			lines = append(lines, fmt.Sprintf("not tested: %s: it fails before its fault on both sides: %s", ch.Case, reason))
+		}
+		if ch.missedFault() {
 			lines = append(lines, fmt.Sprintf("not tested: %s: the client did not meet the fault", ch.Case))
 		}
 	}
@@ -101,7 +105,10 @@ func (ch Change) Reason() string {
 	return "no reason was given"
 }
 
-const nothingPassed = "no case passed with head, so the comparison shows nothing"
+const (
+	nothingPassed = "no case passed with head, so the comparison shows nothing"
+	noFaultMet    = "the client met the fault of no case, so its recovery was not tested"
+)
 
 // Closing counts the changes and names the untested clients, in a line.
 func (c *Comparison) Closing() string {
@@ -117,6 +124,9 @@ func (c *Comparison) Closing() string {
 	}
 	if c.NothingPassed() {
 		parts = append(parts, nothingPassed)
+	}
+	if c.noFaultMet() && !c.Blocks() {
+		parts = append(parts, noFaultMet)
 	}
 	if len(c.Retracted) > 0 {
 		parts = append(parts, "the head is retracted")

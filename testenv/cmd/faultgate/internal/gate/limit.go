@@ -90,7 +90,7 @@ func (c *Comparison) stageOf(g Group, r Results) Stage {
 	stage, lacking := Stage{Name: g.Name, Required: g.Required, Cases: len(g.Cases)}, r.Lacking(g)
 	for _, e := range g.Cases {
 		changes := seq.Filter(c.Changes, func(ch Change) bool { return ch.Head.SweepCase() == e.Case })
-		applies := slices.ContainsFunc(changes, func(ch Change) bool { return ch.Head.Verdict != evidence.NotRun })
+		applies := slices.ContainsFunc(changes, func(ch Change) bool { return ch.Head.Verdict != evidence.NotRun && ch.Kind != NotTested })
 		switch {
 		case len(changes) == 0, c.interrupted && seq.All(changes, func(ch Change) bool { return ch.Head.Verdict == evidence.Environment }):
 		case !applies && !lacking.Named(e.Case):

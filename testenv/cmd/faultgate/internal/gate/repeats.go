@@ -137,8 +137,10 @@ func (ch Change) runsLeft() int { return maxRuns - max(ch.BaseRuns.All, ch.HeadR
 func (ch Change) unsettled() bool {
 	left := ch.runsLeft()
 	switch {
-	case left <= 0, ch.Trial() != "", ch.heaviest().weight() == confirmed:
+	case left <= 0, ch.Trial() != "", ch.Kind == NotTested, ch.heaviest().weight() == confirmed:
 		return false
+	case !ch.hasAllFalseStarts() && ch.neverReachesFault():
+		return true
 	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
 		return true
 	}

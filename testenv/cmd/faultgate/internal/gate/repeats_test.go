@@ -108,11 +108,11 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"a shared loss in an overlong fault": {"O", "o", "undecided", "1 failing on both sides; " + nothingPassed},
 		"the base lacks the feature":         {"n", "k", "allow", "1 known failure"},
 		"a new feature has an unknown bug":   {"n", "s", "undecided", "1 failing without a base"},
-		"the client misses the fault":        {".", "m", "allow", "1 unchanged"},
+		"the client misses the fault":        {".", "m", "undecided", "1 unchanged; " + noFaultMet},
 		"head never starts":                  {"..", "bb", "block", "1 regressed"},
 		"base never starts":                  {"bb", "..", "allow", "1 fixed"},
 		"one false start":                    {"...", "b..", "allow", "1 flaky"},
-		"neither starts":                     {"b", "b", "undecided", "1 environment"},
+		"neither starts":                     {"bb", "bb", "undecided", "1 environment"},
 		"a repeat has no verdict":            {".e..", "ssss", "block", "1 regressed"},
 		"a single stall in too few runs":     {".....", "s..ee", "undecided", "1 environment"},
 		"nothing passes":                     {"s", "s", "undecided", "1 failing on both sides; " + nothingPassed},
@@ -309,7 +309,7 @@ func TestFindingOfAFeatureThatTheBaseLacksIsAKnownFailure(t *testing.T) {
 
 func TestCaseWhoseClientMissesTheFaultIsNamedAndNeedsNoRun(t *testing.T) {
 	c := Decide(Results{Base: results.NewReport(), Head: &results.Report{Cells: []results.Cell{runOfLetter('m')}}}, Policy{Quick: true})
-	require.Equal(t, "allow", c.Decision())
+	require.Equal(t, "undecided", c.Decision())
 	require.Empty(t, c.Needs.Base)
 	require.Equal(t, []string{"not tested: orders/one: the client did not meet the fault"}, c.Remarks())
 }

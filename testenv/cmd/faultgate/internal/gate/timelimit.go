@@ -83,12 +83,13 @@ func (c *Comparison) endAtLimit(l Limit) {
 		onlyWarns := ch.Base == nil && ch.Head.Holds() && ch.Head.NeedsBase()
 		// An assertion before the fault may also mean that the head does not work at all.
 		excused := seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return distorted(c) && c.ReasonKind != evidence.Asserted })
-		return ch.Head == nil || l.isOptional(ch) && (onlyWarns || excused)
+		isDropped := ch.Kind != NotTested && (onlyWarns || excused)
+		return ch.Head == nil || (l.isOptional(ch) && isDropped)
 	})
 	for i := range c.Changes {
 		ch := &c.Changes[i]
 		switch {
-		case ch.Base == nil && ch.Head.Accepted():
+		case ch.Base == nil && ch.Head.Accepted() && !ch.forked:
 			ch.Kind = KnownFailure
 		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
 			ch.Kind = Unconfirmed

@@ -95,6 +95,8 @@ func change(ch gate.Change, strict bool) junit.Testcase {
 		t.Failure = result
 	case ch.Undecided():
 		t.Error = result
+	case ch.Kind == gate.NotTested:
+		t.Skipped = result
 	case ch.Head == nil, ch.Head.Verdict == evidence.NotRecovered, ch.Kind == gate.NotRun: // not passed, but no worse than with base
 		t.Skipped = result
 	}
