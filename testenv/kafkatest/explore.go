@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
@@ -30,17 +31,21 @@ func Replay(t testing.TB, c Client, schedule string) {
 }
 
 func (c Client) explorer() explore.Suite {
-	api, subject := explore.Complete(c.API, c.basicAPI(), c.Strict)
+	api, subject := explore.Complete(c.API, c.basicAPI(nil), c.Strict)
 	c.API = api
 	return explore.Suite{Broker: "kafka", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
 }
 
-// basicAPI returns the client's functions for claims as constructors.
-func (c Client) basicAPI() (api episode.API[Cluster]) {
+// basicAPI returns the client's functions for claims as constructors. tuning may be nil.
+func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	promises := episode.Promises{Releases: true}
+	offer := func(at Cluster, s episode.Setup) Cluster {
+		at.tuning, at.topic = tuning, &offeredTopic{name: s.Topic}
+		return at
+	}
 	if c.Produce != nil {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {
-			send, stop, err := c.Produce(at)
+			send, stop, err := c.Produce(offer(at, s))
 			if err == nil && send == nil {
 				err = traffic.ErrNoSend
 			}
@@ -52,11 +57,12 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 	}
 	if c.Transact != nil {
 		api.Transactor = func(at Cluster, s episode.Setup) (episode.Producer, error) {
-			return Transactor(s, func() (Transactions, error) { return c.Transact(at, s.Group) })
+			return Transactor(s, func() (Transactions, error) { return c.Transact(offer(at, s), s.Group) })
 		}
 	}
 	if c.Consume != nil || c.TryConsume != nil {
 		api.Consumer = func(at Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
+			at = offer(at, s)
 			consumer := episode.Consumer{Redelivers: c.TryConsume != nil && !c.DeadLetters, Ordered: !c.AnyOrder && c.Key == nil, Promises: promises}
 			consumer.Run = func(ctx context.Context) error {
 				if c.TryConsume != nil {

@@ -67,11 +67,19 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 	if k.Before(1, 0) {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
 	}
+	return c.episodesOn(t, env, k)
+}
+
+// episodesOn returns the reference client of a running cluster.
+func (c Client) episodesOn(t testing.TB, env *testenv.Env, k *testenv.Kafka) explore.Driver {
+	t.Helper()
 	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
 	e.idleTopic, e.outputTopic, e.versions = env.UniqueName("idle"), env.UniqueName("output"), frames.NewVersionCache()
 	e.versions.Use()
 	e.createShared = sync.OnceValue(func() error {
-		return errors.Join(k.CreateTopicOn(env.Context(), e.idleTopic, []int{1}, []int{2}), k.CreateTopicOn(env.Context(), e.outputTopic, []int{1}))
+		return errors.Join(
+			k.CreateTopicOn(env.Context(), e.idleTopic, []int{1}, []int{len(k.Addresses())}),
+			k.CreateTopicOn(env.Context(), e.outputTopic, []int{1}))
 	})
 	env.CloseAtEnd("the reference client", e.reference.Close)
 	var err error
@@ -99,7 +107,7 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 		user, password := k.Credentials()
 		return Cluster{
 			Addresses: p.Addresses(k.Addresses()...), Version: k.Version(), Before: k.Before, Log: log,
-			TLS: k.TLSConfig(), SASL: e.client.Security.SASL, User: user, Password: password, Token: k.Token,
+			TLS: k.TLSConfig(), CA: k.Authority(), SASL: e.client.Security.SASL, User: user, Password: password, Token: k.Token,
 		}
 	})
 	consumer := p.Consumer
@@ -117,14 +125,14 @@ func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore
 		if err := e.createShared(); err != nil {
 			return nil, err
 		}
-		if e.groupTopics.Add(1)%3 == 0 {
+		if !use.Fixed && e.groupTopics.Add(1)%3 == 0 {
 			t.initial = 1 // a second member gets none
 		}
 	}
 	t.partitions.Store(int32(t.initial))
 	var replicas [][]int
 	for p := range t.initial {
-		on := []int{1 + p%episodeBrokers}
+		on := []int{1 + p%len(e.kafka.Addresses())}
 		if use.Failover {
 			on = append(on, otherBroker(on[0]))
 		}

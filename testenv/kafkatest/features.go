@@ -22,6 +22,7 @@ func featureClaims() []claim {
 			all[i].Steps = append(steps{engine.With(func(d *driver, _ *engine.Run) { d.shortenFetches() })}, c.Steps...)
 		}
 	}
+	all = append(all, engine.SituationsClaim(setup{}, engine.With((*driver).playSituations)))
 	all = append(all, recordClaims()...)
 	for _, p := range frames.Profiles {
 		all = append(all, claim{
@@ -45,8 +46,12 @@ func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
 // consumers also close only after their pending fetch.
 func (d *driver) shortenFetches() {
 	if rules, _ := d.Frames(); rules != nil {
-		rules.Add(framing.Match{Type: int(kmsg.Fetch)}, framing.Edit(frames.ShortenFetch(idleFetchWait)))
+		shortenFetchesOf(rules)
 	}
+}
+
+func shortenFetchesOf(rules *framing.Rules) {
+	rules.Add(framing.Match{Type: int(kmsg.Fetch)}, framing.Edit(frames.ShortenFetch(idleFetchWait)))
 }
 
 // idleFetchWait is the default of Kafka's own consumer.

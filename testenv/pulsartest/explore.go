@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -33,17 +34,18 @@ func Replay(t testing.TB, c Client, schedule string) {
 }
 
 func (c Client) explorer() explore.Suite {
-	api, subject := explore.Complete(c.API, c.basicAPI(), c.Strict)
+	api, subject := explore.Complete(c.API, c.basicAPI(nil), c.Strict)
 	c.API = api
 	return explore.Suite{Broker: "pulsar", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
 }
 
-// basicAPI returns the client's functions for claims as constructors.
-func (c Client) basicAPI() (api episode.API[Cluster]) {
+// basicAPI returns the client's functions for claims as constructors. tuning may be nil.
+func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	if c.Produce != nil {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {
 			kept := new(closers)
 			at.CloseAtEnd = kept.add
+			at.tuning = tuning
 			send, stop, err := c.Produce(at, s.Topic)
 			if err == nil && send == nil {
 				err = traffic.ErrNoSend
@@ -60,6 +62,7 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 		api.Consumer = func(at Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 			kept := new(closers)
 			at.CloseAtEnd, at.Shared = kept.add, c.Shared
+			at.tuning = tuning
 			consumer := episode.Consumer{
 				Close: kept.closeAll, Redelivers: c.TryConsume != nil && !c.DeadLetters, Ordered: !c.AnyOrder && !c.Shared && c.Key == nil, Exclusive: !c.Shared,
 			}

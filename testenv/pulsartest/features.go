@@ -12,7 +12,8 @@ import (
 // featureClaims returns the claims without a fault.
 func featureClaims() []claim {
 	wholeAPI := conformance.WholeAPIClaim(setup{partitions: 3}, conformance.With((*driver).callWholeAPI))
-	return append(append(conformance.Features(setup{partitions: 3}, features.CodecCosts), wholeAPI), recordClaims()...)
+	situations := conformance.SituationsClaim(setup{partitions: episodePartitions}, conformance.With((*driver).playSituations))
+	return append(append(conformance.Features(setup{partitions: 3}, features.CodecCosts), wholeAPI, situations), recordClaims()...)
 }
 
 func (d *driver) callWholeAPI(r *conformance.Run) {

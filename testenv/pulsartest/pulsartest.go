@@ -135,7 +135,7 @@ func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
 }
 
 // BufferLimit returns how many records a queue of a producer or consumer should hold: usual, or 16 in
-// the claims about full queues. Those are run only if the client calls it.
+// "feature-situations" and the claims about full queues. The latter are run only if the client calls it.
 func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }
 
 // ByteLimit returns how many bytes a buffer, a batch or a fetch should hold: usual, or 64 KiB in the claims

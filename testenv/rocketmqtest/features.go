@@ -15,7 +15,10 @@ func featureClaims() []claim {
 		d.watchAcks()
 		d.withoutRenewal()
 	}}
-	return append(append(engine.Features(prepared), engine.WholeAPIClaim(prepared, engine.With((*driver).callWholeAPI))), recordClaims()...)
+	all := append(engine.Features(prepared),
+		engine.WholeAPIClaim(prepared, engine.With((*driver).callWholeAPI)),
+		engine.SituationsClaim(setup{}, engine.With((*driver).playSituations)))
+	return append(all, recordClaims()...)
 }
 
 func (d *driver) callWholeAPI(r *engine.Run) {

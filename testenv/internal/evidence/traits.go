@@ -1,5 +1,7 @@
 package evidence
 
+import "strings"
+
 // TraitsAttr is the test attribute that holds one [Trait] as JSON. A test may set it any number of times.
 const TraitsAttr = "trait"
 
@@ -39,7 +41,28 @@ const (
 	// CodecCosts has samples, and AdminResults values.
 	CodecCosts   Family = "codec-costs"
 	AdminResults Family = "admin-results"
+	// CallEndings has how a call has ended in an ordinary situation, and one sample that says when.
+	CallEndings Family = "call-endings"
 )
+
+// CallSeparator divides the name of a trait of [CallEndings] into the client in its situation, and the call.
+const CallSeparator = ": "
+
+// The values of [CallEndings]. Any other value is a kind of error.
+const (
+	Succeeds = "success"
+	Hangs    = "a hang"
+	// Panics is followed by the panic's message.
+	Panics = "a panic"
+	// Unfinished is a call that is still making progress, or whose situation has ended before it could count as a hang.
+	Unfinished = "an unfinished call"
+)
+
+// Panicked reports whether a call of [CallEndings] has panicked.
+func (t Trait) Panicked() bool { return strings.HasPrefix(t.Value, Panics) }
+
+// Returned reports whether a call of [CallEndings] has ended with success or an error.
+func (t Trait) Returned() bool { return t.Value != Hangs && t.Value != Unfinished && !t.Panicked() }
 
 // MinLogLines is the count from which a kind of line that is not a warning is a trait.
 const MinLogLines = 10

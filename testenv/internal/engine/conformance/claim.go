@@ -60,6 +60,8 @@ const (
 	ByteLimits
 	WholeRecords
 	OwnAPI
+	// Situations is SmallBuffers with MetadataRefresh, for a claim that also runs without them.
+	Situations
 )
 
 // Abilities are the parts that a client has, as far as they are known before a broker is started.

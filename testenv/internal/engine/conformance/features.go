@@ -52,6 +52,27 @@ func Features[S any](setup S, moreCosts ...Step) []Claim[S] {
 	}}
 }
 
+// SituationsClaim returns the claim that notes how calls end in ordinary situations. step has to call [Run.RecordEndings].
+func SituationsClaim[S any](setup S, step Step) Claim[S] {
+	const text = "the client meets a missing topic, denied access, an oversized record, a slow or failing handler and new partitions; " +
+		"how and when each call ends is noted"
+	return Claim[S]{Claim: FeatureClaim("situations", text), Setup: setup, Steps: []Step{step}}
+}
+
+// RecordEndings plays the ordinary situations, and records how their calls have ended. Only a comparison judges that.
+func (r *Run) RecordEndings(play func(ctx context.Context, scale float64) ([]evidence.Trait, error)) {
+	r.t.Helper()
+	endings, err := play(r.env.Context(), r.scale)
+	r.reporter().Conclude(check.ReferenceWorks.Saying("the reference client sets the situations up"), evidence.OfHarness(err))
+	if len(endings) == 0 {
+		r.env.Unsupported("the client supports no call of the situations")
+	}
+	for _, t := range endings {
+		r.env.Note("%s: %s (%.0f %s)", t.Name, t.Value, t.Samples[0], t.Unit)
+	}
+	r.Report(endings...)
+}
+
 // Report records traits of the client.
 func (r *Run) Report(traits ...evidence.Trait) {
 	for _, t := range traits {

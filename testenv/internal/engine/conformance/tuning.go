@@ -25,7 +25,11 @@ type Tuning struct {
 }
 
 func tuned[T any](t *Tuning, f Feature, usual, changed T) T {
-	if t == nil || t.Uses != f {
+	if t == nil {
+		return usual
+	}
+	implied := t.Uses == Situations && (f == SmallBuffers || f == MetadataRefresh)
+	if t.Uses != f && !implied {
 		return usual
 	}
 	t.adopted.Store(true)

@@ -6,6 +6,7 @@
 //
 // generate.go and aim.go draw schedules, producer.go and consumer.go play them, search.go groups their failures, shrink.go
 // reduces them, suite.go replays them as cases, and reporter.go reports those. A suite supplies a [Driver].
+// situations.go uses the same drivers and faults for fixed calls, whose endings a comparison reads.
 package explore
 
 import (
@@ -39,6 +40,8 @@ type Use struct {
 	Failover bool
 	// Dedicated says that they have a fault with [Fault.Dedicated], and so take turns.
 	Dedicated bool
+	// Fixed asks for the same number of partitions in every run.
+	Fixed bool
 }
 
 // Topic is a topic that several episodes use.

@@ -140,7 +140,7 @@ func (r *run) play() *outcome {
 		r.waive("a fault makes the broker forget a sequence or a position",
 			check.TopicNoDuplicates, check.TopicOrder, check.ConsumerNoReplay)
 	}
-	use := Use{r.plan.Kind, r.setup.Failover, dedicated}
+	use := Use{Kind: r.plan.Kind, Failover: r.setup.Failover, Dedicated: dedicated}
 	// The topic outlives this episode, so it is not created with its context.
 	topic, err := r.topics.acquire(r.session.ctx, use)
 	if !r.must(err) {

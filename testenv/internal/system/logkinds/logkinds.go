@@ -89,7 +89,8 @@ func kindOf(line string) Kind {
 func Words(text string, n int) string {
 	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' })
 	words = slices.DeleteFunc(words, func(word string) bool {
-		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(word, "-") // as generated names do
+		// Generated names have a dash.
+		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(word, "-")
 	})
 	return strings.Join(words[:min(len(words), n)], " ")
 }

@@ -28,6 +28,7 @@ var limitedOrder = []tier{
 	{name: "cases listed as bad", has: (*runner).isListedForHead, alone: true},
 	{name: "features", has: func(r *runner, e results.Entry) bool { return r.isFeature(e) && !r.raced.Named(e.Case) }, onBase: always},
 	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
+	{name: "situations", has: (*runner).recordsEndings, onBase: always},
 	{name: "race detector", has: func(r *runner, e results.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
 	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
@@ -42,6 +43,7 @@ var fullOrder = []tier{
 	{name: "first suspects", has: func(r *runner, e results.Entry) bool { return r.FailFast && r.isSuspect(e) }, onBase: (*runner).needsBaseSoon, alone: true},
 	{name: "features", has: (*runner).isFeature, onBase: always},
 	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
+	{name: "situations", has: (*runner).recordsEndings, onBase: always},
 	{name: "episodes", has: (*runner).explores, alone: true},
 	{name: "suspects", has: (*runner).isSuspect, onBase: (*runner).needsBaseSoon},
 	{name: "sweep trials", has: (*runner).sweeps},
@@ -51,17 +53,23 @@ var fullOrder = []tier{
 // costsClaim is the claim whose measurements other tests would disturb.
 const costsClaim = "feature-costs"
 
+// situationsClaim times its calls, and mostly waits. So it runs apart from the other features, which keep the CPUs busy.
+const situationsClaim = "feature-situations"
+
 func always(*runner, results.Entry) bool { return true }
 
-func (r *runner) isFeature(e results.Entry) bool { return e.IsFeature() && !r.measures(e) }
-func (*runner) measures(e results.Entry) bool    { return e.ClaimID == costsClaim }
-func (*runner) sweeps(e results.Entry) bool      { return e.IsSweep() && !e.IsExploration() }
-func (*runner) explores(e results.Entry) bool    { return e.IsExploration() }
+func (r *runner) isFeature(e results.Entry) bool {
+	return e.IsFeature() && !r.measures(e) && !r.recordsEndings(e)
+}
+func (*runner) recordsEndings(e results.Entry) bool { return e.ClaimID == situationsClaim }
+func (*runner) measures(e results.Entry) bool       { return e.ClaimID == costsClaim }
+func (*runner) sweeps(e results.Entry) bool         { return e.IsSweep() && !e.IsExploration() }
+func (*runner) explores(e results.Entry) bool       { return e.IsExploration() }
 
 // needsBaseSoon reports whether the base will probably have to run a case. It would get the expected failures anyway,
 // but later, and with new clusters for each few of them.
 func (r *runner) needsBaseSoon(e results.Entry) bool {
-	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.Set))
+	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.asReleases()))
 }
 
 // isCore takes all selected cases if none is in the core, so that "allow" rests on something.

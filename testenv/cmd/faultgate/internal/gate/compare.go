@@ -159,6 +159,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	for _, ch := range order {
 		ch.discardOverloaded()
 		ch.failBlockingTraits()
+		ch.failNewHangs()
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
 		ch.markShared(p.Shared)

@@ -54,6 +54,11 @@ func (c *Comparison) compareFamilies(paired []Change) {
 		c.listWorst(own, newWarnings(counted))
 		c.listWorst(own, codecCosts(own))
 		c.listWorst(own, adminResults(own))
+		// One hang by chance must not hide the changes of the other calls.
+		ended := seq.Filter(paired, func(ch Change) bool { return ch.Head.Client == client && ch.Kind != Regressed })
+		ways, times := changedEndings(ended)
+		c.listWorst(ended, ways)
+		c.listWorst(ended, times)
 	}
 }
 

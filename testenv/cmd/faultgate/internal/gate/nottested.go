@@ -24,7 +24,8 @@ func (ch Change) neverReachesFault() bool {
 	}
 	kinds := []evidence.ReasonKind{evidence.BeforeFault, evidence.Asserted, evidence.FaultFailed}
 	way := func(c *results.Cell) string { return logkinds.Words(c.Reason+" "+c.Output, reasonWords) }
-	return slices.Contains(kinds, ch.Head.ReasonKind) && seq.All(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), func(c *results.Cell) bool {
+	runs := slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells)
+	return slices.Contains(kinds, ch.Head.ReasonKind) && seq.All(runs, func(c *results.Cell) bool {
 		isEarly := c.Verdict == evidence.Environment && len(c.Details.Faults) == 0
 		return isEarly && c.ReasonKind == ch.Head.ReasonKind && way(c) == way(ch.Head)
 	})
@@ -65,6 +66,7 @@ func (ch Change) metFault() bool {
 func (c *Comparison) noFaultMet() bool {
 	return slices.ContainsFunc(c.Changes, func(ch Change) bool {
 		isUnmet := ch.missedFault() || (ch.Kind == NotTested && ch.hasFault())
-		return isUnmet && !slices.ContainsFunc(c.Changes, func(other Change) bool { return other.metFault() && other.Head.Client == ch.Head.Client })
+		meets := func(other Change) bool { return other.metFault() && other.Head.Client == ch.Head.Client }
+		return isUnmet && !slices.ContainsFunc(c.Changes, meets)
 	})
 }

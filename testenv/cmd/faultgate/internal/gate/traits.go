@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -45,15 +46,21 @@ func (ch *Change) failBlockingTraits() {
 			if !t.Blocks || was == "" || was == t.Value {
 				continue
 			}
-			f := evidence.FailedCheck{
-				Check: "unchanged/" + evidence.CheckID(t.Name), Symptom: evidence.Violation,
-				Reason:   fmt.Sprintf("%s: %s, was %s", t.Name, t.Value, was),
-				Expected: fmt.Sprintf("%s: %s, as with the base", t.Name, was), Observed: t.Value,
-			}
-			c.FailedChecks = append(slices.Clip(c.FailedChecks), f)
-			c.Verdict, c.AtFault, c.Reason = evidence.NotRecovered, evidence.Client, cmp.Or(c.Reason, f.Reason)
+			failTrait(c, evidence.Violation, t.Name, was, t.Value)
 		}
 	}
+}
+
+// failTrait fails a run of head for a trait whose value differs from that of base.
+func failTrait(c *results.Cell, symptom evidence.Symptom, name, was, is string) {
+	f := evidence.FailedCheck{
+		Check: "unchanged/" + evidence.CheckID(name), Symptom: symptom,
+		Reason:   fmt.Sprintf("%s: %s, was %s", name, is, was),
+		Expected: fmt.Sprintf("%s: %s, as with the base", name, was), Observed: is,
+	}
+	c.FailedChecks = append(slices.Clip(c.FailedChecks), f)
+	c.Verdict, c.AtFault = evidence.NotRecovered, evidence.Client
+	c.Reason = cmp.Or(c.Reason, f.Reason)
 }
 
 // clientTrait identifies a trait across cases.
@@ -151,10 +158,13 @@ func quartile(samples []float64, n int) float64 {
 
 // median returns that of all samples, to three digits and with its unit.
 func median(traits []evidence.Trait) string {
-	var samples []float64
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(quartile(samplesOf(traits), 2), 'g', 3, 64), 64)
+	return strings.TrimSpace(strconv.FormatFloat(rounded, 'f', -1, 64) + " " + traits[0].Unit)
+}
+
+func samplesOf(traits []evidence.Trait) (samples []float64) {
 	for _, t := range traits {
 		samples = append(samples, t.Samples...)
 	}
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(quartile(samples, 2), 'g', 3, 64), 64)
-	return strings.TrimSpace(strconv.FormatFloat(rounded, 'f', -1, 64) + " " + traits[0].Unit)
+	return samples
 }

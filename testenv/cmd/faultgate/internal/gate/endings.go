@@ -1,0 +1,94 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// failNewHangs fails each run of head in which a call of an ordinary situation hangs or panics, unlike in any run of
+// base. That failure is repeated and confirmed like any other.
+func (ch *Change) failNewHangs() {
+	for _, c := range ch.HeadRuns.verdicts() {
+		for _, t := range c.Traits {
+			if t.Family != evidence.CallEndings || t.Returned() || !ch.BaseRuns.endBetterThan(t) {
+				continue
+			}
+			was := "not reached"
+			if base := ch.BaseRuns.traits(t.Name); len(base) > 0 {
+				was = describeEnding(base)
+			}
+			symptom := evidence.Stall
+			if t.Panicked() {
+				symptom = evidence.Panic
+			}
+			failTrait(c, symptom, t.Name, was, describeEnding([]evidence.Trait{t}))
+		}
+	}
+}
+
+// endBetterThan reports whether every run is clearly free of a call's hang or panic. A call that takes more than half
+// as long as the hang may only have been lucky.
+func (r Runs) endBetterThan(bad evidence.Trait) bool {
+	client, _, _ := strings.Cut(bad.Name, evidence.CallSeparator)
+	isBetter := func(t evidence.Trait) bool {
+		if bad.Panicked() {
+			return t.Returned() || (t.Name == bad.Name && !t.Panicked())
+		}
+		return bad.Value == evidence.Hangs && t.Returned() && isSlower([]evidence.Trait{bad}, []evidence.Trait{t})
+	}
+	return len(r.verdicts()) > 0 && seq.All(r.verdicts(), func(c *results.Cell) bool {
+		calls := seq.Filter(c.Traits, func(t evidence.Trait) bool { return t.Name == bad.Name })
+		if len(calls) == 0 { // The client has not got that far, so the calls that it has made stand for this one.
+			calls = seq.Filter(c.Traits, func(t evidence.Trait) bool { return strings.HasPrefix(t.Name, client+evidence.CallSeparator) })
+		}
+		return len(calls) > 0 && seq.All(calls, isBetter)
+	})
+}
+
+// isSlower reports whether each slow ending takes twice as long as each fast one, and at least a second more.
+func isSlower(slow, fast []evidence.Trait) bool {
+	high, low := samplesOf(slow), samplesOf(fast)
+	return len(high) > 0 && len(low) > 0 && growth{2, slowerBy}.from(slices.Max(low), slices.Min(high))
+}
+
+func describeEnding(runs []evidence.Trait) string {
+	switch t := runs[0]; {
+	case len(t.Samples) == 0, t.Panicked():
+		return t.Value
+	case t.Returned():
+		return fmt.Sprintf("%s (after %s)", t.Value, median(runs))
+	default:
+		return fmt.Sprintf("%s (still pending after %s)", t.Value, median(runs))
+	}
+}
+
+// changedEndings returns the calls that end in another way in all runs, and those that only end at another time.
+func changedEndings(cases []Change) (ways, times []suspect) {
+	for _, ch := range cases {
+		for _, t := range ch.HeadRuns.family(evidence.CallEndings) {
+			base, head := ch.BaseRuns.traits(t.Name), ch.HeadRuns.traits(t.Name)
+			was, is := steadyValue(base), steadyValue(head)
+			isSteady := was != "" && is != "" && min(len(base), len(head)) >= ch.runs()
+			if !isSteady {
+				continue
+			}
+			s := suspect{Change: ch, trait: t.Name, name: t.Name, base: describeEnding(base), head: describeEnding(head)}
+			if isSlower(head, base) {
+				s.weight = slices.Min(samplesOf(head)) - slices.Max(samplesOf(base))
+			}
+			switch {
+			case base[0].Panicked() && t.Panicked(): // Their messages name lines of the source.
+			case was != is && was != evidence.Unfinished && is != evidence.Unfinished:
+				ways = append(ways, s)
+			case base[0].Returned() && isSlower(head, base), t.Returned() && isSlower(base, head):
+				times = append(times, s)
+			}
+		}
+	}
+	return ways, times
+}
