@@ -84,6 +84,7 @@ runs:
           ~/go/pkg/mod/cache/download
         key: faultgate-${{ runner.os }}-${{ runner.arch }}-${{ steps.prepare.outputs.label }}-${{ steps.prepare.outputs.source }}-${{ hashFiles('**/go.sum') }}
         restore-keys: |
+          faultgate-${{ runner.os }}-${{ runner.arch }}-${{ steps.prepare.outputs.label }}-${{ steps.prepare.outputs.source }}-${{ hashFiles('**/go.sum') }}-
           faultgate-${{ runner.os }}-${{ runner.arch }}-${{ steps.prepare.outputs.label }}-
           faultgate-${{ runner.os }}-${{ runner.arch }}-
     - id: build
@@ -129,6 +130,7 @@ runs:
       run: |
         end() {
           echo "exit-code=$1" >> "$GITHUB_OUTPUT"
+          echo "brokers=$(find ~/.cache/brokerfault -name manifest.json -o -name '*.classes' 2> /dev/null | sort | cksum | cut -d ' ' -f 1)" >> "$GITHUB_OUTPUT"
           echo "$2Exit code $1: $3"
           exit "${4:-$1}"
         }
@@ -172,15 +174,18 @@ runs:
           4-*) end 4 "$not_judged" 'no test ran. With "own", the input "directory" names the tests module.' ;;
           *) end "$code" "$not_judged" "faultgate ended unexpectedly." ;;
         esac
-    # Also after a block, whose pull request is the one to run again.
+    # Also after a block, whose pull request is the one to run again. An entry cannot change, so its key names the
+    # brokers that it has, and a run that downloads another one saves a new entry.
     - uses: actions/cache/save@v6
-      if: ${{ !cancelled() && steps.run.outputs.exit-code != '' && steps.cache.outputs.cache-hit != 'true' }}
+      if: >-
+        !cancelled() && steps.run.outputs.exit-code != '' &&
+        steps.cache.outputs.cache-matched-key != format('{0}-{1}', steps.cache.outputs.cache-primary-key, steps.run.outputs.brokers)
       with:
         path: |
           ~/.cache/brokerfault
           ~/.cache/go-build
           ~/go/pkg/mod/cache/download
-        key: ${{ steps.cache.outputs.cache-primary-key }}
+        key: ${{ steps.cache.outputs.cache-primary-key }}-${{ steps.run.outputs.brokers }}
     - uses: actions/upload-artifact@v7
       if: ${{ !cancelled() && steps.run.outcome == 'failure' }}
       with:

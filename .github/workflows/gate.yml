@@ -70,12 +70,33 @@ jobs:
     timeout-minutes: 60
     steps:
       # A private submodule that no module needs must not fail the job. faultgate names one that is needed.
-      - uses: actions/checkout@v7
+      - id: checkout
+        uses: actions/checkout@v7
         continue-on-error: true
         with:
           fetch-depth: 0
           submodules: recursive
           token: ${{ secrets.token || github.token }}
+      # After one failed clone, Git has checked out no submodule.
+      - name: check out each submodule that can be read
+        if: steps.checkout.outcome == 'failure'
+        shell: bash
+        env:
+          TOKEN: ${{ secrets.token || github.token }}
+          GIT_TERMINAL_PROMPT: "0"
+        run: |
+          credentials=$(printf 'x-access-token:%s' "$TOKEN" | base64 -w 0)
+          echo "::add-mask::$credentials"
+          update() {
+            git -C "$1" ls-files -z --stage | sed -zn 's/^160000 [^\t]*\t//p' | while IFS= read -rd '' path; do
+              if git -C "$1" -c "http.$GITHUB_SERVER_URL/.extraheader=AUTHORIZATION: basic $credentials" \
+                -c "url.$GITHUB_SERVER_URL/.insteadOf=git@${GITHUB_SERVER_URL#*://}:" \
+                submodule update --init --force -- "$path" < /dev/null; then
+                update "$1/$path"
+              fi
+            done
+          }
+          update .
       # The action has to be that of this workflow's commit, also in a fork or a private copy.
       - uses: actions/checkout@v7
         with:

@@ -129,7 +129,43 @@ func TestReusableWorkflowPassesItsReleasedInputsToTheAction(t *testing.T) {
 		assert.Contains(t, a.Inputs, name)
 	}
 	assert.Equal(t, "recursive", steps[0].With["submodules"])
-	assert.Equal(t, "./"+steps[1].With["path"], steps[len(steps)-1].Uses)
+	assert.Equal(t, "./"+steps[2].With["path"], steps[len(steps)-1].Uses)
+}
+
+func TestUnreadableSubmoduleDoesNotLeaveTheOthersEmpty(t *testing.T) {
+	service, private, library, inner := newRemote(t), newRemote(t), newRemote(t), newRemote(t)
+	private.commit("README.md", "private\n")
+	inner.commit("inner.go", "package inner\n")
+	for _, pair := range [][2]remote{{library, inner}, {service, library}} {
+		pair[0].git("submodule", "--quiet", "add", "file://"+private.dir, "a")
+		pair[0].git("submodule", "--quiet", "add", "file://"+pair[1].dir, "the lib")
+		pair[0].commit("README.md", "public\n")
+	}
+	require.NoError(t, os.RemoveAll(private.dir))
+	t.Chdir(t.TempDir())
+	gitIn(t, ".", "clone", "--quiet", "file://"+service.dir, ".")
+	require.Error(t, exec.Command("git", "submodule", "update", "--init", "--force", "--recursive").Run(), "as in actions/checkout")
+	require.NoFileExists(t, "the lib/README.md")
+
+	step := stepNamed(t, "gate.yml", "compare", "check out each submodule that can be read")
+	got := step.run(t, `{"secrets": {"token": "t"}, "github": {"token": "g"}}`, "GITHUB_SERVER_URL=https://git.example")
+	require.Zero(t, got.code, got.log)
+	assert.FileExists(t, "the lib/the lib/inner.go")
+}
+
+func TestKeyOfTheActionsCacheChangesWithItsBrokers(t *testing.T) {
+	t.Chdir(t.TempDir())
+	installs(t, echoes)
+	home := t.TempDir()
+	key := func() string {
+		return runAction(t, map[string]string{"service": "a.yaml"}, "HOME="+home).outputs["brokers"]
+	}
+	empty := key()
+	jars := filepath.Join(home, ".cache/brokerfault/jars/kafka")
+	require.NoError(t, os.MkdirAll(jars, 0o700))
+	assert.Equal(t, empty, key())
+	require.NoError(t, os.WriteFile(filepath.Join(jars, "manifest.json"), nil, 0o600))
+	assert.NotEqual(t, empty, key())
 }
 
 // ordersCase is the team's own case. It fails if the client, the service or the library in the submodule is broken.

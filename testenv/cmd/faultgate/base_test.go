@@ -169,3 +169,33 @@ func TestAncestorOfHeadIsNotThatOfTheRemotesHead(t *testing.T) {
 	assert.Equal(t, parent+"\n", out)
 	assert.NotContains(t, words, "warning")
 }
+
+func TestPullRequestFetchesNeitherOldHistoryNorOtherBranches(t *testing.T) {
+	r := newRemote(t)
+	oldest := r.commit("go.mod", "module example.com/service\n")
+	for range 30 {
+		r.git("commit", "--quiet", "--allow-empty", "--message", "history")
+	}
+	r.git("switch", "--quiet", "--create", "other")
+	other := r.commit("other.go", "package main\n")
+	r.git("switch", "--quiet", "--detach", "main")
+	r.commit("README.md", "a service\n")
+	bump := r.commit("go.mod", "module example.com/service\n\ngo 1.25\n")
+	r.git("switch", "--quiet", "main")
+	base := r.commit("main.go", "package main\n")
+	r.git("switch", "--quiet", "--detach")
+	r.git("merge", "--quiet", "--message", "merge", bump)
+	merge := r.git("rev-parse", "HEAD")
+	r.git("update-ref", "refs/pull/1/merge", merge)
+	r.git("switch", "--quiet", "main")
+	t.Setenv("GITHUB_EVENT_NAME", "")
+	for _, target := range []string{"is the base", "has moved on"} {
+		r.checkout(t, merge)
+		out, _ := says(t, results.ExitOK, "base", "main")
+		assert.Equal(t, base+"\n", out, target)
+		fetched := gitIn(t, ".", "cat-file", "--batch-all-objects", "--batch-check")
+		assert.NotContains(t, fetched, oldest, target)
+		assert.NotContains(t, fetched, other, target)
+		r.commit("later.txt", target)
+	}
+}

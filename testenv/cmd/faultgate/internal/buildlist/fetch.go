@@ -59,6 +59,8 @@ func (c *Checkout) Base(ctx context.Context, revision string) (string, error) {
 func (c *Checkout) resolve(ctx context.Context, revision string) (string, error) {
 	branch := strings.TrimPrefix(strings.TrimPrefix(revision, "refs/heads/"), remote+"/")
 	tracking := "refs/remotes/" + remote + "/" + branch
+	// The first parent of a pull request's merge commit is on the branch, so the fetch of the branch stops there.
+	c.deepen(ctx, 1)
 	// A runner that keeps its checkout may have an old state of the branch.
 	notFetched := fetch(ctx, c.top, "+refs/heads/"+branch+":"+tracking)
 	for _, ref := range []string{tracking, "refs/heads/" + branch} {
@@ -93,8 +95,14 @@ func (c *Checkout) branchPoint(ctx context.Context, tip string) (string, error) 
 	if err != nil {
 		return "", fmt.Errorf("read HEAD: %w", err)
 	}
-	if base, err := mergeBase(ctx, c.top, tip, head); err == nil {
-		return base, nil
+	for commits := 16; ; commits *= 16 {
+		if base, err := mergeBase(ctx, c.top, tip, head); err == nil {
+			return base, nil
+		}
+		if commits > maxDeepening {
+			break
+		}
+		c.deepen(ctx, commits)
 	}
 	notFetched := c.unshallow(ctx)
 	base, err := mergeBase(ctx, c.top, tip, head)
@@ -104,10 +112,25 @@ func (c *Checkout) branchPoint(ctx context.Context, tip string) (string, error) 
 	return base, nil
 }
 
+// maxDeepening is the largest number of commits that is fetched in place of the whole history.
+const maxDeepening = 256
+
+// deepen fetches more of the history of HEAD in a shallow clone.
+func (c *Checkout) deepen(ctx context.Context, commits int) {
+	if head, err := c.Head(ctx); err == nil && c.isShallow(ctx) {
+		_ = fetch(ctx, c.top, head, fmt.Sprint("--deepen=", commits)) // The remote may not have HEAD; unshallow does not need it.
+	}
+}
+
+func (c *Checkout) isShallow(ctx context.Context) bool {
+	shallow, _ := git(ctx, c.top, "rev-parse", "--is-shallow-repository")
+	return shallow == "true"
+}
+
 // unshallow fetches the whole history of a shallow clone.
 func (c *Checkout) unshallow(ctx context.Context) error {
-	if shallow, err := git(ctx, c.top, "rev-parse", "--is-shallow-repository"); shallow != "true" {
-		return err
+	if !c.isShallow(ctx) {
+		return nil
 	}
 	return fetch(ctx, c.top, "+refs/heads/*:refs/remotes/"+remote+"/*", "--unshallow")
 }
