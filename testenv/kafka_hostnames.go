@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"runtime"
 	"slices"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/hostnames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Resolver returns a resolver for the names of brokers that are started with [KafkaSpec.HostNames]. It works within
@@ -54,7 +54,7 @@ func (k *Kafka) namedLinks(ids []int) ([]*link.Link, error) {
 func (k *Kafka) MoveHosts(ids ...int) Fault {
 	k.requireOwn("MoveHosts")
 	k.env.t.Helper()
-	if runtime.GOOS != "linux" {
+	if !platform.Linux {
 		k.env.Unsupported("a host can move only on Linux, which has loopback addresses besides 127.0.0.1")
 	}
 	var old []string

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
@@ -34,7 +35,7 @@ func NewMeter() *Meter { return &Meter{since: time.Now()} }
 // Measure returns the demand of these processes and their descendants since the last call. A process that has
 // exited counts as zero. The error is errors.ErrUnsupported on kernels without these counters, which is all but Linux.
 func (m *Meter) Measure(pids []int) (Demand, error) {
-	if _, err := os.Stat("/proc/self/schedstat"); err != nil {
+	if _, err := os.Stat("/proc/self/schedstat"); err != nil || !platform.Linux {
 		return Demand{}, fmt.Errorf("measure the demand for CPUs: %w", errors.ErrUnsupported)
 	}
 	families, err := withDescendants(pids)

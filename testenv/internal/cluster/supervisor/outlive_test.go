@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 func TestNothingOutlivesAProgramThatIsKilled(t *testing.T) {
@@ -55,6 +57,9 @@ func TestSupervisorHeedsNoInterrupt(t *testing.T) {
 // Only the kernel can kill the children then, and only Linux does. Processes that a leader forked
 // survive, and so does the directory, which the next session removes.
 func TestLeadersDoNotOutliveAKilledSupervisor(t *testing.T) {
+	if !platform.Linux {
+		t.Skip("not checked: only Linux ends a process with its parent")
+	}
 	root := t.TempDir()
 	cmd, state := startHelper(t, root, endNever)
 	killOrphans := func() { // the leaders' own children

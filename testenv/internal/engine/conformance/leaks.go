@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // leaks is what the checks of goroutines and connections need to know of a run.
@@ -100,6 +101,9 @@ func (r *Run) resources() map[string]int {
 // the leaks that Close would clean up. It counts rounds, not time, so load does not change its verdict.
 func withoutPileUp(n int, steps ...Step) Step {
 	return func(r *Run) {
+		if !platform.Linux {
+			r.env.Note("sockets that stay open after their connection has ended are not checked, since only Linux can count them")
+		}
 		r.Do(steps...)
 		base, rounds := r.resources(), 0
 		grown := func(context.Context) (int, error) {

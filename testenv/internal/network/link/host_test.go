@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 func dialError(address string, timeout time.Duration) error {
@@ -32,6 +34,9 @@ func TestDialOutcomeFollowsEveryChangeOfTheHost(t *testing.T) {
 		require.Equal(t, next.down || next.unreachable, l.Blocked())
 		for range 3 {
 			switch {
+			case next.unreachable && !platform.Linux && runtime.GOOS == "linux":
+				// Whether the dial times out is not checked: Linux refuses a SYN for a bound socket, which macOS drops.
+				require.ErrorIs(t, dialError(address, patience), syscall.ECONNREFUSED)
 			case next.unreachable:
 				var failure net.Error
 				require.ErrorAs(t, dialError(address, 30*time.Millisecond), &failure)

@@ -1,3 +1,5 @@
+//go:build !brokerfault_fallbacks
+
 package link
 
 import (

@@ -4,17 +4,17 @@ import (
 	"io"
 	"net"
 	"os"
-	"runtime"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 func TestWritesBlockWhileTheLinkDoesNotReadAndNothingIsLost(t *testing.T) {
-	if runtime.GOOS != "linux" {
+	if !platform.Linux {
 		t.Skip("only Linux shrinks the buffers")
 	}
 	const size = 1 << 20 // the usual buffers would take it

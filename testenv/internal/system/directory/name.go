@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Own is the path by which a process on Linux reaches its working directory, whatever the
@@ -49,5 +51,5 @@ func (d Directory) misnamed(part, why string) error {
 
 func hasOwn() bool {
 	_, err := os.Stat(Own)
-	return err == nil
+	return platform.Linux && err == nil
 }

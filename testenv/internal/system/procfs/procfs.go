@@ -2,9 +2,12 @@
 package procfs
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Processes returns the IDs of all processes. It fails on a system without /proc.
@@ -22,6 +25,9 @@ func ThreadFiles(pid int, name string) (paths []string) {
 }
 
 func numbersIn(dir string) (ids []int, err error) {
+	if !platform.Linux {
+		return nil, errors.ErrUnsupported
+	}
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
 		if id, err := strconv.Atoi(entry.Name()); err == nil {

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strconv"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
@@ -22,7 +22,7 @@ const freezeLimit = 5 * time.Second
 func awaitFrozen(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, freezeLimit)
 	defer cancel()
-	for !frozen(pid) || runtime.GOOS != "linux" && !stopped(ctx, pid) {
+	for !frozen(pid) || !platform.Linux && !stopped(ctx, pid) {
 		select {
 		case <-time.After(time.Millisecond):
 		case <-ctx.Done():

@@ -3,16 +3,17 @@ package process
 import (
 	"context"
 	"os/exec"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 func TestFrozenIsAProcessThatWasStopped(t *testing.T) {
-	if runtime.GOOS != "linux" {
+	if !platform.Linux {
 		t.Skip("there is no /proc")
 	}
 	cmd := exec.CommandContext(t.Context(), "sleep", "60")

@@ -1,0 +1,6 @@
+//go:build !brokerfault_fallbacks
+
+package platform
+
+// Linux reports whether /proc and the socket features of Linux are used.
+const Linux = true
