@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	goruntime "runtime"
 	"strconv"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
 )
 
 // engineCPUs returns the CPUs of the container engine, which may run in a smaller virtual machine.
@@ -27,7 +27,7 @@ func starts(runtime string) (scheduler.Turnstile, error) {
 	if err != nil {
 		return scheduler.Turnstile{}, err
 	}
-	cpus := goruntime.NumCPU()
+	cpus := cgroup.CPUs()
 	if runtime != auto.Process {
 		cpus = engineCPUs()
 	}

@@ -16,7 +16,7 @@ func newDoctor() *cobra.Command {
 		Use:     "doctor",
 		Short:   "check that this machine can run the cases",
 		Example: `  faultgate doctor`,
-		Long: "doctor checks the container engine, Java, Maven, memory, cache, ports, images, sessions and settings, and writes and\n" +
+		Long: "doctor checks Go, the engine, Java, Maven, memory, CPUs, cache, ports, images, sessions and settings, and writes and\n" +
 			"executes a file in the directories that a run works in. It leaves nothing behind. It exits with 0 if a run\n" +
 			"could work and 3 if not.",
 		Args: arguments(0, 0, "no arguments"),

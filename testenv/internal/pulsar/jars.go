@@ -13,9 +13,14 @@ func Jars(version string) (dist.Bill, error) {
 	if err := dist.CheckVersion("pulsar", version); err != nil {
 		return dist.Bill{}, err
 	}
+	java := 0
+	if !dist.Before(version, 5) {
+		java = 21
+	}
 	return dist.Bill{
 		Broker:  "pulsar",
 		Version: version,
+		Java:    java,
 		// Without Pulsar's own dependencyManagement the version ranges inside gRPC conflict, and
 		// Maven 3.8 searches forever instead of reporting the conflict.
 		Imports:   []dist.Coordinate{{Group: group, Artifact: "pulsar", Version: version}},

@@ -3,6 +3,7 @@ package dist
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,8 @@ const tarBlock = 512
 // directory. An image build reads it twice (first for the Dockerfile, then to send it), and this
 // needs neither 240 MB of memory nor a second copy on disk. It is not safe for concurrent use.
 type Archive struct {
+	// mode is that of all files. Zero means 0644.
+	mode   int64
 	pieces []piece
 	size   int64
 	offset int64
@@ -36,6 +39,18 @@ var (
 	_ io.ReadSeekCloser = (*Archive)(nil)
 	_ io.ReaderAt       = (*os.File)(nil)
 )
+
+// Pack returns an archive of files, by their names in it. Only root can read and execute them.
+func Pack(files map[string]string) (*Archive, error) {
+	a := &Archive{mode: 0o700}
+	for name, path := range files {
+		if err := a.addFile(name, path); err != nil {
+			return nil, err
+		}
+	}
+	a.finish()
+	return a, nil
+}
 
 // Size returns the archive's length in bytes.
 func (a *Archive) Size() int64 { return a.size }
@@ -141,7 +156,7 @@ func (a *Archive) addFile(name, path string) error {
 // jars give the same bytes.
 func (a *Archive) addHeader(name string, size int64) error {
 	var buffer bytes.Buffer
-	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o644, ModTime: time.Unix(0, 0)}
+	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: cmp.Or(a.mode, 0o644), ModTime: time.Unix(0, 0)}
 	if err := tar.NewWriter(&buffer).WriteHeader(&header); err != nil {
 		return fmt.Errorf("write a build context: %w", err)
 	}

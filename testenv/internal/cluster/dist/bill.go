@@ -22,6 +22,14 @@ type Bill struct {
 	Artifacts []Coordinate
 	// Without are groups to exclude from the dependencies of all artifacts.
 	Without []string
+	// Java is the oldest release of Java that runs the jars. Zero means OldestJava.
+	Java int
 	// Image is the image that has the jars already. The zero value means that Maven gets them.
 	Image Image
 }
+
+// OldestJava is the oldest release of Java that brokers are started with.
+const OldestJava = 17
+
+// JavaNeeded returns the oldest release of Java that the distribution can be started with.
+func (b Bill) JavaNeeded() int { return max(b.Java, OldestJava) }

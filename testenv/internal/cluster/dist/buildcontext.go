@@ -3,18 +3,13 @@ package dist
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 )
 
 // LibDir is the directory of the jars in an image.
 const LibDir = "/opt/brokerfault/lib"
-
-// DefaultMavenImage is the image in which BuildStage runs Maven by default.
-const DefaultMavenImage = "maven:3-eclipse-temurin-17"
 
 // ClassDir is the directory of the class-data archives in an image: MAIN.jsa for each main class.
 const ClassDir = "/opt/brokerfault/classes"
@@ -48,46 +43,11 @@ func (j Jars) BuildContext(base string) (*Archive, error) {
 	return a, nil
 }
 
-// BuildStage returns the context of an image build like that of BuildContext, with a first stage
-// that runs Maven in the given image; empty means DefaultMavenImage. It needs only Docker, but it
-// does not use the jars in the cache or the user's Maven settings.
-func (b Bill) BuildStage(base, maven string) (*Archive, error) {
-	if maven == "" {
-		maven = DefaultMavenImage
-	}
-	for _, image := range []string{base, maven} {
-		if err := checkImage(image); err != nil {
-			return nil, err
-		}
-	}
-	text := fmt.Sprintf(`FROM %s AS jars
-WORKDIR /brokerfault
-COPY %s .
-COPY %s %s
-RUN mvn %s -DoutputDirectory=/brokerfault/lib
-FROM %s
-COPY --from=jars /brokerfault/lib/ %s/
-`, maven, pomFile, jvmFile, jvmFile, strings.Join(goal, " "), base, LibDir)
-	a := &Archive{}
-	if err := a.addBytes(dockerfile, []byte(text)); err != nil {
-		return nil, err
-	}
-	if err := a.addBytes(pomFile, b.POM()); err != nil {
-		return nil, err
-	}
-	if err := a.addBytes(jvmFile, []byte(jvmFlags)); err != nil {
-		return nil, err
-	}
-	a.finish()
-	return a, nil
-}
-
-// ClassContext returns the context of an image build that adds class-data archives, created by
-// the image's own Java, to an image of BuildContext or BuildStage. lists maps main classes to
-// files with the names of classes. dump has the arguments with which java creates an archive from
-// a list; the shell variables list, archive and classpath hold the two file names and the class
-// path. A program whose archive cannot be created goes without.
-func ClassContext(image string, lists map[string]string, dump []string) (*Archive, error) {
+// ClassContext returns the context of an image build that adds the class-data archive of a main class, created by
+// the image's own Java, to an image of BuildContext. list is a file with the names of classes. dump has the arguments
+// with which java creates an archive from a list; the shell variables list, archive and classpath hold the two file
+// names and the class path. A program whose archive cannot be created goes without.
+func ClassContext(image, main, list string, dump []string) (*Archive, error) {
 	if err := checkImage(image); err != nil {
 		return nil, err
 	}
@@ -103,10 +63,8 @@ RUN cd %s && %s && %s && \
 	if err := a.addBytes(dockerfile, []byte(text)); err != nil {
 		return nil, err
 	}
-	for _, main := range slices.Sorted(maps.Keys(lists)) {
-		if err := a.addFile("classes/"+main+".classes", lists[main]); err != nil {
-			return nil, err
-		}
+	if err := a.addFile("classes/"+main+".classes", list); err != nil {
+		return nil, err
 	}
 	a.finish()
 	return a, nil

@@ -52,28 +52,9 @@ func TestJarThatShrinksWhileReadIsAnError(t *testing.T) {
 	require.ErrorContains(t, err, "b-1.jar")
 }
 
-func TestBuildStageRunsTheSameGoalInAnImage(t *testing.T) {
-	bill := pulsar302
-	archive, err := bill.BuildStage("eclipse-temurin:17-jre", "")
-	require.NoError(t, err)
-	files := untar(t, archive)
-	require.Equal(t, string(bill.POM()), files["pom.xml"])
-	require.Equal(t, "-XX:TieredStopAtLevel=1\n", files[".mvn/jvm.config"])
-	require.Equal(t, `FROM maven:3-eclipse-temurin-17 AS jars
-WORKDIR /brokerfault
-COPY pom.xml .
-COPY .mvn/jvm.config .mvn/jvm.config
-RUN mvn -B --strict-checksums -Dstyle.color=never -f pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=/brokerfault/lib
-FROM eclipse-temurin:17-jre
-COPY --from=jars /brokerfault/lib/ /opt/brokerfault/lib/
-`, files["Dockerfile"])
-}
-
 func TestImageNameCannotAddALineToTheDockerfile(t *testing.T) {
 	for _, image := range []string{"", "a\nRUN x", "a b", "-x", "a$X"} {
 		_, err := Jars{Names: []string{"a.jar"}}.BuildContext(image)
-		require.ErrorContains(t, err, "not an image reference", "%q", image)
-		_, err = pulsar302.BuildStage("base", "x"+image+"\n")
 		require.ErrorContains(t, err, "not an image reference", "%q", image)
 	}
 	_, err := Jars{}.BuildContext("base")
@@ -101,7 +82,7 @@ func untar(t *testing.T, r io.Reader) map[string]string {
 func TestClassContextMakesEachArchiveOrGoesWithout(t *testing.T) {
 	list := filepath.Join(t.TempDir(), "list")
 	require.NoError(t, os.WriteFile(list, []byte("java/lang/Object id: 0\n"), 0o644))
-	archive, err := ClassContext("brokerfault/kafka:3.9.2-0", map[string]string{"kafka.Kafka": list}, []string{"-Xshare:dump", `"$list"`, `"$archive"`})
+	archive, err := ClassContext("brokerfault/kafka:3.9.2-0", "kafka.Kafka", list, []string{"-Xshare:dump", `"$list"`, `"$archive"`})
 	require.NoError(t, err)
 	defer archive.Close()
 	files := untar(t, archive)
@@ -109,6 +90,6 @@ func TestClassContextMakesEachArchiveOrGoesWithout(t *testing.T) {
 	require.Contains(t, files["Dockerfile"], `java -Xshare:dump "$list" "$archive" >"$list.log" 2>&1 || rm -f "$archive"`)
 	require.Equal(t, "java/lang/Object id: 0\n", files["classes/kafka.Kafka.classes"])
 
-	_, err = ClassContext("evil\nRUN x", nil, nil)
+	_, err = ClassContext("evil\nRUN x", "", "", nil)
 	require.ErrorContains(t, err, "is not an image reference")
 }

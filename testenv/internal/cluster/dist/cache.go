@@ -40,12 +40,22 @@ type Cache struct {
 	every time.Duration
 	// mavenLock is the file that is locked while Maven runs; empty means that in the user's ~/.m2.
 	mavenLock string
+	// isolated means that Run has a Maven and a local repository of its own.
+	isolated bool
 }
 
 // WithProgress returns the same cache with another receiver of progress messages.
 func (c *Cache) WithProgress(progress func(format string, args ...any)) *Cache {
 	with := *c
 	with.Progress = progress
+	return &with
+}
+
+// WithIsolatedMaven returns the same cache with a Maven that shares no files with this machine. run has to give it
+// the ProjectFiles of its directory, and copy the jars back there.
+func (c *Cache) WithIsolatedMaven(run Runner) *Cache {
+	with := *c
+	with.Run, with.isolated = run, true
 	return &with
 }
 

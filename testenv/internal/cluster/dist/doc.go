@@ -10,8 +10,7 @@
 //	jars, err := cache.Jars(ctx, bill)
 //
 // For containers, the same jars become the context of an image build ([Jars.BuildContext]). On a
-// machine with Docker but without Maven, a stage of that build runs Maven instead
-// ([Bill.BuildStage]).
+// machine with Docker but without Maven, Maven runs in a container ([Cache.WithIsolatedMaven]).
 //
 // # Layout of the cache
 //

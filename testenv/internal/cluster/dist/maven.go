@@ -28,7 +28,10 @@ const (
 	jvmFlags = "-XX:TieredStopAtLevel=1\n"
 )
 
-// goal has Maven's arguments, here and in an image build.
+// ProjectFiles are the files that Maven reads in its working directory.
+var ProjectFiles = []string{pomFile, jvmFile}
+
+// goal has Maven's arguments.
 var goal = []string{"-B", strictChecksums, "-Dstyle.color=never", "-f", pomFile, "dependency:copy-dependencies", "-DincludeScope=runtime"}
 
 // maven puts the jars of a bill into dir, which must be empty.
@@ -43,14 +46,16 @@ func (c *Cache) maven(ctx context.Context, b Bill, dir string) error {
 	if err := writeProject(dir, b); err != nil {
 		return c.writing(err)
 	}
-	unlock, err := c.lock(ctx, c.lockOfMaven(), "Maven, which runs for other jars")
-	if err != nil {
-		return err
+	if !c.isolated {
+		unlock, err := c.lock(ctx, c.lockOfMaven(), "Maven, which runs for other jars")
+		if err != nil {
+			return err
+		}
+		defer unlock()
 	}
-	defer unlock()
 
 	out := dir
-	if strings.Contains(dir, "${") {
+	if c.isolated || strings.Contains(dir, "${") {
 		out = "." // Maven runs there, and would expand the name
 	}
 	args := append(append([]string{mvn}, goal...), "-DoutputDirectory="+out)
@@ -104,6 +109,9 @@ func writeProject(dir string, b Bill) error {
 func FindMaven() (string, error) { return findMaven("mvn") }
 
 func (c *Cache) findMaven() (string, error) {
+	if c.isolated {
+		return "mvn", nil
+	}
 	if c.Maven == "" {
 		return FindMaven()
 	}

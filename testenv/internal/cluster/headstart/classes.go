@@ -2,8 +2,6 @@ package headstart
 
 import (
 	"bytes"
-	"path/filepath"
-	"strings"
 )
 
 // listSuffix ends the name of a list of classes.
@@ -49,16 +47,4 @@ func (s Store) KeepClasses(main string, list []byte) error {
 		return err
 	}
 	return s.seal(main + listSuffix)
-}
-
-// Lists returns the paths of all saved lists, by main class.
-func (s Store) Lists() map[string]string {
-	lists := map[string]string{}
-	for _, path := range s.glob("*" + listSuffix) {
-		main := strings.TrimSuffix(filepath.Base(path), listSuffix)
-		if _, whole := s.Classes(main); whole {
-			lists[main] = path
-		}
-	}
-	return lists
 }

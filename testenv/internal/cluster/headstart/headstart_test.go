@@ -132,9 +132,11 @@ func TestDamagedListIsNotUsedAndKeptAnew(t *testing.T) {
 	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
 	list, _ := s.Classes(main)
 	require.NoError(t, os.WriteFile(list, []byte("x"), 0o644))
-	require.Empty(t, s.Lists())
+	_, there := s.Classes(main)
+	require.False(t, there)
 	require.NoError(t, s.KeepClasses(main, []byte("B\n")))
-	require.Equal(t, map[string]string{main: list}, s.Lists())
+	_, there = s.Classes(main)
+	require.True(t, there)
 }
 
 func TestSetupIsKeptByWhatItDependsOn(t *testing.T) {

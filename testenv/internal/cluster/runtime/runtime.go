@@ -67,7 +67,7 @@ type Node interface {
 	// Keep saves what this start found out, so that later starts of the same jars are faster.
 	// Call it once the node is ready.
 	Keep(ctx context.Context) error
-	// Address returns the host:port, on loopback, at which this machine reaches a port of the
+	// Address returns the host:port at which this machine reaches a port of the
 	// node now. A restart may change it.
 	Address(port string) (string, error)
 	// LogFile returns the path of the file on this machine that holds the node's output.

@@ -76,7 +76,7 @@ func (b *bench) examine() (Report, map[string]Check) {
 	began := time.Now()
 	out, err := cmd.Output()
 	require.NoError(b.t, err, string(out))
-	require.Less(b.t, time.Since(began), 2*limit)
+	require.Less(b.t, time.Since(began), 4*limit, "a ping of the engine takes up to twice the limit")
 	var r Report
 	require.NoError(b.t, json.Unmarshal(out, &r))
 	all := map[string]Check{}
@@ -141,13 +141,14 @@ func TestAutoTakesContainersWhereAnEngineAnswers(t *testing.T) {
 	require.Equal(t, "container", r.Runtime)
 	require.Contains(t, all["engine"].Finding, "99.1 at "+b.engine+", found by DOCKER_HOST")
 	require.Equal(t, Warn, all["java"].Status)
-	require.Equal(t, Warn, all["maven"].Status)
-	require.Contains(t, all["maven"].Finding, "build stage with the image maven:")
+	require.Contains(t, all["route"].Finding, "published on 127.0.0.1")
+	require.Contains(t, all["maven"].Finding, "container of the image maven:")
 	require.Equal(t, "1 broker images, 1.0 GB", all["images"].Finding)
 	require.Contains(t, all["sessions"].Finding, "1 containers")
 }
 
 func TestEngineThatHangsIsToldAndNotWaitedFor(t *testing.T) {
+	t.Parallel()
 	socket := filepath.Join(t.TempDir(), "engine")
 	l, err := net.Listen("unix", socket)
 	require.NoError(t, err)
@@ -163,6 +164,7 @@ func TestEngineThatHangsIsToldAndNotWaitedFor(t *testing.T) {
 }
 
 func TestProgramsThatHangAreNotWaitedFor(t *testing.T) {
+	t.Parallel()
 	b := newBench(t)
 	sleep, err := exec.LookPath("sleep")
 	require.NoError(t, err)
@@ -193,7 +195,7 @@ func TestNowhereToRunNamesBothWays(t *testing.T) {
 		require.Equal(t, Missing, all[name].Status, name)
 	}
 	require.Contains(t, all["java"].Finding, "is Java 11: install Java 17 or newer")
-	require.Contains(t, all["runtime"].Remedy, "start Docker, or install Java 17")
+	require.Contains(t, all["runtime"].Remedy, "or install Java 17")
 	require.Contains(t, r.Text(), "a run could not work")
 }
 
@@ -205,7 +207,7 @@ func TestMavenIsNotNeededForWhatIsInTheCache(t *testing.T) {
 		// This is the smallest zip file, without entries.
 		return os.WriteFile(filepath.Join(dir, "a.jar"), []byte("PK\x05\x06"+strings.Repeat("\x00", 18)), 0o600)
 	}}
-	b.env = []string{"BROKERFAULT_BACKEND=process", "BROKERFAULT_CACHE=" + cache.Dir}
+	b.env = []string{"BROKERFAULT_CACHE=" + cache.Dir}
 	r, all := b.examine()
 	require.False(t, r.Fit)
 	require.Equal(t, Missing, all["maven"].Status)
@@ -305,5 +307,40 @@ func TestTableFitsItsWidth(t *testing.T) {
 		for line := range strings.Lines(r.Text()) {
 			require.LessOrEqual(t, utf8.RuneCountInString(strings.TrimSpace(line)), most, line)
 		}
+	}
+}
+
+func TestOldGoIsMissingUnlessItDownloadsANewerOne(t *testing.T) {
+	for have, want := range map[[2]string]Status{
+		{"go1.25.10", "local"}: Missing, {"go1.25.10", "path"}: Missing, {"go1.26rc1", "local"}: Missing, {"go1.9", "auto"}: Missing,
+		{"go1.25.10", "auto"}: Warn, {"go1.24.1", "go1.24.1+auto"}: Warn,
+		{"go1.26.0", "local"}: OK, {"go1.26.3-X:nodwarf5", "local"}: OK, {"devel go1.27-0a1b2c", "local"}: OK,
+	} {
+		b := newBench(t)
+		b.program("go", "case $* in version) echo go version "+have[0]+" linux/amd64;; *GOTOOLCHAIN) echo "+have[1]+";; esac")
+		_, all := b.examine()
+		require.Equal(t, want, all["go"].Status, have)
+	}
+	module, err := os.ReadFile("../../../../../go.mod")
+	require.NoError(t, err)
+	require.Contains(t, string(module), "\ngo "+strings.TrimPrefix(oldestGo, "go")+"\n")
+}
+
+func TestJavaIsMissingIfTheBrokerNeedsANewerOne(t *testing.T) {
+	b := newBench(t)
+	b.env = []string{"BROKERFAULT_PULSAR=5.0.0-M1"}
+	r, all := b.examine()
+	require.False(t, r.Fit)
+	require.Contains(t, all["java"].Finding, "needs Java 21")
+}
+
+func TestLimitsOfTheCgroupAreJudged(t *testing.T) {
+	r := &Report{}
+	judgeMemory(r, 256<<20, 0)
+	judgeMemory(r, 1<<30, 0)
+	judgeCPUs(r, 0.5)
+	for i, want := range []Status{Missing, Warn, Warn} {
+		require.Equal(t, want, r.Checks[i].Status)
+		require.Contains(t, r.Checks[i].Finding, "the cgroup's limit is")
 	}
 }

@@ -4,14 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"go/version"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -30,7 +34,8 @@ func Examine(ctx context.Context) *Report {
 	m.judgeEngineDisk(r)
 	m.judgeTemp(ctx, r)
 	m.judgeBuild(ctx, r)
-	judgeMemory(r, m.engine.Memory)
+	judgeMemory(r, cgroup.Own().Memory, m.engine.Memory)
+	judgeCPUs(r, cgroup.Own().CPUs)
 	judgePorts(ctx, r)
 	m.judgeSessions(ctx, r)
 	r.Fit = !slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Status == Missing })
@@ -50,24 +55,40 @@ func (m *machine) judgeSettings(r *Report) {
 	r.add("settings", OK, fmt.Sprintf("%s; brokers: kafka %s, pulsar %s, rocketmq %s", finding, s.Kafka, s.Pulsar, s.RocketMQ), "")
 }
 
+// oldestGo is the version in go.mod.
+const oldestGo = "go1.26.0"
+
+var goVersion = regexp.MustCompile(`go1\.[0-9a-z.]+`)
+
 func (m *machine) judgeGo(r *Report) {
+	const remedy = "install " + oldestGo + " or newer and put it in PATH"
 	if m.goTool.err != nil {
-		r.add("go", Missing, m.goTool.err.Error(), "install Go 1.26 or newer and put it in PATH")
+		r.add("go", Missing, m.goTool.err.Error(), remedy)
 		return
 	}
-	r.add("go", OK, m.goTool.version+", "+m.goTool.path, "")
+	finding := m.goTool.version + ", " + m.goTool.path
+	switch found := goVersion.FindString(m.goTool.version); {
+	case found == "" || version.Compare(found, oldestGo) >= 0:
+		r.add("go", OK, finding, "")
+	case version.Compare(found, "go1.21") < 0: // It cannot download a toolchain.
+		r.add("go", Missing, finding+"; the tests need "+oldestGo, remedy)
+	case strings.HasSuffix(m.toolchain, "auto"):
+		r.add("go", Warn, finding+"; it has to download "+oldestGo+" for the tests", "")
+	default:
+		r.add("go", Missing, finding+"; the tests need "+oldestGo+", and GOTOOLCHAIN is "+m.toolchain, remedy+", or set GOTOOLCHAIN=auto")
+	}
 }
 
 // judgeRuntime reports where brokers would run, and why.
 func (m *machine) judgeRuntime(r *Report) {
-	const remedy = "start Docker, or install Java 17 or newer and Maven (Debian: openjdk-17-jre-headless, maven)"
+	const remedy = "make the engine usable as its row says, or install Java 17 or newer and Maven (Debian: openjdk-17-jre-headless, maven)"
 	set := m.settings.Runtime
 	if set != auto.Auto {
 		r.Runtime = set
 		r.add("runtime", OK, set+", by BROKERFAULT_BACKEND; "+m.ofAuto(), "")
 		return
 	}
-	chosen, err := auto.Choose(m.noEngine, m.noProcesses())
+	chosen, err := m.choose()
 	r.Runtime = chosen
 	if err != nil {
 		r.add("runtime", Missing, m.ofAuto(), remedy)
@@ -78,24 +99,24 @@ func (m *machine) judgeRuntime(r *Report) {
 
 // ofAuto returns the runtime that auto selects here.
 func (m *machine) ofAuto() string {
-	chosen, err := auto.Choose(m.noEngine, m.noProcesses())
+	chosen, err := m.choose()
 	switch {
 	case err != nil:
-		return "auto finds nowhere to run a broker: no engine, and not both of Java 17 and Maven"
+		return "auto finds nowhere to run a broker: no engine, and no Java 17"
 	case chosen == auto.Container:
 		return "auto uses containers: an engine responds"
+	case m.noEngine == nil:
+		return "auto uses processes: Java and Maven are installed, and the engine is not local"
 	}
-	return "auto uses processes: no engine responds, and Java and Maven are installed"
+	return "auto uses processes: no engine responds, and Java is installed"
 }
 
-func (m *machine) noProcesses() error {
-	if m.noJava != nil {
-		return m.noJava
-	}
+func (m *machine) choose() (string, error) {
+	found := auto.Machine{Route: m.engine.Route, NoEngine: m.noEngine, NoJava: m.noJava}
 	if errors.Is(m.maven.err, dist.ErrNoMaven) {
-		return m.maven.err
+		found.NoMaven = m.maven.err
 	}
-	return nil
+	return found.Choose()
 }
 
 // lacking returns the status of something that is missing: Warn if the chosen runtime does not
@@ -113,12 +134,27 @@ func (m *machine) judgeEngine(r *Report) {
 		return
 	}
 	r.add("engine", OK, fmt.Sprintf("%s at %s, found by %s", m.engine.Version, m.engine.Host, m.engine.FoundBy), "")
+	if r.Runtime != auto.Container {
+		return
+	}
+	status := OK
+	if m.engine.Route.Exposed {
+		status = Warn
+	}
+	r.add("route", status, m.engine.Route.String(), "")
 }
 
 func (m *machine) judgeJava(r *Report) {
 	if m.noJava != nil {
 		r.add("java", lacking(r.Runtime != auto.Container), m.noJava.Error(), "")
 		return
+	}
+	for _, wanted := range m.settings.Brokers() {
+		bill, _ := catalogue.Jars(wanted.Broker, wanted.Version) // An image has its own Java.
+		if err := m.java.Runs(bill); err != nil {
+			r.add("java", lacking(r.Runtime != auto.Container), err.Error(), "")
+			return
+		}
 	}
 	r.add("java", OK, m.java.Version+", "+m.java.Path, "")
 }
@@ -133,8 +169,8 @@ func (m *machine) judgeMaven(r *Report) {
 	switch {
 	case m.maven.err == nil:
 		r.add("maven", OK, m.maven.version+", "+m.maven.path, "")
-	case r.Runtime == auto.Container:
-		r.add("maven", Warn, m.maven.err.Error()+"; jars come from a build stage with the image "+dist.DefaultMavenImage, remedy)
+	case r.Runtime == auto.Container && errors.Is(m.maven.err, dist.ErrNoMaven):
+		r.add("maven", OK, "not installed; it runs in a container of the image "+container.MavenImage, "")
 	default:
 		r.add("maven", lacking(!m.allCached()), m.maven.err.Error()+"; only what is in the cache can run", remedy)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// limit is the timeout of calls to other programs and to the engine.
+// limit is the timeout of calls to other programs. The engine has limits of its own.
 const limit = 5 * time.Second
 
 // program is a program in PATH, or the reason why it cannot be used.
@@ -37,16 +37,18 @@ type machine struct {
 	maven    program
 	goTool   program
 	goTmpDir string // GOTMPDIR of go env
+	// toolchain is GOTOOLCHAIN of go env.
+	toolchain string
 }
 
 // look runs all slow checks concurrently.
-func look(ctx context.Context) *machine {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func look(parent context.Context) *machine {
+	ctx, cancel := context.WithTimeout(parent, limit)
 	defer cancel()
 	m := &machine{}
 	m.settings, m.wrong = settings.FromEnvironment()
 	var all sync.WaitGroup
-	all.Go(func() { m.engine, m.noEngine = container.Look(ctx, m.settings.BaseImage) })
+	all.Go(func() { m.engine, m.noEngine = container.Look(parent, m.settings.BaseImage) })
 	all.Go(func() { m.java, m.noJava = process.FindJava(ctx) })
 	all.Go(func() {
 		if m.maven.path, m.maven.err = dist.FindMaven(); m.maven.err == nil {
@@ -57,6 +59,7 @@ func look(ctx context.Context) *machine {
 		if m.goTool.path, m.goTool.err = exec.LookPath("go"); m.goTool.err == nil {
 			m.goTool.version, m.goTool.err = firstLine(ctx, m.goTool.path, "version")
 			m.goTmpDir, _ = firstLine(ctx, m.goTool.path, "env", "GOTMPDIR")
+			m.toolchain, _ = firstLine(ctx, m.goTool.path, "env", "GOTOOLCHAIN")
 		}
 	})
 	all.Wait()

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"runtime"
 
 	"github.com/shirou/gopsutil/v4/mem"
 
@@ -18,14 +19,24 @@ const enoughMemory = 2 << 30
 // enoughForComparison is the memory in bytes that both sides of a comparison need together.
 const enoughForComparison = 4 << 30
 
-// judgeMemory checks this machine, and the engine's VM if that has less. engine is zero without one.
-func judgeMemory(r *Report, engine uint64) {
+// leastMemory is the memory in bytes below which a broker or the linker is killed.
+const leastMemory = 512 << 20
+
+// judgeMemory checks this machine, the limit of the cgroup, and the engine's VM. engine is zero without one.
+func judgeMemory(r *Report, limit, engine uint64) {
 	v, err := mem.VirtualMemory()
 	if err != nil {
 		r.add("memory", Warn, fmt.Sprintf("cannot read the free memory: %v", err), "")
 		return
 	}
 	finding := fmt.Sprintf("%s of %s available", directory.Size(v.Available), directory.Size(v.Total))
+	if limit < v.Total {
+		finding = fmt.Sprintf("the cgroup's limit is %s; the machine has %s", directory.Size(limit), finding)
+	}
+	if limit < enoughMemory {
+		r.add("memory", lacking(limit < leastMemory), finding, "raise the limit of this job to "+directory.Size(int64(enoughForComparison)))
+		return
+	}
 	if engine > 0 && engine < min(v.Available, enoughForComparison) {
 		r.add("memory", Warn, finding+", but the container engine has only "+directory.Size(engine),
 			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+" (colima start --memory 6, or Resources in Docker Desktop)")
@@ -36,6 +47,20 @@ func judgeMemory(r *Report, engine uint64) {
 		return
 	}
 	r.add("memory", OK, finding, "")
+}
+
+// judgeCPUs checks the machine, and the limit of the cgroup.
+func judgeCPUs(r *Report, limit float64) {
+	cpus := float64(runtime.NumCPU())
+	finding := fmt.Sprint(cpus)
+	if limit < cpus {
+		finding = fmt.Sprintf("the cgroup's limit is %.3g; the machine has %v", limit, cpus)
+	}
+	if min(cpus, limit) < 2 {
+		r.add("cpus", Warn, finding+"; a run keeps 2 busy", "give this job 2 CPUs, or lengthen the time limits with BROKERFAULT_SCALE")
+		return
+	}
+	r.add("cpus", OK, finding, "")
 }
 
 func judgePorts(ctx context.Context, r *Report) {

@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -25,12 +24,9 @@ func (s *Suite) CheckDirectories(ctx context.Context, in settings.Settings) erro
 			return err
 		}
 	}
-	if in.Runtime == auto.Container {
+	// A test reports it if there is no runtime.
+	if chosen, _ := auto.Resolve(ctx, in.Runtime); chosen == auto.Container {
 		return nil
 	}
-	err := directory.CheckProcesses(ctx, in.Cache)
-	if err != nil && in.Runtime == auto.Auto && container.Answers(ctx) == nil {
-		return nil
-	}
-	return err
+	return directory.CheckProcesses(ctx, in.Cache)
 }

@@ -5,6 +5,7 @@ package auto
 import (
 	"context"
 	"fmt"
+	"os"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
@@ -51,16 +52,9 @@ func New(ctx context.Context, c Choice) (runtime.Runtime, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen := c.Runtime
-	if chosen == Auto {
-		noEngine := container.Answers(ctx)
-		var noProcesses error
-		if noEngine != nil {
-			noProcesses = Processes(ctx)
-		}
-		if chosen, err = Choose(noEngine, noProcesses); err != nil {
-			return nil, err
-		}
+	chosen, err := Resolve(ctx, c.Runtime)
+	if err != nil {
+		return nil, err
 	}
 	if chosen == Container {
 		return container.New(ctx, container.Options{Cache: cache, Base: c.BaseImage})
@@ -68,25 +62,45 @@ func New(ctx context.Context, c Choice) (runtime.Runtime, error) {
 	return process.New(ctx, cache)
 }
 
-// Processes returns an error that says what is missing to run brokers of any version as
-// processes.
-func Processes(ctx context.Context) error {
-	if _, err := process.FindJava(ctx); err != nil {
-		return err
+// exposureWarning is printed once for each process.
+var exposureWarning sync.Once
+
+// Resolve returns the runtime that a value of BROKERFAULT_BACKEND stands for on this machine. It warns if other
+// hosts will reach the brokers.
+func Resolve(ctx context.Context, backend string) (string, error) {
+	if backend == Process {
+		return Process, nil
 	}
-	_, err := dist.FindMaven()
-	return err
+	var m Machine
+	m.Route, m.NoEngine = container.FindRoute(ctx)
+	chosen, err := Container, m.NoEngine
+	if backend == Auto && !m.Route.Local {
+		_, m.NoJava = process.FindJava(ctx)
+		_, m.NoMaven = dist.FindMaven()
+		chosen, err = m.Choose()
+	}
+	if chosen == Container && m.Route.Exposed {
+		exposureWarning.Do(func() { fmt.Fprintln(os.Stderr, "warning:", m.Route) })
+	}
+	return chosen, err
 }
 
-// Choose returns the runtime that Auto stands for. Each error says why that runtime cannot be
-// used; nil means that it can.
-func Choose(noEngine, noProcesses error) (string, error) {
+// Machine is what Auto chooses by. Each error says why something cannot be used; nil means that it can.
+type Machine struct {
+	Route                     container.Route
+	NoEngine, NoJava, NoMaven error
+}
+
+// Choose returns the runtime that Auto stands for. Java with Maven is preferred to an engine that is not local, whose
+// brokers others may reach. Java alone runs the jars in the cache.
+func (m Machine) Choose() (string, error) {
+	runsAnyVersion := m.NoJava == nil && m.NoMaven == nil
 	switch {
-	case noEngine == nil:
+	case m.NoEngine == nil && (m.Route.Local || !runsAnyVersion):
 		return Container, nil
-	case noProcesses == nil:
+	case m.NoJava == nil:
 		return Process, nil
 	}
 	return "", fmt.Errorf("nowhere to run a broker; a container engine or Java 17 with Maven is needed:\n"+
-		"  container: %w\n  process: %w", noEngine, noProcesses)
+		"  container: %w\n  process: %w", m.NoEngine, m.NoJava)
 }

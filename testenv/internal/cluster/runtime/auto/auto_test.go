@@ -9,35 +9,44 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/process"
 )
 
-func TestAutoTakesContainersBeforeProcessesAndNamesBothWays(t *testing.T) {
-	noEngine, noJava := errors.New("no engine"), errors.New("no java")
-	for _, tt := range []struct {
-		noEngine, noProcesses error
-		want                  string
-	}{{nil, nil, Container}, {nil, noJava, Container}, {noEngine, nil, Process}} {
-		got, err := Choose(tt.noEngine, tt.noProcesses)
+func TestAutoTakesAnEngineThatIsNotLocalOnlyIfItNeedsOne(t *testing.T) {
+	noEngine, noJava, noMaven := errors.New("no engine"), errors.New("no java"), errors.New("no maven")
+	local, remote := container.Route{Local: true}, container.Route{Exposed: true}
+	for machine, want := range map[Machine]string{
+		{Route: local}:                         Container,
+		{Route: local, NoJava: noJava}:         Container,
+		{Route: remote}:                        Process,
+		{Route: remote, NoJava: noJava}:        Container,
+		{Route: remote, NoMaven: noMaven}:      Container,
+		{NoEngine: noEngine}:                   Process,
+		{NoEngine: noEngine, NoMaven: noMaven}: Process,
+	} {
+		got, err := machine.Choose()
 		require.NoError(t, err)
-		require.Equal(t, tt.want, got)
+		require.Equal(t, want, got, "%+v", machine)
 	}
-	_, err := Choose(noEngine, noJava)
+	_, err := Machine{NoEngine: noEngine, NoJava: noJava}.Choose()
 	require.ErrorIs(t, err, noEngine)
 	require.ErrorIs(t, err, noJava)
 }
 
-func TestProcessesWantJavaAndMaven(t *testing.T) {
+func TestProcessesNeedJavaButNoMaven(t *testing.T) {
 	fakes := t.TempDir()
 	t.Setenv("PATH", fakes)
-	require.ErrorIs(t, Processes(t.Context()), process.ErrNoJava)
+	t.Setenv("DOCKER_HOST", "unix://"+fakes+"/none")
+	_, err := Resolve(t.Context(), Auto)
+	require.ErrorIs(t, err, process.ErrNoJava)
 	script(t, fakes, "java", `echo 'openjdk version "17.0.1" 2021-10-19'`)
-	require.ErrorIs(t, Processes(t.Context()), dist.ErrNoMaven)
-	script(t, fakes, "mvn", "")
-	require.NoError(t, Processes(t.Context()))
+	chosen, err := Resolve(t.Context(), Auto)
+	require.NoError(t, err)
+	require.Equal(t, Process, chosen)
 	script(t, fakes, "java", `echo 'openjdk version "11.0.1" 2021-10-19'`)
-	require.ErrorContains(t, Processes(t.Context()), "is Java 11")
+	_, err = Resolve(t.Context(), Auto)
+	require.ErrorContains(t, err, "is Java 11")
 }
 
 func TestInterruptIsNoMissingJava(t *testing.T) {
@@ -46,7 +55,7 @@ func TestInterruptIsNoMissingJava(t *testing.T) {
 	script(t, fakes, "java", "exit 1")
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
-	err := Processes(ctx)
+	_, err := process.FindJava(ctx)
 	require.ErrorIs(t, err, context.Canceled)
 	require.NotErrorIs(t, err, process.ErrNoJava)
 }

@@ -19,7 +19,10 @@ import (
 
 // Fetch implements runtime.Node.
 func (n *node) Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error {
-	_, err := n.whole(ctx, bill, progress)
+	plain, err := n.whole(ctx, bill, progress)
+	if err == nil {
+		n.withClasses(ctx, plain, n.Launch().Main.Class, progress)
+	}
 	return err
 }
 
@@ -36,6 +39,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err != nil {
 		return err
 	}
+	image = n.withClasses(ctx, image, next.Launch(n.site).Main.Class, progress)
 	if image.ref != n.image.ref && n.made {
 		if err := n.move(ctx, image); err != nil {
 			return fmt.Errorf("change %s: %w", n.Name(), err)

@@ -51,13 +51,12 @@ func (n *node) makeDisk(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make the disk of %s: %w", n.Name(), err)
 	}
-	_, err = n.engine.ContainerCreate(ctx, client.ContainerCreateOptions{
+	err = n.create(ctx, client.ContainerCreateOptions{
 		Name: n.keeper(),
 		Config: &container.Config{
 			Image:      n.image.ref,
 			Entrypoint: []string{"sleep"},
 			Cmd:        []string{"infinity"},
-			Labels:     labels,
 			User:       "0",
 		},
 		HostConfig: &container.HostConfig{

@@ -1,5 +1,4 @@
-// Package container runs the nodes of a broker as containers on the engine of this machine
-// (Docker, or an engine with the same API).
+// Package container runs the nodes of a broker as containers on Docker, or an engine with the same API.
 //
 // The image of a node is a JRE base image with the broker's jars. It is built once for a bill and
 // a base image, and kept. A container is created at the first start of its node, and later starts
@@ -11,7 +10,7 @@
 // container mounts it, so a second container, which sleeps, keeps it while the node is stopped.
 // That container also fills the tmpfs, with cat, df and head of the base image.
 //
-// All ports are published on 127.0.0.1 only, at numbers that the engine chooses at each start.
+// A [Route] says how this process reaches their ports. With a local engine, they are published on 127.0.0.1 only.
 // Containers and networks carry the label of the session, by which the supervisor removes them if
 // this process is killed.
 //

@@ -1,9 +1,7 @@
 package container
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -24,8 +22,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
+// answerLimit replaces pingLimit.
+const answerLimit = 2 * time.Second
+
 func TestMain(m *testing.M) {
 	if os.Getenv("ASK_FOR_AN_ENGINE") != "" {
+		pingLimit = answerLimit
 		begun := time.Now()
 		err := Answers(context.Background())
 		fmt.Println(time.Since(begun).Milliseconds(), "ms:", err)
@@ -51,7 +53,7 @@ func stuck(t *testing.T) string {
 // testcontainers-go looks for the engine once a process, so each case runs in its own process.
 func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
 	for name, c := range map[string]struct{ host, want string }{
-		"stuck":   {stuck(t), "no container engine responds: timed out: context deadline exceeded"},
+		"stuck":   {stuck(t), "timed out"},
 		"absent":  {"unix:///nowhere", "no container engine responds"},
 		"refused": {"tcp://127.0.0.1:0", "no container engine responds"},
 	} {
@@ -69,13 +71,28 @@ func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestEngineElsewhereIsRefused(t *testing.T) {
-	for _, host := range []string{"unix:///var/run/docker.sock", "tcp://127.0.0.1:2375", "tcp://localhost:2375", "tcp://[::1]:2375"} {
-		require.NoError(t, onThisMachine(host), host)
-	}
-	for _, host := range []string{"tcp://192.0.2.1:2375", "ssh://me@example.org"} {
-		require.ErrorIs(t, onThisMachine(host), ErrNoEngine, host)
-	}
+func TestSlowEngineIsFound(t *testing.T) {
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/info") {
+			time.Sleep(answerLimit / 3)
+		}
+		w.Header().Set("Api-Version", "1.44")
+		_, _ = fmt.Fprint(w, "{}")
+	}))
+	defer engine.Close()
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = []string{"ASK_FOR_AN_ENGINE=1", "DOCKER_HOST=tcp://" + engine.Listener.Addr().String()}
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err)
+	require.Contains(t, string(out), "ms: <nil>")
+}
+
+func TestSocketWithoutPermissionIsNoStoppedEngine(t *testing.T) {
+	denied := func(context.Context, string, string) (net.Conn, error) { return nil, os.ErrPermission }
+	engine, err := client.New(client.WithHost("unix:///nowhere"), client.WithDialContext(denied))
+	require.NoError(t, err)
+	_, err = engine.Ping(t.Context(), client.PingOptions{})
+	require.ErrorContains(t, noEngine("the socket", err), "add this user to the group")
 }
 
 func TestNothingHangsOnAStuckEngine(t *testing.T) {
@@ -124,26 +141,4 @@ func TestMissingImagesAreNamedWithTheirSetting(t *testing.T) {
 	require.ErrorContains(t, err, `get the base image "`+missing+`"`)
 	require.ErrorContains(t, err, "BROKERFAULT_BASE_IMAGE")
 	require.NoError(t, r.engine.Close())
-}
-
-func TestEngineOfTheContainerThatThisRunsInIsRefused(t *testing.T) {
-	name, err := os.Hostname()
-	require.NoError(t, err)
-	mounts, _ := os.ReadFile("/proc/self/mountinfo")
-	name = cmp.Or(containerID(string(mounts)), name)
-	for network, refused := range map[string]bool{"bridge": true, "host": false, "": false} {
-		engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if network == "" || !strings.HasSuffix(r.URL.Path, "/containers/"+name+"/json") {
-				http.Error(w, `{"message": "no such container"}`, http.StatusNotFound)
-				return
-			}
-			_, _ = fmt.Fprintf(w, `{"Id": "1", "HostConfig": {"NetworkMode": %q}}`, network)
-		}))
-		c, err := client.New(client.WithHost("tcp://"+engine.Listener.Addr().String()), client.WithHTTPClient(engine.Client()))
-		require.NoError(t, err)
-		err = sharesLoopback(t.Context(), c)
-		require.Equal(t, refused, errors.Is(err, ErrNoEngine), "network %q: %v", network, err)
-		require.NoError(t, c.Close())
-		engine.Close()
-	}
 }

@@ -4,32 +4,63 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 )
 
+// startShell starts a container that does nothing but wait for exec.
+func (r *Runtime) startShell(ctx context.Context, image string, network container.NetworkMode) (name string, remove func(), err error) {
+	shell := r.containerName("shell")
+	remove = func() {
+		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
+		defer cancel()
+		_ = r.removeContainer(tidy, shell) // The supervisor removes it if this fails.
+	}
+	err = r.create(ctx, client.ContainerCreateOptions{
+		Name:       shell,
+		Config:     &container.Config{Image: image, Entrypoint: []string{"/bin/sh"}, OpenStdin: true, User: "0"},
+		HostConfig: &container.HostConfig{NetworkMode: network},
+	})
+	if err == nil {
+		_, err = r.engine.ContainerStart(ctx, shell, client.ContainerStartOptions{})
+	}
+	if err != nil {
+		remove()
+		return "", nil, fmt.Errorf("start its /bin/sh in a container: %w", err)
+	}
+	return shell, remove, nil
+}
+
 // exec runs a shell script in a container, and returns what it printed and its exit status.
 func (r *Runtime) exec(ctx context.Context, container, script string) (output string, status int, err error) {
-	made, err := r.engine.ExecCreate(ctx, container, client.ExecCreateOptions{
-		Cmd: []string{"/bin/sh", "-c", script}, Env: []string{"LC_ALL=C"}, AttachStdout: true, AttachStderr: true,
-	})
+	var said bytes.Buffer
+	command := client.ExecCreateOptions{Cmd: []string{"/bin/sh", "-c", script}, Env: []string{"LC_ALL=C"}}
+	status, err = r.stream(ctx, container, command, &said)
+	return said.String(), status, err
+}
+
+// stream runs a command in a container, and returns its exit status.
+func (r *Runtime) stream(ctx context.Context, container string, command client.ExecCreateOptions, output io.Writer) (int, error) {
+	command.AttachStdout, command.AttachStderr = true, true
+	made, err := r.engine.ExecCreate(ctx, container, command)
 	if err != nil {
-		return "", 0, fmt.Errorf("run a script in %s: %w", container, err)
+		return 0, fmt.Errorf("run a script in %s: %w", container, err)
 	}
 	attached, err := r.engine.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
 	if err != nil {
-		return "", 0, fmt.Errorf("run a script in %s: %w", container, err)
+		return 0, fmt.Errorf("run a script in %s: %w", container, err)
 	}
 	defer attached.Close()
 	defer context.AfterFunc(ctx, attached.Close)()
-	var said bytes.Buffer
-	if _, err := stdcopy.StdCopy(&said, &said, attached.Reader); err != nil {
-		return "", 0, fmt.Errorf("read the output of a script in %s: %w", container, err)
+	if _, err := stdcopy.StdCopy(output, output, attached.Reader); err != nil {
+		return 0, fmt.Errorf("read the output of a script in %s: %w", container, err)
 	}
 	ended, err := r.engine.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
 	if err != nil {
-		return "", 0, fmt.Errorf("get the exit status of a script in %s: %w", container, err)
+		return 0, fmt.Errorf("get the exit status of a script in %s: %w", container, err)
 	}
-	return said.String(), ended.ExitCode, nil
+	return ended.ExitCode, nil
 }

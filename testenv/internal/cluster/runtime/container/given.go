@@ -5,14 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
-
-	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/client"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // given is what a look into an image showed that was not built here.
@@ -72,35 +67,13 @@ func (r *Runtime) lookOnce(ctx context.Context, id string, bill dist.Bill) (*giv
 	return found, nil
 }
 
-// looks numbers the containers of look.
-var looks atomic.Int64
-
 // look lists the Java and the jars of an image, in a container of it that does nothing else.
 func (r *Runtime) look(ctx context.Context, i dist.Image) (looked, error) {
-	name := fmt.Sprintf("brokerfault-%s-look-%d", strings.TrimPrefix(r.session.ID, "session-"), looks.Add(1))
-	_, err := r.engine.ContainerCreate(ctx, client.ContainerCreateOptions{
-		Name: name,
-		Config: &container.Config{
-			Image:       i.Ref,
-			Entrypoint:  []string{"/bin/sh"}, // which waits for input
-			OpenStdin:   true,
-			User:        "0",
-			Labels:      map[string]string{supervisor.Label: r.session.ID},
-			Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
-		},
-		HostConfig: &container.HostConfig{NetworkMode: "none"},
-	})
-	defer func() {
-		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-		defer cancel()
-		_ = r.removeContainer(tidy, name) // the supervisor removes it if this fails
-	}()
+	name, remove, err := r.startShell(ctx, i.Ref, "none")
 	if err != nil {
-		return looked{}, fmt.Errorf("create a container: %w", err)
+		return looked{}, err
 	}
-	if _, err := r.engine.ContainerStart(ctx, name, client.ContainerStartOptions{}); err != nil {
-		return looked{}, fmt.Errorf("start its /bin/sh, which the start of a broker needs: %w", err)
-	}
+	defer remove()
 	output, status, err := r.exec(ctx, name, fmt.Sprintf(lookScript, dist.FindJava, i.Libs, i.VendorLibs))
 	if err == nil && status != 0 {
 		err = fmt.Errorf("list its jars: exit status %d: %s", status, tail(output, 3))

@@ -116,7 +116,7 @@ func TestImageIsBuiltDespiteAFailingCredentialHelper(t *testing.T) {
 	archive, err := r.buildContext(t.Context(), zookeeperBill, t.Logf)
 	require.NoError(t, err)
 	defer archive.Close()
-	require.NoError(t, r.build(t.Context(), "brokerfault-test/helper", r.session.ID, archive))
+	require.NoError(t, r.build(t.Context(), "brokerfault-test/helper:"+r.session.ID, archive, t.Logf))
 	_, err = r.engine.ImageRemove(t.Context(), "brokerfault-test/helper:"+r.session.ID, client.ImageRemoveOptions{})
 	require.NoError(t, err)
 	require.NoError(t, r.engine.Close())

@@ -1,7 +1,6 @@
 package container
 
 import (
-	"archive/tar"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,11 +10,9 @@ import (
 	"maps"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/client"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
@@ -25,39 +22,33 @@ import (
 // classList is the file to which a node without an archive writes the classes that it loads.
 const classList = home + "/classes.txt"
 
-// withClasses adds class-data archives to an image that was built here, if their class lists are
+// withClasses adds the class-data archive of a main class to an image that was built here, if its class list is
 // known. An error only makes starts slower, so it is reported as progress.
-func (r *Runtime) withClasses(ctx context.Context, plain image, report progress) image {
-	lists := headstart.New(r.cache.Dir, plain.key, nil).Lists()
-	if len(lists) == 0 {
+func (r *Runtime) withClasses(ctx context.Context, plain image, main string, report progress) image {
+	list, known := headstart.New(r.cache.Dir, plain.key, nil).Classes(main)
+	if !known || plain.given != nil {
 		return plain
 	}
-	ref, err := r.classImage(ctx, plain.ref, lists, report)
+	ref, err := r.classImage(ctx, plain.ref, main, list, report)
 	if err != nil {
-		report("start %s without class archives: %v", plain.ref, err)
+		report("start %s without a class archive: %v", plain.ref, err)
 		return plain
 	}
 	with := plain
-	with.ref, with.classes = ref, map[string]bool{}
-	for main := range lists {
-		with.classes[main] = true
-	}
+	with.ref, with.archived = ref, main
 	return with
 }
 
-func (r *Runtime) classImage(ctx context.Context, ref string, lists map[string]string, report progress) (string, error) {
-	sum := sha256.New()
-	for _, main := range slices.Sorted(maps.Keys(lists)) {
-		text, err := os.ReadFile(lists[main])
-		if err != nil {
-			return "", fmt.Errorf("read a list of classes: %w", err)
-		}
-		_, _ = fmt.Fprintf(sum, "%s %d\n%s", main, len(text), text)
+func (r *Runtime) classImage(ctx context.Context, ref, main, list string, report progress) (string, error) {
+	text, err := os.ReadFile(list)
+	if err != nil {
+		return "", fmt.Errorf("read a list of classes: %w", err)
 	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d\n%s", main, len(text), text))
 	repo, tag, _ := strings.Cut(ref, ":")
-	tag += "-classes-" + hex.EncodeToString(sum.Sum(nil))[:12]
+	tag += "-classes-" + hex.EncodeToString(sum[:])[:12]
 	dump := headstart.Dump(`"$list"`, `"$archive"`, `"$classpath"`)
-	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return dist.ClassContext(ref, lists, dump) })
+	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return dist.ClassContext(ref, main, list, dump) })
 }
 
 // classFlags returns the JVM flags that use the archive or, without one, record the loaded
@@ -66,7 +57,7 @@ func (n *node) classFlags(main string) []string {
 	switch {
 	case n.image.given != nil:
 		return nil
-	case n.image.classes[main]:
+	case n.image.archived == main:
 		return headstart.Use(path.Join(dist.ClassDir, main+".jsa"))
 	}
 	return []string{headstart.Record(classList)}
@@ -96,7 +87,7 @@ func (n *node) withHeadStart(l broker.Launch) broker.Launch {
 func (n *node) Keep(ctx context.Context) error {
 	l := n.Launch()
 	var errs error
-	if n.image.given == nil && !n.image.classes[l.Main.Class] {
+	if n.image.given == nil && n.image.archived != l.Main.Class {
 		list, err := n.readOut(ctx, classList)
 		if err == nil {
 			err = n.heads.KeepClasses(l.Main.Class, list[path.Base(classList)])
@@ -119,34 +110,13 @@ func (n *node) Keep(ctx context.Context) error {
 // readOut reads a file, or all files below a directory of the container. It returns their content
 // by path, relative to the directory.
 func (n *node) readOut(ctx context.Context, name string) (map[string][]byte, error) {
-	found, err := n.engine.CopyFromContainer(ctx, n.container, client.CopyFromContainerOptions{SourcePath: name})
+	files := map[string][]byte{}
+	err := n.walk(ctx, n.container, name, func(file string, content io.Reader) (err error) {
+		files[file], err = io.ReadAll(content)
+		return err
+	})
 	if errdefs.IsNotFound(err) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer found.Content.Close()
-	files := map[string][]byte{}
-	for r := tar.NewReader(found.Content); ; {
-		h, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return files, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		if h.Typeflag != tar.TypeReg {
-			continue
-		}
-		content, err := io.ReadAll(r)
-		if err != nil {
-			return nil, err
-		}
-		file := h.Name
-		if rest, is := strings.CutPrefix(file, path.Base(name)+"/"); is {
-			file = rest
-		}
-		files[file] = content
-	}
+	return files, err
 }

@@ -2,6 +2,7 @@ package container
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -25,7 +26,13 @@ func isRootless(engine system.Info) bool {
 //
 // A user's image may have no shell, so the base image makes the connection. It is pulled only for an engine that is
 // in doubt, and nothing is checked if that fails.
-func (r *Runtime) CheckHostNetwork(ctx context.Context) error { return r.checkRoute(ctx, "host") }
+func (r *Runtime) CheckHostNetwork(ctx context.Context) error {
+	if job := r.route.job; job != nil && !job.HostConfig.NetworkMode.IsHost() {
+		return errors.New("a container does not reach the loopback of this container, where the broker listens: " +
+			"run this one with --network host, or test the program without -image")
+	}
+	return r.checkRoute(ctx, "host")
+}
 
 func (r *Runtime) checkRoute(ctx context.Context, network container.NetworkMode) error {
 	engine, err := r.engine.Info(ctx, client.InfoOptions{})

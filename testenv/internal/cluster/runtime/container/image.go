@@ -5,8 +5,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,7 +15,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/gofrs/flock"
 	"github.com/moby/moby/client"
-	"github.com/moby/moby/client/pkg/jsonmessage"
+	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
@@ -31,6 +31,13 @@ const (
 
 type progress func(format string, args ...any)
 
+// Printf receives the log of testcontainers-go, and reports its retries.
+func (p progress) Printf(format string, args ...any) {
+	if strings.Contains(format, "will retry") {
+		p(format, args...)
+	}
+}
+
 // image is what the containers of a node are created from.
 type image struct {
 	ref string
@@ -38,14 +45,15 @@ type image struct {
 	key string
 	// libs is the directory of the jars.
 	libs string
-	// classes are the main classes for which it has class-data archives.
-	classes map[string]bool
+	// base is the image that it was built on.
+	base string
+	// archived is the main class for which it has a class-data archive, or empty.
+	archived string
 	// given describes an image that was not built here; nil means that it was.
 	given *given
 }
 
-// whole returns the image of a bill: the one that it names, or one that is built, with class-data
-// archives if their class lists are known.
+// whole returns the image of a bill: the one that it names, or one that is built.
 func (r *Runtime) whole(ctx context.Context, bill dist.Bill, report progress) (image, error) {
 	if bill.Image.Ref != "" {
 		return r.given(ctx, bill, report)
@@ -54,14 +62,15 @@ func (r *Runtime) whole(ctx context.Context, bill dist.Bill, report progress) (i
 	if err != nil {
 		return image{}, err
 	}
-	return r.withClasses(ctx, image{ref: ref, key: bill.Key(), libs: dist.LibDir}, report), nil
+	return image{ref: ref, key: bill.Key(), libs: dist.LibDir, base: r.baseOf(bill)}, nil
 }
 
 // image returns the reference of a bill's image, and builds the image if it does not exist.
 func (r *Runtime) image(ctx context.Context, bill dist.Bill, report progress) (string, error) {
-	base, err := r.pull(ctx, r.base, report)
+	base, err := r.pull(ctx, r.baseOf(bill), report)
 	if err != nil {
-		return "", fmt.Errorf("get the base image %q: %w; load it into the engine, or set BROKERFAULT_BASE_IMAGE to an image that has Java 17 or newer", r.base, err)
+		return "", fmt.Errorf("get the base image %q: %w; load it into the engine, "+
+			"or set BROKERFAULT_BASE_IMAGE to an image that has Java %d or newer", r.baseOf(bill), err, bill.JavaNeeded())
 	}
 	repo := "brokerfault/" + bill.Broker
 	sum := sha256.Sum256([]byte(layout + "\n" + bill.Key() + "\n" + base))
@@ -89,7 +98,7 @@ func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, p
 	}
 	defer archive.Close()
 	report("build the image %s:%s", repo, tag)
-	return repo + ":" + tag, r.build(ctx, repo, tag, archive)
+	return repo + ":" + tag, r.build(ctx, repo+":"+tag, archive, report)
 }
 
 // Prepare implements runtime.Runtime.
@@ -109,35 +118,41 @@ func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, report func(forma
 	return prepared, nil
 }
 
-// buildContext prefers Maven on this machine, because it uses the user's settings and mirrors.
 func (r *Runtime) buildContext(ctx context.Context, bill dist.Bill, report progress) (*dist.Archive, error) {
-	jars, err := r.cache.WithProgress(report).Jars(ctx, bill)
-	if err == nil {
-		return jars.BuildContext(r.base)
-	}
-	if !errors.Is(err, dist.ErrNoMaven) {
+	jars, err := r.jars(ctx, bill, report)
+	if err != nil {
 		return nil, err
 	}
-	if _, err := r.pull(ctx, r.maven, report); err != nil {
-		return nil, fmt.Errorf("get jars without Maven on this machine: get the image %q: %w; install Maven, or load that image into the engine", r.maven, err)
-	}
-	return bill.BuildStage(r.base, r.maven)
+	return jars.BuildContext(r.baseOf(bill))
 }
 
-func (r *Runtime) build(ctx context.Context, repo, tag string, archive *dist.Archive) error {
+func (r *Runtime) build(ctx context.Context, ref string, archive *dist.Archive, report progress) error {
 	var output bytes.Buffer
-	// The base images are local by now, so the build needs no credentials.
-	building, err := r.engine.ImageBuild(ctx, archive, client.ImageBuildOptions{
-		Tags: []string{repo + ":" + tag}, Labels: map[string]string{imageLabel: "image"}, Remove: true, ForceRemove: true,
-	})
-	if err == nil {
-		defer building.Body.Close()
-		err = jsonmessage.DisplayStream(building.Body, &output)
-	}
-	if err != nil {
-		return fmt.Errorf("build the image %s:%s: %w; the build's last lines:\n%s", repo, tag, err, tail(output.String(), 20))
+	request := &localBuild{ref: ref}
+	request.FromDockerfile = testcontainers.FromDockerfile{ContextArchive: archive, BuildLogWriter: &output}
+	if _, err := libraryOn(r.engine, report).BuildImage(ctx, request); err != nil {
+		return fmt.Errorf("build the image %s: %w; the build's last lines:\n%s", ref, err, tail(output.String(), 20))
 	}
 	return nil
+}
+
+// localBuild is a build whose base image the engine has. The library's own options would run every credential helper,
+// and fail if one does.
+type localBuild struct {
+	testcontainers.ContainerRequest
+	ref string
+}
+
+// BuildOptions is called for each attempt.
+func (b *localBuild) BuildOptions() (client.ImageBuildOptions, error) {
+	_, err := b.ContextArchive.Seek(0, io.SeekStart)
+	return client.ImageBuildOptions{
+		Context:     io.NopCloser(b.ContextArchive),
+		Tags:        []string{b.ref},
+		Labels:      map[string]string{imageLabel: "image"},
+		Remove:      true,
+		ForceRemove: true,
+	}, err
 }
 
 // pull returns the ID of an image, and pulls the image if the engine does not have it.
@@ -145,7 +160,11 @@ func (r *Runtime) pull(ctx context.Context, ref string, report progress) (string
 	info, err := r.engine.ImageInspect(ctx, ref)
 	if errdefs.IsNotFound(err) {
 		report("pull the image %s", ref)
-		if err := r.download(ctx, ref); err != nil {
+		_ = libraryOn(r.engine, report).PullImage(ctx, ref) // Only the image shows whether it has worked.
+		info, err = r.engine.ImageInspect(ctx, ref)
+	}
+	if errdefs.IsNotFound(err) {
+		if err := r.pullDirectly(ctx, ref); err != nil {
 			return "", err
 		}
 		info, err = r.engine.ImageInspect(ctx, ref)
@@ -153,9 +172,9 @@ func (r *Runtime) pull(ctx context.Context, ref string, report progress) (string
 	return info.ID, err
 }
 
-// download pulls an image with the user's credentials for its registry. If they cannot be read, it
-// tries without, since the image may be public.
-func (r *Runtime) download(ctx context.Context, ref string) error {
+// pullDirectly repeats a failed pull. testcontainers-go drops all credentials if the helper of any registry fails, and
+// discards the errors that occur during the download.
+func (r *Runtime) pullDirectly(ctx context.Context, ref string) error {
 	auth, authErr := registryAuth(ref)
 	pulling, err := r.engine.ImagePull(ctx, ref, client.ImagePullOptions{RegistryAuth: auth})
 	if err == nil {

@@ -1,11 +1,10 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 
@@ -16,11 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
-
-// loopback is the only address that a port is published on.
-var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 type node struct {
 	*placement
@@ -33,15 +28,17 @@ type node struct {
 	site      broker.Site
 	died      func(string, error)
 
-	heads   headstart.Store
-	copied  bool // the files of an earlier node's setup were copied
-	begun   bool
-	made    bool
-	closed  bool
-	paused  bool
-	run     *run
-	watches sync.WaitGroup
-	pid     atomic.Int64
+	heads  headstart.Store
+	copied bool // the files of an earlier node's setup were copied
+	// anyAddress means that its ports are published on all addresses of the engine's machine.
+	anyAddress bool
+	begun      bool
+	made       bool
+	closed     bool
+	paused     bool
+	run        *run
+	watches    sync.WaitGroup
+	pid        atomic.Int64
 
 	mu        sync.Mutex
 	addresses map[string]string
@@ -55,7 +52,7 @@ func (n *node) Where() string {
 	if n.image.given != nil {
 		return "image " + n.image.ref + ", " + n.image.given.String()
 	}
-	return "image " + n.image.ref + " on " + n.base
+	return "image " + n.image.ref + " on " + n.image.base
 }
 
 func (n *node) Address(port string) (string, error) {
@@ -78,7 +75,14 @@ func (n *node) setAddresses(a map[string]string) {
 }
 
 func (n *node) Start(ctx context.Context) error {
-	if err := n.start(ctx); err != nil {
+	err := n.start(ctx)
+	if !n.begun && n.route.isTranslated(err) {
+		n.anyAddress = true
+		if err = n.remove(ctx); err == nil {
+			err = n.start(ctx)
+		}
+	}
+	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name(), err)
 	}
 	return nil
@@ -145,37 +149,11 @@ func (n *node) make(ctx context.Context) error {
 	if err := n.makeDisk(ctx); err != nil {
 		return fmt.Errorf("create the disk of its data: %w", err)
 	}
-	// This does not use testcontainers-go: settings that users make for their own containers,
-	// such as a registry's prefix, would apply here too.
-	config := &container.Config{
-		Image:        n.image.ref,
-		Hostname:     n.Name(),
-		Entrypoint:   []string{"/bin/sh"},
-		Cmd:          []string{scriptFile},
-		WorkingDir:   home,
-		User:         "0", // the user of a base image may have no write access
-		Labels:       map[string]string{supervisor.Label: n.session.ID},
-		ExposedPorts: network.PortSet{},
-		Healthcheck:  &container.HealthConfig{Test: []string{"NONE"}}, // one of an image knows other ports
+	err := n.create(ctx, n.request())
+	if err == nil && n.network != "" && n.route.network != "" {
+		// Before API 1.44, a container is created with only one network.
+		_, err = n.engine.NetworkConnect(ctx, n.route.network, client.NetworkConnectOptions{Container: n.container})
 	}
-	host := &container.HostConfig{ExtraHosts: n.hosts, PortBindings: network.PortMap{}}
-	if n.disk != nil {
-		host.VolumesFrom = []string{n.keeper()}
-	}
-	for _, p := range n.node.Ports {
-		port := network.MustParsePort(portKey(p))
-		config.ExposedPorts[port] = struct{}{}
-		host.PortBindings[port] = []network.PortBinding{{HostIP: loopback}}
-	}
-	networks := &network.NetworkingConfig{}
-	if n.network != "" {
-		host.NetworkMode = container.NetworkMode(n.network)
-		networks.EndpointsConfig = map[string]*network.EndpointSettings{n.network: {
-			Aliases:    []string{n.Name()},
-			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.fixed[n.Name()]},
-		}}
-	}
-	_, err := n.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: n.container, Config: config, HostConfig: host, NetworkingConfig: networks})
 	if err != nil {
 		// The container may exist all the same, half created.
 		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
@@ -186,7 +164,52 @@ func (n *node) make(ctx context.Context) error {
 	return nil
 }
 
-// locate reads which ports of this machine the engine chose, and the PID of the container. A
+// request describes the node's container.
+func (n *node) request() client.ContainerCreateOptions {
+	config := &container.Config{
+		Image:      n.image.ref,
+		Entrypoint: []string{"/bin/sh"},
+		Cmd:        []string{scriptFile},
+		WorkingDir: home,
+		User:       "0", // the user of a base image may have no write access
+	}
+	host := &container.HostConfig{ExtraHosts: n.hosts, NetworkMode: container.NetworkMode(cmp.Or(n.network, n.route.network))}
+	if n.disk != nil {
+		host.VolumesFrom = []string{n.keeper()}
+	}
+	// In the job's network, a host name would hide a service of the same name from the job.
+	if n.route.network == "" {
+		config.Hostname = n.Name()
+		config.ExposedPorts, host.PortBindings = n.published()
+	} else if n.network == "" {
+		host.ExtraHosts = []string{n.Name() + ":" + loopback.String()}
+	}
+	networks := &network.NetworkingConfig{}
+	if n.network != "" {
+		networks.EndpointsConfig = map[string]*network.EndpointSettings{n.network: {
+			Aliases:    []string{n.Name()},
+			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.fixed[n.Name()]},
+		}}
+	}
+	return client.ContainerCreateOptions{Name: n.container, Config: config, HostConfig: host, NetworkingConfig: networks}
+}
+
+// published returns the node's ports, and where the engine has to publish them.
+func (n *node) published() (network.PortSet, network.PortMap) {
+	var binding network.PortBinding
+	if !n.anyAddress {
+		binding.HostIP = n.route.host
+	}
+	ports, bindings := network.PortSet{}, network.PortMap{}
+	for _, p := range n.node.Ports {
+		port := network.MustParsePort(portKey(p))
+		ports[port] = struct{}{}
+		bindings[port] = []network.PortBinding{binding}
+	}
+	return ports, bindings
+}
+
+// locate reads which addresses the engine chose, and the PID of the container. A
 // container that has exited by now has neither; the watch reports its exit.
 func (n *node) locate(ctx context.Context) error {
 	found, err := n.engine.ContainerInspect(ctx, n.container, client.ContainerInspectOptions{})
@@ -199,11 +222,9 @@ func (n *node) locate(ctx context.Context) error {
 	n.pid.Store(int64(visible(found.Container.State.Pid, found.Container.ID)))
 	addresses := map[string]string{}
 	for _, p := range n.node.Ports {
-		bound := found.Container.NetworkSettings.Ports[network.MustParsePort(portKey(p))]
-		if len(bound) == 0 {
-			return fmt.Errorf("find its ports: the engine does not publish %q", p.Name)
+		if addresses[p.Name], err = n.route.address(found.Container.NetworkSettings, p); err != nil {
+			return fmt.Errorf("find its ports: %w", err)
 		}
-		addresses[p.Name] = net.JoinHostPort(loopback.String(), bound[0].HostPort)
 	}
 	n.setAddresses(addresses)
 	if !n.running() {

@@ -90,6 +90,18 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 			died:      p.Died,
 		})
 	}
+	// A launch can be rendered only when the ports of all peers are known.
+	archived := map[[2]string]image{}
+	for _, each := range placed {
+		n := each.(*node)
+		main := n.Launch().Main.Class
+		key := [2]string{n.image.ref, main}
+		if _, there := archived[key]; !there {
+			archived[key] = r.withClasses(ctx, n.image, main, report)
+		}
+		n.image = archived[key]
+	}
+	r.ensureGuard(ctx)
 	if len(p.Nodes) > 1 {
 		if err := shared.connect(ctx, p.Nodes); err != nil {
 			return nil, err

@@ -10,8 +10,12 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 )
 
 // fakeEngine has every image, each of 7 bytes.
@@ -46,4 +50,40 @@ func TestImageThatIsThereIsPrepared(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, runtime.Prepared{Name: ref, Bytes: 7, Version: "3.9.2"}, made)
 	require.Contains(t, ref, "brokerfault/kafka:3.9.2-")
+}
+
+func TestDefaultBaseImageHasTheJavaOfTheBroker(t *testing.T) {
+	for version, want := range map[string]string{"4.2.4": "eclipse-temurin:17-jre", "5.0.0": "eclipse-temurin:21-jre"} {
+		bill, err := pulsar.Jars(version)
+		require.NoError(t, err)
+		require.Equal(t, fromHub(want), (&Runtime{base: fromHub("eclipse-temurin:17-jre")}).baseOf(bill))
+		require.Equal(t, "acme/java", (&Runtime{base: "acme/java"}).baseOf(bill))
+	}
+}
+
+func TestImageOfANodeHasOnlyItsOwnClassArchive(t *testing.T) {
+	r := &Runtime{engine: fakeEngine(t), base: "base", cache: &dist.Cache{Dir: t.TempDir()}, session: &supervisor.Session{}}
+	imageAfter := func(main string) string {
+		require.NoError(t, headstart.New(r.cache.Dir, zookeeperBill.Key(), nil).KeepClasses(main, []byte("A\n")))
+		advertised := func(string, string) string { return "" }
+		nodes, err := r.Place(t.Context(), runtime.Placement{Nodes: []broker.Node{zookeeper(1, 1)}, Advertised: advertised})
+		require.NoError(t, err)
+		return nodes[0].Where()
+	}
+	require.NotContains(t, imageAfter("another.Main"), "-classes-")
+	own := imageAfter("org.apache.zookeeper.server.quorum.QuorumPeerMain")
+	require.Contains(t, own, "-classes-")
+	require.Equal(t, own, imageAfter("third.Main"))
+}
+
+func TestMavenGetsOnlyTheVariablesOfItsSettingsAndProxy(t *testing.T) {
+	t.Setenv("MAVEN_OPTS", "-Djavax.net.ssl.trustStore=/a -Dhttps.proxyHost=proxy -Dhttp.nonProxyHosts=a|b")
+	t.Setenv("TOKEN", "a b")
+	want := []string{"MAVEN_OPTS=-Dhttps.proxyHost=proxy -Dhttp.nonProxyHosts=a|b", "TOKEN=a b"}
+	require.Equal(t, want, mavenEnv("${env.TOKEN} ${env.HOME} ${env.NOT_SET_ANYWHERE}"))
+	for settings, network := range map[string]string{
+		"<url>http://localhost:8081</url>": "host", "<host>127.0.0.1</host>": "host", "<nonProxyHosts>localhost</nonProxyHosts>": "",
+	} {
+		require.EqualValues(t, network, new(Runtime).mavenNetwork(settings), settings)
+	}
 }

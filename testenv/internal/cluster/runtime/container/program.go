@@ -8,8 +8,6 @@ import (
 	"io"
 	"os"
 	"strconv"
-	"strings"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -85,28 +83,20 @@ type Process struct {
 	err   error
 }
 
-// programs numbers the containers of [Image.Start].
-var programs atomic.Int64
-
 // Start runs a new container, which is removed when it exits, or else when the test binary does.
 func (i *Image) Start(program Program) (*Process, error) {
 	r := i.runtime
 	ctx, cancel := context.WithTimeout(context.Background(), controlLimit)
 	defer cancel()
-	p := &Process{
-		image: i, done: make(chan struct{}),
-		name: fmt.Sprintf("brokerfault-%s-service-%d", strings.TrimPrefix(r.session.ID, "session-"), programs.Add(1)),
-	}
+	p := &Process{image: i, done: make(chan struct{}), name: r.containerName("service")}
 	host := &container.HostConfig{NetworkMode: cmp.Or(program.network, "host")}
 	for _, dir := range program.Dirs {
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: dir, Target: dir})
 	}
 	// The engine keeps no log, which would have the secrets that the program prints.
 	host.LogConfig.Type = "none"
-	_, err := r.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: p.name, HostConfig: host, Config: &container.Config{
+	err := r.create(ctx, client.ContainerCreateOptions{Name: p.name, HostConfig: host, Config: &container.Config{
 		Image: i.id, Entrypoint: program.entrypoint, Cmd: program.Args, Env: program.Env, User: program.User,
-		Labels:      map[string]string{supervisor.Label: r.session.ID},
-		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 	}})
 	if err == nil {
 		err = p.begin(ctx, program)

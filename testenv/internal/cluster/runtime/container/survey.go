@@ -10,14 +10,15 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
-// Survey lists the images and containers that an engine of this machine has.
+// Survey lists the images and containers that an engine has.
 type Survey struct {
 	// Host is the engine's address, FoundBy the setting that it comes from.
 	Host, FoundBy string
+	// Route leads to its containers.
+	Route Route
 	// Version is the engine's, Root the directory of its images and containers on its machine.
 	Version, Root string
 	// Memory is the total of the engine's machine in bytes, or zero if unknown.
@@ -36,14 +37,14 @@ type Survey struct {
 // Look surveys the engine, and changes nothing. It returns ErrNoEngine if this machine has no
 // engine.
 func Look(ctx context.Context, base string) (Survey, error) {
-	answered, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, queryLimit)
 	defer cancel()
-	engine, err := connect(answered)
+	engine, route, err := connect(ctx)
 	if err != nil {
 		return Survey{}, err
 	}
 	defer engine.Close()
-	s := Survey{Host: engine.DaemonHost(), FoundBy: foundBy(engine.DaemonHost())}
+	s := Survey{Route: route, Host: engine.DaemonHost(), FoundBy: foundBy(engine.DaemonHost())}
 	if err := s.ask(ctx, engine, base); err != nil {
 		return Survey{}, fmt.Errorf("%w: the engine at %s does not list its images and containers: %w", ErrNoEngine, s.Host, err)
 	}
@@ -60,10 +61,10 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 		s.Root, s.Memory = info.Info.DockerRootDir, uint64(info.Info.MemTotal)
 	}
 	r := Runtime{engine: engine}
-	if s.Base, err = r.has(ctx, base); err != nil {
+	if s.Base, err = r.has(ctx, fromHub(base)); err != nil {
 		return err
 	}
-	if s.Maven, err = r.has(ctx, dist.DefaultMavenImage); err != nil {
+	if s.Maven, err = r.has(ctx, fromHub(MavenImage)); err != nil {
 		return err
 	}
 	images, err := engine.ImageList(ctx, client.ImageListOptions{Filters: make(client.Filters).Add("label", imageLabel+"=image")})
@@ -92,7 +93,7 @@ func foundBy(host string) string {
 		return "DOCKER_HOST"
 	case contextHost == host:
 		return fmt.Sprintf("the Docker context %q", name)
-	case strings.HasSuffix(host, "/var/run/docker.sock"):
+	case strings.HasSuffix(host, defaultSocket):
 		return "the default socket"
 	case config.Host == host:
 		return "docker.host in ~/.testcontainers.properties"
@@ -102,9 +103,9 @@ func foundBy(host string) string {
 
 // Capacity returns the CPUs and the bytes of memory of the engine's machine, which may be a VM.
 func Capacity(ctx context.Context) (cpus int, memory uint64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, queryLimit)
 	defer cancel()
-	engine, err := connect(ctx)
+	engine, _, err := connect(ctx)
 	if err != nil {
 		return 0, 0, err
 	}

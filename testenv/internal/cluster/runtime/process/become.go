@@ -13,7 +13,7 @@ import (
 
 // Fetch implements runtime.Node.
 func (n *node) Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error {
-	_, err := n.runtime.cache.WithProgress(progress).Jars(ctx, bill)
+	_, err := n.runtime.jars(ctx, bill, progress)
 	return err
 }
 
@@ -25,7 +25,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err := runtime.Fits(n.node, next); err != nil {
 		return fmt.Errorf("change %s: %w", n.Name(), err)
 	}
-	jars, err := n.runtime.cache.WithProgress(progress).Jars(ctx, next.Bill)
+	jars, err := n.runtime.jars(ctx, next.Bill, progress)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (n *node) classArchive(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return n.start.Archive(ctx, headstart.Program{Main: main, Java: n.runtime.java, Build: build, Jars: n.classPath()})
+	return n.start.Archive(ctx, headstart.Program{Main: main, Java: n.runtime.java.Path, Build: build, Jars: n.classPath()})
 }
 
 // classFlags returns the JVM flags that use the archive or, without one, record the loaded

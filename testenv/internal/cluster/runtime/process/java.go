@@ -8,11 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
-
-// OldestJava is the oldest Java that runs every broker version here.
-const OldestJava = 17
 
 // ErrNoJava is returned if there is no Java that can run the brokers.
 var ErrNoJava = errors.New("no java that runs the brokers")
@@ -22,6 +20,17 @@ type Java struct {
 	Path string
 	// Version is the version that java -version prints: "17.0.15".
 	Version string
+	// Major is its release: 17.
+	Major int
+}
+
+// Runs returns ErrNoJava if a distribution needs a newer Java.
+func (j Java) Runs(bill dist.Bill) error {
+	if j.Major >= bill.JavaNeeded() {
+		return nil
+	}
+	return fmt.Errorf("%w: %s needs Java %d, but %s is Java %d: put a newer one first in PATH, "+
+		"or use containers (BROKERFAULT_BACKEND=container)", ErrNoJava, bill, bill.JavaNeeded(), j.Path, j.Major)
 }
 
 // FindJava finds java in PATH and checks its version.
@@ -49,10 +58,10 @@ func FindJava(ctx context.Context) (Java, error) {
 	if !ok {
 		return Java{}, fmt.Errorf("%w: %s -version prints no version: %q", ErrNoJava, path, out)
 	}
-	if major < OldestJava {
+	if major < dist.OldestJava {
 		return Java{}, fmt.Errorf("%w: %s is Java %d: %s", ErrNoJava, path, major, remedy)
 	}
-	return Java{path, version}, nil
+	return Java{path, version, major}, nil
 }
 
 // javaBuild returns the exact build of a java.

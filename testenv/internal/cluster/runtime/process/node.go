@@ -48,7 +48,7 @@ type run struct {
 func (n *node) Name() string          { return n.name }
 func (n *node) LogFile() string       { return n.log }
 func (n *node) Launch() broker.Launch { return n.node.Launch(n.site) }
-func (n *node) Where() string         { return n.runtime.java + ", " + n.runtime.version }
+func (n *node) Where() string         { return n.runtime.java.Path + ", Java " + n.runtime.java.Version }
 func (n *node) PID() int              { return int(n.pid.Load()) }
 
 func (n *node) Address(port string) (string, error) {
@@ -137,7 +137,7 @@ func (n *node) scratch() string { return filepath.Join(n.home, "tmp") }
 
 func (n *node) command(l broker.Launch, p broker.Program, flags ...string) supervisor.Command {
 	// The JVM writes its performance data to /tmp, whatever java.io.tmpdir says.
-	args := []string{n.runtime.java, "-Djava.io.tmpdir=" + n.scratch(), "-XX:-UsePerfData"}
+	args := []string{n.runtime.java.Path, "-Djava.io.tmpdir=" + n.scratch(), "-XX:-UsePerfData"}
 	args = append(args, l.JVM...)
 	args = append(args, flags...)
 	args = append(args, "-cp", strings.Join(n.classPath(), ":"), p.Class)

@@ -22,7 +22,7 @@ func TestEndThatWasAskedForIsNoDeathOfTheNextProcess(t *testing.T) {
 	n := &node{
 		name: "kafka-1", home: home, log: filepath.Join(home, "log"), setUp: true,
 		node:    broker.Node{Launch: func(broker.Site) broker.Launch { return broker.Launch{} }},
-		runtime: &Runtime{java: java, session: session},
+		runtime: &Runtime{java: Java{Path: java}, session: session},
 		died:    func(name string, err error) { died <- name + ": " + err.Error() },
 	}
 	require.NoError(t, n.Start(t.Context()))

@@ -26,9 +26,8 @@ const loopback = "127.0.0.1"
 // Runtime runs nodes as processes.
 type Runtime struct {
 	cache   *dist.Cache
-	java    string
+	java    Java
 	build   func() (string, error) // the exact build of java
-	version string                 // for people
 	session *supervisor.Session
 }
 
@@ -46,7 +45,7 @@ func New(ctx context.Context, cache *dist.Cache) (*Runtime, error) {
 		return nil, err
 	}
 	build := sync.OnceValues(func() (string, error) { return javaBuild(java.Path) })
-	return &Runtime{cache: cache, java: java.Path, version: "Java " + java.Version, build: build, session: session}, nil
+	return &Runtime{cache: cache, java: java, build: build, session: session}, nil
 }
 
 // Name is "process".
@@ -63,11 +62,10 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 				"set BROKERFAULT_BACKEND=container", n.Name, n.DataLimit)
 		}
 	}
-	cache := r.cache.WithProgress(p.Progress)
 	nodes := make(map[string]*node, len(p.Nodes))
 	placed := make([]runtime.Node, 0, len(p.Nodes))
 	for _, n := range p.Nodes {
-		jars, err := cache.Jars(ctx, n.Bill)
+		jars, err := r.jars(ctx, n.Bill, p.Progress)
 		if err == nil {
 			nodes[n.Name], err = r.place(n, jars, p)
 		}
@@ -87,6 +85,14 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	return placed, nil
 }
 
+// jars returns the jars of a bill, if this Java can run them.
+func (r *Runtime) jars(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (dist.Jars, error) {
+	if err := r.java.Runs(bill); err != nil {
+		return dist.Jars{}, err
+	}
+	return r.cache.WithProgress(progress).Jars(ctx, bill)
+}
+
 func closeAll(ctx context.Context, nodes []runtime.Node) error {
 	var errs error
 	for _, n := range nodes {
@@ -97,7 +103,7 @@ func closeAll(ctx context.Context, nodes []runtime.Node) error {
 
 // Prepare implements runtime.Runtime.
 func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (runtime.Prepared, error) {
-	jars, err := r.cache.WithProgress(progress).Jars(ctx, bill)
+	jars, err := r.jars(ctx, bill, progress)
 	if err != nil {
 		return runtime.Prepared{}, err
 	}

@@ -1,0 +1,130 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+)
+
+// MavenImage gets the jars where this machine has no Maven.
+const MavenImage = "maven:3-eclipse-temurin-17"
+
+// mavenProject is Maven's working directory, below the root of its container.
+const mavenProject = "brokerfault"
+
+// jars returns the jars from the cache, from the Maven of this machine, or else from Maven in a container.
+func (r *Runtime) jars(ctx context.Context, bill dist.Bill, report progress) (dist.Jars, error) {
+	cache := r.cache.WithProgress(report)
+	jars, err := cache.Jars(ctx, bill)
+	if !errors.Is(err, dist.ErrNoMaven) {
+		return jars, err
+	}
+	if _, err := r.pull(ctx, r.maven, report); err != nil {
+		return dist.Jars{}, fmt.Errorf("get jars without Maven on this machine: get the image %q: %w; "+
+			"install Maven, or load that image into the engine", r.maven, err)
+	}
+	return cache.WithIsolatedMaven(r.runMaven).Jars(ctx, bill)
+}
+
+// runMaven is a [dist.Runner]. Only the jars leave its container, so no image has the user's credentials.
+func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) error {
+	files, settings, err := mavenFiles(dir)
+	if err != nil {
+		return err
+	}
+	output, err := os.OpenFile(log, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	defer output.Close()
+	name, remove, err := r.startShell(ctx, r.maven, r.mavenNetwork(settings))
+	if err != nil {
+		return err
+	}
+	defer remove()
+	if err := r.upload(ctx, name, files); err != nil {
+		return fmt.Errorf("copy the project into the container: %w", err)
+	}
+	status, err := r.stream(ctx, name, client.ExecCreateOptions{Cmd: args, Env: mavenEnv(settings), WorkingDir: "/" + mavenProject}, output)
+	if err != nil {
+		return err
+	}
+	if status != 0 {
+		return fmt.Errorf("exit status %d", status)
+	}
+	return r.walk(ctx, name, "/"+mavenProject, func(file string, content io.Reader) error {
+		if isJar, _ := path.Match("*.jar", file); !isJar {
+			return nil
+		}
+		jar, err := os.Create(filepath.Join(dir, file))
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(jar, content)
+		return errors.Join(err, jar.Close())
+	})
+}
+
+// mavenFiles returns the project in dir and the user's settings by their paths in the container, and the text of those settings.
+func mavenFiles(dir string) (files map[string]string, settings string, err error) {
+	files = map[string]string{}
+	for _, name := range dist.ProjectFiles {
+		files[path.Join(mavenProject, name)] = filepath.Join(dir, name)
+	}
+	for _, name := range []string{".m2/settings.xml", ".m2/settings-security.xml"} {
+		file := filepath.Join(os.Getenv("HOME"), name)
+		text, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, "", fmt.Errorf("read Maven's settings: %w", err)
+		}
+		files[path.Join("root", name)] = file
+		settings += string(text)
+	}
+	return files, settings, nil
+}
+
+var (
+	settingsVariable = regexp.MustCompile(`\$\{env\.(\w+)\}`)
+	proxyFlag        = regexp.MustCompile(`-D[\w.]*[pP]roxy\w*=\S*`)
+	loopbackHost     = regexp.MustCompile(`(//|@|=|<host>\s*)(localhost|127\.0\.0\.1)\b`)
+)
+
+// mavenEnv returns the variables that the settings refer to, and the proxy in MAVEN_OPTS. Other options may name files
+// of this machine.
+func mavenEnv(settings string) []string {
+	env := []string{"MAVEN_OPTS=" + strings.Join(proxyFlag.FindAllString(os.Getenv("MAVEN_OPTS"), -1), " ")}
+	for _, match := range settingsVariable.FindAllStringSubmatch(settings, -1) {
+		name := match[1]
+		belongsToImage := name == "PATH" || strings.HasSuffix(name, "HOME")
+		if value, set := os.LookupEnv(name); set && !belongsToImage {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
+}
+
+// mavenNetwork returns a network from which Maven reaches the mirror or proxy that this process would.
+func (r *Runtime) mavenNetwork(settings string) container.NetworkMode {
+	switch {
+	case r.route.job != nil:
+		return container.NetworkMode("container:" + r.route.job.ID)
+	case loopbackHost.MatchString(settings + strings.Join(mavenEnv(settings), " ")):
+		return "host"
+	}
+	return ""
+}

@@ -1,0 +1,63 @@
+// Package cgroup reads the limits of memory and CPU time that Linux sets for this process.
+package cgroup
+
+import (
+	"io/fs"
+	"math"
+	"os"
+	"path"
+	"runtime"
+	"strconv"
+	"strings"
+)
+
+// Limits are the lowest limits of a cgroup and its ancestors.
+type Limits struct {
+	// Memory is in bytes, and about math.MaxInt64 without a limit.
+	Memory uint64
+	// CPUs is infinite without a limit.
+	CPUs float64
+}
+
+// Own returns the limits of this process. Other systems have none.
+func Own() Limits { return read(os.DirFS("/")) }
+
+// CPUs returns how many CPUs this process can keep busy, rounded up.
+func CPUs() int { return int(min(float64(runtime.NumCPU()), math.Ceil(Own().CPUs))) }
+
+// read knows both versions of cgroups. A container may have its own group mounted as the root, while the path is
+// still that of the machine. The walk to the root covers that too.
+func read(root fs.FS) Limits {
+	limits := Limits{Memory: math.MaxInt64, CPUs: math.Inf(1)}
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	for line := range strings.Lines(string(groups)) {
+		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
+		controllers, group, _ := strings.Cut(rest, ":")
+		for group = path.Clean("/" + group); ; group = path.Dir(group) {
+			dir := path.Join("sys/fs/cgroup", controllers, group)
+			for _, bytes := range numbers(root, dir, "memory.max", "memory.limit_in_bytes") {
+				limits.Memory = min(limits.Memory, bytes)
+			}
+			if quota := numbers(root, dir, "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"); len(quota) == 2 {
+				limits.CPUs = min(limits.CPUs, float64(quota[0])/float64(quota[1]))
+			}
+			if group == "/" {
+				break
+			}
+		}
+	}
+	return limits
+}
+
+// numbers returns the positive numbers in the files that exist. No limit is written as "max" or -1.
+func numbers(root fs.FS, dir string, files ...string) (found []uint64) {
+	for _, file := range files {
+		text, _ := fs.ReadFile(root, path.Join(dir, file))
+		for word := range strings.FieldsSeq(string(text)) {
+			if n, err := strconv.ParseUint(word, 10, 64); err == nil && n > 0 {
+				found = append(found, n)
+			}
+		}
+	}
+	return found
+}
