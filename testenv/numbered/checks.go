@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
@@ -89,44 +88,6 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 		latest = cmp.Or(t.readBack(t.messages.Peek), latest)
 	}
 	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), missing
-}
-
-// requireNewAcknowledgement finds a producer that hangs in Send, or that takes messages but delivers none.
-func (t *Topic) requireNewAcknowledgement() {
-	t.report.T.Helper()
-	private := hooks.Of(t.env)
-	before := t.lastQueued.Load()
-	// A case sees the failures of Send itself, and may have listed them under another check.
-	isReported := private.HasFailures() && t.callers.wereUsed()
-	if before == 0 || isReported || !commits.ArePossible(private.Faults()) {
-		return
-	}
-	isSending := func() bool { return t.lastQueued.Load() > before }
-	// A producer whose buffer is full takes no further message.
-	isStuck := func() bool {
-		at := t.acknowledgedAt.Load()
-		isPending := t.results.Load() < before && t.lastAcknowledged.Load() < before
-		return isPending && (at == nil || at.Before(private.Faults().Clock.Start))
-	}
-	if t.await(settleFor, isSending); !isSending() && !t.callers.hasCallUpTo(before) && !isStuck() {
-		return
-	}
-	defer t.takeWitness()()
-	// The case may have closed a producer that had recovered, and its sends fail from then on.
-	sent := t.lastSent.Load()
-	hasRecovered := sent != nil && sent.After(private.Faults().Clock.Start)
-	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
-	t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
-		switch {
-		case t.callers.hasCallUpTo(before):
-			return errors.New("a call of Send has not returned")
-		case !hasRecovered && isSending() && t.lastAcknowledged.Load() <= before:
-			return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", t.lastQueued.Load()-before)
-		case isStuck():
-			return fmt.Errorf("%d messages have no result, and none was acknowledged after the fault", before-t.results.Load())
-		}
-		return nil
-	})
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
@@ -271,8 +232,7 @@ func hasSkipped(v *check.View) bool {
 func (t *Topic) prepareForFault() {
 	t.report.T.Helper()
 	defer t.pace.keepBatch()
-	// The calls of an asynchronous producer succeed before it has even connected.
-	t.await(hooks.Of(t.env).Scaled(check.UsualLimit), func() bool { return !t.isAwaitingFirstResult() })
+	t.prepareProducer()
 	t.checkSentValues()
 	if t.feeding {
 		t.awaitConsumer()
@@ -298,12 +258,6 @@ func (t *Topic) prepareForFault() {
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 }
 
-// isAwaitingFirstResult reports whether a busy producer has not finished a send yet. A case that has
-// queued some messages itself wants the fault to hit those.
-func (t *Topic) isAwaitingFirstResult() bool {
-	return hooks.Of(t.env).HasBusyClient() && t.lastQueued.Load() > 0 && t.results.Load() == 0
-}
-
 // noteFault runs before each fault.
 func (t *Topic) noteFault() {
 	private := hooks.Of(t.env)
@@ -313,7 +267,7 @@ func (t *Topic) noteFault() {
 	}
 	if t.appended && !private.FaultIsActive() {
 		t.backlog = nil
-		if topic, err := t.readWithoutAppending(); err == nil && len(check.Query(topic, check.Unhandled)) > 0 {
+		if topic, err := t.readWithoutAppending(lookLimit); err == nil && len(check.Query(topic, check.Unhandled)) > 0 {
 			t.backlog = topic
 		}
 	}
@@ -389,10 +343,10 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 }
 
 // readWithoutAppending may lack the latest messages, so none is due in its result.
-func (t *Topic) readWithoutAppending() (*check.Topic, error) {
+func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
 	partitions := make([][]history.Stored, t.messages.Partitions())
 	for p := range partitions {
-		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(lookLimit))
+		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(limit))
 		records, err := t.backend.store.Read(ctx, p, "")
 		cancel()
 		if err != nil {

@@ -120,7 +120,7 @@ func (t *Topic) judgeAtEnd() {
 		if hasNewFaults {
 			t.requireCommits(g.Of.Clock.Start, g.Budget())
 		}
-		if topic, err := t.readWithoutAppending(); err != nil {
+		if topic, err := t.readWithoutAppending(lookLimit); err != nil {
 			t.env.Note("duplicates are not checked: %v", err)
 		} else {
 			t.judgeDuplicates(topic)
@@ -173,14 +173,14 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 // debts returns none if the broker cannot be read.
 func (t *Topic) debts(since time.Time) []commits.Debt {
 	t.report.T.Helper()
-	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending() })
+	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })
 	if topic == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(check.UsualLimit))
 	defer cancel()
 	read := t.backend.store.Committed
-	if t.backend.acknowledged != nil {
+	if t.backend.acknowledged != nil && !t.hasReconnected() {
 		read = t.backend.acknowledged
 	}
 	offsets, err := read(ctx, t.messages.Partitions())
@@ -191,6 +191,17 @@ func (t *Topic) debts(since time.Time) []commits.Debt {
 	o := t.observe(topic)
 	o.Readings = append(o.Readings, commits.Reading{At: time.Now(), Offsets: offsets})
 	return o.Debts(since)
+}
+
+// hasReconnected reports whether the latest fault has ended the client's connections. The broker then delivers every
+// message again whose acknowledgement was lost, so a correct consumer leaves no gap.
+func (t *Topic) hasReconnected() bool {
+	i := t.group.Of.Recovering()
+	if i == nil || i.Read == nil {
+		return false
+	}
+	o := i.Observe()
+	return o.HitsNodes && !o.SparesNodes && o.Now.Hit.Lost > o.Start.Hit.Lost
 }
 
 func (t *Topic) judgeDuplicates(topic *check.Topic) {

@@ -85,14 +85,8 @@ type Topic struct {
 	// positionAtFault is the group's committed position when the first fault began.
 	positionAtFault []int64
 	// used says that the client under test has sent or handled a message.
-	used atomic.Bool
-	// lastQueued counts the calls of Send and Next, and lastAcknowledged is that count for the latest acknowledged message.
-	lastQueued, lastAcknowledged atomic.Int64
-	// results counts the sends that have ended, and acknowledgedAt is when the latest of them has succeeded.
-	results        atomic.Int64
-	acknowledgedAt atomic.Pointer[time.Time]
-	// lastSent is when the latest successful Send began.
-	lastSent atomic.Pointer[time.Time]
+	used  atomic.Bool
+	sends sendLog
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, the client has to meet each fault, as in a
@@ -168,14 +162,14 @@ func (t *Topic) Handled(value []byte) int {
 // has to be stored. Otherwise it may be stored or not. Calls that do not overlap have to be stored in order. If send
 // only queues the message, use [Topic.Next].
 func (t *Topic) Send(send func(value []byte) error) error {
-	n := t.lastQueued.Add(1)
+	n := t.sends.begin()
 	caller := t.callers.take(n)
 	defer t.callers.release(caller)
 	value, done := t.issue(caller, n)
 	began := time.Now()
 	err := send(value)
 	if done(err); err == nil {
-		t.lastSent.Store(&began)
+		t.sends.update(func(s *sends) { s.sentAt = began })
 	}
 	return err
 }
@@ -183,7 +177,7 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // Next is [Topic.Send] for an asynchronous producer. Call done with the result of the send, if there ever is one. The
 // messages have to be stored in the order of the calls of Next.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	return t.issue(0, t.lastQueued.Add(1))
+	return t.issue(0, t.sends.begin())
 }
 
 // issue returns the n-th message of the producer.
@@ -191,14 +185,12 @@ func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 	t.used.Store(true)
 	message := t.messages.Issue(caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
-		defer t.results.Add(1)
+		defer t.sends.finish(n, err)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
 			return
 		}
 		t.history.Append(history.Event{Kind: history.Acknowledged, Span: message})
-		t.lastAcknowledged.Store(n)
-		t.acknowledgedAt.Store(new(time.Now()))
 	}
 }
 

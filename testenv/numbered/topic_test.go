@@ -308,3 +308,31 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 		return err
 	})
 }
+
+func TestPulsarConsumerHasToCloseTheGapThatAFaultLeaves(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, want := range map[string]expectation{"correct": {}, "ignores repeats": {"consumer/commits", testenv.Stall, "covers none"}} {
+		want.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
+			broker := env.StartPulsar(testenv.PulsarSpec{})
+			rows := numbered.NewTopic(env, broker, numbered.Spec{})
+			client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.DefaultNopLogger()})
+			require.NoError(t, err)
+			env.CloseAtEnd("the client", client.Close)
+			consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: rows.Name, SubscriptionName: rows.Group, Type: pulsar.Shared})
+			require.NoError(t, err)
+			env.Go(func(ctx context.Context) {
+				seen := map[int]bool{}
+				for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
+					if n := rows.Handled(m.Payload()); !seen[n] || want.check == "" {
+						seen[n] = true
+						_ = consumer.Ack(m) // The message comes again.
+					}
+				}
+			})
+			rows.Feed()
+			env.Inject(broker.CutToBroker().For(3 * time.Second))
+			rows.RequireHandled(30 * time.Second)
+		})
+	}
+}

@@ -94,7 +94,7 @@ func (t *Topic) checkSentValues() {
 	if !history.Query(t.history, hasAcknowledgedSends) {
 		return
 	}
-	if topic, err := t.readWithoutAppending(); err == nil { // RequireStored looks again.
+	if topic, err := t.readWithoutAppending(lookLimit); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
 	}
 }

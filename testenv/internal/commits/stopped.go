@@ -133,6 +133,6 @@ func (d Debt) span() time.Duration {
 }
 
 func (d Debt) String() string {
-	return fmt.Sprintf("the consumer has handled %d new messages of partition %d in %v, and committed none of them; %v",
+	return fmt.Sprintf("the consumer has handled %d new messages of partition %d in %v, and its committed position covers none of them; %v",
 		len(d.Handled), d.Partition, d.span().Round(time.Second), d.Rhythm)
 }

@@ -24,7 +24,11 @@ func ControlsMarkdown(all results.Controls) string {
 func controlsTable(all results.Controls, shown func(string) string) Table {
 	rows := make([][]string, len(all))
 	for i, c := range all {
-		rows[i] = each(shown, c.Outcome, c.Case, c.Where(), c.Listed())
+		listed := c.Listed()
+		if c.Stall {
+			listed = ""
+		}
+		rows[i] = each(shown, c.Outcome, c.Case, c.Where(), listed)
 	}
 	return Table{Head: []string{"outcome", "case", "at", "listed as"}, Rows: rows}
 }

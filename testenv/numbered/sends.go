@@ -1,0 +1,139 @@
+package numbered
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// loopSends is the number of sends in the background from which they count as those of a loop.
+const loopSends = 10
+
+// sends is what the producer under test has done so far. Messages are numbered in the order of the calls of Send and Next.
+type sends struct {
+	queued, results, lastAcknowledged int64
+	acknowledgedAt, failedAt          time.Time
+	// sentAt is when the latest successful call of Send began.
+	sentAt time.Time
+	// err is the latest failure, and failsAnyway says that there was one before the first fault.
+	err         error
+	failsAnyway bool
+	// inBackground counts the first calls that have come neither from the test's goroutine nor from a probe.
+	inBackground int
+}
+
+// isStuck reports whether messages are pending, and none was acknowledged after a time, as when a buffer stays full.
+func (s sends) isStuck(since time.Time) bool {
+	return s.results < s.queued && s.lastAcknowledged < s.queued && s.acknowledgedAt.Before(since)
+}
+
+// hasGivenUp reports whether a loop that no longer sends has ended with a failure, and without an acknowledgement after a time.
+func (s sends) hasGivenUp(since time.Time) bool {
+	return s.inBackground == loopSends && s.failedAt.After(s.acknowledgedAt) && s.acknowledgedAt.Before(since)
+}
+
+// stall returns why the producer has not resumed, or nil. The fault was over at since, and the check began after so
+// many messages.
+func (s sends) stall(since, now time.Time, before int64) error {
+	mayFail := s.failsAnyway || since.IsZero()
+	mayBeClosed := s.sentAt.After(since) // All sends fail once the case has closed a producer that had recovered.
+	isRecent := func(t time.Time) bool { return now.Sub(t) < settleFor }
+	switch {
+	case s.queued > before && s.lastAcknowledged <= before && !mayBeClosed:
+		return fmt.Errorf("the producer has taken %d new messages, and none was acknowledged", s.queued-before)
+	case s.isStuck(since):
+		return fmt.Errorf("%d messages have no result, and none was acknowledged after the fault", s.queued-s.results)
+	case isRecent(s.failedAt) && isRecent(s.acknowledgedAt) && !mayFail:
+		return fmt.Errorf("some messages are acknowledged, but others keep failing, as none did before the fault: %w", s.err)
+	}
+	return nil
+}
+
+// sendLog has the sends of a topic. It is safe for concurrent use.
+type sendLog struct {
+	mu sync.Mutex
+	s  sends
+}
+
+func (l *sendLog) read() sends { return l.update(func(*sends) {}) }
+
+func (l *sendLog) update(change func(*sends)) sends {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change(&l.s)
+	return l.s
+}
+
+// begin returns the number of a new message.
+func (l *sendLog) begin() int64 {
+	return l.update(func(s *sends) {
+		if s.queued++; s.queued <= loopSends && isInBackground() {
+			s.inBackground++
+		}
+	}).queued
+}
+
+func (l *sendLog) finish(n int64, err error) {
+	l.update(func(s *sends) {
+		s.results++
+		if err != nil {
+			s.failedAt, s.err = time.Now(), err
+		} else {
+			s.acknowledgedAt, s.lastAcknowledged = time.Now(), max(n, s.lastAcknowledged)
+		}
+	})
+}
+
+// isInBackground reports whether the case will not see the result of a call on this goroutine.
+func isInBackground() bool {
+	stack, _, _ := strings.Cut(string(debug.Stack()), "\ncreated by ")
+	return !strings.Contains(stack, "testing.tRunner") && !strings.Contains(stack, "testenv/internal/poll.")
+}
+
+// prepareProducer waits for the first result of a busy producer, whose calls may succeed before it has even connected.
+// A case that has queued some messages itself wants the fault to hit those.
+func (t *Topic) prepareProducer() {
+	if private := hooks.Of(t.env); private.HasBusyClient() && t.sends.read().queued > 0 {
+		t.await(private.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
+	}
+	t.sends.update(func(s *sends) { s.failsAnyway = s.err != nil })
+}
+
+// requireNewAcknowledgement finds a producer that hangs, that has given up, or whose messages keep failing.
+func (t *Topic) requireNewAcknowledgement() {
+	t.report.T.Helper()
+	private := hooks.Of(t.env)
+	before, since := t.sends.read().queued, private.Faults().Clock.Start
+	// A case sees the failures of Send itself, and may have listed them under another check.
+	isReported := private.HasFailures() && t.callers.wereUsed()
+	if before == 0 || isReported || !commits.ArePossible(private.Faults()) {
+		return
+	}
+	isAtWork := func() bool { return t.sends.read().queued > before }
+	t.await(settleFor, isAtWork)
+	if s := t.sends.read(); !isAtWork() && !t.callers.hasCallUpTo(before) && !s.isStuck(since) {
+		if !s.hasGivenUp(since) {
+			return
+		}
+		if t.await(private.Scaled(check.ProducerLimit), isAtWork); !isAtWork() { // It may be in a long back-off.
+			private.Reject("the producer's loop has sent nothing since it failed with: %v; either it has given up, or the case has "+
+				"stopped it before its recovery: keep it running, or call it with Busy", s.err)
+		}
+	}
+	defer t.takeWitness()()
+	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
+	t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
+		if t.callers.hasCallUpTo(before) {
+			return errors.New("a call of Send has not returned")
+		}
+		return t.sends.read().stall(since, time.Now(), before)
+	})
+}
