@@ -26,6 +26,8 @@ type groupCommits struct {
 	k *Kafka
 	commits.Timeline
 	began time.Time
+	// opaque is a copy, because new links write the field that it comes from.
+	opaque bool
 
 	mu   sync.Mutex
 	logs map[string]*commits.Log
@@ -37,6 +39,7 @@ func (k *Kafka) watchCommits() {
 		return
 	}
 	g := &groupCommits{k: k, Timeline: commits.Timeline{Of: &e.faults}, began: time.Now(), logs: map[string]*commits.Log{}}
+	g.opaque = k.opaque()
 	// The check may close the busy clients, so it follows theirs.
 	register := sync.OnceFunc(func() { e.atEnd = append(e.atEnd, g.judge) })
 	e.beforeEachFault = append(e.beforeEachFault, g.NoteFault, register)
@@ -53,7 +56,7 @@ func (k *Kafka) watchCommits() {
 // discover begins to watch the groups that have got a member. Commits from before that are the case's preparation.
 func (g *groupCommits) discover(ctx context.Context) {
 	k, names := g.k, g.k.env.Observed("group")
-	if k.opaque() { // No other test uses such a cluster meanwhile.
+	if g.opaque { // No other test uses such a cluster meanwhile.
 		names, _ = k.reference.Groups(ctx)
 	}
 	for _, name := range names {
@@ -103,7 +106,7 @@ func (g *groupCommits) requireCommit(name string, log *commits.Log) {
 	k, e := g.k, g.k.env
 	e.t.Helper()
 	o := commits.Observation{Began: g.began, Readings: log.Readings(), Faults: g.Faults()}
-	s := commits.Silence{Budget: g.Budget(), Opaque: k.opaque(), Busy: len(e.busy) > 0, Alone: len(e.Observed("group")) == 1}
+	s := commits.Silence{Budget: g.Budget(), Opaque: g.opaque, Busy: len(e.busy) > 0, Alone: len(e.Observed("group")) == 1}
 	s.Rhythm = o.Rhythm(func(r commits.Reading) int64 { return r.Offsets[0] - o.Readings[0].Offsets[0] })
 	if s.Rhythm.Commits == 0 {
 		return

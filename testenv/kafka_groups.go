@@ -68,7 +68,7 @@ func (k *Kafka) withMember(name, group string, restarts bool) Fault {
 			}
 			m := &addedMember{Member: k.newMember(group, g)}
 			if m.Assignor == "stream" {
-				return fmt.Errorf("group %q is of Kafka Streams, whose assignor fails on a member of another application: use EvictMembers", group)
+				return fmt.Errorf("group %q is of Kafka Streams, whose assignor fails on a foreign member: use EvictMembers", group)
 			}
 			m.Stalls = restarts
 			m.seen = rebalancing{restarts: restarts, hadMembers: len(g.Members) > 0, group: g, changed: time.Now()}

@@ -123,7 +123,7 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.Judge(topic, withHint(check.ConsumerNoPhantoms, "pass Handled the value of a message of this topic, or set Encode and Decode in its Spec"))
 	t.judgeDuplicates(topic)
 	if !t.deliversInAnyOrder() {
-		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a pool of workers, set Keys or AnyOrder in the topic's Spec"))
+		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a worker pool, set Keys or AnyOrder in the topic's Spec"))
 	}
 	t.requireCommits(met, private.Scaled(budget))
 }

@@ -137,7 +137,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	t.report.T.Helper()
 	g, private := &t.group, hooks.Of(t.env)
 	g.judgedFaults = len(g.Faults())
-	canCommit := commits.ArePossible(g.Of) && !t.isReadOnly()
+	canCommit := g.Position() != nil && commits.ArePossible(g.Of) && !t.isReadOnly()
 	if g.judgedFaults == 0 || private.HasFailures() || !canCommit {
 		return
 	}
@@ -257,7 +257,8 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 	if err != nil && !check.Query(topic, wasCommitted) {
 		// A consumer with a long interval or large batches commits them in the end.
 		floor := history.Query(t.history, func(s *history.State) []int64 { return s.Floor.Offsets })
-		t.await(max(time.Second, commits.LongestInterval-time.Since(t.group.Faults()[0].Began)), func() bool { return t.group.Reaches(floor) })
+		left := commits.LongestInterval - time.Since(t.group.Faults()[0].Began)
+		t.await(max(time.Second, left), func() bool { return t.group.Reaches(floor) })
 		if t.group.Reaches(floor) {
 			return true
 		}

@@ -74,7 +74,7 @@ func TestRebalanceThatMovesNoPartitionOnKafka4IsNotProven(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	for name, fault := range map[string]groupFault{"once": (*testenv.Kafka).Rebalance, "repeated": (*testenv.Kafka).KeepRebalancing} {
-		rejected(t, name, "more partitions than the group has members", func(env *testenv.Env) {
+		rejected(t, name, "more partitions than the group has members", concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(kafka4)
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
 			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { orders.Handled(r.Value) }, kgo.ServerSideBalancer()))
@@ -108,7 +108,7 @@ func TestOtherGroupsOfKafka4AreRejectedByName(t *testing.T) {
 			faults["eviction"] = (*testenv.Kafka).EvictMembers
 		}
 		for name, fault := range faults {
-			rejected(t, kind+" "+name, kind, func(env *testenv.Env) {
+			rejected(t, kind+" "+name, kind, concurrent, func(env *testenv.Env) {
 				kafka := env.StartKafka(kafka4)
 				orders := numbered.NewTopic(env, kafka, numbered.Spec{})
 				client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...))

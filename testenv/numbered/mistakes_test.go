@@ -42,12 +42,12 @@ func TestUndecodableValueEndsTheCaseBeforeItsFault(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	wrap := func(value []byte) []byte { return fmt.Appendf(nil, "<%s>", value) }
-	rejected(t, "producer", `"<1>", and none that Send`, func(env *testenv.Env) {
+	rejected(t, "producer", `"<1>", and none that Send`, concurrent, func(env *testenv.Env) {
 		p := startProducing(t, env)
 		require.NoError(t, p.orders.Send(func(value []byte) error { return p.publish(wrap(value)) }))
 		env.Inject(p.kafka.Cut())
 	})
-	rejected(t, "consumer", "set Spec.Decode", func(env *testenv.Env) {
+	rejected(t, "consumer", "set Spec.Decode", concurrent, func(env *testenv.Env) {
 		p := startProducing(t, env)
 		require.NoError(t, consumeKafka(env, p.kafka, p.orders, func(r *kgo.Record) { p.orders.Handled(wrap(r.Value)) }))
 		p.orders.Feed()
@@ -88,4 +88,16 @@ func TestSendsOfTheCasesOwnGoroutineHaveToSucceedAgain(t *testing.T) {
 			p.orders.RequireStored()
 		})
 	}
+}
+
+func TestFaultThatPreventsWritesNeedsABacklog(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	rejected(t, "killed", "prevents writes", testenv.Case{}, func(env *testenv.Env) {
+		p := startProducing(t, env)
+		require.NoError(t, consumeKafka(env, p.kafka, p.orders, func(r *kgo.Record) { p.orders.Handled(r.Value) }))
+		p.orders.Feed()
+		env.Inject(p.kafka.Kill().Lasting())
+		p.orders.RequireHandled(30 * time.Second)
+	})
 }

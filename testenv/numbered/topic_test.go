@@ -64,12 +64,12 @@ type skipping struct{ attributes }
 func (s skipping) Fatalf(format string, args ...any) { s.Skipf(format, args...) }
 
 // rejected runs a case that has to end with the verdict environment, and with a text in its reason.
-func rejected(t *testing.T, name, says string, steps func(*testenv.Env)) {
+func rejected(t *testing.T, name, says string, c testenv.Case, steps func(*testenv.Env)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		reported := map[string]string{}
 		t.Run("case", func(t *testing.T) {
-			steps(testenv.Incident(skipping{attributes{t, reported}}, "", kgo.NewClient, concurrent))
+			steps(testenv.Incident(skipping{attributes{t, reported}}, "", kgo.NewClient, c))
 		})
 		assert.Equal(t, "environment", reported["verdict"])
 		assert.Contains(t, reported["reason"], says)
