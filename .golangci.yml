@@ -37,6 +37,10 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: a scenario waits with Within, Holds or Recovers, never for a fixed time
+    # Older lines are wider, so .ci/run enables this linter separately, for the new ones.
+    lll:
+      line-length: 140
+      tab-width: 4
     nolintlint:
       require-explanation: true
       require-specific: true

@@ -34,7 +34,10 @@ type shipped struct {
 // FollowService makes the suite build the clients' dependencies with the versions of a service, as far as the tests
 // compile with them. It names the others on Stderr.
 func (s *Suite) FollowService(versions ServiceVersions) {
-	s.shipped = &shipped{versions: versions, packages: s.Packages, notes: s.Stderr, byBuild: map[string][]Client{}, noted: map[string]bool{}}
+	s.shipped = &shipped{
+		versions: versions, packages: s.Packages, notes: s.Stderr,
+		byBuild: map[string][]Client{}, noted: map[string]bool{},
+	}
 }
 
 // withShipped is withClients, with the service's versions of their dependencies.

@@ -1,11 +1,11 @@
-package htmlreport
+// Package browser looks at the HTML report in Chromium. It is a module, so that users do not inherit chromedp.
+// TestPageInABrowser of package htmlreport runs it.
+package browser
 
 import (
-	"bytes"
 	"context"
+	"flag"
 	"net/url"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,11 +18,15 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+)
 
-	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+var (
+	chromium = flag.String("chromium", "", "the path of the browser")
+	page     = flag.String("page", "", "the absolute path of the report")
 )
 
 func TestPageInABrowser(t *testing.T) {
+	require.NotEmpty(t, *page, "run the test of package htmlreport, which writes the page")
 	browser := start(t)
 	for claim, test := range map[string]func(*testing.T, *tab){
 		"it makes no request but for itself":                       onlyItself,
@@ -41,7 +45,7 @@ func TestPageInABrowser(t *testing.T) {
 func start(t *testing.T) context.Context {
 	t.Helper()
 	allocator, cancel := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(chromium(t)),
+		chromedp.ExecPath(*chromium),
 		// The page is our own, and root has no sandbox.
 		chromedp.NoSandbox,
 		chromedp.UserDataDir(t.TempDir()),
@@ -64,13 +68,9 @@ type tab struct {
 
 func open(browser context.Context, t *testing.T) *tab {
 	t.Helper()
-	var text bytes.Buffer
-	require.NoError(t, Write(&text, Page{Report: fixture(t), Made: time.Now()}))
-	path := filepath.Join(t.TempDir(), "report.html")
-	require.NoError(t, os.WriteFile(path, text.Bytes(), 0o600))
 	ctx, cancel := chromedp.NewContext(browser)
 	t.Cleanup(cancel)
-	b := &tab{address: (&url.URL{Scheme: "file", Path: filepath.ToSlash(path)}).String()}
+	b := &tab{address: (&url.URL{Scheme: "file", Path: filepath.ToSlash(*page)}).String()}
 	require.NoError(t, chromedp.Listen(ctx, func(event any) {
 		if r, is := event.(*network.EventRequestWillBeSent); is {
 			b.mu.Lock()
@@ -84,23 +84,6 @@ func open(browser context.Context, t *testing.T) *tab {
 	require.NoError(t, err)
 	require.NoError(t, chromedp.Do(b.ctx, chromedp.Navigate(b.address)))
 	return b
-}
-
-func chromium(t *testing.T) string {
-	t.Helper()
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome", "google-chrome-stable"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	const why = "no chromium was found, so the page is not looked at in a browser"
-	s, err := settings.FromEnvironment()
-	require.NoError(t, err)
-	if s.Require {
-		t.Fatal(why + ", and BROKERFAULT_REQUIRE=1 asks for every test to run")
-	}
-	t.Skip(why)
-	return ""
 }
 
 // in runs steps and returns what a JavaScript expression is after them.
