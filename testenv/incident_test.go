@@ -47,3 +47,12 @@ func TestSecondClusterHasItsOwnNameAndNoSecondSetting(t *testing.T) {
 	})
 	d.requireVerdict(t, "environment")
 }
+
+func TestVerdictNamesTheWrapperBesideItsLibrary(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := Incident(tb, "", Client{Module: "example.com/orders/bus", Symbol: times}, Case{Broker: "kafka", NoFault: true})
+		e.Witness("a fresh bus sends", succeeds)
+		e.Check("the bus sends", times)
+	})
+	assert.Contains(t, d.text(), "the client, which is example.com/orders/bus, its library franz-go, or the code that calls it")
+}

@@ -35,7 +35,8 @@ func (e *Env) Inject(f Fault) *Injected {
 		e.endUnproven(evidence.BadScenario, "inject %q: the case declares NoFault", f.Name)
 	}
 	if f.ofBroker && e.c.Concurrent {
-		e.endUnproven(evidence.BadScenario, "inject %q: it would hit other tests on the same broker, for the case is Concurrent; take Shares in its place", f.Name)
+		e.endUnproven(evidence.BadScenario,
+			"inject %q: it would hit other tests on the same broker, for the case is Concurrent; take Shares in its place", f.Name)
 	}
 	within := e.scaled(f.budget())
 	e.healAfterStall()

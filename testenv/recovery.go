@@ -33,7 +33,8 @@ func (e *Env) RecordRecovery(claim string, budget time.Duration) {
 		return
 	}
 	took, budget := time.Since(e.faults.Clock.Start), e.scaled(budget)
-	e.sayWait(evidence.Begun(claim, budget).After(took), "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.faults.Clock.Event)
+	wait := evidence.Begun(claim, budget).After(took)
+	e.sayWait(wait, "recovered", "%s: %v after the %s", claim, took.Round(time.Millisecond), e.faults.Clock.Event)
 	e.noteRecovery(claim, took, budget)
 }
 

@@ -189,11 +189,11 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 
 // awaitRecovery returns the recovery as the probe reports it, or nil after a failure.
 func (c NamedCheck) awaitRecovery(claim string, budget time.Duration, probe Probe) *claimedRecovery {
-	e := c.env
+	e, clock := c.env, &c.env.faults.Clock
 	e.t.Helper()
 	e.requireWait(claim, budget, probe)
 	e.healAfterStall()
-	if e.faults.Clock.Start.IsZero() {
+	if clock.Start.IsZero() {
 		why := "no fault was injected"
 		if e.faults.AwaitsHealing() {
 			why = "no fault was healed"
@@ -203,25 +203,27 @@ func (c NamedCheck) awaitRecovery(claim string, budget time.Duration, probe Prob
 	budget = c.budget(claim, budget)
 	if e.failures.continued() {
 		// The waits since the failure took time that the scenario did not plan for.
-		e.faults.Clock.Restart(time.Now(), "start of this wait")
+		clock.Restart(time.Now(), "start of this wait")
 	}
-	left := budget - time.Since(e.faults.Clock.Start)
+	left := budget - time.Since(clock.Start)
 	if left <= 0 {
-		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more", claim, budget, e.faults.Clock.Event)
+		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more",
+			claim, budget, clock.Event)
 	}
 	wait := evidence.Begun(claim, budget)
 	defer e.announce(claim)()
-	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)", claim, budget, e.faults.Clock.Event, time.Since(e.faults.Clock.Start).Round(time.Millisecond))
+	e.trace(wait, "recovers", "%s, budget %v, counted from the %s (%v ago)",
+		claim, budget, clock.Event, time.Since(clock.Start).Round(time.Millisecond))
 	recovered := e.timePhase(recovering)
-	c.probe, c.began = probe, e.faults.Clock.Start
+	c.probe, c.began = probe, clock.Start
 	if c.steadySince != nil {
 		left += steadyFor
 	}
 	r, err := c.until(left, probe)
 	recovered()
-	took := time.Since(e.faults.Clock.Start)
+	took := time.Since(clock.Start)
 	if c.steadySince != nil {
-		took = c.steadySince().Sub(e.faults.Clock.Start)
+		took = c.steadySince().Sub(clock.Start)
 	}
 	if err != nil {
 		var late *poll.NotWithin
@@ -231,16 +233,17 @@ func (c NamedCheck) awaitRecovery(claim string, budget time.Duration, probe Prob
 		c.fail(claim, budget, err)
 		return nil
 	}
-	if e.faults.Clock.Hidden > budget {
-		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s", claim, e.faults.Clock.Hidden.Round(time.Millisecond), thenAdvice)
+	if clock.Hidden > budget {
+		e.endUnproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s",
+			claim, clock.Hidden.Round(time.Millisecond), thenAdvice)
 	}
 	if e.isBypassed() {
 		e.endUnproven(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
 			"give the client under test Addresses, not AdminAddresses", claim)
 	}
 	e.faults.NoteWait()
-	e.faults.Clock.Hidden = 0
-	return &claimedRecovery{claim: claim, start: e.faults.Clock.Start, took: took, budget: budget, probes: r.Probes}
+	clock.Hidden = 0
+	return &claimedRecovery{claim: claim, start: clock.Start, took: took, budget: budget, probes: r.Probes}
 }
 
 // ToDo returns a probe that is still to be written: it fails immediately with "to do". The
