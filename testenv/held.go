@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"syscall"
@@ -31,6 +32,8 @@ func (h heldEnv) StartTook() time.Duration { return h.e.timings[starting] }
 func (h heldEnv) LogDir() string           { return h.e.brokers[0].logDir }
 
 func (h heldEnv) AttachedIDs() []int { return h.e.brokers[0].attached.IDs() }
+
+func (h heldEnv) Ready(ctx context.Context) error { return h.e.brokers[0].ready(ctx) }
 
 func (h heldEnv) Connected() int64 { return h.e.clientCounts().Connected }
 

@@ -38,7 +38,7 @@ func TestNewWritesIntoTheCheckoutAndTellsWhatIsNext(t *testing.T) {
 	for _, step := range []string{
 		"pulsarquota/twice-full is in pulsarquota/twicefull_test.go",
 		"go test -count=1 -v -run '^TestTwiceFull$' ./pulsarquota",
-		"go tool faultgate controls -case '^pulsarquota/twice-full$'",
+		"go tool faultgate controls -own -case '^pulsarquota/twice-full$'",
 		"go generate ./testenv/cmd/faultgate",
 	} {
 		require.Contains(t, out.String(), step)

@@ -186,6 +186,11 @@ func (u *upCommand) withBroker(c *cobra.Command, out io.Writer, use func(*up.Bro
 		return exitEnvironment(c, err)
 	}
 	defer b.Close()
+	for _, r := range u.schedule.Faults { // The nodes of an attached cluster are known only now.
+		if err := b.CheckNode(r); err != nil {
+			return fmt.Errorf("--fault %q: %w", r, err)
+		}
+	}
 	u.printStatus(out, b.Status())
 	if err := use(b); err != nil {
 		return exitEnvironment(c, err)

@@ -3,9 +3,11 @@ package main
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -45,6 +47,26 @@ func TestAttachRejectsAWrongCommandLine(t *testing.T) {
 		_, stderr := says(t, exitUsage, strings.Fields(attach+line)...)
 		assert.Contains(t, stderr, want, line)
 	}
+}
+
+func TestAttachDoesNotBlameAFaultForOtherCauses(t *testing.T) {
+	fake := fakeKafka(t)
+	attach := []string{"-broker", "kafka", "-attach", fake.ListenAddrs()[0]}
+	for _, tt := range []struct {
+		fault, says string
+		exit        int
+	}{
+		{"cut -node 7", "the nodes are 0, 1, 2", exitUsage},
+		{"reject-reauthentication", "-auth", exitUsage},
+		{"cut", "no client connected to the links", results.ExitOK},
+	} {
+		_, stderr := says(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
+		assert.Contains(t, stderr, tt.says)
+	}
+	startUp(t, attach...)
+	fake.Close()
+	_, stderr := says(t, results.ExitEnvironment, "heal")
+	assert.Contains(t, stderr, "the attached broker does not respond")
 }
 
 func TestAttachInjectsFaultsInFrontOfASecuredBroker(t *testing.T) {
@@ -102,14 +124,13 @@ func TestAttachTakesThePortThatTheBrokerAdvertises(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	port := freePort(t)
-	advertised, err := net.ResolveTCPAddr("tcp", "127.0.0.1:"+port)
-	require.NoError(t, err)
+	advertised := &net.UnixAddr{Name: "localhost:" + port} // A TCPAddr cannot have a name.
 	listen := func(string, string) (net.Listener, error) { return mappedPort{listener, advertised}, nil }
 	fakeKafka(t, kfake.NumBrokers(1), kfake.ListenFn(listen))
 	startUp(t, "-broker", "kafka", "-attach", listener.Addr().String(), "-port", port)
 	for range 2 { // The link must not follow the first response to itself.
 		known, err := kafka.Metadata(t.Context(), advertised.String())
 		require.NoError(t, err)
-		require.EqualValues(t, advertised.Port, known.Brokers[0].Port)
+		require.Equal(t, advertised.String(), fmt.Sprintf("%s:%d", known.Brokers[0].Host, known.Brokers[0].Port))
 	}
 }

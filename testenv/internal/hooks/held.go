@@ -28,6 +28,8 @@ type Held[Fault any] interface {
 	Expose(node, port string, number int) (address string, err error)
 	// AttachedIDs returns the IDs of the nodes that an attached broker has now.
 	AttachedIDs() []int
+	// Ready is the readiness probe of the broker.
+	Ready(context.Context) error
 	// Connected returns how many connections clients have made, without those of the harness.
 	Connected() int64
 	// Begin returns the life of a fault, which is not applied yet.

@@ -121,10 +121,16 @@ func (n *Node) inspect(l *link.Link, layers link.Inspector, asBroker *tls.Config
 
 // linkOf and bypassOf return the address that replaces an advertised one.
 func (c *Cluster) linkOf(id int, advertised string) string {
-	if n := c.route(id, advertised); n != nil {
-		return n.Link.Address()
+	n := c.route(id, advertised)
+	if n == nil {
+		return nowhere
 	}
-	return nowhere
+	// Tests with a fixed address may compare the name. Only a fixed port is certain to be the link's on ::1 too.
+	host, _ := split(advertised)
+	if _, port := split(n.Link.Address()); host == "localhost" && slices.Contains(c.options.Ports, port) {
+		return join(host, port)
+	}
+	return n.Link.Address()
 }
 
 func (c *Cluster) bypassOf(id int, advertised string) string {

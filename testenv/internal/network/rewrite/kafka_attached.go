@@ -158,5 +158,7 @@ func (w *walker) address() {
 	if w.flexible {
 		appendHost = kbin.AppendCompactString
 	}
-	w.replace(from, binary.BigEndian.AppendUint32(appendHost(nil, loopback), linkPort(to)))
+	toHost, digits, _ := net.SplitHostPort(to)
+	toPort, _ := strconv.ParseUint(digits, 10, 16)
+	w.replace(from, binary.BigEndian.AppendUint32(appendHost(nil, toHost), uint32(toPort)))
 }

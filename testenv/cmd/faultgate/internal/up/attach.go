@@ -2,6 +2,7 @@ package up
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -104,9 +105,11 @@ func (s Spec) attachedPorts() map[string]int {
 	return ports
 }
 
+const rejectReauthentication = "reject-reauthentication"
+
 // worksAttached reports whether a fault leaves the broker's processes, settings and data alone.
 func (r row) worksAttached() bool {
-	others := []string{"rebalance", "keep-rebalancing", "evict-members", "reject-reauthentication"}
+	others := []string{"rebalance", "keep-rebalancing", "evict-members", rejectReauthentication}
 	return r.scope == ofNetwork || r.scope == ofFrames || slices.Contains(others, r.name)
 }
 
@@ -118,6 +121,9 @@ func (s Status) Faults() []Description {
 	}
 	for i := range all {
 		all[i].Needs = ""
+		if all[i].Name == rejectReauthentication {
+			all[i].Needs = "-auth"
+		}
 	}
 	return slices.DeleteFunc(all, func(d Description) bool { return !Request{Fault: d.Name}.row().worksAttached() })
 }
@@ -161,4 +167,23 @@ func (b *Broker) nodes() (names []string, parts map[string]*testenv.Broker) {
 		parts[name] = node(id)
 	}
 	return names, parts
+}
+
+// CheckNode returns an error if a request names a node that the cluster does not have now.
+func (b *Broker) CheckNode(r Request) error {
+	if names, _ := b.nodes(); r.Node != "" && !slices.Contains(names, string(r.Node)) {
+		return failure(Invalid, "%v", unknownNode(r.Node, names))
+	}
+	return nil
+}
+
+// checkAttached returns an error if an attached broker does not respond. Nothing else shows that it has exited.
+func (b *Broker) checkAttached(ctx context.Context) error {
+	if !b.spec.IsAttached() {
+		return nil
+	}
+	if err := b.held.Ready(ctx); err != nil && ctx.Err() == nil {
+		return failure(Unavailable, "the attached broker does not respond, which no fault explains: %v", err)
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -72,10 +73,14 @@ func (b *Broker) Run(ctx context.Context, c Command) (code int, err error) {
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		return 0, fmt.Errorf("start the command: %w", err)
 	}
+	code = cmd.ProcessState.ExitCode()
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
-		return 128 + int(status.Signal()), context.Cause(b.Context())
+		code = 128 + int(status.Signal())
 	}
-	return cmd.ProcessState.ExitCode(), context.Cause(b.Context())
+	if code != 0 {
+		err = b.checkAttached(ctx)
+	}
+	return code, cmp.Or(context.Cause(b.Context()), err)
 }
 
 func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {

@@ -48,6 +48,9 @@ func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err erro
 	if err := errors.Join(errs...); err != nil {
 		return healed, failure(code, "%v", err)
 	}
+	if r.Fault == "" {
+		return healed, b.checkAttached(ctx)
+	}
 	return healed, nil
 }
 

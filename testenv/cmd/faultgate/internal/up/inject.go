@@ -179,9 +179,9 @@ func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err
 	if err := context.Cause(b.Context()); err != nil {
 		return result, err
 	}
-	names, parts := b.nodes()
-	if f.Node != "" && !slices.Contains(names, string(f.Node)) {
-		return result, failure(Invalid, "%v", unknownNode(f.Node, names))
+	_, parts := b.nodes()
+	if err := b.CheckNode(f.Request); err != nil {
+		return result, err
 	}
 	if err := b.owner.run(func() {
 		b.prepare(ctx, f.Request)

@@ -3,6 +3,7 @@ package up
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"sync"
 	"time"
 )
@@ -50,6 +51,11 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 	repeating.Wait()
 	if ctx.Err() != nil {
 		return code, tallies, nil
+	}
+	for i, t := range tallies {
+		if b.held.Connected() == connected {
+			tallies[i].Missed = fmt.Errorf("%s: no client connected to the links; give the command the address {brokers}", t.Fault)
+		}
 	}
 	return code, tallies, cmp.Or(err, unhealed)
 }

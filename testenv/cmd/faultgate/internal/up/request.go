@@ -103,6 +103,8 @@ func (s Spec) Check(r Request) error {
 		return fmt.Errorf("%s is a fault of %s, not of %s", r.Fault, strings.Join(row.brokers, " and "), s.Broker)
 	case s.IsAttached() && !row.worksAttached():
 		return fmt.Errorf("%s would change an attached broker, which takes only faults of the network, frames and group members", r.Fault)
+	case s.IsAttached() && r.Fault == rejectReauthentication && s.attached.SASL == "":
+		return fmt.Errorf("%s needs a broker that was attached with -auth", r.Fault)
 	case !s.IsAttached() && row.needs.isMet != nil && !row.needs.isMet(s):
 		return fmt.Errorf("%s needs a broker that was started with %s", r.Fault, row.needs.flags)
 	case len(r.Args) != len(row.params):

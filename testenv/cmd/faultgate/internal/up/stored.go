@@ -26,6 +26,8 @@ import (
 // countLimit lets partitions get their leaders after the last fault.
 const countLimit = 30 * time.Second
 
+var errAttached = errors.New("an attached broker also has the records of others")
+
 // Stored is what the user's topics have after a run.
 type Stored struct {
 	Records int64
@@ -51,7 +53,7 @@ func (b *Broker) Stored(ctx context.Context) Stored {
 		return Stored{Err: err}
 	}
 	if b.spec.IsAttached() {
-		return Stored{Err: errors.New("an attached broker also has the records of others")}
+		return Stored{Err: errAttached}
 	}
 	count := b.countOnRocketMQ
 	if b.cluster.kafka != nil {

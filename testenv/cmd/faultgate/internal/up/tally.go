@@ -1,6 +1,7 @@
 package up
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -47,7 +48,12 @@ func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 			untested = append(untested, t.Fault.String())
 		}
 	}
-	lines = append(lines, "run 1 stored "+without.String(), "run 2 stored "+with.String())
+	isAttached := errors.Is(with.Err, errAttached)
+	if isAttached {
+		lines = append(lines, "stored records are not counted: "+errAttached.Error())
+	} else {
+		lines = append(lines, "run 1 stored "+without.String(), "run 2 stored "+with.String())
+	}
 	unchecked := "; faultgate did not check for loss"
 	if without.Err == nil && with.Err == nil && with.Records != without.Records {
 		unchecked += fmt.Sprintf(", and the stored records went from %d to %d", without.Records, with.Records)
@@ -60,9 +66,12 @@ func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 		return append(lines, "the command passes with faults too"+unchecked)
 	case code == 0:
 		return append(lines, "no fault hit a client, so the command's pass says nothing about faults")
+	case injected > 0 && isAttached:
+		return append(lines, fmt.Sprintf("the second run exited with %d, because of the faults or of what run 1 has left on the broker; "+
+			"to tell which, run the command again without -fault", code))
 	case hit > 0:
 		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d", code))
-	case injected > 0: // The links do not see dials that are refused or time out.
+	case injected > 0: // The links may miss a dial that is refused or times out.
 		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d; no fault hit a connection, "+
 			"so either a client could not connect, or the command is flaky", code))
 	}
