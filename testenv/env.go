@@ -101,6 +101,7 @@ func New(t testing.TB, c Case) *Env {
 	if ofSuite {
 		t = suite.TB
 	}
+	c.Broker = strings.ToLower(c.Broker)
 	e := &Env{
 		t: t, c: c, ofSuite: ofSuite, scheduler: processScheduler, timeline: evidence.NewTimeline(),
 		logs: map[string]*Log{}, counts: map[string]int{},
