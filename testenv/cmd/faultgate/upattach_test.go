@@ -19,11 +19,14 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 )
 
 func fakeKafka(t *testing.T, options ...kfake.Opt) *kfake.Cluster {
+	_, err := supervisor.Current() // The session of this process has to outlive the directory of one test.
+	require.NoError(t, err)
 	isolateUp(t)
 	fake, err := kfake.NewCluster(options...)
 	require.NoError(t, err)
