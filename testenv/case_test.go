@@ -15,10 +15,15 @@ func TestCaseNamesItsBrokerWhileItIsListed(t *testing.T) {
 	require.NotContains(t, d.attrs, "broker")
 }
 
+func TestBrokerOfACaseMayHaveAnyLetterCase(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Name: "orders/one", Broker: "RocketMQ"}) })
+	require.Equal(t, "rocketmq", d.attrs["broker"])
+}
+
 func TestUnknownBrokerOfACaseIsRefused(t *testing.T) {
-	d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Name: "orders/one", Broker: "Kafka"}) })
+	d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Name: "orders/one", Broker: "kafak"}) })
 	d.requireVerdict(t, "environment")
-	require.Equal(t, `Case.Broker is "Kafka"; it takes kafka, pulsar or rocketmq`, d.attrs["reason"])
+	require.Equal(t, `Case.Broker is "kafak"; it takes kafka, pulsar or rocketmq`, d.attrs["reason"])
 	require.NotContains(t, d.attrs, "broker")
 }
 

@@ -207,7 +207,8 @@ func (c NamedCheck) awaitRecovery(claim string, budget time.Duration, probe Prob
 	}
 	left := budget - time.Since(clock.Start)
 	if left <= 0 {
-		e.endUnproven(evidence.BadScenario, "%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more",
+		e.endUnproven(evidence.BadScenario,
+			"%s: the scenario spent the budget of %v before it asked: ask nearer to the %s, or give it more",
 			claim, budget, clock.Event)
 	}
 	wait := evidence.Begun(claim, budget)
