@@ -40,7 +40,7 @@ func (a admin) topic(ctx context.Context, name string) (kadm.TopicDetail, error)
 func (a admin) recreated(kafka *testenv.Kafka, topic string) testenv.Fault {
 	var old kadm.TopicID
 	return testenv.Fault{
-		Name: called(topic) + " is deleted and made again",
+		Name: baseName(topic) + " is deleted and made again",
 		Apply: func(ctx context.Context) error {
 			d, err := a.topic(ctx, topic)
 			if err != nil {
@@ -77,11 +77,11 @@ func (a admin) committed(group, topic string, want int64) testenv.Probe {
 }
 
 // committedAtMost returns the probe "the group has no offset there, or one that is not above this".
-func (a admin) committedAtMost(group, topic string, most int64) testenv.Probe {
+func (a admin) committedAtMost(group, topic string, limit int64) testenv.Probe {
 	return func(ctx context.Context) error {
 		at, err := a.offset(ctx, group, topic)
-		if err == nil && at > most {
-			err = fmt.Errorf("the offset of %q is %d, which is above its end, %d", topic, at, most)
+		if err == nil && at > limit {
+			err = fmt.Errorf("the offset of %q is %d, which is above its end, %d", topic, at, limit)
 		}
 		return err
 	}

@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	// promptly is how long a record to a bad name may take to fail.
-	promptly = 3 * time.Second
-	// noPause is the longest allowed time between two records of a stream meanwhile. A client
+	// promptBudget is how long a record to a bad name may take to fail.
+	promptBudget = 3 * time.Second
+	// maxGap is the longest allowed time between two records of a stream meanwhile. A client
 	// that waits for metadata pauses for 5 s, its MetadataMinAge. One that does not paused for up
-	// to 2 s where 25 threads competed for 2 processors.
-	noPause = 4 * time.Second
+	// to 2 s where 25 threads competed for 2 CPUs.
+	maxGap = 4 * time.Second
 )
 
 // badNames are invalid topic names, with the reason.
@@ -84,12 +84,12 @@ func TestBadNameFailsAloneOnOldBrokerWithoutAutoCreation(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, badNameWithoutCreation)
 	kafka := env.StartKafka(testenv.KafkaSpec{Version: "0.8.2.1", Config: autoCreation(false)})
-	// Without auto-creation 0.8 answers that an illegal name is unknown, which the client
+	// Without auto-creation 0.8 responds that an illegal name is unknown, which the client
 	// retries: by default four times, 5 s apart.
 	badNamesFailAlone(t, env, kafka, kgo.UnknownTopicRetries(0))
 }
 
-// badNamesFailAlone checks that two streams go on while records are sent to each of the bad
+// badNamesFailAlone checks that two streams continue while records are sent to each of the bad
 // names, and then to all of them in one flush with good ones.
 func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) {
 	t.Helper()
@@ -98,23 +98,23 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
 	}
 	env.Witness("a fresh client that asks for a good topic beside a bad one gets its metadata", freshGetsMetadata(env, kafka, orders, poison))
-	c := underTestIn(t, env, kafka, options...)
+	c := newClientUnderTest(t, env, kafka, options...)
 	streams := startStreams(env, c, orders, invoices)
 	all := []string{"mixed"}
 	for _, bad := range badNames {
 		f := newFlush(bad.name)
 		env.Inject(f.sent(env, kafka, c, "a name "+bad.kind))
-		env.Within("the record to a name "+bad.kind+" fails promptly", promptly, f.ends(deserved(kafka)))
+		env.Within("the record to a name "+bad.kind+" fails promptly", promptBudget, f.ends(expectedOutcome(kafka)))
 		all = append(all, bad.name)
 	}
 	mixed := newFlush(append(all, "mixed")...)
 	env.Inject(mixed.sent(env, kafka, c, "good and bad names in one flush"))
-	env.Within("of a mixed flush the bad names fail promptly and the good ones do not", promptly, mixed.ends(deserved(kafka)))
+	env.Within("of a mixed flush the bad names fail promptly and the good ones do not", promptBudget, mixed.ends(expectedOutcome(kafka)))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }
 
-// freshGetsMetadata returns the witness that requests metadata for a good and a bad name at once.
+// freshGetsMetadata returns the witness that requests metadata for a good and a bad name in one request.
 // It distinguishes a client that gives up good topics because of a bad one from a broker that
 // returns errors for all of them.
 func freshGetsMetadata(env *testenv.Env, kafka *testenv.Kafka, good, bad string) testenv.Probe {
@@ -143,12 +143,12 @@ func freshGetsMetadata(env *testenv.Env, kafka *testenv.Kafka, good, bad string)
 func startStreams(env *testenv.Env, c client, topics ...string) []*stream {
 	var all []*stream
 	for _, topic := range topics {
-		env.Within("the client sends to "+called(topic)+" before the fault", 20*time.Second, c.sends(topic))
+		env.Within("the client sends to "+baseName(topic)+" before the fault", 20*time.Second, c.sends(topic))
 		all = append(all, startStream(env, c, topic, 1))
 	}
 	for _, s := range all {
-		env.Within("the stream to "+called(s.topic)+" flows", 10*time.Second, s.goesOn())
-		s.restarts()
+		env.Within("the stream to "+baseName(s.topic)+" flows", 10*time.Second, s.advances())
+		s.resetGap()
 	}
 	return all
 }
@@ -156,14 +156,14 @@ func startStreams(env *testenv.Env, c client, topics ...string) []*stream {
 // neverPaused requires that the streams have not paused, and do not pause now.
 func neverPaused(env *testenv.Env, streams []*stream) {
 	for _, s := range streams {
-		env.Holds("the records to "+called(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)
-		env.RecordCount("longest_gap_ms_"+called(s.topic), int(s.longestGap().Milliseconds()))
+		env.Holds("the records to "+baseName(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)
+		env.RecordCount("longest_gap_ms_"+baseName(s.topic), int(s.longestGap().Milliseconds()))
 	}
 }
 
-// deserved returns the check of a record's result: success for a good name and an error for a bad
+// expectedOutcome returns the check of a record's result: success for a good name and an error for a bad
 // one. A broker of 0.8 without auto-creation reports a bad name as unknown.
-func deserved(kafka *testenv.Kafka) func(topic string, err error) error {
+func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
 	rejectsName := func(err error) bool {
 		return errors.Is(err, kerr.InvalidTopicException) || kafka.Before(0, 9) && errors.Is(err, kerr.UnknownTopicOrPartition)
 	}

@@ -47,8 +47,8 @@ func newClient(env *testenv.Env, kafka *testenv.Kafka, name string, options ...k
 	return client{c}, nil
 }
 
-// underTestIn returns the client under test, which is closed at the end of the scenario.
-func underTestIn(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) client {
+// newClientUnderTest returns the client under test, which is closed at the end of the scenario.
+func newClientUnderTest(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) client {
 	t.Helper()
 	c, err := newClient(env, kafka, "client", options...)
 	require.NoError(t, err)

@@ -23,9 +23,9 @@ var deletedTopic = testenv.Case{
 	Concurrent: true,
 }
 
-// mostPerSecond bounds the metadata requests of a client with a deleted topic. A client that
+// maxPerSecond bounds the metadata requests of a client with a deleted topic. A client that
 // sends one for each record or each poll sends a hundred.
-const mostPerSecond = 2
+const maxPerSecond = 2
 
 func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing.T) {
 	t.Parallel()
@@ -33,7 +33,7 @@ func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	env.Witness("a fresh client sends to the other topic", freshSends(env, kafka, invoices))
 	a := newAdmin(t, env, kafka)
-	c := underTestIn(t, env, kafka, kgo.ConsumeTopics(orders, invoices))
+	c := newClientUnderTest(t, env, kafka, kgo.ConsumeTopics(orders, invoices))
 	streams := startStreams(env, c, orders, invoices)
 	deleted, spared := streams[0], streams[1]
 	r := startReader(env, c)
@@ -43,8 +43,8 @@ func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing
 	observed := env.ByProfile(10*time.Second, time.Minute)
 	env.Holds("sends before the deletion", 2*time.Second, spared.neverPauses)
 	before := spared.latency(0)
-	spared.restarts()
-	r.restarts()
+	spared.resetGap()
+	r.resetGap()
 
 	env.Inject(a.deleted(kafka, orders))
 	from, asked, began := spared.sent(), kafka.Requests(kmsg.Metadata.Int16()), time.Now()
@@ -61,7 +61,7 @@ func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing
 	n, latest := deleted.failures()
 	env.Note("%d metadata requests in %v; %d records to the deleted topic failed, the latest with %v", asked, time.Since(began).Round(time.Millisecond), n, latest)
 	env.Within("metadata requests stay bounded", time.Second, testenv.NoRetry(func(context.Context) error {
-		if most := mostPerSecond * time.Since(began).Seconds(); float64(asked) > most {
+		if limit := maxPerSecond * time.Since(began).Seconds(); float64(asked) > limit {
 			return fmt.Errorf("%d requests in %v", asked, time.Since(began).Round(time.Millisecond))
 		}
 		return nil
@@ -69,13 +69,13 @@ func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing
 	after := spared.latency(from)
 	env.Note("the other topic's median latency was %v before and %v after", before, after)
 	env.Within("the other topic is as fast as before", time.Second, testenv.NoRetry(func(context.Context) error {
-		if most := 3*before + 20*time.Millisecond; after > most {
+		if limit := 3*before + 20*time.Millisecond; after > limit {
 			return fmt.Errorf("the median latency was %v and is %v", before, after)
 		}
 		return nil
 	}))
-	env.Holds("the other topic is read on", time.Second, r.readsOn(invoices))
-	env.RecordCount("longest_gap_ms_read_"+called(invoices), int(r.longestGap(invoices).Milliseconds()))
+	env.Holds("the other topic is read on", time.Second, r.keepsReading(invoices))
+	env.RecordCount("longest_gap_ms_read_"+baseName(invoices), int(r.longestGap(invoices).Milliseconds()))
 	readBack(env, kafka, spared)
 	env.Within("all of the other topic is read", 10*time.Second, r.hasRead(invoices, 1, spared.sent()))
 	// Otherwise the client would retry the record in flight for up to 25 s, and the clean-up
@@ -87,7 +87,7 @@ func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing
 // deleted returns the one-shot fault of a topic that is deleted.
 func (a admin) deleted(kafka *testenv.Kafka, topic string) testenv.Fault {
 	return testenv.Fault{
-		Name:  called(topic) + " is deleted",
+		Name:  baseName(topic) + " is deleted",
 		Apply: func(ctx context.Context) error { return kafka.DeleteTopic(ctx, topic) },
 		Bites: func(ctx context.Context) error {
 			all, err := a.ListTopics(ctx, topic)

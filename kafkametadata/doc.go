@@ -3,16 +3,16 @@
 //
 // # The incident
 //
-// A broker of 0.8.2.1 with auto.create.topics.enable answers a metadata request that contains one
+// A broker of 0.8.2.1 with auto.create.topics.enable responds to a metadata request that contains one
 // illegal topic name (with a space, parentheses or a non-ASCII character) with an error for every
 // topic in it and with no brokers (KAFKA-1884, KAFKA-2393; fixed in 0.9.0.0). A client requests
-// all its topics at once, so one record to such a name cuts it off from the good topics. franz-go
-// v1.22.3 then fails every record to them at once, with INVALID_TOPIC_EXCEPTION, for as long as
-// it keeps the name, while a fresh client can still send. Because the answer contains no brokers
+// all its topics together, so one record to such a name cuts it off from the good topics. franz-go
+// v1.22.3 then fails every record to them immediately, with INVALID_TOPIC_EXCEPTION, for as long as
+// it keeps the name, while a fresh client can still send. Because the response contains no brokers
 // the client also drops its connection, and a record in flight may then be stored twice: 0.8 has
 // no idempotent producer.
 //
-// # The remedies on 0.8.2.1
+// # The workarounds on 0.8.2.1
 //
 //   - Turning off auto-creation at the broker helps: only records to the bad name fail.
 //   - A separate client for names that nobody has checked helps: the other client never pauses.
@@ -35,7 +35,7 @@
 //     as it has not noticed the change: while the topic is paused, and otherwise for a moment.
 //   - With RecordRetries(0), v1.15.4 to v1.18.1 fail every record, known topic or not, with
 //     "record failed after being retried too many times"; v1.20.0 and v1.22.3 do not.
-//   - While metadata answers are dropped the client waits for each as long as its
+//   - While metadata responses are dropped the client waits for each as long as its
 //     RequestTimeoutOverhead, 10 s by default.
 //
 // # Limits

@@ -46,15 +46,15 @@ func (f *flush) start(ctx context.Context, c client) {
 // over reports whether every record has its outcome.
 func (f *flush) over() bool { return f.open.Load() == 0 }
 
-// ends returns the probe "every record has the outcome that its topic deserves".
-func (f *flush) ends(deserves func(topic string, err error) error) testenv.Probe {
+// ends returns the probe "every record has the expected outcome for its topic".
+func (f *flush) ends(check func(topic string, err error) error) testenv.Probe {
 	return func(context.Context) error {
 		if !f.over() {
 			return fmt.Errorf("%d of the records to %q have no outcome", f.open.Load(), f.topics)
 		}
 		<-f.done
 		for i, topic := range f.topics {
-			if err := deserves(topic, f.errs[i]); err != nil {
+			if err := check(topic, f.errs[i]); err != nil {
 				return testenv.Permanent(fmt.Errorf("the record to %q, after %v: %w", topic, f.took[i].Round(time.Millisecond), err))
 			}
 		}

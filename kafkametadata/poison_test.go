@@ -57,16 +57,17 @@ func TestOneIllegalNameFailsTheGoodTopicsTooReproduces(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, poisonReproduces)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
 	bad := newFlush(poison)
 	env.Inject(bad.sent(env, kafka, c, "an illegal name"))
-	env.Within("the record to the illegal name fails", promptly, bad.ends(func(_ string, err error) error { return wrongName(err) }))
+	env.Within("the record to the illegal name fails", promptBudget,
+		bad.ends(func(_ string, err error) error { return isInvalidTopic(err) }))
 	for _, s := range streams {
-		env.Within("a record to "+called(s.topic)+" has failed for the other's name", promptly, s.isPoisoned)
-		env.Holds("every record to "+called(s.topic)+" fails", env.ByProfile(3*time.Second, time.Minute), c.isPoisonedFor(s.topic))
+		env.Within("a record to "+baseName(s.topic)+" has failed for the other's name", promptBudget, s.isPoisoned)
+		env.Holds("every record to "+baseName(s.topic)+" fails", env.ByProfile(3*time.Second, time.Minute), c.isPoisonedFor(s.topic))
 	}
-	env.Within("a fresh client sends", promptly, freshSends(env, kafka, orders))
+	env.Within("a fresh client sends", promptBudget, freshSends(env, kafka, orders))
 	readBack(env, kafka, streams...)
 }
 
@@ -74,7 +75,7 @@ func TestPurgeOfTheIllegalNameHealsThePoisonedClient(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, purgeHeals)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
 	fault := newFlush(poison).sent(env, kafka, c, "an illegal name")
 	fault.Bites = streams[0].isPoisoned
@@ -83,12 +84,12 @@ func TestPurgeOfTheIllegalNameHealsThePoisonedClient(t *testing.T) {
 		return nil
 	}
 	poisoned := env.Inject(fault)
-	env.Holds("every record to "+called(invoices)+" fails", time.Second, c.isPoisonedFor(invoices))
+	env.Holds("every record to "+baseName(invoices)+" fails", time.Second, c.isPoisonedFor(invoices))
 	poisoned.Heal()
 	// The client requests metadata again after MetadataMinAge, 5 s by default.
 	for _, s := range streams {
-		env.Recovers("the same client sends to "+called(s.topic)+" again", 15*time.Second, c.sends(s.topic))
-		env.Within("the stream to "+called(s.topic)+" flows", 10*time.Second, s.goesOn())
+		env.Recovers("the same client sends to "+baseName(s.topic)+" again", 15*time.Second, c.sends(s.topic))
+		env.Within("the stream to "+baseName(s.topic)+" flows", 10*time.Second, s.advances())
 	}
 	readBack(env, kafka, streams...)
 }
@@ -97,13 +98,13 @@ func TestSecondClientForUntrustedNamesKeepsTheFirstHealthy(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, secondClient)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
 	untrusted := otherClient(t, env, kafka, "untrusted")
-	env.Within("the client for untrusted names sends", promptly, untrusted.sends(orders))
+	env.Within("the client for untrusted names sends", promptBudget, untrusted.sends(orders))
 
 	fault := newFlush(poison).sent(env, kafka, untrusted, "an illegal name")
-	fault.Bites = func(ctx context.Context) error { return wrongName(untrusted.send(ctx, orders, "probe")) }
+	fault.Bites = func(ctx context.Context) error { return isInvalidTopic(untrusted.send(ctx, orders, "probe")) }
 	env.Inject(fault)
 	env.Holds("the client for untrusted names is poisoned", 3*time.Second, untrusted.isPoisonedFor(orders))
 	neverPaused(env, streams)
@@ -116,17 +117,17 @@ func (s *stream) isPoisoned(context.Context) error {
 	if n == 0 {
 		return fmt.Errorf("no record to %q has failed", s.topic)
 	}
-	return wrongName(err)
+	return isInvalidTopic(err)
 }
 
 // isPoisonedFor returns the probe "a record to this good topic fails because of another topic's
 // name".
 func (c client) isPoisonedFor(topic string) testenv.Probe {
-	return func(ctx context.Context) error { return wrongName(c.send(ctx, topic, "probe")) }
+	return func(ctx context.Context) error { return isInvalidTopic(c.send(ctx, topic, "probe")) }
 }
 
-// wrongName succeeds if err is the error of an illegal name.
-func wrongName(err error) error {
+// isInvalidTopic succeeds if err is the error of an illegal name.
+func isInvalidTopic(err error) error {
 	switch {
 	case err == nil:
 		return errors.New("the record was taken")

@@ -43,15 +43,16 @@ func readAll(ctx context.Context, env *testenv.Env, kafka *testenv.Kafka, topic 
 func readBack(env *testenv.Env, kafka *testenv.Kafka, streams ...*stream) {
 	once := !kafka.Before(0, 11)
 	for _, s := range streams {
-		env.Within("the last record to "+called(s.topic)+" has its outcome", 30*time.Second, testenv.NoRetry(s.stop))
-		env.Within("what was acknowledged of "+called(s.topic)+" is there once and in order", 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+		env.Within("the last record to "+baseName(s.topic)+" has its outcome", 30*time.Second, testenv.NoRetry(s.stop))
+		claim := "what was acknowledged of " + baseName(s.topic) + " is there once and in order"
+		env.Within(claim, 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 			read, err := readAll(ctx, env, kafka, s.topic)
 			if err != nil {
 				return err
 			}
-			return account(&s.records, s.topic, s.first, read, once)
+			return checkStored(&s.records, s.topic, s.first, read, once)
 		}))
 		failed, _ := s.failures()
-		env.Note("%s: %d acknowledged, %d failed", called(s.topic), s.sent(), failed)
+		env.Note("%s: %d acknowledged, %d failed", baseName(s.topic), s.sent(), failed)
 	}
 }

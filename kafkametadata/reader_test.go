@@ -34,9 +34,9 @@ func startReader(env *testenv.Env, c client) *reader {
 	env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			fetches := c.PollFetches(ctx)
-			fetches.EachError(func(topic string, _ int32, err error) { r.book(topic, "", err) })
+			fetches.EachError(func(topic string, _ int32, err error) { r.record(topic, "", err) })
 			for _, record := range fetches.Records() {
-				r.book(record.Topic, string(record.Value), nil)
+				r.record(record.Topic, string(record.Value), nil)
 			}
 			if group, _ := c.GroupMetadata(); group == "" || !r.commits.TryLock() {
 				continue
@@ -50,7 +50,7 @@ func startReader(env *testenv.Env, c client) *reader {
 	return r
 }
 
-func (r *reader) book(topic, value string, err error) {
+func (r *reader) record(topic, value string, err error) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
 	t := r.of(topic)
@@ -72,8 +72,8 @@ func (r *reader) of(topic string) *readTopic {
 	return r.topics[topic]
 }
 
-// restarts resets the recorded gaps and errors.
-func (r *reader) restarts() {
+// resetGap resets the recorded gaps and errors.
+func (r *reader) resetGap() {
 	r.lock.Lock()
 	defer r.lock.Unlock()
 	for _, t := range r.topics {
@@ -129,10 +129,10 @@ func (r *reader) longestGap(topic string) time.Duration {
 	return max(t.gap, time.Since(t.since))
 }
 
-// readsOn returns the probe "the reader got no error for the topic, and no gap longer than the
+// keepsReading returns the probe "the reader got no error for the topic, and no gap longer than the
 // default maximum wait of a fetch at the broker".
-func (r *reader) readsOn(topic string) testenv.Probe {
-	const most = 5 * time.Second
+func (r *reader) keepsReading(topic string) testenv.Probe {
+	const limit = 5 * time.Second
 	return func(context.Context) error {
 		gap := r.longestGap(topic)
 		r.lock.Lock()
@@ -140,7 +140,7 @@ func (r *reader) readsOn(topic string) testenv.Probe {
 		if err := r.of(topic).err; err != nil {
 			return fmt.Errorf("%q has an error: %w", topic, err)
 		}
-		if gap > most {
+		if gap > limit {
 			return fmt.Errorf("nothing of %q was read for %v", topic, gap.Round(time.Millisecond))
 		}
 		return nil

@@ -7,8 +7,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// again is the first number of the records to the new topic.
-const again = 1_000_000
+// firstNewNumber is the first number of the records to the new topic.
+const firstNewNumber = 1_000_000
 
 var recreatedProducer = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-producer",
@@ -144,22 +144,22 @@ func TestProducerOfARecreatedTopicIsToldAndItsOtherTopicGoesOn(t *testing.T) {
 	env := testenv.New(t, recreatedProducer)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	a := newAdmin(t, env, kafka)
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
 	lost, spared := streams[0], streams[1]
 
 	env.Inject(a.recreated(kafka, orders))
-	env.Recovers("a record to the new topic is taken or fails", 10*time.Second, lost.isHeardOf())
-	env.Within("and goes on being taken or failing", 5*time.Second, lost.isHeardOf())
+	env.Recovers("a record to the new topic is taken or fails", 10*time.Second, lost.hasNewOutcome())
+	env.Within("and goes on being taken or failing", 5*time.Second, lost.hasNewOutcome())
 	_, latest := lost.failures()
 	env.Note("the latest error of the recreated topic: %v", latest)
 	env.Holds("the other topic never pauses", time.Second, spared.neverPauses)
-	env.RecordCount("longest_gap_ms_"+called(invoices), int(spared.longestGap().Milliseconds()))
+	env.RecordCount("longest_gap_ms_"+baseName(invoices), int(spared.longestGap().Milliseconds()))
 
 	env.Within("the stream to the old topic ends", 10*time.Second, testenv.NoRetry(lost.stop))
 	c.PurgeTopicsFromClient(orders)
-	again := startStream(env, c, orders, again)
-	env.Within("after a purge the same client sends to the new topic", 15*time.Second, again.goesOn())
+	resumed := startStream(env, c, orders, firstNewNumber)
+	env.Within("after a purge the same client sends to the new topic", 15*time.Second, resumed.advances())
 	env.Holds("the other topic never pauses", time.Second, spared.neverPauses)
-	readBack(env, kafka, again, spared)
+	readBack(env, kafka, resumed, spared)
 }

@@ -35,13 +35,13 @@ func startGroup(t *testing.T, env *testenv.Env, version string) *group {
 	writer := otherClient(t, env, kafka, "writer")
 	g.invoices = startStreams(env, writer, invoices)[0]
 	env.Within("the old topic has its records", 30*time.Second, testenv.NoRetry(writer.sendsNumbers(orders, 1, oldRecords)))
-	g.client = underTestIn(t, env, kafka, kgo.ConsumeTopics(orders, invoices), kgo.ConsumerGroup(g.name),
+	g.client = newClientUnderTest(t, env, kafka, kgo.ConsumeTopics(orders, invoices), kgo.ConsumerGroup(g.name),
 		kgo.DisableAutoCommit(), kgo.FetchMaxWait(500*time.Millisecond))
 	g.reader = startReader(env, g.client)
 	env.Within("the group has read the old topic", 20*time.Second, g.hasRead(orders, 1, oldRecords))
 	env.Within("the group has committed the end of the old topic", 20*time.Second, g.admin.committed(g.name, orders, oldRecords))
 	env.Within("the group reads the other topic", 20*time.Second, g.hasRead(invoices, 1, 20))
-	g.restarts()
+	g.resetGap()
 	return g
 }
 
@@ -55,7 +55,7 @@ func otherClient(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, name stri
 }
 
 // recreate deletes the topic and makes it again between two fetches. If one came in between, it would be chance
-// whether franz-go v1.18.1 to v1.20.7 still has the old topic in its fetch session, and never reads on.
+// whether franz-go v1.18.1 to v1.20.7 still has the old topic in its fetch session, and never resumes.
 func (g *group) recreate(env *testenv.Env) {
 	held := env.Inject(g.kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
 	env.Inject(g.admin.recreated(g.kafka, g.orders))
@@ -67,7 +67,7 @@ func (g *group) fills(t *testing.T, env *testenv.Env) {
 	t.Helper()
 	fresh := otherClient(t, env, g.kafka, "fresh")
 	env.Within("a fresh client sends to the new topic", 10*time.Second,
-		testenv.NoRetry(fresh.sendsNumbers(g.orders, again, again+newRecords-1)))
+		testenv.NoRetry(fresh.sendsNumbers(g.orders, firstNewNumber, firstNewNumber+newRecords-1)))
 }
 
 func TestConsumerOfARecreatedTopicIsToldAndReadsItsOtherTopicOn(t *testing.T) {
@@ -77,14 +77,14 @@ func TestConsumerOfARecreatedTopicIsToldAndReadsItsOtherTopicOn(t *testing.T) {
 	g.recreate(env)
 	g.fills(t, env)
 	env.Recovers("the consumer has an error or the new records", env.ByProfile(15*time.Second, time.Minute),
-		g.getsErrorOrReads(g.orders, again, again+newRecords-1))
-	env.Holds("the other topic is read on", time.Second, g.readsOn(g.invoices.topic))
-	env.RecordCount("longest_gap_ms_read_"+called(g.invoices.topic), int(g.longestGap(g.invoices.topic).Milliseconds()))
+		g.getsErrorOrReads(g.orders, firstNewNumber, firstNewNumber+newRecords-1))
+	env.Holds("the other topic is read on", time.Second, g.keepsReading(g.invoices.topic))
+	env.RecordCount("longest_gap_ms_read_"+baseName(g.invoices.topic), int(g.longestGap(g.invoices.topic).Milliseconds()))
 
 	g.PurgeTopicsFromClient(g.orders)
 	g.AddConsumeTopics(g.orders)
 	env.Within("after purging and adding it the same client reads the new topic", 15*time.Second,
-		g.hasRead(g.orders, again, again+newRecords-1))
+		g.hasRead(g.orders, firstNewNumber, firstNewNumber+newRecords-1))
 	env.Within("its offsets are committed", 10*time.Second, g.admin.committed(g.name, g.orders, newRecords))
 	readBack(env, g.kafka, g.invoices)
 	env.Within("the group has read all of the other topic", 10*time.Second, g.hasRead(g.invoices.topic, 1, g.invoices.sent()))

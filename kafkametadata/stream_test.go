@@ -24,13 +24,13 @@ type stream struct {
 
 	records ledger.Ledger
 
-	lock   sync.Mutex
-	last   int             // the latest number that was acknowledged
-	took   []time.Duration // of each of them
-	latest error
-	since  time.Time     // the latest acknowledgement, or the start
-	gap    time.Duration // the longest time without one
-	heard  time.Time     // the latest outcome of either kind
+	lock        sync.Mutex
+	last        int             // the latest acknowledged number
+	took        []time.Duration // of each of them
+	latest      error
+	since       time.Time     // the latest acknowledgement, or the start
+	gap         time.Duration // the longest time without one
+	lastOutcome time.Time     // the latest outcome of either kind
 }
 
 // startStream sends the numbers from first on until stop is called, or the scenario ends.
@@ -52,16 +52,16 @@ func startStream(env *testenv.Env, c client, topic string, first int) *stream {
 			// Wait for a record in flight at the end, so that its outcome is known.
 			began := time.Now()
 			err := c.send(env.Context(), topic, strconv.Itoa(n))
-			s.book(n, err, time.Since(began))
+			s.record(n, err, time.Since(began))
 		}
 	})
 	return s
 }
 
-func (s *stream) book(n int, err error, took time.Duration) {
+func (s *stream) record(n int, err error, took time.Duration) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	s.heard = time.Now()
+	s.lastOutcome = time.Now()
 	if err != nil {
 		s.records.Failed(s.topic, n)
 		s.latest = err
@@ -83,8 +83,8 @@ func (s *stream) longestGap() time.Duration {
 	return max(s.gap, time.Since(s.since))
 }
 
-// restarts resets the recorded gap.
-func (s *stream) restarts() {
+// resetGap resets the recorded gap.
+func (s *stream) resetGap() {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.gap, s.since = 0, time.Now()
@@ -97,19 +97,19 @@ func (s *stream) failures() (int, error) {
 	return s.records.Totals().Failed, s.latest
 }
 
-// neverPauses returns the probe "no record has failed and no gap is longer than noPause".
+// neverPauses returns the probe "no record has failed and no gap is longer than maxGap".
 func (s *stream) neverPauses(context.Context) error {
 	if n, err := s.failures(); n > 0 {
 		return fmt.Errorf("%d records to %q failed: %w", n, s.topic, err)
 	}
-	if gap := s.longestGap(); gap > noPause {
+	if gap := s.longestGap(); gap > maxGap {
 		return fmt.Errorf("no record to %q was acknowledged for %v", s.topic, gap.Round(time.Millisecond))
 	}
 	return nil
 }
 
-// goesOn returns a probe that succeeds once some more records have been acknowledged.
-func (s *stream) goesOn() testenv.Probe {
+// advances returns a probe that succeeds once some more records have been acknowledged.
+func (s *stream) advances() testenv.Probe {
 	const more = 20
 	want := s.sent() + more
 	return func(context.Context) error {
@@ -122,16 +122,16 @@ func (s *stream) goesOn() testenv.Probe {
 	}
 }
 
-// isHeardOf returns a probe that succeeds once a record has got its outcome after this call.
-func (s *stream) isHeardOf() testenv.Probe {
+// hasNewOutcome returns a probe that succeeds once a record has got its outcome after this call.
+func (s *stream) hasNewOutcome() testenv.Probe {
 	asked := time.Now()
 	return func(context.Context) error {
 		s.lock.Lock()
 		defer s.lock.Unlock()
-		if s.heard.After(asked) {
+		if s.lastOutcome.After(asked) {
 			return nil
 		}
-		return fmt.Errorf("the latest outcome of a record to %q is %v old", s.topic, time.Since(s.heard).Round(time.Millisecond))
+		return fmt.Errorf("the latest outcome of a record to %q is %v old", s.topic, time.Since(s.lastOutcome).Round(time.Millisecond))
 	}
 }
 
@@ -146,10 +146,10 @@ func (s *stream) stop(ctx context.Context) error {
 	}
 }
 
-// account compares the records that were sent to a topic with those read back. Each acknowledged
+// checkStored compares the records that were sent to a topic with those read back. Each acknowledged
 // record must be there, in order and, if once is set, without duplicates; failed records may be
 // there. Numbers below first belong to an earlier stream.
-func account(sent *ledger.Ledger, topic string, first int, read []string, once bool) error {
+func checkStored(sent *ledger.Ledger, topic string, first int, read []string, once bool) error {
 	there := sent.Reader()
 	for _, value := range read {
 		if n, err := strconv.Atoi(value); err == nil && n >= first { // other values are from probes

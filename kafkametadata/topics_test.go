@@ -25,12 +25,12 @@ func withTwoTopics(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) (kafk
 func TestClaimsCallATopicTheSameInEveryRun(t *testing.T) {
 	t.Parallel()
 	var env testenv.Env
-	require.Equal(t, "orders", called(env.UniqueName("orders")))
+	require.Equal(t, "orders", baseName(env.UniqueName("orders")))
 }
 
-// called returns the name of a topic in claims and evidence, which is the same in every run:
+// baseName returns the name of a topic in claims and evidence, which is the same in every run:
 // without the suffix of UniqueName.
-func called(topic string) string {
+func baseName(topic string) string {
 	name, _, _ := strings.Cut(topic, "-")
 	return name
 }

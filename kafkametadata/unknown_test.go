@@ -44,7 +44,8 @@ func TestUnknownTopicNeverFailsTheRealOne(t *testing.T) {
 	env.Witness("a fresh client sends", freshSends(env, kafka, known))
 	// A record to a topic whose last record failed waits for the next metadata: with the default
 	// of 5 s this test takes ten minutes.
-	c := underTestIn(t, env, kafka, append(strictRetries(), kgo.MetadataMinAge(env.ByProfile(50*time.Millisecond, 5*time.Second)))...)
+	minAge := kgo.MetadataMinAge(env.ByProfile(50*time.Millisecond, 5*time.Second))
+	c := newClientUnderTest(t, env, kafka, append(strictRetries(), minAge)...)
 	env.Within("the client sends before the fault", 10*time.Second, c.sends(known))
 
 	fails := func(ctx context.Context, topic string) error {
@@ -96,7 +97,7 @@ func TestUnknownTopicNeverFailsTheRealOne(t *testing.T) {
 		for n := range 2 * rounds {
 			all.Acknowledged(known, n+1)
 		}
-		return account(&all, known, 0, read, true)
+		return checkStored(&all, known, 0, read, true)
 	}))
 	require.NoError(t, kafka.CreateTopic(env.Context(), later, 1))
 	env.Within("after the creation the same client sends", 10*time.Second, c.sends(later))

@@ -28,18 +28,18 @@ func TestMain(m *testing.M) {
 const transactionTimeout = 3 * time.Second
 
 // client returns a client that logs to the evidence and is closed at the end of the test.
-func (s *scene) client(name string, options ...kgo.Opt) *kgo.Client {
-	c, err := kgo.NewClient(s.options(name, options...)...)
-	require.NoError(s.t, err)
-	s.env.CloseAtEnd(name, c.CloseAllowingRebalance)
+func (f *fixture) client(name string, options ...kgo.Opt) *kgo.Client {
+	c, err := kgo.NewClient(f.options(name, options...)...)
+	require.NoError(f.t, err)
+	f.env.CloseAtEnd(name, c.CloseAllowingRebalance)
 	return c
 }
 
-func (s *scene) options(name string, more ...kgo.Opt) []kgo.Opt {
+func (f *fixture) options(name string, more ...kgo.Opt) []kgo.Opt {
 	return append([]kgo.Opt{
-		kgo.SeedBrokers(s.kafka.Addresses()...),
-		kgo.WithLogger(logger(s.env.Log(name))),
-		kgo.DefaultProduceTopic(s.orders),
+		kgo.SeedBrokers(f.kafka.Addresses()...),
+		kgo.WithLogger(logger(f.env.Log(name))),
+		kgo.DefaultProduceTopic(f.orders),
 	}, more...)
 }
 
@@ -48,8 +48,8 @@ func logger(out io.Writer) kgo.Logger {
 }
 
 // transactional returns the options of a producer with a transactional ID.
-func (s *scene) transactional(id string, timeout time.Duration) []kgo.Opt {
-	return []kgo.Opt{kgo.TransactionalID(s.id(id)), kgo.TransactionTimeout(timeout)}
+func (f *fixture) transactional(id string, timeout time.Duration) []kgo.Opt {
+	return []kgo.Opt{kgo.TransactionalID(f.id(id)), kgo.TransactionTimeout(timeout)}
 }
 
 // record returns a record for the topic orders.

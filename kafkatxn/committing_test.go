@@ -24,9 +24,9 @@ const (
 // inTransaction are the records of the transaction whose commit a fault hits.
 var inTransaction = []string{"one", "two", "three"}
 
-// committing is a scene with an open transaction whose records are all stored.
+// committing is a fixture with an open transaction whose records are all stored.
 type committing struct {
-	*scene
+	*fixture
 	client    *kgo.Client
 	committed *reader
 	// outcome is what the commit returned.
@@ -41,13 +41,13 @@ type commitOutcome struct{ err error }
 
 func newCommitting(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *committing {
 	t.Helper()
-	s := newScene(t, env, spec)
+	f := newFixture(t, env, spec)
 	c := &committing{
-		scene:     s,
-		client:    s.committer("client"),
-		committed: s.reader("read_committed", kgo.ReadCommitted(), s.orders),
+		fixture:   f,
+		client:    f.committer("client"),
+		committed: f.reader("read_committed", kgo.ReadCommitted(), f.orders),
 	}
-	s.healthy("the client commits", testenv.NoRetry(commits(c.client, "before")), c.committed)
+	f.healthy("the client commits", testenv.NoRetry(commits(c.client, "before")), c.committed)
 	env.Within("a transaction is open", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return opens(ctx, c.client, inTransaction...)
 	}))
@@ -55,16 +55,16 @@ func newCommitting(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *comm
 }
 
 // committer returns a client that notices a silent broker after two seconds.
-func (s *scene) committer(name string) *kgo.Client { return s.client(name, s.committing()...) }
+func (f *fixture) committer(name string) *kgo.Client { return f.client(name, f.committing()...) }
 
-func (s *scene) committing() []kgo.Opt {
+func (f *fixture) committing() []kgo.Opt {
 	// The transaction must not time out while the broker's restart waits for its turn on a busy machine.
-	return append(s.transactional(commitID, 10*time.Minute), kgo.RequestTimeoutOverhead(2*time.Second), kgo.RetryBackoffFn(promptly))
+	return append(f.transactional(commitID, 10*time.Minute), kgo.RequestTimeoutOverhead(2*time.Second), kgo.RetryBackoffFn(shortBackoff))
 }
 
 // rebuiltCommits is the witness for a client that does not commit: a rebuilt one does.
-func (s *scene) rebuiltCommits(ctx context.Context) error {
-	c, err := kgo.NewClient(s.options("witness", s.committing()...)...)
+func (f *fixture) rebuiltCommits(ctx context.Context) error {
+	c, err := kgo.NewClient(f.options("witness", f.committing()...)...)
 	if err != nil {
 		return err
 	}
@@ -72,8 +72,8 @@ func (s *scene) rebuiltCommits(ctx context.Context) error {
 	return commits(c, witnessValue)(ctx)
 }
 
-// promptly is a short backoff.
-func promptly(int) time.Duration { return 200 * time.Millisecond }
+// shortBackoff is the pause before each retry.
+func shortBackoff(int) time.Duration { return 200 * time.Millisecond }
 
 // begins starts the commit, which a fault is to hit.
 func (c *committing) begins(context.Context) error {
@@ -105,7 +105,7 @@ func (c *committing) returned(context.Context) error {
 }
 
 // settles checks that the commit returns, and that its result is true: all records are committed
-// or none, each once. Then the producer must go on: the same client after a commit that
+// or none, each once. Then the producer must resume: the same client after a commit that
 // succeeded, or else a client rebuilt with the same transactional ID.
 func (c *committing) settles() {
 	c.t.Helper()

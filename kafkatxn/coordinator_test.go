@@ -51,7 +51,7 @@ func TestCommitOutlastsKilledCoordinator(t *testing.T) {
 }
 
 // TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting kills the coordinator after it has decided to
-// commit and before the client gets the answer.
+// commit and before the client gets the response.
 func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 	t.Parallel()
 	const abortedToo = "the commit returns an error while the coordinator is down, the abort that the client's documentation asks for returns none, " +
@@ -71,9 +71,9 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 		KnownGood: []testenv.Combination{{Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
 	c := newCommitting(t, env, testenv.KafkaSpec{})
-	// Drop the answer instead of holding it: a held answer is still delivered when the connection
+	// Drop the response instead of holding it: a held response is still delivered when the connection
 	// ends.
-	missing := env.Inject(c.kafka.Drop(firstAnswer).Then(c.begins))
+	missing := env.Inject(c.kafka.Drop(firstResponse).Then(c.begins))
 	killed := env.Inject(c.kafka.Kill())
 	env.Holds("the commit is not reported as done", 2*time.Second, c.notDone)
 	missing.Heal()
@@ -83,12 +83,12 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 	c.settles()
 }
 
-// firstAnswer is the answer to the commit.
-var firstAnswer = testenv.KafkaResponses(kmsg.EndTxn.Int16()).Only(1)
+// firstResponse is the response to the commit.
+var firstResponse = testenv.KafkaResponses(kmsg.EndTxn.Int16()).Only(1)
 
 func TestCommitReportsOutcomeWhenAnswerIsLost(t *testing.T) {
 	t.Parallel()
-	withoutAnswer(t, testenv.Case{
+	withoutResponse(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-lost",
 		Claim:      "a commit whose response is lost with its connection returns within its bound and reports what happened: all records or none, once",
 		Issue:      commitIssue,
@@ -100,7 +100,7 @@ func TestCommitReportsOutcomeWhenAnswerIsLost(t *testing.T) {
 
 func TestCommitReportsOutcomeWhenNoAnswerComes(t *testing.T) {
 	t.Parallel()
-	withoutAnswer(t, testenv.Case{
+	withoutResponse(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-dropped",
 		Claim:      "a commit whose response is dropped on an open connection returns within its bound and reports what happened: all records or none, once",
 		Issue:      commitIssue,
@@ -110,14 +110,14 @@ func TestCommitReportsOutcomeWhenNoAnswerComes(t *testing.T) {
 	}, (*testenv.Kafka).Drop)
 }
 
-// withoutAnswer commits, and the client does not get the first answer.
-func withoutAnswer(t *testing.T, k testenv.Case, fault func(*testenv.Kafka, testenv.KafkaFrames) testenv.Fault) {
+// withoutResponse commits, and the client does not get the first response.
+func withoutResponse(t *testing.T, k testenv.Case, fault func(*testenv.Kafka, testenv.KafkaFrames) testenv.Fault) {
 	t.Helper()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run(version, func(t *testing.T) {
 			env := testenv.New(t, k)
 			c := newCommitting(t, env, testenv.KafkaSpec{Version: version})
-			missing := env.Inject(fault(c.kafka, firstAnswer).Then(c.begins))
+			missing := env.Inject(fault(c.kafka, firstResponse).Then(c.begins))
 			missing.Heal()
 			c.settles()
 		})
@@ -144,15 +144,15 @@ func TestCommitGoesToCoordinatorThatTakesOver(t *testing.T) {
 const notReported = "seen here, no report of it was found"
 
 // givesUpWithin is how long a commit is given to end with an error while the broker is away. From v1.22.4 on
-// it asks until a broker answers.
+// it asks until a broker responds.
 const givesUpWithin = 15 * time.Second
 
-// TestSameClientGoesOnAfterAbortOfUnconfirmedCommit covers a commit while no broker answers. One that returned a
+// TestSameClientGoesOnAfterAbortOfUnconfirmedCommit covers a commit while no broker responds. One that returned a
 // network error can be aborted by the same client, according to its documentation.
 func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 	t.Parallel()
 	const (
-		goesOn         = "the same client commits the next transaction"
+		resumes        = "the same client commits the next transaction"
 		fencedByItself = "not recovered in 30 s: the abort reloads the producer ID with its old epoch, which the coordinator's own abort has raised: PRODUCER_FENCED, final for this client; a rebuilt client commits"
 	)
 	env := testenv.New(t, testenv.Case{
@@ -162,8 +162,14 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
-			{Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
-			{Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself, Fails: goesOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
+			{
+				Client: "v1.22.3", Broker: "3.5.1", Evidence: fencedByItself,
+				Fails: resumes, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4",
+			},
+			{
+				Client: "v1.22.3", Broker: "3.9.2", Evidence: fencedByItself,
+				Fails: resumes, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4",
+			},
 		},
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "4.4.0"}, {Client: "v1.22.4", Broker: "3.9.2"}, {Client: "v1.22.4", Broker: "4.4.0"}},
 	})
@@ -186,6 +192,6 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 		env.Within("what was not committed is aborted", commitBound, testenv.NoRetry(func(ctx context.Context) error { return aborts(ctx, c.client) }))
 	}
 	// Not Recovers, whose clock began before the waits above.
-	env.Within(goesOn, env.ByProfile(10*time.Second, commitBound), commits(c.client, "next"))
+	env.Within(resumes, env.ByProfile(10*time.Second, commitBound), commits(c.client, "next"))
 	env.Within("the next shows, and before it what was reported", 15*time.Second, c.committed.hasRead(append(shows, "next")...))
 }

@@ -21,13 +21,13 @@ func TestTopicDeletedInsideTransactionHoldsUpNothingElse(t *testing.T) {
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
-	s := newScene(t, env, testenv.KafkaSpec{})
+	f := newFixture(t, env, testenv.KafkaSpec{})
 	doomed := env.UniqueName("doomed") // deleted during a transaction
-	s.createTopic(doomed, 1)
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	client := s.client("client", s.transactional("deleted", 30*time.Second)...)
+	f.createTopic(doomed, 1)
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	client := f.client("client", f.transactional("deleted", 30*time.Second)...)
 
-	s.healthy("the client commits", testenv.NoRetry(commits(client, "before")), committed)
+	f.healthy("the client commits", testenv.NoRetry(commits(client, "before")), committed)
 	env.Inject(testenv.Fault{
 		Name: "a topic is deleted inside a transaction",
 		Apply: func(ctx context.Context) error {
@@ -37,11 +37,11 @@ func TestTopicDeletedInsideTransactionHoldsUpNothingElse(t *testing.T) {
 			if err := client.ProduceSync(ctx, &kgo.Record{Topic: doomed, Value: []byte("lost")}).FirstErr(); err != nil {
 				return err
 			}
-			deleted, err := s.admin.DeleteTopics(ctx, doomed)
+			deleted, err := f.admin.DeleteTopics(ctx, doomed)
 			return errors.Join(err, deleted[doomed].Err)
 		},
 		Bites: func(ctx context.Context) error {
-			topics, err := s.admin.ListTopics(ctx, doomed)
+			topics, err := f.admin.ListTopics(ctx, doomed)
 			if err != nil {
 				return err
 			}

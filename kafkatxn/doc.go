@@ -1,5 +1,5 @@
 // Package kafkatxn tests what happens to Kafka transactions, and to consumers that read past
-// them, when a producer, a batch, an answer or a broker fails or is lost.
+// them, when a producer, a batch, a response or a broker fails or is lost.
 //
 // # The incident
 //
@@ -16,7 +16,7 @@
 //
 //   - 3.5.1 accepts the batch, and the transaction hangs; so does 3.9.2 with
 //     transaction.partition.verification.enable=false. After the marker a read_committed consumer
-//     reads on at once.
+//     resumes immediately.
 //   - 3.9.2 rejects the batch with TRANSACTION_ABORTABLE, and so does 4.4.0 for Produce versions
 //     up to 11. From version 12 on 4.4.0 adds the partition itself (TV2), so the transaction's
 //     timeout ends it.
@@ -36,25 +36,25 @@
 // or duplicated; a client rebuilt with the same transactional ID works. A transaction timed out
 // by the broker ends a client in the same way (on 4.4.0 with INVALID_TXN_STATE).
 //
-// If a coordinator accepts a commit and is killed before its answer, the client gives up dialing
+// If a coordinator accepts a commit and is killed before its response, the client gives up dialing
 // after 2.7 s and returns an error. The abort that the documentation asks for then succeeds,
 // though the records are committed: a caller who relies on the abort and repeats the records has
-// them twice. The remedy is to check what a read_committed consumer has, or to make the
+// them twice. The workaround is to check what a read_committed consumer has, or to make the
 // repetition idempotent.
 //
 // A coordinator that hangs, but is not down, blocks a commit of v1.22.3 for all of the client's
 // RetryTimeout, 30 s by default, though another broker took over after 4 to 10 s: the client
-// looks for another coordinator when a dial fails or an answer requires it, not when a request
-// times out. The remedy is a RetryTimeout a little above the broker's session timeout.
+// looks for another coordinator when a dial fails or a response requires it, not when a request
+// times out. The workaround is a RetryTimeout a little above the broker's session timeout.
 //
-// v1.22.4 repeats a commit until its coordinator answers or its context ends. So it reports a
+// v1.22.4 repeats a commit until its coordinator responds or its context ends. So it reports a
 // commit that a killed coordinator had accepted, and waits for a coordinator that hangs without a
 // limit of its own.
 //
 // A coordinator that hangs holds up a group as well: a member that joins meanwhile is admitted after
 // 46.4 s, its session timeout of 45 s and a second, even if another broker has taken over long
 // before. Close waits as long, also after LeaveGroupContext with a context that has ended,
-// although it should return at once then according to the client's documentation. The remedy for
+// although it should return immediately then according to the client's documentation. The workaround for
 // both is a SessionTimeout and a RebalanceTimeout a little above the broker's session timeout.
 //
 // A GroupTransactSession that aborts seeks back to read the transaction's records again. If their leader has just moved,

@@ -12,33 +12,33 @@ const atLeast = 10_000
 
 func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	t.Parallel()
-	const goesOn = "records flow through the two brokers left"
+	const resumes = "records flow through the two brokers left"
 	env := testenv.New(t, testenv.Case{
 		Name:      "kafkatxn/exactly-once",
 		Claim:     "a transactional consume-transform-produce loop processes each record exactly once while brokers are killed and paused",
 		Client:    underTest,
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 		KnownBad: []testenv.Combination{{
-			Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: goesOn, Open: notReported,
+			Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: resumes, Open: notReported,
 			Evidence: "in one of ten runs no record came out for 60 s while the coordinator of the transactions hung",
 			Symptom:  testenv.Stall,
 			Versions: ">=v1.22.4",
 		}},
 	})
-	s := newScene(t, env, threeBrokers(env))
-	p := s.pipeline()
+	f := newFixture(t, env, threeBrokers(env))
+	p := f.pipeline()
 	env.Within("records flow before the fault", 60*time.Second, p.reaches(1000))
 	faults := []func(b *testenv.Broker) testenv.Fault{(*testenv.Broker).Kill, (*testenv.Broker).Pause}
 	if env.Full() {
 		faults = append(faults, faults...)
 	}
 	for _, fault := range faults {
-		hit := env.Inject(fault(s.kafka.Node(s.coordinator(ofTransaction, pipelineID))))
-		env.Within(goesOn, 60*time.Second, p.reaches(p.out.Distinct()+ahead/2))
+		hit := env.Inject(fault(f.kafka.Node(f.coordinator(ofTransaction, pipelineID))))
+		env.Within(resumes, 60*time.Second, p.reaches(p.out.Distinct()+ahead/2))
 		hit.Heal()
 		env.Recovers("records flow again", 60*time.Second, p.reaches(p.out.Distinct()+ahead))
 		// Otherwise the next fault could hit the last replica of a partition.
-		env.Within("every replica is in sync again", 60*time.Second, s.kafka.InSync)
+		env.Within("every replica is in sync again", 60*time.Second, f.kafka.InSync)
 	}
 	env.Within("ten thousand have come out", 2*time.Minute, p.reaches(atLeast))
 	p.feeding.Store(false)

@@ -14,30 +14,30 @@ import (
 
 const kip890 = "https://cwiki.apache.org/confluence/display/KAFKA/KIP-890%3A+Transactions+Server-Side+Defense"
 
-// hangLasts is how long the hang is watched: longer than any timeout that could end it.
-const hangLasts = transactionTimeout + 3*time.Second
+// hangDuration is how long the hang is watched: longer than any timeout that could end it.
+const hangDuration = transactionTimeout + 3*time.Second
 
-// hang runs the incident from the batch to the remedy, on a broker that accepts the batch.
+// hang runs the incident from the batch to the workaround, on a broker that accepts the batch.
 func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
 	env := testenv.New(t, c)
-	s := newScene(t, env, spec)
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	uncommitted := s.reader("read_uncommitted", kgo.ReadUncommitted(), s.orders)
-	o := s.outsideTransaction(newest)
+	f := newFixture(t, env, spec)
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted(), f.orders)
+	stray := f.newStrayBatch(newestProduce)
 
-	s.healthyPlain(committed)
+	f.healthyPlain(committed)
 	hanging := env.Inject(testenv.Fault{
 		Name:  "a transaction hangs that the coordinator does not know",
-		Apply: o.send,
-		Bites: o.hangs,
-		Heal:  s.abortMarkers,
+		Apply: stray.send,
+		Bites: stray.hangs,
+		Heal:  f.abortMarkers,
 	})
 	env.Within("a read_uncommitted consumer reads on", 10*time.Second, uncommitted.hasRead("before", "hung", "after"))
-	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangLasts, committed.onlyRead("before"))
-	env.Within("nothing has ended the transaction", 5*time.Second, o.hangs)
+	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangDuration, committed.onlyRead("before"))
+	env.Within("nothing has ended the transaction", 5*time.Second, stray.hangs)
 	hanging.Heal()
 	env.Recovers("the read_committed consumer moves on after the abort marker", 10*time.Second, committed.hasRead("before", "after"))
-	env.Within("nothing is open", 5*time.Second, s.stable)
+	env.Within("nothing is open", 5*time.Second, f.stable)
 }
 
 func TestHangingTransactionStarvesReadCommittedUntilMarkerReproduces(t *testing.T) {
@@ -85,7 +85,7 @@ var hanging = testenv.Case{
 func TestBatchOutsideTransactionStarvesNobody(t *testing.T) {
 	t.Parallel()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
-		for name, produce := range map[string]int16{"newest Produce": newest, "Produce before TV2": lastVersionBeforeTV2} {
+		for name, produce := range map[string]int16{"newest Produce": newestProduce, "Produce before TV2": lastVersionBeforeTV2} {
 			t.Run(version+" "+name, func(t *testing.T) { starvesNobody(t, version, produce) })
 		}
 	}
@@ -93,20 +93,20 @@ func TestBatchOutsideTransactionStarvesNobody(t *testing.T) {
 
 func starvesNobody(t *testing.T, version string, produce int16) {
 	env := testenv.New(t, hanging)
-	s := newScene(t, env, testenv.KafkaSpec{Version: version})
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	o := s.outsideTransaction(produce)
-	env.Witness("a fresh read_committed consumer reads all", s.freshReads("before", "after"))
+	f := newFixture(t, env, testenv.KafkaSpec{Version: version})
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	stray := f.newStrayBatch(produce)
+	env.Witness("a fresh read_committed consumer reads all", f.freshReads("before", "after"))
 
-	s.healthyPlain(committed)
+	f.healthyPlain(committed)
 	env.Inject(testenv.Fault{
 		Name:  "a transactional batch is sent outside of a transaction",
-		Apply: o.send,
-		Bites: o.answeredOrOpen,
+		Apply: stray.send,
+		Bites: stray.rejectedOrStored,
 	})
 	env.Recovers("the read_committed consumer moves on by itself", transactionTimeout+10*time.Second, committed.hasRead("before", "after"))
-	env.Within("nothing is open", 5*time.Second, s.stable)
-	if o.answer != nil {
-		require.True(t, errors.Is(o.answer, errTransactionAbortable) || errors.Is(o.answer, kerr.InvalidTxnState), "refused with %v, neither TRANSACTION_ABORTABLE nor INVALID_TXN_STATE", o.answer)
+	env.Within("nothing is open", 5*time.Second, f.stable)
+	if stray.rejection != nil {
+		require.True(t, errors.Is(stray.rejection, errTransactionAbortable) || errors.Is(stray.rejection, kerr.InvalidTxnState), "refused with %v, neither TRANSACTION_ABORTABLE nor INVALID_TXN_STATE", stray.rejection)
 	}
 }

@@ -21,9 +21,9 @@ const (
 	waitsForJoin = "returns 46.1 s after it was called: it waits for the join that was left, and the join for the coordinator that hangs, for the session timeout of 45 s"
 )
 
-// joining is a scene with a member that joins its group while the coordinator hangs.
+// joining is a fixture with a member that joins its group while the coordinator hangs.
 type joining struct {
-	*scene
+	*fixture
 	member *kgo.Client
 	reader *reader
 }
@@ -32,7 +32,7 @@ func newJoining(t *testing.T, env *testenv.Env) *joining {
 	t.Helper()
 	// The default is 9 s. The broker that hangs must still be the coordinator when the member
 	// joins, and a client whose seed brokers hang joins late.
-	j := &joining{scene: newScene(t, env, testenv.KafkaSpec{Brokers: 3, Config: map[string]string{
+	j := &joining{fixture: newFixture(t, env, testenv.KafkaSpec{Brokers: 3, Config: map[string]string{
 		"broker.session.timeout.ms": "15000", "broker.heartbeat.interval.ms": "2000",
 	}})}
 	first := j.joins("first")
@@ -46,25 +46,25 @@ func newJoining(t *testing.T, env *testenv.Env) *joining {
 }
 
 // joins returns a member of the group.
-func (s *scene) joins(name string) *kgo.Client { return s.client(name, s.member(groupID)...) }
+func (f *fixture) joins(name string) *kgo.Client { return f.client(name, f.member(groupID)...) }
 
 // member returns the options of a client that joins a group, commits nothing and detects a silent
 // broker after two seconds.
-func (s *scene) member(group string) []kgo.Opt {
+func (f *fixture) member(group string) []kgo.Opt {
 	return []kgo.Opt{
-		kgo.ConsumeTopics(s.orders), kgo.ConsumerGroup(s.id(group)),
+		kgo.ConsumeTopics(f.orders), kgo.ConsumerGroup(f.id(group)),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(),
-		kgo.RequestTimeoutOverhead(2 * time.Second), kgo.RetryBackoffFn(promptly),
+		kgo.RequestTimeoutOverhead(2 * time.Second), kgo.RetryBackoffFn(shortBackoff),
 	}
 }
 
 // freshJoins returns the witness for a member that is not admitted.
-func (s *scene) freshJoins(group string) testenv.Probe {
-	return func(ctx context.Context) error { return s.witnessReads(ctx, []string{"before"}, s.member(group)...) }
+func (f *fixture) freshJoins(group string) testenv.Probe {
+	return func(ctx context.Context) error { return f.witnessReads(ctx, []string{"before"}, f.member(group)...) }
 }
 
 // The broker that hangs is fenced after 15 s here. Another broker then becomes the group's
-// coordinator and admits members at once.
+// coordinator and admits members immediately.
 func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{
@@ -85,7 +85,7 @@ func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 }
 
 // Close waits until the member has left the group. According to the client's documentation it
-// returns at once after LeaveGroupContext with a context that has ended.
+// returns immediately after LeaveGroupContext with a context that has ended.
 func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, testenv.Case{

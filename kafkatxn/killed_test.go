@@ -16,11 +16,11 @@ const killedID = "killed"
 
 // dies returns the fault of a producer that dies in the middle of a transaction: its connections
 // close, its transaction stays open. A plain record follows.
-func (s *scene) dies(timeout time.Duration) testenv.Fault {
+func (f *fixture) dies(timeout time.Duration) testenv.Fault {
 	return testenv.Fault{
 		Name: "a producer dies in mid-transaction",
 		Apply: func(ctx context.Context) error {
-			c, err := kgo.NewClient(s.options("killed", s.transactional(killedID, timeout)...)...)
+			c, err := kgo.NewClient(f.options("killed", f.transactional(killedID, timeout)...)...)
 			if err != nil {
 				return err
 			}
@@ -28,9 +28,9 @@ func (s *scene) dies(timeout time.Duration) testenv.Fault {
 			if err := opens(ctx, c, "unfinished"); err != nil {
 				return err
 			}
-			return produces(s.plain, "after")(ctx)
+			return produces(f.plain, "after")(ctx)
 		},
-		Bites: s.frozen,
+		Bites: f.frozen,
 	}
 }
 
@@ -43,13 +43,13 @@ func TestSuccessorFreesKilledProducersTransactionAtOnce(t *testing.T) {
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
-	s := newScene(t, env, testenv.KafkaSpec{})
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	s.healthyPlain(committed)
+	f := newFixture(t, env, testenv.KafkaSpec{})
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	f.healthyPlain(committed)
 
 	const farAway = time.Minute
-	killed := s.dies(farAway)
-	successor := s.client("successor", s.transactional(killedID, farAway)...)
+	killed := f.dies(farAway)
+	successor := f.client("successor", f.transactional(killedID, farAway)...)
 	killed.Heal = func(ctx context.Context) error {
 		_, _, err := successor.ProducerID(ctx)
 		return err
@@ -71,15 +71,15 @@ func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T)
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
-	s := newScene(t, env, testenv.KafkaSpec{})
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	s.healthyPlain(committed)
+	f := newFixture(t, env, testenv.KafkaSpec{})
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	f.healthyPlain(committed)
 
 	const timeout = 6 * time.Second
-	env.Inject(s.dies(timeout))
-	described, err := s.admin.DescribeTransactions(env.Context(), s.id(killedID))
+	env.Inject(f.dies(timeout))
+	described, err := f.admin.DescribeTransactions(env.Context(), f.id(killedID))
 	require.NoError(t, err)
-	d, err := described.On(s.id(killedID), nil)
+	d, err := described.On(f.id(killedID), nil)
 	require.NoError(t, err)
 	require.Equal(t, "Ongoing", d.State)
 	// The broker uses the clock of this machine.

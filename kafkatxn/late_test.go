@@ -15,10 +15,10 @@ import (
 // lateID is the transactional ID of a producer whose batch is late.
 const lateID = "late"
 
-// late is a scene with a transactional client. Its transaction has one record when the next one
+// late is a fixture with a transactional client. Its transaction has one record when the next one
 // is held on the wire until the transaction is aborted.
 type late struct {
-	*scene
+	*fixture
 	client    *kgo.Client
 	committed *reader
 	// outcome is the result that the client got for its late record.
@@ -27,18 +27,18 @@ type late struct {
 
 func newLate(t *testing.T, env *testenv.Env, version string) *late {
 	t.Helper()
-	s := newScene(t, env, testenv.KafkaSpec{Version: version})
-	env.Witness("a fresh read_committed consumer reads all", s.freshReads("before", "after"))
+	f := newFixture(t, env, testenv.KafkaSpec{Version: version})
+	env.Witness("a fresh read_committed consumer reads all", f.freshReads("before", "after"))
 	return &late{
-		scene:     s,
-		client:    s.client("client", s.transactional(lateID, transactionTimeout)...),
-		committed: s.reader("read_committed", kgo.ReadCommitted(), s.orders),
+		fixture:   f,
+		client:    f.client("client", f.transactional(lateID, transactionTimeout)...),
+		committed: f.reader("read_committed", kgo.ReadCommitted(), f.orders),
 		outcome:   make(chan error, 1),
 	}
 }
 
 // aborted holds the late batch, ends its transaction, and releases the batch once the coordinator
-// has aborted. It returns when the broker has answered the batch.
+// has aborted. It returns when the broker has responded to the batch.
 func (l *late) aborted(end testenv.Probe) {
 	l.healthyPlain(l.committed)
 	l.env.Within("a transaction is open", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
@@ -51,10 +51,10 @@ func (l *late) aborted(end testenv.Probe) {
 	}))
 	l.env.Within("the transaction is ended", 10*time.Second, testenv.NoRetry(end))
 	l.env.Within("the coordinator has aborted it", transactionTimeout+abortInterval+10*time.Second, l.inState(lateID, "CompleteAbort"))
-	answered := l.kafka.Answers(produce)
+	responses := l.kafka.Answers(produce)
 	held.Heal()
 	l.env.Within("the broker answers the late batch", 10*time.Second, func(context.Context) error {
-		if l.kafka.Answers(produce) == answered {
+		if l.kafka.Answers(produce) == responses {
 			return errors.New("no answer has reached the link")
 		}
 		return nil
@@ -62,9 +62,9 @@ func (l *late) aborted(end testenv.Probe) {
 	l.env.Within("a record is stored behind it", 10*time.Second, produces(l.plain, "after"))
 }
 
-// givesUp does what a client does that does not wait for a record in flight: it drops the record
+// dropAndAbort does what a client does that does not wait for a record in flight: it drops the record
 // and aborts, with the same epoch as the record.
-func (l *late) givesUp(ctx context.Context) error {
+func (l *late) dropAndAbort(ctx context.Context) error {
 	l.client.UnsafeAbortBufferedRecords()
 	return l.client.EndTransaction(ctx, kgo.TryAbort)
 }
@@ -84,8 +84,8 @@ func TestLateBatchOfAbortedTransactionHangsUntilMarkerReproduces(t *testing.T) {
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}},
 	})
 	l := newLate(t, env, "3.5.1")
-	l.aborted(l.givesUp)
-	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangLasts, l.committed.onlyRead("before"))
+	l.aborted(l.dropAndAbort)
+	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangDuration, l.committed.onlyRead("before"))
 	marked := env.Inject(testenv.Fault{
 		Name:  "the late batch hangs",
 		Apply: isSilent, // it has happened already
@@ -116,7 +116,7 @@ func TestLateBatchOfAbortedTransactionStarvesNobody(t *testing.T) {
 				KnownGood: []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},
 			})
 			l := newLate(t, env, version)
-			l.aborted(l.givesUp)
+			l.aborted(l.dropAndAbort)
 			env.Recovers("the read_committed consumer reads on", 20*time.Second, l.committed.hasRead("before", "after"))
 			env.Within("nothing is open", 5*time.Second, l.stable)
 		})

@@ -16,7 +16,7 @@ import (
 
 const (
 	input, output = "input", "output"
-	// perBatch is how many records are fed at once, and the maximum in a transaction.
+	// perBatch is how many records are fed in one batch, and the maximum in a transaction.
 	perBatch = 100
 	// ahead is how many records the feeder may be ahead of the pipeline.
 	ahead = 2000
@@ -26,7 +26,7 @@ const (
 
 // pipeline consumes input, and produces each record to output, in transactions.
 type pipeline struct {
-	*scene
+	*fixture
 	fed      ledger.Ledger // the records of input, all with one key
 	out      *ledger.Reader
 	feeding  atomic.Bool
@@ -36,20 +36,20 @@ type pipeline struct {
 	aborted  atomic.Int64
 }
 
-func (s *scene) pipeline() *pipeline {
-	p := &pipeline{scene: s}
+func (f *fixture) pipeline() *pipeline {
+	p := &pipeline{fixture: f}
 	p.out = p.fed.Reader()
-	s.createTopic(input, 3)
-	s.createTopic(output, 3)
+	f.createTopic(input, 3)
+	f.createTopic(output, 3)
 	p.feeding.Store(true)
 	// These two clients are not under test, and have short timeouts for a broker that hangs.
-	feeder := s.client("feeder", kgo.DefaultProduceTopic(input),
+	feeder := f.client("feeder", kgo.DefaultProduceTopic(input),
 		kgo.ProduceRequestTimeout(3*time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
-	checker := s.client("checker", kgo.ConsumeTopics(output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	checker := f.client("checker", kgo.ConsumeTopics(output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
-	s.env.Go(func(ctx context.Context) { p.feed(ctx, feeder) })
-	s.env.Go(p.transform)
-	s.env.Go(func(ctx context.Context) {
+	f.env.Go(func(ctx context.Context) { p.feed(ctx, feeder) })
+	f.env.Go(p.transform)
+	f.env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			p.check(checker.PollFetches(ctx))
 		}
@@ -112,7 +112,7 @@ func (p *pipeline) session(ctx context.Context) error {
 		// A JoinGroup to such a coordinator times out after this, 60 s by default, and closing
 		// the session waits for it.
 		kgo.RebalanceTimeout(6*time.Second),
-		kgo.RetryBackoffFn(promptly),
+		kgo.RetryBackoffFn(shortBackoff),
 	)...)
 	if err != nil {
 		return fmt.Errorf("make a session: %w", err)

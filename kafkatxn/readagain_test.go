@@ -34,9 +34,9 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 		KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 		Shares:    true,
 	})
-	s := newScene(t, env, threeBrokers(env))
-	session, err := kgo.NewGroupTransactSession(s.options("client",
-		kgo.TransactionalID(s.id("billing")), kgo.ConsumerGroup(s.id("billing")), kgo.ConsumeTopics(s.orders),
+	f := newFixture(t, env, threeBrokers(env))
+	session, err := kgo.NewGroupTransactSession(f.options("client",
+		kgo.TransactionalID(f.id("billing")), kgo.ConsumerGroup(f.id("billing")), kgo.ConsumeTopics(f.orders),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	require.NoError(t, err)
 	env.CloseAtEnd("the session", session.Close)
@@ -61,31 +61,31 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 			return err
 		}
 	}
-	env.Witness("a fresh reader reads it", s.freshReads("first", "second"))
+	env.Witness("a fresh reader reads it", f.freshReads("first", "second"))
 
-	env.Within("a record is stored", 10*time.Second, produces(s.plain, "first"))
+	env.Within("a record is stored", 10*time.Second, produces(f.plain, "first"))
 	require.NoError(t, session.Begin())
 	env.Within("the session reads it", 20*time.Second, reads("first"))
 	env.Within("the session commits", 10*time.Second, testenv.NoRetry(ends(kgo.TryCommit)))
-	env.Within("another record is stored", 10*time.Second, produces(s.plain, "second"))
+	env.Within("another record is stored", 10*time.Second, produces(f.plain, "second"))
 	require.NoError(t, session.Begin())
 	env.Within("the session reads it too", 10*time.Second, reads("second"))
 	// When the session aborts, the client still waits for the new leader's OffsetForLeaderEpoch response.
-	held := env.Inject(s.kafka.Hold(testenv.KafkaResponses(kmsg.OffsetForLeaderEpoch.Int16())).Then(s.moveLeader))
+	held := env.Inject(f.kafka.Hold(testenv.KafkaResponses(kmsg.OffsetForLeaderEpoch.Int16())).Then(f.moveLeader))
 	env.Within("the session aborts", 10*time.Second, testenv.NoRetry(ends(kgo.TryAbort)))
 	held.Heal()
 	env.Recovers(again, 20*time.Second, reads("second"))
 }
 
 // moveLeader takes the topic away from the broker that leads it.
-func (s *scene) moveLeader(ctx context.Context) error {
-	leader, err := s.kafka.Leader(ctx, s.orders, 0)
+func (f *fixture) moveLeader(ctx context.Context) error {
+	leader, err := f.kafka.Leader(ctx, f.orders, 0)
 	if err != nil {
 		return err
 	}
 	others := slices.DeleteFunc([]int32{1, 2, 3}, func(id int32) bool { return id == int32(leader) })
 	var moves kadm.AlterPartitionAssignmentsReq
-	moves.Assign(s.orders, 0, others)
-	moved, err := s.admin.AlterPartitionAssignments(ctx, moves)
-	return errors.Join(err, moved[s.orders][0].Err)
+	moves.Assign(f.orders, 0, others)
+	moved, err := f.admin.AlterPartitionAssignments(ctx, moves)
+	return errors.Join(err, moved[f.orders][0].Err)
 }

@@ -21,21 +21,21 @@ type reader struct {
 }
 
 // reader starts a consumer with an isolation level.
-func (s *scene) reader(name string, level kgo.IsolationLevel, topics ...string) *reader {
-	return s.reads(name, s.client(name, kgo.ConsumeTopics(topics...), kgo.FetchIsolationLevel(level),
+func (f *fixture) reader(name string, level kgo.IsolationLevel, topics ...string) *reader {
+	return f.reads(name, f.client(name, kgo.ConsumeTopics(topics...), kgo.FetchIsolationLevel(level),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())))
 }
 
 // reads returns a reader that polls a client.
-func (s *scene) reads(name string, c *kgo.Client) *reader {
+func (f *fixture) reads(name string, c *kgo.Client) *reader {
 	r := &reader{name: name}
-	s.env.Go(func(ctx context.Context) {
+	f.env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			f := c.PollFetches(ctx)
-			if f.IsClientClosed() {
+			fetches := c.PollFetches(ctx)
+			if fetches.IsClientClosed() {
 				return
 			}
-			r.take(f)
+			r.take(fetches)
 		}
 	})
 	return r
@@ -93,16 +93,16 @@ func (r *reader) onlyRead(want ...string) testenv.Probe {
 }
 
 // freshReads returns the witness for a reader that gets no records: a new consumer.
-func (s *scene) freshReads(want ...string) testenv.Probe {
+func (f *fixture) freshReads(want ...string) testenv.Probe {
 	return func(ctx context.Context) error {
-		return s.witnessReads(ctx, want, kgo.ConsumeTopics(s.orders), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		return f.witnessReads(ctx, want, kgo.ConsumeTopics(f.orders), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	}
 }
 
 // witnessReads starts a new consumer, and closes it once it has read these values.
-func (s *scene) witnessReads(ctx context.Context, want []string, as ...kgo.Opt) error {
-	c, err := kgo.NewClient(s.options("witness", as...)...)
+func (f *fixture) witnessReads(ctx context.Context, want []string, as ...kgo.Opt) error {
+	c, err := kgo.NewClient(f.options("witness", as...)...)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,8 @@ import (
 
 const (
 	returnsInTime = "the commit returns while two brokers are there"
-	asksOn        = "returns after 31.4 s, an error: a broker was elected 4 s after the pause, but the client asks the one that hangs for all of its RetryTimeout, 30 s by default; " +
+	keepsRetrying = "returns after 31.4 s, an error: a broker was elected 4 s after the pause, " +
+		"but the client asks the one that hangs for all of its RetryTimeout, 30 s by default; " +
 		"it forgets a coordinator when a dial fails or another broker's answer says so, not when a request times out; a rebuilt client commits"
 )
 
@@ -19,8 +20,14 @@ var takeover = testenv.Case{
 	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
-		{Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOn, Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2"},
+		{
+			Client: "v1.22.3", Broker: "3.9.2", Evidence: keepsRetrying,
+			Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2",
+		},
+		{
+			Client: "v1.22.3", Broker: "4.4.0", Evidence: keepsRetrying,
+			Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2",
+		},
 		{
 			Client: "v1.22.4", Broker: "3.9.2", Evidence: "has not returned after 60 s; a rebuilt client commits", Fails: returnsInTime, Open: notReported,
 			Symptom: testenv.Stall,

@@ -24,15 +24,15 @@ func TestTimedOutTransactionIsNeverReportedCommittedAndRebuiltClientGoesOn(t *te
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
-	s := newScene(t, env, testenv.KafkaSpec{})
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
+	f := newFixture(t, env, testenv.KafkaSpec{})
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
 	const id = "slow"
-	slow := s.client("client", s.transactional(id, transactionTimeout)...)
-	s.healthy("the client commits", testenv.NoRetry(commits(slow, "before")), committed)
+	slow := f.client("client", f.transactional(id, transactionTimeout)...)
+	f.healthy("the client commits", testenv.NoRetry(commits(slow, "before")), committed)
 	env.Inject(testenv.Fault{
 		Name:        "the transaction is timed out by the broker",
 		Apply:       func(ctx context.Context) error { return opens(ctx, slow, "too late") },
-		Bites:       s.inState(id, "CompleteAbort"),
+		Bites:       f.inState(id, "CompleteAbort"),
 		BitesWithin: transactionTimeout + abortInterval + 10*time.Second,
 	})
 	env.Within("its commit fails, and in time", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
@@ -46,13 +46,13 @@ func TestTimedOutTransactionIsNeverReportedCommittedAndRebuiltClientGoesOn(t *te
 		}
 		return nil
 	}))
-	// v1.22.4 treats the broker's answer as a fence, which is final, so the abort may fail. It only has to return.
+	// v1.22.4 treats the broker's response as a fence, which is final, so the abort may fail. It only has to return.
 	env.Within("its abort returns", 10*time.Second, func(ctx context.Context) error {
 		env.Note("the abort: %v", aborts(ctx, slow))
 		return ctx.Err()
 	})
-	s.recordsReuse(slow)
-	rebuilt := s.client("rebuilt", s.transactional(id, transactionTimeout)...)
+	f.recordsReuse(slow)
+	rebuilt := f.client("rebuilt", f.transactional(id, transactionTimeout)...)
 	// The clock began with the fault, and the waits above may take 20 s.
 	env.Recovers("a rebuilt client commits the next transaction", 40*time.Second, commits(rebuilt, "next"))
 	env.Within("the next shows and nothing of the timed out one", 10*time.Second, committed.hasRead("before", "next"))
@@ -60,13 +60,13 @@ func TestTimedOutTransactionIsNeverReportedCommittedAndRebuiltClientGoesOn(t *te
 
 // recordsReuse records whether the same client can begin another transaction. It need not: a
 // fence is final for a client.
-func (s *scene) recordsReuse(c *kgo.Client) {
+func (f *fixture) recordsReuse(c *kgo.Client) {
 	err := c.BeginTransaction()
-	goesOn := 0
+	resumes := 0
 	if err == nil {
-		goesOn = 1
-		err = aborts(s.env.Context(), c)
+		resumes = 1
+		err = aborts(f.env.Context(), c)
 	}
-	s.env.RecordCount("same_client_begins_anew", goesOn)
-	s.env.Note("the same client's next transaction: %v", err)
+	f.env.RecordCount("same_client_begins_anew", resumes)
+	f.env.Note("the same client's next transaction: %v", err)
 }

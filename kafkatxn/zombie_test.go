@@ -22,20 +22,21 @@ func TestZombieIsFencedAndItsRecordsNeverShow(t *testing.T) {
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
-	s := newScene(t, env, testenv.KafkaSpec{})
-	committed := s.reader("read_committed", kgo.ReadCommitted(), s.orders)
-	uncommitted := s.reader("read_uncommitted", kgo.ReadUncommitted(), s.orders)
-	zombie := s.client("zombie", s.transactional("worker", time.Minute)...)
-	successor := s.client("successor", s.transactional("worker", time.Minute)...)
+	f := newFixture(t, env, testenv.KafkaSpec{})
+	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted(), f.orders)
+	zombie := f.client("zombie", f.transactional("worker", time.Minute)...)
+	successor := f.client("successor", f.transactional("worker", time.Minute)...)
 
-	s.healthy("the first producer commits", testenv.NoRetry(commits(zombie, "before")), committed)
+	f.healthy("the first producer commits", testenv.NoRetry(commits(zombie, "before")), committed)
 	env.Inject(testenv.Fault{
 		Name: "a successor takes the transactional ID over in mid-transaction",
 		Apply: func(ctx context.Context) error {
 			if err := opens(ctx, zombie, "zombie's"); err != nil {
 				return err
 			}
-			// The coordinator refuses while it aborts the open transaction. Older releases leave the retry to the caller.
+			// The coordinator rejects the request while it aborts the open transaction.
+			// Older releases leave the retry to the caller.
 			for {
 				if _, _, err := successor.ProducerID(ctx); !errors.Is(err, kerr.ConcurrentTransactions) {
 					return err
@@ -43,7 +44,7 @@ func TestZombieIsFencedAndItsRecordsNeverShow(t *testing.T) {
 			}
 		},
 		// By then the first producer's epoch is no longer valid.
-		Bites: s.inState("worker", "CompleteAbort", "Empty"),
+		Bites: f.inState("worker", "CompleteAbort", "Empty"),
 	})
 	env.Within("the zombie's next record is refused as fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return fenced(zombie.ProduceSync(ctx, record("zombie's second")).FirstErr())

@@ -26,21 +26,21 @@ var messageAge = testenv.Case{
 func TestSameProducerSendsAgainAfterAgedBacklogIsCleared(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, messageAge)
-	s := newScene(t, env, "", preciseAge)
+	f := newFixture(t, env, "", preciseAge)
 	const oldest = 2 // seconds
-	require.NoError(t, s.broker.SetBacklogQuota(env.Context(), s.namespace,
+	require.NoError(t, f.broker.SetBacklogQuota(env.Context(), f.namespace,
 		testenv.PulsarQuota{Type: "message_age", LimitTime: oldest, Policy: "producer_exception"}))
-	producer := s.newProducer(t, promptly(producerOptions(s.topic)))
+	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 	quota := env.Inject(testenv.Fault{
 		Name:  "the oldest message is older than the quota allows",
-		Apply: patient(env, sends(producer)),
-		Bites: s.refusedByBroker(0, s.refusals()),
-		Heal:  s.clear,
+		Apply: withSendTimeout(env, sends(producer)),
+		Bites: f.rejectedByBroker(0, f.rejections()),
+		Heal:  f.clear,
 	})
-	env.Holds("sends fail while the backlog is too old", env.ByProfile(3*time.Second, 60*time.Second), refused(env, producer))
+	env.Holds("sends fail while the backlog is too old", env.ByProfile(3*time.Second, 60*time.Second), sendFails(env, producer))
 	quota.Heal()
 	env.Recovers("the same producer sends again", 30*time.Second, sends(producer))
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 )
 
-// promptly makes a producer try to reconnect every 200 ms. By default its pauses double up to a
+// withShortBackoff makes a producer try to reconnect every 200 ms. By default its pauses double up to a
 // minute, which would only make the tests slow.
 //
 // The option is set by reflection, so that the tests build with all releases: it is a policy in
 // BackoffPolicy up to v0.13.1, and a func that returns one in BackOffPolicyFunc from v0.14.0 on,
 // with a type from a package that was new then.
-func promptly(o pulsar.ProducerOptions) pulsar.ProducerOptions {
-	options, policy := reflect.ValueOf(&o).Elem(), reflect.ValueOf(everyFifth{})
+func withShortBackoff(o pulsar.ProducerOptions) pulsar.ProducerOptions {
+	options, policy := reflect.ValueOf(&o).Elem(), reflect.ValueOf(shortBackoff{})
 	if old := options.FieldByName("BackoffPolicy"); old.IsValid() {
 		old.Set(policy)
 		return o
@@ -26,8 +26,8 @@ func promptly(o pulsar.ProducerOptions) pulsar.ProducerOptions {
 	return o
 }
 
-type everyFifth struct{}
+type shortBackoff struct{}
 
-func (everyFifth) Next() time.Duration       { return 200 * time.Millisecond }
-func (everyFifth) IsMaxBackoffReached() bool { return false }
-func (everyFifth) Reset()                    {}
+func (shortBackoff) Next() time.Duration       { return 200 * time.Millisecond }
+func (shortBackoff) IsMaxBackoffReached() bool { return false }
+func (shortBackoff) Reset()                    {}

@@ -29,19 +29,19 @@ var killedWhileBlocked = testenv.Case{
 func TestBlockedProducerHealsAfterBrokerWasKilled(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, killedWhileBlocked)
-	s := newScene(t, env, "producer_exception", preciseAge)
-	producer := s.newProducer(t, promptly(producerOptions(s.topic)))
+	f := newFixture(t, env, "producer_exception", preciseAge)
+	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
-	killed := env.Inject(s.broker.Kill())
+	quota := env.Inject(f.fillBacklog(sends(producer)))
+	killed := env.Inject(f.broker.Kill())
 	killed.Heal()
-	env.Within("the broker is back and still over its quota", 10*time.Second, s.refusedByBroker(quotaSize, 0))
-	env.Holds("sends still fail", env.ByProfile(3*time.Second, 30*time.Second), refused(env, producer))
+	env.Within("the broker is back and still over its quota", 10*time.Second, f.rejectedByBroker(quotaSize, 0))
+	env.Holds("sends still fail", env.ByProfile(3*time.Second, 30*time.Second), sendFails(env, producer))
 	quota.Heal()
 	env.Recovers("the same producer sends again", 30*time.Second, sends(producer))
-	s.goesOnSending(producer)
+	f.requireSteadySends(producer)
 }
 
 var closesWhileBlocked = testenv.Case{
@@ -54,14 +54,14 @@ var closesWhileBlocked = testenv.Case{
 func TestFlushAndCloseReturnWhileBlocked(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, closesWhileBlocked)
-	s := newScene(t, env, "producer_exception", nil)
-	producer := s.newProducer(t, promptly(producerOptions(s.topic)))
+	f := newFixture(t, env, "producer_exception", nil)
+	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
+	quota := env.Inject(f.fillBacklog(sends(producer)))
 	flushAndClose(env, producer)
 	quota.Heal()
-	env.Recovers("a fresh producer sends", 30*time.Second, s.freshProducerSends)
+	env.Recovers("a fresh producer sends", 30*time.Second, f.freshProducerSends)
 }
 
 var closesWhileGone = testenv.Case{
@@ -75,22 +75,22 @@ var closesWhileGone = testenv.Case{
 func TestFlushAndCloseReturnWhileBrokerIsGone(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, closesWhileGone)
-	s := newScene(t, env, "producer_exception", preciseAge)
-	client, err := newClient(env, s.broker, "client")
+	f := newFixture(t, env, "producer_exception", preciseAge)
+	client, err := newClient(env, f.broker, "client")
 	require.NoError(t, err)
 	closeClient := sync.OnceFunc(client.Close)
 	env.CloseAtEnd("the client", closeClient)
-	producer, err := client.CreateProducer(promptly(producerOptions(s.topic)))
+	producer, err := client.CreateProducer(withShortBackoff(producerOptions(f.topic)))
 	require.NoError(t, err)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
-	killed := env.Inject(s.broker.Kill())
+	quota := env.Inject(f.fillBacklog(sends(producer)))
+	killed := env.Inject(f.broker.Kill())
 	flushAndClose(env, producer)
 	env.Within("the client's Close returns", closeBudget, testenv.NoRetry(returns(closeClient)))
 	killed.Heal()
 	quota.Heal()
-	env.Recovers("a fresh producer sends", 30*time.Second, s.freshProducerSends)
+	env.Recovers("a fresh producer sends", 30*time.Second, f.freshProducerSends)
 }
 
 // closeBudget leaves room for one request that times out (OperationTimeout, 5 s).

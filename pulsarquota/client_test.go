@@ -81,19 +81,19 @@ func isQuotaError(err error) bool {
 	return errors.As(err, &typed) && typed.Result() == pulsar.ProducerBlockedQuotaExceededException
 }
 
-// patient returns the probe of a send that gives up on one without a result after
+// withSendTimeout returns the probe of a send that gives up on one without a result after
 // the time that a correct client needs. v0.11.1, which recovers, hangs in Send while the broker
-// refuses the producer. That each send gets a result is the claim of pulsarquota/pending-sends.
-func patient(env *testenv.Env, sends testenv.Probe) testenv.Probe {
+// rejects the producer. That each send gets a result is the claim of pulsarquota/pending-sends.
+func withSendTimeout(env *testenv.Env, sends testenv.Probe) testenv.Probe {
 	return func(ctx context.Context) error {
-		answer := make(chan error, 1)
-		go func() { answer <- sends(env.Context()) }()
-		patience := time.NewTimer(sendTimeout + time.Second)
-		defer patience.Stop()
+		result := make(chan error, 1)
+		go func() { result <- sends(env.Context()) }()
+		timeout := time.NewTimer(sendTimeout + time.Second)
+		defer timeout.Stop()
 		select {
-		case err := <-answer:
+		case err := <-result:
 			return err
-		case <-patience.C:
+		case <-timeout.C:
 			return errors.New("the send has no answer")
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -101,8 +101,10 @@ func patient(env *testenv.Env, sends testenv.Probe) testenv.Probe {
 	}
 }
 
-// refused returns the probe "a send fails, or has no result".
-func refused(env *testenv.Env, p pulsar.Producer) testenv.Probe { return fails(patient(env, sends(p))) }
+// sendFails returns the probe "a send fails, or has no result".
+func sendFails(env *testenv.Env, p pulsar.Producer) testenv.Probe {
+	return fails(withSendTimeout(env, sends(p)))
+}
 
 // fails returns the probe "a send fails".
 func fails(sends testenv.Probe) testenv.Probe {

@@ -34,7 +34,7 @@
 // accepting sends while it evicts: its thread dump shows the topic's BookKeeper worker in
 // ManagedCursorImpl.skipEntries, called by BacklogQuotaManager from the completion of a read,
 // waiting for work that only this worker can do. With the setting off, which is the default,
-// sends go on.
+// sends continue.
 //
 // # Limits
 //

@@ -48,12 +48,12 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	t.Helper()
 	t.Parallel()
 	env := testenv.New(t, c)
-	s := newScene(t, env, "consumer_backlog_eviction", settings)
-	client, err := newClient(env, s.broker, "client")
+	f := newFixture(t, env, "consumer_backlog_eviction", settings)
+	client, err := newClient(env, f.broker, "client")
 	require.NoError(t, err)
 	env.CloseAtEnd("the client", client.Close)
-	options := promptly(producerOptions(s.topic))
-	options.SendTimeout = 20 * time.Second // on a busy machine a send takes seconds, which is no refusal
+	options := withShortBackoff(producerOptions(f.topic))
+	options.SendTimeout = 20 * time.Second // on a busy machine a send takes seconds, which is not a rejection
 	producer, err := client.CreateProducer(options)
 	require.NoError(t, err)
 	all := newOutcomes()
@@ -67,11 +67,11 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 			}
 			return nil
 		},
-		Bites: s.evicted(all),
+		Bites: f.evicted(all),
 	})
 	env.Named("producer/uninterrupted").Holds("sends go on while the broker evicts", 3*time.Second, all.sendsAgain(producer))
 	env.Recovers("the broker has evicted the backlog down to its quota", 15*time.Second, func(ctx context.Context) error {
-		if left, err := s.backlog(ctx); err != nil || left > quotaSize/messageSize {
+		if left, err := f.backlog(ctx); err != nil || left > quotaSize/messageSize {
 			return cmp.Or(err, fmt.Errorf("%d messages are left in the backlog", left))
 		}
 		return nil
@@ -85,20 +85,20 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	if !env.Named("producer/resumes").Within("the producer sends after the eviction", 5*time.Second, all.sendsAgain(producer)) {
 		return
 	}
-	// What is evicted while a consumer reads is a gap that no client can help.
-	s.endEviction(t, all.sendsAgain(producer))
+	// What is evicted while a consumer reads is a gap that no client can prevent.
+	f.endEviction(t, all.sendsAgain(producer))
 	env.Named("consumer/newest", "producer").Within("the subscription goes on with the newest, in order", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-		return newestOnly(ctx, client, s.topic, all.sent()-1)
+		return newestOnly(ctx, client, f.topic, all.sent()-1)
 	}))
 }
 
 // evicted returns the proof that the broker has removed messages from the backlog.
-func (s *scene) evicted(all *outcomes) testenv.Probe {
+func (f *fixture) evicted(all *outcomes) testenv.Probe {
 	return func(ctx context.Context) error {
 		if err := all.settled(ctx); err != nil {
 			return err
 		}
-		left, err := s.backlog(ctx)
+		left, err := f.backlog(ctx)
 		if sent := int64(all.sent()); err == nil && left >= sent {
 			return fmt.Errorf("all %d messages are in the backlog", sent)
 		}
@@ -107,15 +107,15 @@ func (s *scene) evicted(all *outcomes) testenv.Probe {
 }
 
 // endEviction raises the quota, and sends until the backlog is twice what the earlier one allowed.
-func (s *scene) endEviction(t *testing.T, sends testenv.Probe) {
+func (f *fixture) endEviction(t *testing.T, sends testenv.Probe) {
 	t.Helper()
 	raised := testenv.PulsarQuota{LimitSize: 100 * quotaSize, Policy: "consumer_backlog_eviction"}
-	require.NoError(t, s.broker.SetBacklogQuota(s.env.Context(), s.namespace, raised))
-	s.env.Within("the backlog grows once its quota is larger", 30*time.Second, func(ctx context.Context) error {
+	require.NoError(t, f.broker.SetBacklogQuota(f.env.Context(), f.namespace, raised))
+	f.env.Within("the backlog grows once its quota is larger", 30*time.Second, func(ctx context.Context) error {
 		if err := sends(ctx); err != nil {
 			return err
 		}
-		if left, err := s.backlog(ctx); err != nil || left <= 2*quotaSize/messageSize {
+		if left, err := f.backlog(ctx); err != nil || left <= 2*quotaSize/messageSize {
 			return cmp.Or(err, fmt.Errorf("%d messages are in the backlog", left))
 		}
 		return nil
@@ -123,8 +123,8 @@ func (s *scene) endEviction(t *testing.T, sends testenv.Probe) {
 }
 
 // backlog returns the number of messages that the subscription has yet to receive.
-func (s *scene) backlog(ctx context.Context) (int64, error) {
-	stats, err := s.broker.TopicStats(ctx, s.topic)
+func (f *fixture) backlog(ctx context.Context) (int64, error) {
+	stats, err := f.broker.TopicStats(ctx, f.topic)
 	return stats.Subscriptions[subscription].MsgBacklog, err
 }
 

@@ -22,15 +22,15 @@ var requestHold = testenv.Case{
 func TestHeldSendsCompleteOnceThereIsRoom(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, requestHold)
-	s := newScene(t, env, "producer_request_hold", nil)
-	options := promptly(producerOptions(s.topic))
+	f := newFixture(t, env, "producer_request_hold", nil)
+	options := withShortBackoff(producerOptions(f.topic))
 	options.SendTimeout = -1 // none, since a send must not time out here
-	producer := s.newProducer(t, options)
+	producer := f.newProducer(t, options)
 	all := newOutcomes()
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
-	quota := env.Inject(s.exceed(func(ctx context.Context) error {
-		// Send twice the quota at once, before the broker checks.
+	quota := env.Inject(f.exceed(func(ctx context.Context) error {
+		// Send twice the quota in one burst, before the broker checks.
 		for range 2 * quotaSize / messageSize {
 			all.sendAsync(env.Context(), producer)
 		}
@@ -51,20 +51,20 @@ func TestHeldSendsCompleteOnceThereIsRoom(t *testing.T) {
 		return nil
 	})
 	quota.Heal()
-	env.Recovers("the held sends complete", 30*time.Second, s.whileCleared(all.settled))
+	env.Recovers("the held sends complete", 30*time.Second, f.whileCleared(all.settled))
 	require.Zero(t, all.failed(), "sends that were refused")
 }
 
 // whileCleared returns a probe that clears the backlog every second until it succeeds: the held sends
 // alone exceed the quota, and the broker holds some of them again if it checks before the last one is
-// answered.
-func (s *scene) whileCleared(probe testenv.Probe) testenv.Probe {
+// acknowledged.
+func (f *fixture) whileCleared(probe testenv.Probe) testenv.Probe {
 	cleared := time.Now()
 	return func(ctx context.Context) error {
 		err := probe(ctx)
 		if err != nil && time.Since(cleared) > time.Second {
 			cleared = time.Now()
-			err = errors.Join(err, s.clear(ctx))
+			err = errors.Join(err, f.clear(ctx))
 		}
 		return err
 	}

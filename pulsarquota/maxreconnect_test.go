@@ -32,23 +32,23 @@ var maxReconnect = testenv.Case{
 func TestProducerThatGaveUpReconnectingSaysSo(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, maxReconnect)
-	s := newScene(t, env, "producer_exception", nil)
-	options := promptly(producerOptions(s.topic))
+	f := newFixture(t, env, "producer_exception", nil)
+	options := withShortBackoff(producerOptions(f.topic))
 	const tries = 3
-	most := uint(tries)
-	options.MaxReconnectToBroker = &most
-	producer := s.newProducer(t, options)
+	limit := uint(tries)
+	options.MaxReconnectToBroker = &limit
+	producer := f.newProducer(t, options)
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
+	quota := env.Inject(f.fillBacklog(sends(producer)))
 	env.Within("the reconnects have run out", 15*time.Second, func(context.Context) error {
 		if n := env.Log("client").Count("Failed to create producer at send PRODUCER request"); n < tries {
 			return fmt.Errorf("the broker has refused the producer %d times", n)
 		}
 		return nil
 	})
-	env.Holds("sends fail while the quota is exceeded", 2*time.Second, refused(env, producer))
+	env.Holds("sends fail while the quota is exceeded", 2*time.Second, sendFails(env, producer))
 	quota.Heal()
 	env.Recovers("the same producer sends, or says at once that it is dead", env.ByProfile(10*time.Second, 20*time.Second), func(ctx context.Context) error {
 		began := time.Now()

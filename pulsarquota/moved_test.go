@@ -22,15 +22,15 @@ var selfHealMoved = testenv.Case{
 func TestBlockedProducerFollowsItsTopicToAnotherBroker(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, selfHealMoved)
-	s := sceneOn(t, env, "producer_exception", testenv.PulsarSpec{Brokers: 2, Config: config(env)})
-	producer := s.newProducer(t, producerOptions(s.topic))
+	f := newFixtureOn(t, env, "producer_exception", testenv.PulsarSpec{Brokers: 2, Config: brokerConfig(env)})
+	producer := f.newProducer(t, producerOptions(f.topic))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, testenv.InARow(2, sends(producer)))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
-	env.Inject(s.broker.MoveTopic(s.topic))
+	quota := env.Inject(f.fillBacklog(sends(producer)))
+	env.Inject(f.broker.MoveTopic(f.topic))
 	quota.Last(env.ByProfile(3*time.Second, 60*time.Second))
 	quota.Heal()
 	env.Named("producer/resumes").Recovers("the same producer sends again", env.ByProfile(30*time.Second, 90*time.Second), sends(producer))
-	s.goesOnSending(producer)
+	f.requireSteadySends(producer)
 }

@@ -24,12 +24,12 @@ var newProducer = testenv.Case{
 func TestNewProducerIsRefusedPromptlyAndMadeAfterClearing(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, newProducer)
-	s, client, quota := fullTopic(t, env)
-	env.Within("a new producer is refused promptly, for the quota", 5*time.Second, refusesProducer(client, s.topic, func(err error) bool {
+	f, client, quota := fullTopic(t, env)
+	env.Within("a new producer is refused promptly, for the quota", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {
 		return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded")
 	}))
 	quota.Heal()
-	env.Recovers("the same client makes a producer that sends", 30*time.Second, makesProducer(client, s.topic))
+	env.Recovers("the same client makes a producer that sends", 30*time.Second, createsProducer(client, f.topic))
 }
 
 var newProducerTyped = testenv.Case{
@@ -56,37 +56,37 @@ var newProducerTyped = testenv.Case{
 func TestNewProducerIsRefusedWithTypedError(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, newProducerTyped)
-	s, client, quota := fullTopic(t, env)
-	var refusal error
-	env.Within("a new producer is refused promptly", 5*time.Second, refusesProducer(client, s.topic, func(err error) bool {
-		refusal = err
+	f, client, quota := fullTopic(t, env)
+	var rejection error
+	env.Within("a new producer is refused promptly", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {
+		rejection = err
 		return true
 	}))
 	quota.Heal()
-	env.Recovers("the same client makes a producer that sends", 30*time.Second, makesProducer(client, s.topic))
+	env.Recovers("the same client makes a producer that sends", 30*time.Second, createsProducer(client, f.topic))
 	// Check this last, when a fresh client can serve as witness: it distinguishes a fault of the
 	// client from one of the broker.
 	env.Within("the refusal is the quota error by its type", 5*time.Second, testenv.NoRetry(func(context.Context) error {
-		if !isQuotaError(refusal) {
-			return fmt.Errorf("it is not: %w", refusal)
+		if !isQuotaError(rejection) {
+			return fmt.Errorf("it is not: %w", rejection)
 		}
 		return nil
 	}))
 }
 
 // fullTopic returns a topic over its quota and a client that has no producer on it yet.
-func fullTopic(t *testing.T, env *testenv.Env) (*scene, pulsar.Client, *testenv.Injected) {
+func fullTopic(t *testing.T, env *testenv.Env) (*fixture, pulsar.Client, *testenv.Injected) {
 	t.Helper()
-	s := newScene(t, env, "producer_exception", nil)
-	first := s.newProducer(t, promptly(producerOptions(s.topic)))
-	client, err := newClient(env, s.broker, "second")
+	f := newFixture(t, env, "producer_exception", nil)
+	first := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
+	client, err := newClient(env, f.broker, "second")
 	require.NoError(t, err)
 	env.CloseAtEnd("the second client", client.Close)
 	env.Within("the first producer sends before the fault", 10*time.Second, sends(first))
-	return s, client, env.Inject(s.fillBacklog(sends(first)))
+	return f, client, env.Inject(f.fillBacklog(sends(first)))
 }
 
-func refusesProducer(client pulsar.Client, topic string, right func(error) bool) testenv.Probe {
+func rejectsProducer(client pulsar.Client, topic string, right func(error) bool) testenv.Probe {
 	return testenv.NoRetry(func(context.Context) error {
 		p, err := client.CreateProducer(producerOptions(topic))
 		if err == nil {
@@ -100,7 +100,7 @@ func refusesProducer(client pulsar.Client, topic string, right func(error) bool)
 	})
 }
 
-func makesProducer(client pulsar.Client, topic string) testenv.Probe {
+func createsProducer(client pulsar.Client, topic string) testenv.Probe {
 	return func(ctx context.Context) error {
 		p, err := client.CreateProducer(producerOptions(topic))
 		if err != nil {

@@ -18,26 +18,26 @@ import (
 type outcomes struct {
 	mu       sync.Mutex
 	next     uint64
-	answers  map[uint64][]error // by number, every result
-	acked    []uint64           // in the order of the answers
+	results  map[uint64][]error // by number, every result
+	acked    []uint64           // in the order of the results
 	failures int
 }
 
-func newOutcomes() *outcomes { return &outcomes{answers: map[uint64][]error{}} }
+func newOutcomes() *outcomes { return &outcomes{results: map[uint64][]error{}} }
 
 // sendAsync sends the next number in a message of the incident's size.
 func (o *outcomes) sendAsync(ctx context.Context, p pulsar.Producer) {
 	o.mu.Lock()
 	n := o.next
 	o.next++
-	o.answers[n] = nil
+	o.results[n] = nil
 	o.mu.Unlock()
 	payload := make([]byte, messageSize)
 	binary.BigEndian.PutUint64(payload, n)
 	p.SendAsync(ctx, &pulsar.ProducerMessage{Payload: payload}, func(_ pulsar.MessageID, _ *pulsar.ProducerMessage, err error) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.answers[n] = append(o.answers[n], err)
+		o.results[n] = append(o.results[n], err)
 		if err == nil {
 			o.acked = append(o.acked, n)
 		} else {
@@ -70,7 +70,7 @@ func (o *outcomes) pending() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := 0
-	for _, all := range o.answers {
+	for _, all := range o.results {
 		if len(all) == 0 {
 			n++
 		}
@@ -111,7 +111,7 @@ func (o *outcomes) check(kind func(error) bool) testenv.Probe {
 	return func(context.Context) error {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		for n, all := range o.answers {
+		for n, all := range o.results {
 			if len(all) != 1 {
 				return fmt.Errorf("send %d has %d answers: %v", n, len(all), all)
 			}

@@ -40,23 +40,23 @@ func sendsTo(p pulsar.Producer, number string, size int) testenv.Probe {
 func TestOtherPartitionsGoOnWhileOneIsFull(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, onePartition)
-	s := newScene(t, env, "producer_exception", nil)
-	whole := "persistent://" + s.namespace + "/parted"
-	require.NoError(t, s.broker.CreatePartitionedTopic(env.Context(), whole, 3))
-	require.NoError(t, s.broker.CreateSubscription(env.Context(), whole, subscription))
-	s.topic = whole + "-partition-0"
+	f := newFixture(t, env, "producer_exception", nil)
+	whole := "persistent://" + f.namespace + "/parted"
+	require.NoError(t, f.broker.CreatePartitionedTopic(env.Context(), whole, 3))
+	require.NoError(t, f.broker.CreateSubscription(env.Context(), whole, subscription))
+	f.topic = whole + "-partition-0"
 
-	options := promptly(producerOptions(whole))
+	options := withShortBackoff(producerOptions(whole))
 	options.MessageRouter = func(m *pulsar.ProducerMessage, _ pulsar.TopicMetadata) int {
 		return int(m.Properties[partition][0] - '0')
 	}
-	producer := s.newProducer(t, options)
+	producer := f.newProducer(t, options)
 	env.CountLogLines("client", countsOfIncident)
 	for _, number := range []string{"0", "1", "2"} {
 		env.Within("the producer sends to partition "+number+" before the fault", 10*time.Second, sendsTo(producer, number, messageSize))
 	}
 
-	quota := env.Inject(s.fillBacklog(sendsTo(producer, "0", messageSize)))
+	quota := env.Inject(f.fillBacklog(sendsTo(producer, "0", messageSize)))
 	// Small messages, so that the other partitions stay below the quota.
 	env.Holds("sends to the other partitions go on", env.ByProfile(3*time.Second, 30*time.Second), func(ctx context.Context) error {
 		if err := sendsTo(producer, "1", 1)(ctx); err != nil {

@@ -31,23 +31,23 @@ var pendingSends = testenv.Case{
 // acknowledged when the broker closed the producer is stored twice, which is correct then (seen
 // on 2.11.0). The snapshots retain the backlog as a subscription does, so there is one for each
 // entry.
-func (s *scene) storeOnce(ctx context.Context) error {
+func (f *fixture) storeOnce(ctx context.Context) error {
 	const policies = "/admin/v2/namespaces/"
 	return errors.Join(
-		s.broker.Admin(ctx, http.MethodPost, policies+s.namespace+"/deduplicationSnapshotInterval", 1, nil),
-		s.broker.Admin(ctx, http.MethodPost, policies+s.namespace+"/deduplication", true, nil),
+		f.broker.Admin(ctx, http.MethodPost, policies+f.namespace+"/deduplicationSnapshotInterval", 1, nil),
+		f.broker.Admin(ctx, http.MethodPost, policies+f.namespace+"/deduplication", true, nil),
 	)
 }
 
 func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, pendingSends)
-	s := newScene(t, env, "producer_exception", nil)
-	require.NoError(t, s.storeOnce(env.Context()))
-	client, err := newClient(env, s.broker, "client")
+	f := newFixture(t, env, "producer_exception", nil)
+	require.NoError(t, f.storeOnce(env.Context()))
+	client, err := newClient(env, f.broker, "client")
 	require.NoError(t, err)
 	env.CloseAtEnd("the client", client.Close)
-	options := promptly(producerOptions(s.topic))
+	options := withShortBackoff(producerOptions(f.topic))
 	options.SendTimeout = 10 * time.Second
 	// Many pending messages would all go into one ledger, which then stays above the quota until
 	// it is full (see the limits in doc.go).
@@ -58,7 +58,7 @@ func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 
 	all.sendAsync(env.Context(), producer)
 	env.Within("the producer sends before the fault", 10*time.Second, all.settled)
-	quota := env.Inject(s.exceed(func(ctx context.Context) error {
+	quota := env.Inject(f.exceed(func(ctx context.Context) error {
 		for all.failed() == 0 && ctx.Err() == nil {
 			all.sendAsync(ctx, producer)
 		}
@@ -81,6 +81,6 @@ func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 	env.Within(typed, time.Second, testenv.NoRetry(all.check(isQuotaError)))
 	env.RecordCount("acknowledged_sends", all.acknowledged())
 	env.Within("what was acknowledged is read back, once and in order", 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-		return all.readBack(ctx, client, s.topic)
+		return all.readBack(ctx, client, f.topic)
 	}))
 }

@@ -37,9 +37,9 @@ func TestReaderReadsOnWhereItWasAfterItsConnectionEnded(t *testing.T) {
 	t.Parallel()
 	const all, batch, before = 10, 5, 3
 	env := testenv.New(t, readerReconnects)
-	s := newScene(t, env, "", nil)
-	producer := s.newProducer(t, pulsar.ProducerOptions{
-		Topic: s.topic, SendTimeout: sendTimeout,
+	f := newFixture(t, env, "", nil)
+	producer := f.newProducer(t, pulsar.ProducerOptions{
+		Topic: f.topic, SendTimeout: sendTimeout,
 		BatchingMaxMessages: batch, BatchingMaxPublishDelay: time.Minute, // only full batches
 	})
 	sent := newOutcomes()
@@ -48,26 +48,26 @@ func TestReaderReadsOnWhereItWasAfterItsConnectionEnded(t *testing.T) {
 	}
 	env.Within("all messages are stored", 10*time.Second, func(ctx context.Context) error { return flush(ctx, producer) })
 	require.Equal(t, all, sent.acknowledged())
-	client, err := newClient(env, s.broker, "reader")
+	client, err := newClient(env, f.broker, "reader")
 	require.NoError(t, err)
 	env.CloseAtEnd("the reader's client", client.Close)
 	env.Witness("a fresh reader reads all messages", func(ctx context.Context) error {
-		fresh, err := newReader(client, s.topic)
+		fresh, err := newReader(client, f.topic)
 		if err != nil {
 			return err
 		}
 		defer fresh.Close()
 		return readsInOrder(fresh, 0, all)(ctx)
 	})
-	reader, err := newReader(client, s.topic)
+	reader, err := newReader(client, f.topic)
 	require.NoError(t, err)
 
 	env.Within("the reader reads before the fault", 10*time.Second, testenv.NoRetry(readsInOrder(reader, 0, before)))
-	env.Within("the others wait in its queue", 10*time.Second, s.readerWasGiven(all))
-	// A broker that still has the earlier consumer refuses the reader, which has then forgotten where it was in a
-	// batch, and reads on rightly by chance.
-	held := env.Inject(s.broker.Hold(testenv.PulsarFromClients("SUBSCRIBE")).Then(s.broker.ResetConnections().Apply))
-	env.Within("the broker has no consumer", 10*time.Second, s.hasNoConsumer)
+	env.Within("the others wait in its queue", 10*time.Second, f.readerWasGiven(all))
+	// A broker that still has the earlier consumer rejects the reader, which has then forgotten where it was in a
+	// batch, and resumes at the right message by chance.
+	held := env.Inject(f.broker.Hold(testenv.PulsarFromClients("SUBSCRIBE")).Then(f.broker.ResetConnections().Apply))
+	env.Within("the broker has no consumer", 10*time.Second, f.hasNoConsumer)
 	held.Heal()
 	env.Within("the reader is connected again", 15*time.Second, func(context.Context) error {
 		if n := env.Log("reader").Count("Connected consumer"); n < 2 {
@@ -81,9 +81,9 @@ func TestReaderReadsOnWhereItWasAfterItsConnectionEnded(t *testing.T) {
 
 // readerWasGiven returns the probe "the broker has delivered at least this many messages to a
 // reader since the topic was opened".
-func (s *scene) readerWasGiven(messages int64) testenv.Probe {
+func (f *fixture) readerWasGiven(messages int64) testenv.Probe {
 	return func(ctx context.Context) error {
-		stats, err := s.broker.TopicStats(ctx, s.topic)
+		stats, err := f.broker.TopicStats(ctx, f.topic)
 		if err != nil {
 			return err
 		}
@@ -98,8 +98,8 @@ func (s *scene) readerWasGiven(messages int64) testenv.Probe {
 	}
 }
 
-func (s *scene) hasNoConsumer(ctx context.Context) error {
-	stats, err := s.broker.TopicStats(ctx, s.topic)
+func (f *fixture) hasNoConsumer(ctx context.Context) error {
+	stats, err := f.broker.TopicStats(ctx, f.topic)
 	for name, subscription := range stats.Subscriptions {
 		if len(subscription.Consumers) > 0 {
 			return fmt.Errorf("%s has a consumer", name)

@@ -37,17 +37,17 @@ func TestProducerIsAliveAfterFiveBlocks(t *testing.T) {
 	t.Parallel()
 	pprof.SetGoroutineLabels(pprof.WithLabels(t.Context(), pprof.Labels(label, t.Name())))
 	env := testenv.New(t, fiveRounds)
-	s := newScene(t, env, "producer_exception", nil)
-	options := promptly(producerOptions(s.topic))
+	f := newFixture(t, env, "producer_exception", nil)
+	options := withShortBackoff(producerOptions(f.topic))
 	options.MaxPendingMessages = maxPending
 	options.DisableBlockIfQueueFull = true
-	producer := s.newProducer(t, options)
+	producer := f.newProducer(t, options)
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 	goroutines := 0
 	for round := range 5 {
-		quota := env.Inject(s.fillBacklog(burst(producer, messageSize)))
+		quota := env.Inject(f.fillBacklog(burst(producer, messageSize)))
 		quota.Heal()
 		env.Recovers("the same producer sends again", 15*time.Second, func(ctx context.Context) error {
 			return sendSized(ctx, producer, 1<<10) // the open ledger may still count three large messages

@@ -43,14 +43,14 @@ var selfHeal = testenv.Case{
 func TestSameProducerSendsAgainAfterBacklogIsCleared(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, selfHeal)
-	s := newScene(t, env, "producer_exception", nil)
-	producer := s.newProducer(t, producerOptions(s.topic))
+	f := newFixture(t, env, "producer_exception", nil)
+	producer := f.newProducer(t, producerOptions(f.topic))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, testenv.InARow(2, sends(producer)))
-	quota := env.Inject(s.fillBacklog(sends(producer)))
-	env.Holds("no send succeeds while the quota is exceeded", env.ByProfile(5*time.Second, 60*time.Second), refused(env, producer))
+	quota := env.Inject(f.fillBacklog(sends(producer)))
+	env.Holds("no send succeeds while the quota is exceeded", env.ByProfile(5*time.Second, 60*time.Second), sendFails(env, producer))
 	quota.Heal()
 	env.Recovers("the same producer sends again", env.ByProfile(30*time.Second, 90*time.Second), sends(producer))
-	s.goesOnSending(producer)
+	f.requireSteadySends(producer)
 }

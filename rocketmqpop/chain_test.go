@@ -31,20 +31,20 @@ var chain = testenv.Case{
 func TestRetryAfterLostAnswerUnblocksQueue(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, chain)
-	c := newIncident(t, env, sceneSpec{})
+	c := newIncident(t, env, fixtureSpec{})
 	env.Recovers("the retry finds the lost messages", 5*time.Second, testenv.NoRetry(func(context.Context) error {
 		if c.empty > 0 {
 			return fmt.Errorf("%d of %d colliding retries were answered empty, so the client takes a new attempt ID", c.empty, c.retries)
 		}
 		return nil
 	}))
-	env.Within("the lost messages are acknowledged", 5*time.Second, testenv.NoRetry(c.popper.finds(popping{attempt: "lost"}, 0, 1)))
-	c.goesOn()
+	env.Within("the lost messages are acknowledged", 5*time.Second, testenv.NoRetry(c.popper.finds(popRequest{attempt: "lost"}, 0, 1)))
+	c.requireResumed()
 }
 
 // incident is the chain up to the collision.
 type incident struct {
-	*scene
+	*fixture
 	popper         *popper
 	retries, empty int
 }
@@ -52,21 +52,21 @@ type incident struct {
 // incidentInvisible is how long the lost messages stay invisible.
 const incidentInvisible = 10 * time.Second
 
-// newIncident drops the answer to a pop, and sends concurrent retries until one of them gets an
-// empty answer, or there were a thousand.
-func newIncident(t *testing.T, env *testenv.Env, o sceneSpec) *incident {
+// newIncident drops the response to a pop, and sends concurrent retries until one of them gets an
+// empty response, or there were a thousand.
+func newIncident(t *testing.T, env *testenv.Env, o fixtureSpec) *incident {
 	t.Helper()
-	s := newScene(t, env, o)
-	relay := s.broker.Relay()
-	c := &incident{scene: s, popper: newPopper(t, s, s.broker.Endpoint())}
-	lossy := newPopper(t, s, relay.Address())
-	s.sends(c.popper, 0, 1)
-	lost := popping{attempt: "lost", invisible: incidentInvisible}
+	f := newFixture(t, env, o)
+	relay := f.broker.Relay()
+	c := &incident{fixture: f, popper: newPopper(t, f, f.broker.Endpoint())}
+	lossy := newPopper(t, f, relay.Address())
+	f.sends(c.popper, 0, 1)
+	lost := popRequest{attempt: "lost", invisible: incidentInvisible}
 	loses := &testenv.RelayRule{Method: receiveMethod, Matches: hasMessages, Swallow: true}
 	env.Inject(relay.Fault("the answer to a pop is lost", loses, func(ctx context.Context) error {
-		// On a busy machine a pop may have no answer yet that could be lost.
+		// On a busy machine a pop may have no response yet that could be lost.
 		for loses.Touched() == 0 && ctx.Err() == nil {
-			if err := losesAnswer(ctx, lossy, lost); err != nil {
+			if err := popWithoutResponse(ctx, lossy, lost); err != nil {
 				return err
 			}
 		}
@@ -76,11 +76,11 @@ func newIncident(t *testing.T, env *testenv.Env, o sceneSpec) *incident {
 		Name: "retries collide",
 		Apply: func(ctx context.Context) error {
 			for c.retries < 1000 && c.empty == 0 {
-				round := &retryStorm{scene: s, popper: c.popper, popping: lost}
-				round.round(ctx, 50) // of 200, a busy machine leaves some without an answer within their 11 s, which fails the fault
-				c.retries, c.empty = c.retries+len(round.answers), c.empty+round.empty
-				if round.unanswered > 0 {
-					return fmt.Errorf("%d retries were not answered", round.unanswered)
+				round := &retryStorm{fixture: f, popper: c.popper, popRequest: lost}
+				round.round(ctx, 50) // of 200, a busy machine leaves some without a response within their 11 s, which fails the fault
+				c.retries, c.empty = c.retries+len(round.responses), c.empty+round.empty
+				if round.timedOut > 0 {
+					return fmt.Errorf("%d retries were not answered", round.timedOut)
 				}
 				if round.errs != nil {
 					return round.errs
@@ -100,7 +100,7 @@ func newIncident(t *testing.T, env *testenv.Env, o sceneSpec) *incident {
 	return c
 }
 
-func losesAnswer(ctx context.Context, p *popper, lost popping) error {
+func popWithoutResponse(ctx context.Context, p *popper, lost popRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*shortPoll)
 	defer cancel()
 	if got, err := p.pop(ctx, lost); err == nil && len(got) > 0 {
@@ -109,9 +109,9 @@ func losesAnswer(ctx context.Context, p *popper, lost popping) error {
 	return nil
 }
 
-// goesOn checks that the queue works normally again.
-func (c *incident) goesOn() {
+// requireResumed checks that the queue works normally again.
+func (c *incident) requireResumed() {
 	c.sends(c.popper, 2, 3)
-	c.env.Within("what comes after it is found, in order", 10*time.Second, c.popper.finds(popping{}, 2, 3))
+	c.env.Within("what comes after it is found, in order", 10*time.Second, c.popper.finds(popRequest{}, 2, 3))
 	c.env.Within("all are consumed", 10*time.Second, c.allConsumed)
 }

@@ -41,53 +41,53 @@ func TestMain(m *testing.M) {
 }
 
 // keepLog adds the client's log, from now on, to the evidence.
-func (s *scene) keepLog() {
+func (f *fixture) keepLog() {
 	var from int64
 	if info, err := os.Stat(logFile); err == nil {
 		from = info.Size()
 	}
-	s.env.CloseAtEnd("the client's log", func() {
+	f.env.CloseAtEnd("the client's log", func() {
 		text, err := os.ReadFile(logFile)
 		if err != nil || int64(len(text)) < from {
-			s.env.Note("there is no log of the client: %v", err)
+			f.env.Note("there is no log of the client: %v", err)
 			return
 		}
-		_, _ = s.env.Log("client").Write(text[from:])
+		_, _ = f.env.Log("client").Write(text[from:])
 	})
 }
 
-func (s *scene) config(endpoint, group string) *rmq.Config {
+func (f *fixture) config(endpoint, group string) *rmq.Config {
 	return &rmq.Config{Endpoint: endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
 }
 
-func (s *scene) subscription() map[string]*rmq.FilterExpression {
-	return map[string]*rmq.FilterExpression{s.topic: rmq.SUB_ALL}
+func (f *fixture) subscription() map[string]*rmq.FilterExpression {
+	return map[string]*rmq.FilterExpression{f.topic: rmq.SUB_ALL}
 }
 
 // push starts a push consumer, whose listener decides whether a message was consumed.
-func (s *scene) push(t *testing.T, endpoint, group string, listen func(*rmq.MessageView) rmq.ConsumerResult) {
+func (f *fixture) push(t *testing.T, endpoint, group string, listen func(*rmq.MessageView) rmq.ConsumerResult) {
 	t.Helper()
-	consumer, err := rmq.NewPushConsumer(s.config(endpoint, group),
-		rmq.WithPushSubscriptionExpressions(s.subscription()),
+	consumer, err := rmq.NewPushConsumer(f.config(endpoint, group),
+		rmq.WithPushSubscriptionExpressions(f.subscription()),
 		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: listen}))
 	require.NoError(t, err)
-	s.starts("the push consumer", consumer.Start)
-	s.env.CloseAtEnd("the push consumer", func() { _ = consumer.GracefulStop() })
+	f.starts("the push consumer", consumer.Start)
+	f.env.CloseAtEnd("the push consumer", func() { _ = consumer.GracefulStop() })
 }
 
 // simple starts a simple consumer, which polls for a second.
-func (s *scene) simple(t *testing.T, endpoint, group string) rmq.SimpleConsumer {
+func (f *fixture) simple(t *testing.T, endpoint, group string) rmq.SimpleConsumer {
 	t.Helper()
-	consumer, err := rmq.NewSimpleConsumer(s.config(endpoint, group),
-		rmq.WithSimpleSubscriptionExpressions(s.subscription()),
+	consumer, err := rmq.NewSimpleConsumer(f.config(endpoint, group),
+		rmq.WithSimpleSubscriptionExpressions(f.subscription()),
 		rmq.WithSimpleAwaitDuration(shortPoll))
 	require.NoError(t, err)
-	s.starts("the simple consumer", consumer.Start)
-	s.env.CloseAtEnd("the simple consumer", func() { _ = consumer.GracefulStop() })
+	f.starts("the simple consumer", consumer.Start)
+	f.env.CloseAtEnd("the simple consumer", func() { _ = consumer.GracefulStop() })
 	return consumer
 }
 
 // starts limits the time of a start, which hangs if the proxy does not know the group.
-func (s *scene) starts(name string, start func() error) {
-	s.env.Within(name+" starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return start() }))
+func (f *fixture) starts(name string, start func() error) {
+	f.env.Within(name+" starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return start() }))
 }

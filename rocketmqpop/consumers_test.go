@@ -17,7 +17,7 @@ var before = []int{0, 1, 2}
 
 // consumers are consumers of the same topic, each in its own group.
 type consumers struct {
-	*scene
+	*fixture
 	all []consumer
 }
 
@@ -38,20 +38,20 @@ const (
 func newConsumers(t *testing.T, k testenv.Case, kinds ...string) *consumers {
 	t.Helper()
 	env := testenv.New(t, k)
-	c := &consumers{scene: newScene(t, env, sceneSpec{})}
+	c := &consumers{fixture: newFixture(t, env, fixtureSpec{})}
 	c.keepLog()
 	for i, kind := range kinds {
 		one := consumer{name: kind, group: fmt.Sprintf("%s-%d", c.group, i), got: &deliveries{}}
 		require.NoError(t, c.broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: one.group, Orderly: true}))
 		if kind == pushConsumer {
-			c.push(t, c.broker.Endpoint(), one.group, one.got.listener(taken))
+			c.push(t, c.broker.Endpoint(), one.group, one.got.listener(acceptAll))
 		} else {
 			simple := c.simple(t, c.broker.Endpoint(), one.group)
 			env.Go(func(ctx context.Context) { poll(ctx, simple, one.got) })
 		}
 		c.all = append(c.all, one)
 	}
-	c.sends(newPopper(t, c.scene, c.broker.Endpoint()), before...)
+	c.sends(newPopper(t, c.fixture, c.broker.Endpoint()), before...)
 	for _, one := range c.all {
 		env.Within(one.name+" consumes before the fault", 15*time.Second, one.got.upTo(len(before)))
 		env.Within(one.name+" has acknowledged", 10*time.Second, c.consumedBy(one.group))
@@ -74,7 +74,7 @@ func poll(ctx context.Context, consumer rmq.SimpleConsumer, got *deliveries) {
 	}
 }
 
-// pause prevents a busy loop if every call fails at once.
+// pause prevents a busy loop if every call fails immediately.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
@@ -82,19 +82,19 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (s *scene) sends(p *popper, numbers ...int) {
-	s.env.Within("messages are sent", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, numbers...) }))
+func (f *fixture) sends(p *popper, numbers ...int) {
+	f.env.Within("messages are sent", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, numbers...) }))
 }
 
-// goesOn returns the claim of a consumer: "the push consumer has what was sent after the fault".
-func goesOn(kind string) string { return kind + " has what was sent after the fault" }
+// resumeClaim returns the claim of a consumer: "the push consumer has what was sent after the fault".
+func resumeClaim(kind string) string { return kind + " has what was sent after the fault" }
 
-// goOn sends more messages through the healed broker, and requires that each consumer gets them,
+// requireResumed sends more messages through the healed broker, and requires that each consumer gets them,
 // in order, and gets none of the messages again whose acknowledgement is permanent.
-func (c *consumers) goOn(budget time.Duration) {
+func (c *consumers) requireResumed(budget time.Duration) {
 	var sender *popper
 	c.env.Within("a fresh client is taken", 20*time.Second, func(ctx context.Context) (err error) {
-		sender, err = dialPopper(ctx, c.scene, c.broker.Endpoint())
+		sender, err = dialPopper(ctx, c.fixture, c.broker.Endpoint())
 		return err
 	})
 	c.env.CloseAtEnd("the fresh client", sender.close)
@@ -103,7 +103,7 @@ func (c *consumers) goOn(budget time.Duration) {
 	c.sends(sender, 3, 4, 5)
 	for _, one := range c.all {
 		c.env.Witness("a fresh client of its group finds it", c.freshFinds(one.group))
-		c.env.Recovers(goesOn(one.name), budget, one.got.upTo(6))
+		c.env.Recovers(resumeClaim(one.name), budget, one.got.upTo(6))
 		c.env.Within("all is acknowledged", 15*time.Second, c.consumedBy(one.group))
 		c.env.Within("all came in order", time.Second, testenv.NoRetry(one.got.inOrder(len(before))))
 	}
@@ -112,14 +112,14 @@ func (c *consumers) goOn(budget time.Duration) {
 // freshFinds returns the witness for a group whose consumer gets no messages.
 func (c *consumers) freshFinds(group string) testenv.Probe {
 	return func(ctx context.Context) error {
-		other := *c.scene
+		other := *c.fixture
 		other.group = group
 		p, err := dialPopper(ctx, &other, c.broker.Endpoint())
 		if err != nil {
 			return err
 		}
 		defer p.close()
-		got, err := p.pop(ctx, popping{invisible: shortPoll})
+		got, err := p.pop(ctx, popRequest{invisible: shortPoll})
 		if err != nil {
 			return err
 		}

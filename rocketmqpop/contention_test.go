@@ -38,42 +38,42 @@ const noneEmpty = "no retry is answered empty"
 
 func TestRetriesOfOneAttemptAreNeverAnsweredEmpty(t *testing.T) {
 	t.Parallel()
-	c := runRetryStorm(t, contention, sceneSpec{})
-	c.scene.env.Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
+	c := runRetryStorm(t, contention, fixtureSpec{})
+	c.fixture.env.Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
 	c.finish()
 }
 
 // retryStorm has the results of concurrent retries.
 type retryStorm struct {
-	scene   *scene
-	popper  *popper
-	popping popping
-	answers [][]*v2.Message
-	empty   int
-	// unanswered is how many retries had no answer ten seconds after the end of their poll.
-	unanswered    int
+	fixture    *fixture
+	popper     *popper
+	popRequest popRequest
+	responses  [][]*v2.Message
+	empty      int
+	// timedOut is how many retries had no response ten seconds after the end of their poll.
+	timedOut      int
 	maxConcurrent int
 	errs          error
 }
 
-// retryRounds are rounds of concurrent retries. The check of the fix itself used 16 at once; on a
+// retryRounds are rounds of concurrent retries. The check of the fix itself used rounds of 16; on a
 // fast machine only more of them collide.
-var retryRounds = []struct{ rounds, atOnce int }{{5, 16}, {5, 200}}
+var retryRounds = []struct{ rounds, concurrency int }{{5, 16}, {5, 200}}
 
 // runRetryStorm pops two messages and then retries that pop concurrently.
-func runRetryStorm(t *testing.T, k testenv.Case, o sceneSpec) *retryStorm {
+func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
 	t.Helper()
 	env := testenv.New(t, k)
-	s := newScene(t, env, o)
-	c := &retryStorm{scene: s, popper: newPopper(t, s, s.broker.Endpoint()), popping: popping{attempt: "lost"}}
+	f := newFixture(t, env, o)
+	c := &retryStorm{fixture: f, popper: newPopper(t, f, f.broker.Endpoint()), popRequest: popRequest{attempt: "lost"}}
 	env.Within("two messages are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error { return c.popper.send(ctx, 0, 1) }))
-	env.Inject(s.leave(c.popper, popping{attempt: "lost"}, 0, 1))
+	env.Inject(f.abandonPop(c.popper, popRequest{attempt: "lost"}, 0, 1))
 	env.Inject(testenv.Fault{
 		Name: "many retry at once",
 		Apply: func(ctx context.Context) error {
 			for _, r := range retryRounds {
 				for range r.rounds {
-					c.round(ctx, r.atOnce)
+					c.round(ctx, r.concurrency)
 				}
 			}
 			return c.errs
@@ -84,37 +84,37 @@ func runRetryStorm(t *testing.T, k testenv.Case, o sceneSpec) *retryStorm {
 			}
 			return nil
 		},
-		BitesWithin: 2 * time.Minute, // enough for rounds in which retries get no answer
+		BitesWithin: 2 * time.Minute, // enough for rounds in which retries get no response
 	})
-	env.RecordCount("retries", len(c.answers))
+	env.RecordCount("retries", len(c.responses))
 	env.RecordCount("empty_answers", c.empty)
-	env.RecordCount("unanswered", c.unanswered)
+	env.RecordCount("unanswered", c.timedOut)
 	return c
 }
 
-// round sends this many concurrent retries, and waits for their answers.
-func (c *retryStorm) round(ctx context.Context, atOnce int) {
+// round sends this many concurrent retries, and waits for their responses.
+func (c *retryStorm) round(ctx context.Context, concurrency int) {
 	var (
 		all     sync.WaitGroup
 		start   = make(chan struct{})
 		mu      sync.Mutex
 		running int
 	)
-	for range atOnce {
+	for range concurrency {
 		all.Go(func() {
 			<-start
 			mu.Lock()
 			running++
 			c.maxConcurrent = max(c.maxConcurrent, running)
 			mu.Unlock()
-			got, err := c.popper.pop(ctx, c.popping)
+			got, err := c.popper.pop(ctx, c.popRequest)
 			mu.Lock()
 			defer mu.Unlock()
 			running--
-			c.answers = append(c.answers, got)
+			c.responses = append(c.responses, got)
 			switch {
 			case status.Code(err) == codes.DeadlineExceeded:
-				c.unanswered++
+				c.timedOut++
 			case err != nil:
 				c.errs = errors.Join(c.errs, err)
 			case len(got) == 0:
@@ -126,15 +126,15 @@ func (c *retryStorm) round(ctx context.Context, atOnce int) {
 	all.Wait()
 }
 
-// check requires that every answer has the same messages, each in its first delivery.
+// check requires that every response has the same messages, each in its first delivery.
 func (c *retryStorm) check(context.Context) error {
 	if c.empty > 0 {
-		return fmt.Errorf("%d of %d retries with one attempt ID were answered empty", c.empty, len(c.answers))
+		return fmt.Errorf("%d of %d retries with one attempt ID were answered empty", c.empty, len(c.responses))
 	}
-	if c.unanswered > 0 {
-		return fmt.Errorf("%d of %d retries with one attempt ID were not answered", c.unanswered, len(c.answers))
+	if c.timedOut > 0 {
+		return fmt.Errorf("%d of %d retries with one attempt ID were not answered", c.timedOut, len(c.responses))
 	}
-	for _, got := range c.answers {
+	for _, got := range c.responses {
 		if err := onceDelivered(got, 0, 1); err != nil {
 			return err
 		}
@@ -142,11 +142,11 @@ func (c *retryStorm) check(context.Context) error {
 	return nil
 }
 
-// finish acknowledges with the newest handles, and checks that the queue goes on.
+// finish acknowledges with the newest handles, and checks that the queue resumes.
 func (c *retryStorm) finish() {
-	env, p := c.scene.env, c.popper
+	env, p := c.fixture.env, c.popper
 	env.Within("the retries' messages are acknowledged", 10*time.Second, func(ctx context.Context) error {
-		got, err := p.pop(ctx, popping{attempt: "lost"})
+		got, err := p.pop(ctx, popRequest{attempt: "lost"})
 		if err != nil {
 			return err
 		}
@@ -156,6 +156,6 @@ func (c *retryStorm) finish() {
 		return p.ack(ctx, got...)
 	})
 	env.Within("one more is sent", 5*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, 2) }))
-	env.Within("a new attempt finds it", 10*time.Second, p.finds(popping{}, 2))
-	env.Within("all are consumed", 10*time.Second, c.scene.allConsumed)
+	env.Within("a new attempt finds it", 10*time.Second, p.finds(popRequest{}, 2))
+	env.Within("all are consumed", 10*time.Second, c.fixture.allConsumed)
 }

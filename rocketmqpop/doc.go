@@ -1,4 +1,4 @@
-// Package rocketmqpop tests what happens to the messages of a pop whose answer was lost: whether
+// Package rocketmqpop tests what happens to the messages of a pop whose response was lost: whether
 // the broker returns them to the retry, and whether the Go client retries correctly.
 //
 // # The incident
@@ -6,25 +6,25 @@
 // A consumer of an orderly group pops through the gRPC proxy. Its receive has an attempt ID: a
 // retry with the same ID should get the same messages, which no other consumer may get until they
 // are acknowledged or their invisible time ends. A broker with PopKv (popConsumerKVServiceEnable)
-// locks group and topic for each pop, and up to 5.5.0 it returns an empty answer if another pop
+// locks group and topic for each pop, and up to 5.5.0 it returns an empty response if another pop
 // holds the lock (apache/rocketmq#10827). If that happens to a retry, its client takes the empty
-// answer for the end of the attempt and continues with a new attempt ID, which does not get the
+// response for the end of the attempt and continues with a new attempt ID, which does not get the
 // messages: the head of the queue is blocked until their invisible time ends. With the proxy's
 // automatic renewal, which is on for push consumers, that takes up to three hours. From 5.5.1 on,
 // a retry waits for the lock.
 //
 // The tests whose names end with Reproduces show this on a broker 5.5.0 and pass; the claim
-// itself fails there. The remedy without an upgrade is to stop the client, which ends the
-// renewal: the queue goes on a second later.
+// itself fails there. The workaround without an upgrade is to stop the client, which ends the
+// renewal: the queue resumes a second later.
 //
 // # What the newest client does not do
 //
 // The push consumer of v5.1.3 and v5.1.4 uses a new attempt ID for every receive, even for the
-// retry of a receive that timed out. So one lost answer blocks the queue on every broker, also on
+// retry of a receive that timed out. So one lost response blocks the queue on every broker, also on
 // 5.5.1. To reproduce it: start a push consumer behind a relay (testenv.RocketMQ.Relay), drop one
-// answer that has messages, and compare the attempt IDs of this receive and the next, as
+// response that has messages, and compare the attempt IDs of this receive and the next, as
 // TestPushConsumerRetriesLostReceiveWithItsAttemptID does. If the relay puts the old ID into the
-// retry, the messages arrive at once.
+// retry, the messages arrive immediately.
 //
 // After a restart of the proxy neither a push nor a simple consumer gets anything for up to five
 // minutes (apache/rocketmq-clients#1137): the new proxy does not know their settings, and rejects
@@ -62,5 +62,5 @@
 // being consumed when the broker last saved its state are locked again after its start, even if
 // they have been acknowledged since: the queue is blocked until their invisible time ends. The
 // proxy sets that time to a minute for a push consumer, and these tests to ten seconds. The
-// client's Ack returns no error if the proxy's answer rejects it.
+// client's Ack returns no error if the proxy's response rejects it.
 package rocketmqpop

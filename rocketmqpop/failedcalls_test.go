@@ -17,15 +17,15 @@ import (
 )
 
 // failing returns rules for the two ways in which a call can fail: with an error of the
-// connection, and with an error in the proxy's answer. In both cases the call does not reach the
+// connection, and with an error in the proxy's response. In both cases the call does not reach the
 // proxy. Each rule applies once.
-func failing(t *testing.T, method string, answer proto.Message) []*testenv.RelayRule {
+func failing(t *testing.T, method string, response proto.Message) []*testenv.RelayRule {
 	t.Helper()
-	refused, err := proto.Marshal(answer)
+	rejected, err := proto.Marshal(response)
 	require.NoError(t, err)
 	return []*testenv.RelayRule{
 		{Method: method, Unmade: true, Fail: status.Error(codes.Unavailable, "the proxy is away")},
-		{Method: method, Unmade: true, Answer: refused},
+		{Method: method, Unmade: true, Answer: rejected},
 	}
 }
 
@@ -43,15 +43,15 @@ var ackFails = testenv.Case{
 func TestFailedAckIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, ackFails)
-	s := newScene(t, env, sceneSpec{})
-	relay, got := s.pushBehindRelay(t, taken)
-	sender := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, fixtureSpec{})
+	relay, got := f.pushBehindRelay(t, acceptAll)
+	sender := newPopper(t, f, f.broker.Endpoint())
 	for i, rule := range failing(t, "AckMessage", &v2.AckMessageResponse{Status: internalError}) {
 		n := 1 + 2*i
 		env.Inject(relay.Fault("an acknowledgement fails", rule, func(ctx context.Context) error { return sender.send(ctx, n) }))
-		s.sends(sender, n+1)
+		f.sends(sender, n+1)
 		env.Recovers("the message behind it is consumed", 15*time.Second, got.upTo(n+2))
-		env.Recovers("all are acknowledged", 15*time.Second, s.allConsumed)
+		env.Recovers("all are acknowledged", 15*time.Second, f.allConsumed)
 	}
 	env.Within("in order, and none twice", time.Second, testenv.NoRetry(got.inOrder(5)))
 }
@@ -68,21 +68,21 @@ var nackFails = testenv.Case{
 func TestMessageComesAgainAfterFailedChangeOfInvisibleTime(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, nackFails)
-	s := newScene(t, env, sceneSpec{normal: true})
-	relay, got := s.pushBehindRelay(t, func(n, times int) bool { return times > 1 || n%2 == 0 })
-	sender := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, fixtureSpec{normal: true})
+	relay, got := f.pushBehindRelay(t, func(n, times int) bool { return times > 1 || n%2 == 0 })
+	sender := newPopper(t, f, f.broker.Endpoint())
 	rules := failing(t, "ChangeInvisibleDuration", &v2.ChangeInvisibleDurationResponse{Status: internalError})
 	for i, rule := range rules {
 		n := 1 + 2*i
 		env.Inject(relay.Fault("a change of the invisible time fails", rule, func(ctx context.Context) error { return sender.send(ctx, n) }))
 		env.Recovers("the message comes again", 20*time.Second, got.times(n, 2))
-		// Not earlier: a client whose call was refused closes its connection, and the proxy would give
+		// Not earlier: a client whose call was rejected closes its connection, and the proxy would give
 		// the next message to the receive that was waiting there.
-		s.sends(sender, n+1)
+		f.sends(sender, n+1)
 		env.Recovers("the message behind it is consumed", 20*time.Second, got.times(n+1, 1))
 	}
 	env.Holds("none comes more often than its invisible time was changed", 2*time.Second, func(ctx context.Context) error {
-		// The client changes it again if it hears of a change after more than three seconds.
+		// The client changes it again if the response to a change takes more than three seconds.
 		changed := len(relay.Calls("ChangeInvisibleDuration")) - len(rules)
 		if all := got.all(); len(all) > 5+changed {
 			return fmt.Errorf("of 5 messages, whose invisible time was changed %d times, %d have come: %v", changed, len(all), all)
@@ -110,24 +110,24 @@ func TestFailedForwardToDeadLetterQueueIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, forwardFails)
 	// Odd messages are never consumed; each is delivered twice at most.
-	s := newScene(t, env, sceneSpec{retries: 1})
-	relay, got := s.pushBehindRelay(t, func(n, _ int) bool { return n%2 == 0 })
-	sender := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, fixtureSpec{retries: 1})
+	relay, got := f.pushBehindRelay(t, func(n, _ int) bool { return n%2 == 0 })
+	sender := newPopper(t, f, f.broker.Endpoint())
 	for i, rule := range failing(t, "ForwardMessageToDeadLetterQueue", &v2.ForwardMessageToDeadLetterQueueResponse{Status: internalError}) {
 		n := 1 + 2*i
 		env.Inject(relay.Fault("a forward to the dead-letter queue fails", rule, func(ctx context.Context) error { return sender.send(ctx, n) }))
-		s.sends(sender, n+1)
+		f.sends(sender, n+1)
 		env.Recovers("the message behind it is consumed", 20*time.Second, got.upTo(n+2))
-		env.Recovers("it is in the dead-letter queue", 20*time.Second, s.dead(int64(1+i)))
-		env.Recovers("the queue is at its end", 20*time.Second, s.allConsumed)
+		env.Recovers("it is in the dead-letter queue", 20*time.Second, f.dead(int64(1+i)))
+		env.Recovers("the queue is at its end", 20*time.Second, f.allConsumed)
 	}
-	env.Holds("each is there once", 2*time.Second, s.dead(2))
+	env.Holds("each is there once", 2*time.Second, f.dead(2))
 }
 
 // dead returns the probe "the group's dead-letter queue has got this many messages".
-func (s *scene) dead(want int64) testenv.Probe {
+func (f *fixture) dead(want int64) testenv.Probe {
 	return func(ctx context.Context) error {
-		end, err := s.broker.MaxOffset(ctx, "%DLQ%"+s.group, 0)
+		end, err := f.broker.MaxOffset(ctx, "%DLQ%"+f.group, 0)
 		if err != nil {
 			return err
 		}

@@ -23,14 +23,14 @@ var failFast = testenv.Case{
 func TestCompetingPopsWithoutOrderDoNotWait(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, failFast)
-	s := newScene(t, env, sceneSpec{normal: true})
-	p := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, fixtureSpec{normal: true})
+	p := newPopper(t, f, f.broker.Endpoint())
 	const messages = 200
 	var numbersSent []int
 	for n := range messages {
 		numbersSent = append(numbersSent, n)
 	}
-	s.sends(p, numbersSent...)
+	f.sends(p, numbersSent...)
 	var all share
 	env.Inject(testenv.Fault{
 		Name: "many pop at once",
@@ -43,7 +43,7 @@ func TestCompetingPopsWithoutOrderDoNotWait(t *testing.T) {
 			return all.errs
 		},
 		Bites: func(context.Context) error {
-			if all.most < 2 {
+			if all.maxRunning < 2 {
 				return errors.New("no two pops were under way at the same time")
 			}
 			return nil
@@ -66,12 +66,12 @@ func TestCompetingPopsWithoutOrderDoNotWait(t *testing.T) {
 
 // share has the messages that competing poppers got.
 type share struct {
-	mu            sync.Mutex
-	got           []int
-	running, most int
-	empty         int
-	slowest       time.Duration
-	errs          error
+	mu                  sync.Mutex
+	got                 []int
+	running, maxRunning int
+	empty               int
+	slowest             time.Duration
+	errs                error
 }
 
 const (
@@ -91,7 +91,7 @@ func (s *share) take(ctx context.Context, p *popper, until int) {
 			return
 		}
 		began := time.Now()
-		found, err := p.pop(ctx, popping{batch: shareBatch, wait: sharePoll})
+		found, err := p.pop(ctx, popRequest{batch: shareBatch, wait: sharePoll})
 		took := time.Since(began)
 		if err == nil && len(found) > 0 {
 			err = p.ack(ctx, found...)
@@ -120,6 +120,6 @@ func (s *share) begins(until int) (more, plenty bool) {
 		return false, false
 	}
 	s.running++
-	s.most = max(s.most, s.running)
+	s.maxRunning = max(s.maxRunning, s.running)
 	return true, left > rivals*shareBatch
 }

@@ -36,18 +36,18 @@ type popper struct {
 }
 
 // newPopper returns a popper that is registered with the proxy as a push consumer.
-func newPopper(t *testing.T, s *scene, address string) *popper {
+func newPopper(t *testing.T, f *fixture, address string) *popper {
 	t.Helper()
-	p, err := dialPopper(s.env.Context(), s, address)
+	p, err := dialPopper(f.env.Context(), f, address)
 	require.NoError(t, err)
-	s.env.CloseAtEnd("a popper", p.close)
+	f.env.CloseAtEnd("a popper", p.close)
 	return p
 }
 
-// introductionLimit bounds the registration of a popper.
-const introductionLimit = 5 * time.Second
+// registrationLimit bounds the registration of a popper.
+const registrationLimit = 5 * time.Second
 
-func dialPopper(ctx context.Context, s *scene, address string) (*popper, error) {
+func dialPopper(ctx context.Context, f *fixture, address string) (*popper, error) {
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return nil, fmt.Errorf("make a connection: %w", err)
@@ -67,16 +67,16 @@ func dialPopper(ctx context.Context, s *scene, address string) (*popper, error) 
 		endpoints: &v2.Endpoints{
 			Scheme: v2.AddressScheme_IPv4, Addresses: []*v2.Address{{Host: host, Port: int32(number)}},
 		},
-		topic: &v2.Resource{Name: s.topic}, group: &v2.Resource{Name: s.group}, fifo: s.fifo, broker: s.broker,
+		topic: &v2.Resource{Name: f.topic}, group: &v2.Resource{Name: f.group}, fifo: f.fifo, broker: f.broker,
 	}
 	// The stream outlives this call if it is opened in time.
-	stream, cancel := context.WithCancel(s.env.Context())
-	ctx, inTime := context.WithTimeout(ctx, introductionLimit)
+	stream, cancel := context.WithCancel(f.env.Context())
+	ctx, inTime := context.WithTimeout(ctx, registrationLimit)
 	defer inTime()
 	unlessLate := context.AfterFunc(ctx, cancel)
-	err = p.introduce(stream)
+	err = p.register(stream)
 	if err == nil {
-		err = refusal(p.heartbeat(ctx))
+		err = statusError(p.heartbeat(ctx))
 	}
 	if !unlessLate() {
 		err = errors.Join(err, ctx.Err())
@@ -90,15 +90,15 @@ func dialPopper(ctx context.Context, s *scene, address string) (*popper, error) 
 
 func (p *popper) close() { _ = p.conn.Close() }
 
-// signed adds the metadata by which the proxy identifies a client.
-func (p *popper) signed(ctx context.Context) context.Context {
+// withClientID adds the metadata by which the proxy identifies a client.
+func (p *popper) withClientID(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO",
 		"x-mq-client-version", "5.1.4", "x-mq-protocol", "v2", "x-mq-request-id", uuid.NewString())
 }
 
-// introduce opens the telemetry stream, which stays open as long as the connection.
-func (p *popper) introduce(ctx context.Context) error {
-	stream, err := p.client.Telemetry(p.signed(ctx))
+// register opens the telemetry stream, which stays open as long as the connection.
+func (p *popper) register(ctx context.Context) error {
+	stream, err := p.client.Telemetry(p.withClientID(ctx))
 	if err != nil {
 		return err
 	}
@@ -117,24 +117,24 @@ func (p *popper) introduce(ctx context.Context) error {
 	return err
 }
 
-// heartbeat returns the proxy's answer to a heartbeat of the group.
+// heartbeat returns the proxy's response to a heartbeat of the group.
 func (p *popper) heartbeat(ctx context.Context) (*v2.Status, error) {
-	answer, err := p.client.Heartbeat(p.signed(ctx), &v2.HeartbeatRequest{Group: p.group, ClientType: v2.ClientType_PUSH_CONSUMER})
-	return answer.GetStatus(), err
+	response, err := p.client.Heartbeat(p.withClientID(ctx), &v2.HeartbeatRequest{Group: p.group, ClientType: v2.ClientType_PUSH_CONSUMER})
+	return response.GetStatus(), err
 }
 
 var everything = &v2.FilterExpression{Type: v2.FilterType_TAG, Expression: "*"}
 
 // send sends numbered messages. For a FIFO topic it sends them one after the other, all in one
-// message group. For other topics it sends several at once, since on a busy machine two hundred
+// message group. For other topics it sends several concurrently, since on a busy machine two hundred
 // consecutive round trips take too long.
 func (p *popper) send(ctx context.Context, numbers ...int) error {
-	atOnce := 1
+	concurrency := 1
 	if !p.fifo {
-		atOnce = 16
+		concurrency = 16
 	}
 	sending, untilError := errgroup.WithContext(ctx)
-	sending.SetLimit(atOnce)
+	sending.SetLimit(concurrency)
 	offsets := make([]int64, len(numbers))
 	for i, n := range numbers {
 		sending.Go(func() (err error) {
@@ -158,13 +158,13 @@ func (p *popper) sendOne(ctx context.Context, n int) (offset int64, err error) {
 		system.MessageType, system.MessageGroup = v2.MessageType_FIFO, &group
 	}
 	message := &v2.Message{Topic: p.topic, SystemProperties: system, Body: []byte(strconv.Itoa(n))}
-	ctx, cancel := context.WithTimeout(p.signed(ctx), 10*time.Second)
+	ctx, cancel := context.WithTimeout(p.withClientID(ctx), 10*time.Second)
 	defer cancel()
-	answer, err := p.client.SendMessage(ctx, &v2.SendMessageRequest{Messages: []*v2.Message{message}})
-	if err := refusal(answer.GetStatus(), err); err != nil {
+	response, err := p.client.SendMessage(ctx, &v2.SendMessageRequest{Messages: []*v2.Message{message}})
+	if err := statusError(response.GetStatus(), err); err != nil {
 		return 0, fmt.Errorf("send message %d: %w", n, err)
 	}
-	return answer.GetEntries()[0].GetOffset(), nil
+	return response.GetEntries()[0].GetOffset(), nil
 }
 
 // awaitQueued returns when a pop can find the message at an offset. The broker acknowledges a message
@@ -180,12 +180,12 @@ func (p *popper) awaitQueued(ctx context.Context, offset int64) error {
 
 // findsRoute is the probe "the proxy has a route of the topic".
 func (p *popper) findsRoute(ctx context.Context) error {
-	answer, err := p.client.QueryRoute(p.signed(ctx), &v2.QueryRouteRequest{Topic: p.topic, Endpoints: p.endpoints})
-	return refusal(answer.GetStatus(), err)
+	response, err := p.client.QueryRoute(p.withClientID(ctx), &v2.QueryRouteRequest{Topic: p.topic, Endpoints: p.endpoints})
+	return statusError(response.GetStatus(), err)
 }
 
-// refusal returns an error unless the answer's status is OK.
-func refusal(status *v2.Status, err error) error {
+// statusError returns an error unless the response's status is OK.
+func statusError(status *v2.Status, err error) error {
 	if err != nil {
 		return err
 	}

@@ -37,10 +37,10 @@ var pushRetry = testenv.Case{
 func TestPushConsumerRetriesLostReceiveWithItsAttemptID(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, pushRetry)
-	s := newScene(t, env, sceneSpec{})
-	relay, _ := s.pushBehindRelay(t, taken)
-	env.Inject(s.loseAnswer(relay, newPopper(t, s, s.broker.Endpoint()), 1, 2, 3))
-	s.witnessKept(t, relay)
+	f := newFixture(t, env, fixtureSpec{})
+	relay, _ := f.pushBehindRelay(t, acceptAll)
+	env.Inject(f.loseResponse(relay, newPopper(t, f, f.broker.Endpoint()), 1, 2, 3))
+	f.witnessKept(t, relay)
 	env.Recovers(sameAttempt, 15*time.Second, retried(relay, 1))
 }
 
@@ -66,11 +66,11 @@ var pushBlocked = testenv.Case{
 func TestPushConsumerConsumesMessagesOfLostAnswer(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, pushBlocked)
-	s := newScene(t, env, sceneSpec{})
-	relay, got := s.pushBehindRelay(t, taken)
-	env.Inject(s.loseAnswer(relay, newPopper(t, s, s.broker.Endpoint()), 1, 2, 3))
-	s.witnessKept(t, relay)
-	s.consumesLost(got)
+	f := newFixture(t, env, fixtureSpec{})
+	relay, got := f.pushBehindRelay(t, acceptAll)
+	env.Inject(f.loseResponse(relay, newPopper(t, f, f.broker.Endpoint()), 1, 2, 3))
+	f.witnessKept(t, relay)
+	f.consumesLost(got)
 }
 
 var attemptKept = testenv.Case{
@@ -86,23 +86,23 @@ var attemptKept = testenv.Case{
 func TestMessagesOfLostAnswerComeOnceTheAttemptIDIsKept(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, attemptKept)
-	s := newScene(t, env, sceneSpec{})
-	relay, got := s.pushBehindRelay(t, taken)
+	f := newFixture(t, env, fixtureSpec{})
+	relay, got := f.pushBehindRelay(t, acceptAll)
 	relay.Add(&testenv.RelayRule{
 		Method:  receiveMethod,
 		Matches: func(testenv.RelayCall) bool { return lostAttempt(relay, 1) != "" },
 		Rewrite: func(request []byte) []byte { return withAttempt(request, lostAttempt(relay, 1)) },
 	})
-	env.Inject(s.loseAnswer(relay, newPopper(t, s, s.broker.Endpoint()), 1, 2, 3))
-	s.consumesLost(got)
+	env.Inject(f.loseResponse(relay, newPopper(t, f, f.broker.Endpoint()), 1, 2, 3))
+	f.consumesLost(got)
 }
 
 // witnessKept sets a witness whose client retries correctly.
-func (s *scene) witnessKept(t *testing.T, relay *testenv.Relay) {
+func (f *fixture) witnessKept(t *testing.T, relay *testenv.Relay) {
 	t.Helper()
-	p := newPopper(t, s, s.broker.Endpoint())
-	s.env.Witness("a receive with the attempt ID of the lost one finds its messages", func(ctx context.Context) error {
-		got, err := p.pop(ctx, popping{attempt: lostAttempt(relay, 1)})
+	p := newPopper(t, f, f.broker.Endpoint())
+	f.env.Witness("a receive with the attempt ID of the lost one finds its messages", func(ctx context.Context) error {
+		got, err := p.pop(ctx, popRequest{attempt: lostAttempt(relay, 1)})
 		if err == nil && len(got) == 0 {
 			err = errors.New("it is answered empty")
 		}
@@ -110,12 +110,12 @@ func (s *scene) witnessKept(t *testing.T, relay *testenv.Relay) {
 	})
 }
 
-func (s *scene) consumesLost(got *deliveries) {
+func (f *fixture) consumesLost(got *deliveries) {
 	// The client's receive takes up to 5 s, for a poll of 2 and a request of 3; then it retries
-	// at once.
-	s.env.Recovers(backSoon, 15*time.Second, got.upTo(4))
-	s.env.Within("in order, and none twice", time.Second, testenv.NoRetry(got.inOrder(4)))
-	s.env.Within("all are consumed", 10*time.Second, s.allConsumed)
+	// immediately.
+	f.env.Recovers(backSoon, 15*time.Second, got.upTo(4))
+	f.env.Within("in order, and none twice", time.Second, testenv.NoRetry(got.inOrder(4)))
+	f.env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 
 // withAttempt returns the request with another attempt ID.
@@ -135,15 +135,15 @@ func withAttempt(request []byte, attempt string) []byte {
 // pushBehindRelay starts a push consumer behind a relay, and waits until it has consumed message
 // 0. Its listener consumes a message if takes returns true for its number and the count of its
 // deliveries so far.
-func (s *scene) pushBehindRelay(t *testing.T, takes func(number, times int) bool) (*testenv.Relay, *deliveries) {
+func (f *fixture) pushBehindRelay(t *testing.T, takes func(number, times int) bool) (*testenv.Relay, *deliveries) {
 	t.Helper()
-	relay, got := s.broker.Relay(), &deliveries{}
-	s.keepLog()
-	s.push(t, relay.Address(), s.group, got.listener(takes))
-	s.sends(newPopper(t, s, s.broker.Endpoint()), 0)
-	s.env.Within("the push consumer consumes before the fault", 15*time.Second, got.upTo(1))
-	s.env.Within("and acknowledges", 10*time.Second, s.allConsumed)
+	relay, got := f.broker.Relay(), &deliveries{}
+	f.keepLog()
+	f.push(t, relay.Address(), f.group, got.listener(takes))
+	f.sends(newPopper(t, f, f.broker.Endpoint()), 0)
+	f.env.Within("the push consumer consumes before the fault", 15*time.Second, got.upTo(1))
+	f.env.Within("and acknowledges", 10*time.Second, f.allConsumed)
 	return relay, got
 }
 
-func taken(int, int) bool { return true }
+func acceptAll(int, int) bool { return true }

@@ -12,19 +12,19 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// received decodes the messages in the answer to a receive.
+// received decodes the messages in the response to a receive.
 func received(c testenv.RelayCall) []*v2.Message {
 	var all []*v2.Message
-	for _, answer := range c.Answers {
+	for _, response := range c.Answers {
 		var r v2.ReceiveMessageResponse
-		if proto.Unmarshal(answer, &r) == nil && r.GetMessage() != nil {
+		if proto.Unmarshal(response, &r) == nil && r.GetMessage() != nil {
 			all = append(all, r.GetMessage())
 		}
 	}
 	return all
 }
 
-// hasMessages reports whether the answer to a receive has messages.
+// hasMessages reports whether the response to a receive has messages.
 func hasMessages(c testenv.RelayCall) bool { return len(received(c)) > 0 }
 
 func attemptOf(c testenv.RelayCall) string {
@@ -37,16 +37,16 @@ func attemptOf(c testenv.RelayCall) string {
 
 const receiveMethod = "ReceiveMessage"
 
-// loseAnswer returns the fault of a receive whose answer, with messages of these numbers, is
+// loseResponse returns the fault of a receive whose response, with messages of these numbers, is
 // lost.
-func (s *scene) loseAnswer(relay *testenv.Relay, sender *popper, numbers ...int) testenv.Fault {
+func (f *fixture) loseResponse(relay *testenv.Relay, sender *popper, numbers ...int) testenv.Fault {
 	rule := &testenv.RelayRule{Method: receiveMethod, Matches: hasMessages, Swallow: true}
 	return relay.Fault("the answer to a receive is lost", rule, func(ctx context.Context) error {
 		return sender.send(ctx, numbers...)
 	})
 }
 
-// lostAttempt returns the attempt ID of the lost receive whose answer began with this number, or
+// lostAttempt returns the attempt ID of the lost receive whose response began with this number, or
 // an empty string if there was none.
 func lostAttempt(relay *testenv.Relay, number int) string {
 	if i := lostCall(relay.Calls(receiveMethod), number); i >= 0 {
@@ -62,7 +62,7 @@ func lostCall(calls []testenv.RelayCall, number int) int {
 	})
 }
 
-// retried returns the probe "the lost receive whose answer began with this number was retried
+// retried returns the probe "the lost receive whose response began with this number was retried
 // with the same attempt ID".
 func retried(relay *testenv.Relay, number int) testenv.Probe {
 	return func(context.Context) error {

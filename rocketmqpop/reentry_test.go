@@ -22,23 +22,23 @@ var reentry = testenv.Case{
 
 func TestSameAttemptFindsSameMessages(t *testing.T) {
 	t.Parallel()
-	reenters(t, reentry, sceneSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	reenters(t, reentry, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 }
 
-func reenters(t *testing.T, c testenv.Case, o sceneSpec) {
+func reenters(t *testing.T, c testenv.Case, o fixtureSpec) {
 	t.Helper()
 	env := testenv.New(t, c)
-	s := newScene(t, env, o)
-	p := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, o)
+	p := newPopper(t, f, f.broker.Endpoint())
 
 	env.Within("two messages are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, 0, 1) }))
-	env.Inject(s.leave(p, popping{attempt: "lost"}, 0, 1))
+	env.Inject(f.abandonPop(p, popRequest{attempt: "lost"}, 0, 1))
 	var again []*v2.Message
 	env.Recovers("the same attempt finds the same two", 15*time.Second, testenv.NoRetry(func(ctx context.Context) (err error) {
-		// On a busy machine an answer takes seconds, so the poll is a long one.
+		// On a busy machine a response takes seconds, so the poll is a long one.
 		const poll = 8 * time.Second
 		began := time.Now()
-		if again, err = p.pop(ctx, popping{attempt: "lost", wait: poll}); err != nil {
+		if again, err = p.pop(ctx, popRequest{attempt: "lost", wait: poll}); err != nil {
 			return err
 		}
 		if took := time.Since(began); took >= poll {
@@ -49,13 +49,13 @@ func reenters(t *testing.T, c testenv.Case, o sceneSpec) {
 	env.Within("the two are acknowledged", 5*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.ack(ctx, again...) }))
 	env.Within("a new attempt finds nothing", 5*time.Second, testenv.NoRetry(p.findsNothing))
 	env.Within("two more are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, 2, 3) }))
-	env.Within("a new attempt finds the next two, in order", 5*time.Second, testenv.NoRetry(p.finds(popping{}, 2, 3)))
-	env.Within("all are consumed", 10*time.Second, s.allConsumed)
+	env.Within("a new attempt finds the next two, in order", 5*time.Second, testenv.NoRetry(p.finds(popRequest{}, 2, 3)))
+	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 
-// leave returns the fault of a pop whose client does not use the answer: the messages are
+// abandonPop returns the fault of a pop whose client does not use the response: the messages are
 // invisible, and nobody acknowledges them.
-func (s *scene) leave(p *popper, o popping, want ...int) testenv.Fault {
+func (f *fixture) abandonPop(p *popper, o popRequest, want ...int) testenv.Fault {
 	return testenv.Fault{
 		Name: fmt.Sprintf("messages %v are popped and left", want),
 		Apply: func(ctx context.Context) error {

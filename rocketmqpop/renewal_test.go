@@ -27,19 +27,19 @@ const renewsNothing = "the messages are back when their first 4 s are over: the 
 func TestRenewalBlocksQueueAsLongAsItsClientIsThere(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, renewal)
-	s := newScene(t, env, sceneSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
-	p := newPopper(t, s, s.broker.Endpoint())
-	other := newPopper(t, s, s.broker.Endpoint())
-	s.sends(p, 0, 1)
-	blocked := s.leave(p, popping{attempt: "lost", renewed: true}, 0, 1)
+	f := newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	p := newPopper(t, f, f.broker.Endpoint())
+	other := newPopper(t, f, f.broker.Endpoint())
+	f.sends(p, 0, 1)
+	blocked := f.abandonPop(p, popRequest{attempt: "lost", renewed: true}, 0, 1)
 	blocked.Bites = other.findsNothing
 	blocked.Heal = p.leaveGroup
 	lost := env.Inject(blocked)
 	// Without the renewal the queue would be blocked for 4 s only, as the test below shows.
 	env.Holds("the queue is blocked", env.ByProfile(10*time.Second, 3*time.Minute), other.findsNothing)
 	lost.Heal()
-	env.Recovers("the queue goes on", 15*time.Second, other.finds(popping{}, 0, 1))
-	env.Within("all are consumed", 10*time.Second, s.allConsumed)
+	env.Recovers("the queue goes on", 15*time.Second, other.finds(popRequest{}, 0, 1))
+	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 
 var withoutRenewal = testenv.Case{
@@ -53,18 +53,18 @@ var withoutRenewal = testenv.Case{
 func TestLostAnswerBlocksQueueForItsInvisibleTimeOnly(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, withoutRenewal)
-	s := newScene(t, env, sceneSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
-	p := newPopper(t, s, s.broker.Endpoint())
-	s.sends(p, 0, 1)
-	env.Inject(s.leave(p, popping{attempt: "lost", invisible: 4 * time.Second}, 0, 1))
-	env.Recovers("the queue goes on", 8*time.Second, p.finds(popping{}, 0, 1))
-	env.Within("all are consumed", 10*time.Second, s.allConsumed)
+	f := newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	p := newPopper(t, f, f.broker.Endpoint())
+	f.sends(p, 0, 1)
+	env.Inject(f.abandonPop(p, popRequest{attempt: "lost", invisible: 4 * time.Second}, 0, 1))
+	env.Recovers("the queue goes on", 8*time.Second, p.finds(popRequest{}, 0, 1))
+	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 
 // leaveGroup notifies the proxy that this client has terminated.
 func (p *popper) leaveGroup(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(p.signed(ctx), 10*time.Second)
+	ctx, cancel := context.WithTimeout(p.withClientID(ctx), 10*time.Second)
 	defer cancel()
-	answer, err := p.client.NotifyClientTermination(ctx, &v2.NotifyClientTerminationRequest{Group: p.group})
-	return refusal(answer.GetStatus(), err)
+	response, err := p.client.NotifyClientTermination(ctx, &v2.NotifyClientTerminationRequest{Group: p.group})
+	return statusError(response.GetStatus(), err)
 }

@@ -23,10 +23,10 @@ var contentionReproduces = testenv.Case{
 
 func TestRetriesOfOneAttemptAreAnsweredEmptyReproduces(t *testing.T) {
 	t.Parallel()
-	c := runRetryStorm(t, contentionReproduces, sceneSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
-	c.scene.env.Recovers("some retries were answered empty", 30*time.Second, testenv.NoRetry(func(context.Context) error {
+	c := runRetryStorm(t, contentionReproduces, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
+	c.fixture.env.Recovers("some retries were answered empty", 30*time.Second, testenv.NoRetry(func(context.Context) error {
 		if c.empty == 0 {
-			return fmt.Errorf("none of %d was", len(c.answers))
+			return fmt.Errorf("none of %d was", len(c.responses))
 		}
 		return nil
 	}))
@@ -45,7 +45,7 @@ var chainReproduces = testenv.Case{
 func TestRetryAfterLostAnswerBlocksQueueReproduces(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, chainReproduces)
-	c := newIncident(t, env, sceneSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
+	c := newIncident(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
 	env.Within("a colliding retry was answered empty", time.Second, testenv.NoRetry(func(context.Context) error {
 		if c.empty == 0 {
 			return fmt.Errorf("none of %d was", c.retries)
@@ -54,6 +54,6 @@ func TestRetryAfterLostAnswerBlocksQueueReproduces(t *testing.T) {
 	}))
 	// From here on the client uses new attempt IDs.
 	env.Holds("the new attempts find nothing", 5*time.Second, c.popper.findsNothing)
-	env.Recovers("the queue goes on when the invisible time is over", incidentInvisible+10*time.Second, c.popper.finds(popping{}, 0, 1))
-	c.goesOn()
+	env.Recovers("the queue goes on when the invisible time is over", incidentInvisible+10*time.Second, c.popper.finds(popRequest{}, 0, 1))
+	c.requireResumed()
 }

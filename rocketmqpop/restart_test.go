@@ -8,18 +8,19 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// goOnBudget covers a client's own pauses of some seconds between two tries, the ten seconds
+// resumeBudget covers a client's own pauses of some seconds between two tries, the ten seconds
 // until proxy and broker have found each other, and the ten for which a killed broker may hold a
 // lock.
-const goOnBudget = 30 * time.Second
+const resumeBudget = 30 * time.Second
 
-// proxyBudget is shorter, because the proxy reports at once that it does not know a client, so
+// proxyBudget is shorter, because the proxy reports immediately that it does not know a client, so
 // the client has no reason to wait.
 const proxyBudget = 15 * time.Second
 
 const settingsReport = "https://github.com/apache/rocketmq-clients/issues/1137"
 
-const toldLate = "back after 4 min 18 s (v5.1.4; not in 15 s with v5.1.3): until then the new proxy refuses its receives and heartbeats with UNRECOGNIZED_CLIENT_TYPE, " +
+const settingsSentLate = "back after 4 min 18 s (v5.1.4; not in 15 s with v5.1.3): " +
+	"until then the new proxy refuses its receives and heartbeats with UNRECOGNIZED_CLIENT_TYPE, " +
 	"for the client tells its settings again every five minutes only; a fresh client finds the messages at once"
 
 var proxyRestartPush = testenv.Case{
@@ -30,8 +31,11 @@ var proxyRestartPush = testenv.Case{
 	Shares: true,
 	Cohort: "proxy restarted",
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
-		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(pushConsumer), Open: settingsReport, Symptom: testenv.Stall},
+		{
+			Client: "v5.1.3", Evidence: settingsSentLate,
+			Fails: resumeClaim(pushConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3",
+		},
+		{Client: "v5.1.4", Evidence: settingsSentLate, Fails: resumeClaim(pushConsumer), Open: settingsReport, Symptom: testenv.Stall},
 	},
 }
 
@@ -39,7 +43,7 @@ func TestPushConsumerGoesOnAfterProxyRestart(t *testing.T) {
 	t.Parallel()
 	c := newConsumers(t, proxyRestartPush, pushConsumer)
 	c.env.Inject(c.broker.Proxy().Restart())
-	c.goOn(proxyBudget)
+	c.requireResumed(proxyBudget)
 }
 
 var proxyRestartSimple = testenv.Case{
@@ -50,8 +54,11 @@ var proxyRestartSimple = testenv.Case{
 	Shares: true,
 	Cohort: "proxy restarted",
 	KnownBad: []testenv.Combination{
-		{Client: "v5.1.3", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
-		{Client: "v5.1.4", Evidence: toldLate, Fails: goesOn(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall},
+		{
+			Client: "v5.1.3", Evidence: settingsSentLate,
+			Fails: resumeClaim(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall, Versions: ">=v5.1.3",
+		},
+		{Client: "v5.1.4", Evidence: settingsSentLate, Fails: resumeClaim(simpleConsumer), Open: settingsReport, Symptom: testenv.Stall},
 	},
 }
 
@@ -59,7 +66,7 @@ func TestSimpleConsumerGoesOnAfterProxyRestart(t *testing.T) {
 	t.Parallel()
 	c := newConsumers(t, proxyRestartSimple, simpleConsumer)
 	c.env.Inject(c.broker.Proxy().Restart())
-	c.goOn(proxyBudget)
+	c.requireResumed(proxyBudget)
 }
 
 var brokerRestarted = testenv.Case{
@@ -74,7 +81,7 @@ func TestConsumersGoOnAfterBrokerRestart(t *testing.T) {
 	t.Parallel()
 	c := newConsumers(t, brokerRestarted, pushConsumer, simpleConsumer)
 	c.env.Inject(c.broker.BrokerNode().Restart())
-	c.goOn(goOnBudget)
+	c.requireResumed(resumeBudget)
 }
 
 var brokerHung = testenv.Case{
@@ -97,5 +104,5 @@ func TestConsumersGoOnAfterBrokerHung(t *testing.T) {
 		return nil
 	})
 	hung.Heal()
-	c.goOn(goOnBudget)
+	c.requireResumed(resumeBudget)
 }

@@ -61,7 +61,7 @@ func TestOrderIsKeptWhereProxyRemembersGroup(t *testing.T) {
 // outage is an outage of the broker, with consumers of an orderly group that wait for each
 // other's messages.
 type outage struct {
-	*scene
+	*fixture
 	first, second *popper
 	stopped       *testenv.Injected
 }
@@ -70,9 +70,9 @@ type outage struct {
 func newOutage(t *testing.T, k testenv.Case, proxy map[string]string) *outage {
 	t.Helper()
 	env := testenv.New(t, k)
-	o := &outage{scene: newScene(t, env, sceneSpec{spec: testenv.RocketMQSpec{ProxyConfig: proxy}})}
+	o := &outage{fixture: newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: proxy}})}
 	for _, p := range []**popper{&o.first, &o.second} {
-		*p = newPopper(t, o.scene, o.broker.Endpoint())
+		*p = newPopper(t, o.fixture, o.broker.Endpoint())
 	}
 	o.sends(o.first, 0, 1, 2, 3)
 	var consumed []*v2.Message
@@ -93,13 +93,13 @@ func (o *outage) end() {
 	// Retry: if the proxy's last refresh found no broker, it rejects the receipt because of that,
 	// and refreshes.
 	o.env.Named("queue/acknowledges", "queue/locked").Within("the message is acknowledged", 5*time.Second, func(ctx context.Context) error { return o.first.ack(ctx, consumed...) })
-	o.env.Named("queue/advances", "queue/locked").Within("the next one comes", 10*time.Second, o.second.finds(popping{batch: 1}, 2))
+	o.env.Named("queue/advances", "queue/locked").Within("the next one comes", 10*time.Second, o.second.finds(popRequest{batch: 1}, 2))
 }
 
 // takes returns the probe "a pop of one message gets this message", and does not acknowledge it.
 func (o *outage) takes(p *popper, into *[]*v2.Message, want int) testenv.Probe {
 	return func(ctx context.Context) (err error) {
-		if *into, err = p.pop(ctx, popping{batch: 1}); err != nil {
+		if *into, err = p.pop(ctx, popRequest{batch: 1}); err != nil {
 			return err
 		}
 		return same([]int{want}, numbers(*into))
@@ -107,9 +107,9 @@ func (o *outage) takes(p *popper, into *[]*v2.Message, want int) testenv.Probe {
 }
 
 // waits is the probe "a pop of one message gets nothing until its poll ends".
-func (p *popper) waits(ctx context.Context) error { return p.popsNothing(ctx, popping{batch: 1}) }
+func (p *popper) waits(ctx context.Context) error { return p.popsNothing(ctx, popRequest{batch: 1}) }
 
-// heartbeatIs returns an error unless this is the answer to a heartbeat of the group.
+// heartbeatIs returns an error unless this is the response to a heartbeat of the group.
 func (p *popper) heartbeatIs(ctx context.Context, want v2.Code) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

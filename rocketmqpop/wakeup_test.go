@@ -21,7 +21,7 @@ var wakesFIFO = testenv.Case{
 
 func TestVisibleMessageWakesPollOfOrderlyGroup(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesFIFO, sceneSpec{})
+	wakes(t, wakesFIFO, fixtureSpec{})
 }
 
 var wakesNormal = testenv.Case{
@@ -41,7 +41,7 @@ const notWoken = "the message comes when the poll of 18 s ends, although it is v
 
 func TestVisibleMessageWakesPollOfGroupWithoutOrder(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesNormal, sceneSpec{normal: true})
+	wakes(t, wakesNormal, fixtureSpec{normal: true})
 }
 
 var wakesWithoutKV = testenv.Case{
@@ -59,57 +59,57 @@ var wakesWithoutKV = testenv.Case{
 
 func TestVisibleMessageWakesPollOfGroupWithoutOrderWithoutPopKV(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesWithoutKV, sceneSpec{normal: true, withoutKV: true})
+	wakes(t, wakesWithoutKV, fixtureSpec{normal: true, withoutKV: true})
 }
 
 const (
 	wakePoll      = 18 * time.Second
 	wakeInvisible = 3 * time.Second
 	// wakeSlack covers the intervals at which the broker checks for messages that become visible, a second each.
-	// Without PopKv they added up to 6 s where 20 threads competed for 2 processors. A poll that nothing wakes
+	// Without PopKv they added up to 6 s where 20 threads competed for 2 CPUs. A poll that nothing wakes
 	// takes all of its time.
 	wakeSlack = 10 * time.Second
 	wokenUp   = "a waiting poll gets the message when its invisible time is over"
 )
 
-func wakes(t *testing.T, k testenv.Case, o sceneSpec) {
+func wakes(t *testing.T, k testenv.Case, o fixtureSpec) {
 	t.Helper()
 	env := testenv.New(t, k)
 	o.spec.ProxyConfig = longPollsFastRenewal
-	s := newScene(t, env, o)
-	p := newPopper(t, s, s.broker.Endpoint())
+	f := newFixture(t, env, o)
+	p := newPopper(t, f, f.broker.Endpoint())
 
-	s.sends(p, 0)
-	env.Inject(s.leave(p, popping{invisible: wakeInvisible}, 0))
-	env.Recovers(wokenUp, wakePoll+5*time.Second, s.woken(p, 0, nil))
+	f.sends(p, 0)
+	env.Inject(f.abandonPop(p, popRequest{invisible: wakeInvisible}, 0))
+	env.Recovers(wokenUp, wakePoll+5*time.Second, f.woken(p, 0, nil))
 
-	s.sends(p, 1)
+	f.sends(p, 1)
 	var left []*v2.Message
-	refused := s.leave(p, popping{}, 1)
-	refused.Apply = func(ctx context.Context) (err error) {
-		if left, err = p.pop(ctx, popping{}); err != nil {
+	rejected := f.abandonPop(p, popRequest{}, 1)
+	rejected.Apply = func(ctx context.Context) (err error) {
+		if left, err = p.pop(ctx, popRequest{}); err != nil {
 			return err
 		}
 		return same([]int{1}, numbers(left))
 	}
-	env.Inject(refused)
+	env.Inject(rejected)
 	env.Recovers("a waiting poll gets the message when its invisible time was cut short", wakePoll+5*time.Second,
-		s.woken(p, 1, func(ctx context.Context) error { return p.changeInvisible(ctx, left[0], wakeInvisible) }))
+		f.woken(p, 1, func(ctx context.Context) error { return p.changeInvisible(ctx, left[0], wakeInvisible) }))
 	env.Within("nothing is left", 5*time.Second, testenv.NoRetry(p.findsNothing))
 }
 
 // woken returns the probe "a poll that begins before the message is visible gets it soon after".
 // meanwhile, which may be nil, runs while the poll waits.
-func (s *scene) woken(p *popper, number int, meanwhile testenv.Probe) testenv.Probe {
+func (f *fixture) woken(p *popper, number int, meanwhile testenv.Probe) testenv.Probe {
 	return testenv.NoRetry(func(ctx context.Context) error {
-		type answer struct {
+		type response struct {
 			got []*v2.Message
 			err error
 		}
-		began, polled := time.Now(), make(chan answer, 1)
+		began, polled := time.Now(), make(chan response, 1)
 		go func() {
-			got, err := p.pop(ctx, popping{wait: wakePoll})
-			polled <- answer{got, err}
+			got, err := p.pop(ctx, popRequest{wait: wakePoll})
+			polled <- response{got, err}
 		}()
 		if meanwhile != nil {
 			pause(ctx, 500*time.Millisecond) // until the poll has arrived
@@ -122,7 +122,7 @@ func (s *scene) woken(p *popper, number int, meanwhile testenv.Probe) testenv.Pr
 		if a.err != nil {
 			return a.err
 		}
-		s.env.Note("the poll took %v", took)
+		f.env.Note("the poll took %v", took)
 		if err := same([]int{number}, numbers(a.got)); err != nil {
 			return fmt.Errorf("after %v: %w", took, err)
 		}

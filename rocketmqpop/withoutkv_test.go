@@ -30,8 +30,8 @@ const noReport = "no public report was found"
 
 func TestRetriesOfOneAttemptAreNeverAnsweredEmptyWithoutPopKV(t *testing.T) {
 	t.Parallel()
-	c := runRetryStorm(t, contentionWithoutKV, sceneSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
-	c.scene.env.Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
+	c := runRetryStorm(t, contentionWithoutKV, fixtureSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	c.fixture.env.Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
 	c.finish()
 }
 
@@ -45,5 +45,5 @@ var reentryWithoutKV = testenv.Case{
 
 func TestSameAttemptFindsSameMessagesWithoutPopKV(t *testing.T) {
 	t.Parallel()
-	reenters(t, reentryWithoutKV, sceneSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	reenters(t, reentryWithoutKV, fixtureSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 }

@@ -23,7 +23,7 @@ var pipelined = testenv.Case{
 	Concurrent: true,
 }
 
-// burst sends many records at once to one partition, in small batches.
+// burst sends many records concurrently to one partition, in small batches.
 type burst struct {
 	topic   string
 	records ledger.Ledger
@@ -75,8 +75,8 @@ func TestPipelinedProducesAreStoredOnceAndInOrder(t *testing.T) {
 	require.NoError(t, kafka.CreateTopic(env.Context(), orders, 1))
 	env.Witness("a fresh client sends", freshSends(env, kafka, orders))
 	// Small batches make the client pipeline requests; with a short timeout it soon detects a
-	// dropped answer.
-	c := underTestIn(t, env, kafka, kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(512),
+	// dropped response.
+	c := newClientUnderTest(t, env, kafka, kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(512),
 		kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(time.Second))
 	b := &burst{topic: orders}
 	b.start(env.Context(), c, records)
@@ -117,6 +117,6 @@ func TestPipelinedProducesAreStoredOnceAndInOrder(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return account(&b.records, orders, 0, read, true)
+		return checkStored(&b.records, orders, 0, read, true)
 	}))
 }

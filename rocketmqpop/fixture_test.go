@@ -13,17 +13,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// scene is a RocketMQ with a topic of one queue and a group that consumes it.
-type scene struct {
+// fixture is a RocketMQ with a topic of one queue and a group that consumes it.
+type fixture struct {
 	env          *testenv.Env
 	broker       *testenv.RocketMQ
 	topic, group string
 	fifo         bool
 }
 
-// sceneSpec has the parameters of a scene. The zero value means a FIFO topic, an orderly group, and
+// fixtureSpec has the parameters of a fixture. The zero value means a FIFO topic, an orderly group, and
 // the broker's PopKv path.
-type sceneSpec struct {
+type fixtureSpec struct {
 	// spec selects the versions, and has further settings of broker and proxy.
 	spec testenv.RocketMQSpec
 	// withoutKV selects the broker's default, the older path without PopKv.
@@ -79,7 +79,7 @@ func mergeSettings(all ...map[string]string) map[string]string {
 	return settings
 }
 
-func newScene(t *testing.T, env *testenv.Env, o sceneSpec) *scene {
+func newFixture(t *testing.T, env *testenv.Env, o fixtureSpec) *fixture {
 	t.Helper()
 	kv := popKV
 	if o.withoutKV {
@@ -87,30 +87,33 @@ func newScene(t *testing.T, env *testenv.Env, o sceneSpec) *scene {
 	}
 	o.spec.Config = mergeSettings(kv, o.spec.Config)
 	o.spec.ProxyConfig = mergeSettings(proxySettings, o.spec.ProxyConfig)
-	s := &scene{env: env, broker: env.StartRocketMQ(o.spec), topic: env.UniqueName("orders"), group: env.UniqueName("billing"), fifo: !o.normal}
+	f := &fixture{
+		env: env, broker: env.StartRocketMQ(o.spec),
+		topic: env.UniqueName("orders"), group: env.UniqueName("billing"), fifo: !o.normal,
+	}
 	ctx, cancel := context.WithTimeout(env.Context(), 30*time.Second)
 	defer cancel()
 	kind := "FIFO"
 	if o.normal {
 		kind = "NORMAL"
 	}
-	require.NoError(t, s.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: s.topic, Type: kind}))
-	require.NoError(t, s.broker.CreateGroup(ctx, testenv.RocketMQGroup{
-		Name: s.group, Orderly: s.fifo, MaxRetries: o.retries, Backoff: time.Second,
+	require.NoError(t, f.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: f.topic, Type: kind}))
+	require.NoError(t, f.broker.CreateGroup(ctx, testenv.RocketMQGroup{
+		Name: f.group, Orderly: f.fifo, MaxRetries: o.retries, Backoff: time.Second,
 	}))
-	return s
+	return f
 }
 
 // allConsumed is the probe "the group is at the end of the queue", so no message is missing.
-func (s *scene) allConsumed(ctx context.Context) error { return s.consumedBy(s.group)(ctx) }
+func (f *fixture) allConsumed(ctx context.Context) error { return f.consumedBy(f.group)(ctx) }
 
-func (s *scene) consumedBy(group string) testenv.Probe {
+func (f *fixture) consumedBy(group string) testenv.Probe {
 	return func(ctx context.Context) error {
-		end, err := s.broker.MaxOffset(ctx, s.topic, 0)
+		end, err := f.broker.MaxOffset(ctx, f.topic, 0)
 		if err != nil {
 			return err
 		}
-		at, err := s.broker.ConsumerOffset(ctx, group, s.topic, 0)
+		at, err := f.broker.ConsumerOffset(ctx, group, f.topic, 0)
 		if err != nil {
 			return err
 		}

@@ -15,9 +15,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// popping has the parameters of a pop. The zero value pops up to 32 messages with a new attempt
+// popRequest has the parameters of a pop. The zero value pops up to 32 messages with a new attempt
 // ID, makes them invisible for 30 s, and waits for the minimum time that the proxy accepts.
-type popping struct {
+type popRequest struct {
 	attempt   string
 	batch     int32
 	invisible time.Duration
@@ -32,7 +32,7 @@ const (
 )
 
 // pop pops messages. It is no error if none arrive in time.
-func (p *popper) pop(ctx context.Context, o popping) ([]*v2.Message, error) {
+func (p *popper) pop(ctx context.Context, o popRequest) ([]*v2.Message, error) {
 	if o.attempt == "" {
 		o.attempt = uuid.NewString()
 	}
@@ -45,7 +45,7 @@ func (p *popper) pop(ctx context.Context, o popping) ([]*v2.Message, error) {
 	if o.wait == 0 {
 		o.wait = shortPoll
 	}
-	ctx, cancel := context.WithTimeout(p.signed(ctx), o.wait+10*time.Second)
+	ctx, cancel := context.WithTimeout(p.withClientID(ctx), o.wait+10*time.Second)
 	defer cancel()
 	stream, err := p.client.ReceiveMessage(ctx, &v2.ReceiveMessageRequest{
 		Group:            p.group,
@@ -58,18 +58,18 @@ func (p *popper) pop(ctx context.Context, o popping) ([]*v2.Message, error) {
 	}
 	var found []*v2.Message
 	for {
-		answer, err := stream.Recv()
+		response, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
 			return found, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("pop: %w", err)
 		}
-		if message := answer.GetMessage(); message != nil {
+		if message := response.GetMessage(); message != nil {
 			found = append(found, message)
 		}
-		if s := answer.GetStatus(); s != nil && s.GetCode() != v2.Code_MESSAGE_NOT_FOUND {
-			if err := refusal(s, nil); err != nil {
+		if s := response.GetStatus(); s != nil && s.GetCode() != v2.Code_MESSAGE_NOT_FOUND {
+			if err := statusError(s, nil); err != nil {
 				return nil, fmt.Errorf("pop: %w", err)
 			}
 		}
@@ -84,10 +84,10 @@ func (p *popper) ack(ctx context.Context, messages ...*v2.Message) error {
 			MessageId: m.GetSystemProperties().GetMessageId(), ReceiptHandle: m.GetSystemProperties().GetReceiptHandle(),
 		})
 	}
-	ctx, cancel := context.WithTimeout(p.signed(ctx), 10*time.Second)
+	ctx, cancel := context.WithTimeout(p.withClientID(ctx), 10*time.Second)
 	defer cancel()
-	answer, err := p.client.AckMessage(ctx, request)
-	if err := refusal(answer.GetStatus(), err); err != nil {
+	response, err := p.client.AckMessage(ctx, request)
+	if err := statusError(response.GetStatus(), err); err != nil {
 		return fmt.Errorf("acknowledge: %w", err)
 	}
 	return nil
@@ -95,13 +95,13 @@ func (p *popper) ack(ctx context.Context, messages ...*v2.Message) error {
 
 // changeInvisible makes a message visible again after this time.
 func (p *popper) changeInvisible(ctx context.Context, m *v2.Message, after time.Duration) error {
-	ctx, cancel := context.WithTimeout(p.signed(ctx), 10*time.Second)
+	ctx, cancel := context.WithTimeout(p.withClientID(ctx), 10*time.Second)
 	defer cancel()
-	answer, err := p.client.ChangeInvisibleDuration(ctx, &v2.ChangeInvisibleDurationRequest{
+	response, err := p.client.ChangeInvisibleDuration(ctx, &v2.ChangeInvisibleDurationRequest{
 		Group: p.group, Topic: p.topic, ReceiptHandle: m.GetSystemProperties().GetReceiptHandle(),
 		MessageId: m.GetSystemProperties().GetMessageId(), InvisibleDuration: durationpb.New(after),
 	})
-	if err := refusal(answer.GetStatus(), err); err != nil {
+	if err := statusError(response.GetStatus(), err); err != nil {
 		return fmt.Errorf("change the invisible time: %w", err)
 	}
 	return nil
@@ -122,7 +122,7 @@ func numbers(messages []*v2.Message) []int {
 
 // finds returns the probe "a pop finds exactly these, in this order, for the first time", which
 // acknowledges them.
-func (p *popper) finds(o popping, want ...int) testenv.Probe {
+func (p *popper) finds(o popRequest, want ...int) testenv.Probe {
 	return func(ctx context.Context) error {
 		got, err := p.pop(ctx, o)
 		if err != nil {
@@ -143,10 +143,10 @@ func (p *popper) findsNothing(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	return p.popsNothing(ctx, popping{})
+	return p.popsNothing(ctx, popRequest{})
 }
 
-func (p *popper) popsNothing(ctx context.Context, o popping) error {
+func (p *popper) popsNothing(ctx context.Context, o popRequest) error {
 	got, err := p.pop(ctx, o)
 	if err != nil {
 		return err

@@ -16,16 +16,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// scene is a cluster with a topic and an admin client.
-type scene struct {
+// fixture is a cluster with a topic and an admin client.
+type fixture struct {
 	t     *testing.T
 	env   *testenv.Env
 	kafka *testenv.Kafka
 	// orders is the topic of most tests. It has one partition.
 	orders string
-	// own is the suffix of this test's transactional IDs.
-	own   string
-	admin *kadm.Client
+	// idSuffix is the suffix of this test's transactional IDs.
+	idSuffix string
+	admin    *kadm.Client
 	// plain produces outside of transactions.
 	plain *kgo.Client
 }
@@ -39,37 +39,37 @@ func threeBrokers(env *testenv.Env) testenv.KafkaSpec {
 	}}
 }
 
-func newScene(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *scene {
+func newFixture(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *fixture {
 	t.Helper()
-	s := &scene{t: t, env: env, kafka: env.StartKafka(spec), orders: env.UniqueName("orders"), own: env.UniqueName("")}
-	s.admin = kadm.NewClient(s.client("admin"))
-	s.plain = s.client("plain", kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.AllISRAcks()))
-	s.createTopic(s.orders, 1)
-	return s
+	f := &fixture{t: t, env: env, kafka: env.StartKafka(spec), orders: env.UniqueName("orders"), idSuffix: env.UniqueName("")}
+	f.admin = kadm.NewClient(f.client("admin"))
+	f.plain = f.client("plain", kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.AllISRAcks()))
+	f.createTopic(f.orders, 1)
+	return f
 }
 
-func (s *scene) createTopic(name string, partitions int) {
-	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.env.Context(), 20*time.Second)
+func (f *fixture) createTopic(name string, partitions int) {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.env.Context(), 20*time.Second)
 	defer cancel()
-	require.NoError(s.t, s.kafka.CreateTopic(ctx, name, partitions))
+	require.NoError(f.t, f.kafka.CreateTopic(ctx, name, partitions))
 }
 
 // healthy proves that a record stored before the fault is read.
-func (s *scene) healthy(stored string, store testenv.Probe, by *reader) {
-	s.t.Helper()
-	s.env.Within(stored+" before the fault", 10*time.Second, store)
-	s.env.Within("it is read", 10*time.Second, by.hasRead("before"))
+func (f *fixture) healthy(stored string, store testenv.Probe, by *reader) {
+	f.t.Helper()
+	f.env.Within(stored+" before the fault", 10*time.Second, store)
+	f.env.Within("it is read", 10*time.Second, by.hasRead("before"))
 }
 
 // healthyPlain is healthy with a record outside of any transaction.
-func (s *scene) healthyPlain(by *reader) {
-	s.t.Helper()
-	s.healthy("a record is stored", produces(s.plain, "before"), by)
+func (f *fixture) healthyPlain(by *reader) {
+	f.t.Helper()
+	f.healthy("a record is stored", produces(f.plain, "before"), by)
 }
 
 // id returns a transactional ID that is unique to this test.
-func (s *scene) id(name string) string { return name + s.own }
+func (f *fixture) id(name string) string { return name + f.idSuffix }
 
 // The kinds of coordinators (FindCoordinator's key type).
 const (
@@ -78,14 +78,14 @@ const (
 )
 
 // coordinator returns the ID of the broker that coordinates a group or a transaction.
-func (s *scene) coordinator(of int8, key string) int {
-	s.t.Helper()
+func (f *fixture) coordinator(of int8, key string) int {
+	f.t.Helper()
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.CoordinatorType, r.CoordinatorKey, r.CoordinatorKeys = of, key, []string{key}
-	ctx, cancel := context.WithTimeout(s.env.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(f.env.Context(), 10*time.Second)
 	defer cancel()
-	found, err := r.RequestWith(ctx, s.plain)
-	require.NoError(s.t, err)
+	found, err := r.RequestWith(ctx, f.plain)
+	require.NoError(f.t, err)
 	if len(found.Coordinators) == 1 {
 		return int(found.Coordinators[0].NodeID)
 	}
@@ -93,23 +93,23 @@ func (s *scene) coordinator(of int8, key string) int {
 }
 
 // offsets returns the end offset of the topic and its last stable offset (LSO).
-func (s *scene) offsets(ctx context.Context) (end, stable int64, err error) {
-	ends, err := s.admin.ListEndOffsets(ctx, s.orders)
+func (f *fixture) offsets(ctx context.Context) (end, stable int64, err error) {
+	ends, err := f.admin.ListEndOffsets(ctx, f.orders)
 	if err != nil {
 		return 0, 0, fmt.Errorf("list end offsets: %w", err)
 	}
-	stables, err := s.admin.ListCommittedOffsets(ctx, s.orders)
+	stables, err := f.admin.ListCommittedOffsets(ctx, f.orders)
 	if err != nil {
 		return 0, 0, fmt.Errorf("list last stable offsets: %w", err)
 	}
-	e, _ := ends.Lookup(s.orders, 0)
-	l, _ := stables.Lookup(s.orders, 0)
+	e, _ := ends.Lookup(f.orders, 0)
+	l, _ := stables.Lookup(f.orders, 0)
 	return e.Offset, l.Offset, errors.Join(e.Err, l.Err)
 }
 
 // frozen succeeds if the last stable offset is behind the end.
-func (s *scene) frozen(ctx context.Context) error {
-	end, stable, err := s.offsets(ctx)
+func (f *fixture) frozen(ctx context.Context) error {
+	end, stable, err := f.offsets(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,12 +120,12 @@ func (s *scene) frozen(ctx context.Context) error {
 }
 
 // state returns the state that the coordinator reports for a transactional ID.
-func (s *scene) state(ctx context.Context, id string) (string, error) {
-	all, err := s.admin.DescribeTransactions(ctx, s.id(id))
+func (f *fixture) state(ctx context.Context, id string) (string, error) {
+	all, err := f.admin.DescribeTransactions(ctx, f.id(id))
 	if err != nil {
 		return "", fmt.Errorf("describe the transaction: %w", err)
 	}
-	d, err := all.On(s.id(id), nil)
+	d, err := all.On(f.id(id), nil)
 	if err != nil {
 		return "", fmt.Errorf("describe the transaction: %w", err)
 	}
@@ -133,9 +133,9 @@ func (s *scene) state(ctx context.Context, id string) (string, error) {
 }
 
 // inState succeeds once the coordinator reports one of these states.
-func (s *scene) inState(id string, want ...string) testenv.Probe {
+func (f *fixture) inState(id string, want ...string) testenv.Probe {
 	return func(ctx context.Context) error {
-		got, err := s.state(ctx, id)
+		got, err := f.state(ctx, id)
 		if err != nil {
 			return err
 		}
@@ -149,10 +149,10 @@ func (s *scene) inState(id string, want ...string) testenv.Probe {
 }
 
 // open returns the transactions that the topic's leader reports as open.
-func (s *scene) open(ctx context.Context) ([]kadm.DescribedProducer, error) {
+func (f *fixture) open(ctx context.Context) ([]kadm.DescribedProducer, error) {
 	var set kadm.TopicsSet
-	set.Add(s.orders, 0)
-	all, err := s.admin.DescribeProducers(ctx, set)
+	set.Add(f.orders, 0)
+	all, err := f.admin.DescribeProducers(ctx, set)
 	if err != nil {
 		return nil, fmt.Errorf("describe producers: %w", err)
 	}
@@ -166,8 +166,8 @@ func (s *scene) open(ctx context.Context) ([]kadm.DescribedProducer, error) {
 }
 
 // stable succeeds if the topic has no open transaction.
-func (s *scene) stable(ctx context.Context) error {
-	end, stable, err := s.offsets(ctx)
+func (f *fixture) stable(ctx context.Context) error {
+	end, stable, err := f.offsets(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,8 +23,8 @@ const (
 	// lastVersionBeforeTV2 is the Produce version up to which a client has to add
 	// partitions itself (KIP-890, part 2).
 	lastVersionBeforeTV2 = 11
-	// newest lets client and broker agree on the Produce version.
-	newest = 0
+	// newestProduce lets client and broker agree on the Produce version.
+	newestProduce = 0
 )
 
 // transactionAbortable is the error code of KIP-890, which kerr has only from v1.18.0 on.
@@ -32,69 +32,68 @@ const transactionAbortable = 120
 
 var errTransactionAbortable = errors.New("TRANSACTION_ABORTABLE")
 
-// outside is a transactional batch that is sent without AddPartitionsToTxn.
-type outside struct {
-	*scene
+// strayBatch is a transactional batch that is sent without AddPartitionsToTxn.
+type strayBatch struct {
+	*fixture
 	raw      *kgo.Client
 	producer kmsg.InitProducerIDResponse
-	// answer is the broker's answer to the batch.
-	answer error
+	// rejection is the error in the broker's response, or nil if it has accepted the batch.
+	rejection error
 }
 
-// outsideTransaction returns the raw client; version is the highest Produce version that it
-// supports.
-func (s *scene) outsideTransaction(version int16) *outside {
+// newStrayBatch prepares a batch. version is the highest Produce version that its client supports.
+func (f *fixture) newStrayBatch(version int16) *strayBatch {
 	var options []kgo.Opt
-	if version != newest {
+	if version != newestProduce {
 		v := kversion.Tip()
 		v.SetMaxKeyVersion(kmsg.Produce.Int16(), version)
 		options = append(options, kgo.MaxVersions(v))
 	}
-	return &outside{scene: s, raw: s.client("raw", options...)}
+	return &strayBatch{fixture: f, raw: f.client("raw", options...)}
 }
 
 // send sends the batch, followed by a record outside of any transaction.
-func (o *outside) send(ctx context.Context) error {
+func (stray *strayBatch) send(ctx context.Context) error {
 	init := kmsg.NewPtrInitProducerIDRequest()
-	init.TransactionalID = kmsg.StringPtr(o.id(hangingID))
+	init.TransactionalID = kmsg.StringPtr(stray.id(hangingID))
 	init.TransactionTimeoutMillis = int32(transactionTimeout.Milliseconds())
-	producer, err := init.RequestWith(ctx, o.raw)
+	producer, err := init.RequestWith(ctx, stray.raw)
 	if err == nil {
 		err = kerr.ErrorForCode(producer.ErrorCode)
 	}
 	if err != nil {
 		return fmt.Errorf("init a producer id: %w", err)
 	}
-	o.producer = *producer
-	answer, err := o.produce(ctx, "hung")
+	stray.producer = *producer
+	rejection, err := stray.produce(ctx, "hung")
 	if err != nil {
 		return err
 	}
-	o.answer = answer
-	o.env.Note("the broker's answer to the batch outside of a transaction: %v", answer)
-	return produces(o.plain, "after")(ctx)
+	stray.rejection = rejection
+	stray.env.Note("the broker's answer to the batch outside of a transaction: %v", rejection)
+	return produces(stray.plain, "after")(ctx)
 }
 
-// produce returns the broker's answer to the batch, and an error if there was none.
-func (o *outside) produce(ctx context.Context, value string) (answer, err error) {
-	topics, err := o.admin.ListTopics(ctx, o.orders)
+// produce sends the batch. rejection is the error in the broker's response, and err means that there was no response.
+func (stray *strayBatch) produce(ctx context.Context, value string) (rejection, err error) {
+	topics, err := stray.admin.ListTopics(ctx, stray.orders)
 	if err != nil {
 		return nil, fmt.Errorf("list the topic: %w", err)
 	}
-	topic := topics[o.orders]
+	topic := topics[stray.orders]
 	p := kmsg.NewProduceRequestTopicPartition()
-	p.Records = batch(o.producer.ProducerID, o.producer.ProducerEpoch, value)
+	p.Records = batch(stray.producer.ProducerID, stray.producer.ProducerEpoch, value)
 	t := kmsg.NewProduceRequestTopic()
-	t.Topic = o.orders
+	t.Topic = stray.orders
 	// Produce v13 needs the topic ID. The case also has to compile with a service's kmsg from before that version.
 	if id := reflect.ValueOf(&t).Elem().FieldByName("TopicID"); id.IsValid() {
 		id.Set(reflect.ValueOf([16]byte(topic.ID)))
 	}
 	t.Partitions = append(t.Partitions, p)
 	r := kmsg.NewPtrProduceRequest()
-	r.TransactionID, r.Acks, r.TimeoutMillis = kmsg.StringPtr(o.id(hangingID)), -1, 5000
+	r.TransactionID, r.Acks, r.TimeoutMillis = kmsg.StringPtr(stray.id(hangingID)), -1, 5000
 	r.Topics = append(r.Topics, t)
-	response, err := o.raw.Broker(int(topic.Partitions[0].Leader)).Request(ctx, r)
+	response, err := stray.raw.Broker(int(topic.Partitions[0].Leader)).Request(ctx, r)
 	if err != nil {
 		return nil, fmt.Errorf("produce outside of a transaction: %w", err)
 	}
@@ -111,38 +110,38 @@ func (o *outside) produce(ctx context.Context, value string) (answer, err error)
 
 // hangs proves the incident: the last stable offset is frozen, the partition's leader has an open
 // transaction of this producer, and the coordinator has none.
-func (o *outside) hangs(ctx context.Context) error {
-	if o.answer != nil {
-		return testenv.Permanent(fmt.Errorf("the broker refused the batch: %w", o.answer))
+func (stray *strayBatch) hangs(ctx context.Context) error {
+	if stray.rejection != nil {
+		return testenv.Permanent(fmt.Errorf("the broker refused the batch: %w", stray.rejection))
 	}
-	if err := o.frozen(ctx); err != nil {
+	if err := stray.frozen(ctx); err != nil {
 		return err
 	}
-	open, err := o.open(ctx)
+	open, err := stray.open(ctx)
 	if err != nil {
 		return err
 	}
-	if len(open) != 1 || open[0].ProducerID != o.producer.ProducerID {
-		return fmt.Errorf("the leader knows these open transactions, not that of producer %d: %v", o.producer.ProducerID, open)
+	if len(open) != 1 || open[0].ProducerID != stray.producer.ProducerID {
+		return fmt.Errorf("the leader knows these open transactions, not that of producer %d: %v", stray.producer.ProducerID, open)
 	}
-	return o.inState(hangingID, "Empty")(ctx)
+	return stray.inState(hangingID, "Empty")(ctx)
 }
 
-// abortMarkers is the operator's remedy (KIP-664): it writes an abort marker for each transaction
+// abortMarkers is the operator's workaround (KIP-664): it writes an abort marker for each transaction
 // that the leader reports as open.
-func (s *scene) abortMarkers(ctx context.Context) error {
-	open, err := s.open(ctx)
+func (f *fixture) abortMarkers(ctx context.Context) error {
+	open, err := f.open(ctx)
 	if err != nil {
 		return err
 	}
 	for _, p := range open {
 		m := kadm.TxnMarkers{ProducerID: p.ProducerID, ProducerEpoch: p.ProducerEpoch, CoordinatorEpoch: p.CoordinatorEpoch}
 		m.Topics.Add(p.Topic, p.Partition)
-		answers, err := s.admin.WriteTxnMarkers(ctx, m)
+		responses, err := f.admin.WriteTxnMarkers(ctx, m)
 		if err != nil {
 			return fmt.Errorf("write an abort marker: %w", err)
 		}
-		for _, a := range answers.SortedPartitions() {
+		for _, a := range responses.SortedPartitions() {
 			if a.Err != nil {
 				return fmt.Errorf("write an abort marker: %w", a.Err)
 			}
@@ -167,21 +166,21 @@ func batch(producer int64, epoch int16, value string) []byte {
 	return b.AppendTo(nil)
 }
 
-// refused reports whether the broker has answered the batch with an error.
-func (o *outside) refused() bool { return o.answer != nil }
+// isRejected reports whether the broker has responded to the batch with an error.
+func (stray *strayBatch) isRejected() bool { return stray.rejection != nil }
 
-// answeredOrOpen is the proof on a broker that may reject the batch: the broker has answered, and
+// rejectedOrStored is the proof on a broker that may reject the batch: the broker has responded, and
 // if it accepted the batch, a transaction is or was open.
-func (o *outside) answeredOrOpen(ctx context.Context) error {
-	if o.refused() {
+func (stray *strayBatch) rejectedOrStored(ctx context.Context) error {
+	if stray.isRejected() {
 		return nil
 	}
-	state, err := o.state(ctx, hangingID)
+	state, err := stray.state(ctx, hangingID)
 	if err != nil {
 		return err
 	}
-	o.env.Note("the coordinator calls the transaction %s", state)
-	end, _, err := o.offsets(ctx)
+	stray.env.Note("the coordinator calls the transaction %s", state)
+	end, _, err := stray.offsets(ctx)
 	if err != nil {
 		return err
 	}

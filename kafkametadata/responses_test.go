@@ -33,8 +33,8 @@ var bootstrapCut = testenv.Case{
 	Concurrent: true,
 }
 
-// metadataAnswers are all answers to Metadata.
-var metadataAnswers = testenv.KafkaResponses(kmsg.Metadata.Int16())
+// metadataResponses are all responses to Metadata.
+var metadataResponses = testenv.KafkaResponses(kmsg.Metadata.Int16())
 
 // timeout returns the client's RequestTimeoutOverhead, which it adds to the timeout of a request
 // itself; 10 s by default.
@@ -47,14 +47,14 @@ func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	receipts := env.UniqueName("receipts")
 	require.NoError(t, kafka.CreateTopic(env.Context(), receipts, 1))
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders)
 	first := newFlush(invoices)
-	delayed := env.Inject(kafka.Delay(metadataAnswers, late).Then(func(context.Context) error {
+	delayed := env.Inject(kafka.Delay(metadataResponses, late).Then(func(context.Context) error {
 		first.start(env.Context(), c)
 		return nil
 	}))
-	env.Within("the first record to a new topic is taken, though late", late+2*time.Second, first.ends(taken))
+	env.Within("the first record to a new topic is taken, though late", late+2*time.Second, first.ends(isStored))
 	env.Within("it was not taken before the answer came", time.Second, testenv.NoRetry(first.tookAtLeast(late)))
 	neverPaused(env, streams)
 	delayed.Heal()
@@ -67,18 +67,18 @@ func TestClientResumesAfterItsMetadataAnswersWereSwallowed(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, droppedMetadata)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
-	c := underTestIn(t, env, kafka, kgo.RequestTimeoutOverhead(timeout(env)))
+	c := newClientUnderTest(t, env, kafka, kgo.RequestTimeoutOverhead(timeout(env)))
 	streams := startStreams(env, c, orders)
 	first := newFlush(invoices)
-	dropped := env.Inject(kafka.Drop(metadataAnswers).Then(func(context.Context) error {
+	dropped := env.Inject(kafka.Drop(metadataResponses).Then(func(context.Context) error {
 		first.start(env.Context(), c)
 		return nil
 	}))
 	// Long enough for a pause of the known topic to be one.
-	env.Holds("the first record to a new topic is not taken meanwhile", max(timeout(env), noPause)+time.Second, first.isOpen())
+	env.Holds("the first record to a new topic is not taken meanwhile", max(timeout(env), maxGap)+time.Second, first.isOpen())
 	dropped.Heal()
 	// The client may have sent a request just before the heal, and its pauses grow to 5 s.
-	env.Recovers("the first record to a new topic is taken", timeout(env)+10*time.Second, first.ends(taken))
+	env.Recovers("the first record to a new topic is taken", timeout(env)+10*time.Second, first.ends(isStored))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }
@@ -87,7 +87,7 @@ func TestClientResumesAfterItsOnlyBootstrapBrokerWasCutOff(t *testing.T) {
 	t.Parallel()
 	env := testenv.New(t, bootstrapCut)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
-	c := underTestIn(t, env, kafka)
+	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders)
 	cut := env.Inject(kafka.Cut())
 	late, err := newClient(env, kafka, "late")
@@ -97,11 +97,11 @@ func TestClientResumesAfterItsOnlyBootstrapBrokerWasCutOff(t *testing.T) {
 	first.start(env.Context(), late)
 	env.Holds("nothing is taken meanwhile", 3*time.Second, first.isOpen())
 	cut.Heal()
-	streams[0].restarts()
-	env.Recovers("the first record of the client that started meanwhile is taken", 15*time.Second, first.ends(taken))
-	env.Recovers("the stream flows again", 15*time.Second, streams[0].goesOn())
+	streams[0].resetGap()
+	env.Recovers("the first record of the client that started meanwhile is taken", 15*time.Second, first.ends(isStored))
+	env.Recovers("the stream flows again", 15*time.Second, streams[0].advances())
 	readBack(env, kafka, streams...)
 }
 
-// taken succeeds if the record was stored.
-func taken(_ string, err error) error { return err }
+// isStored succeeds if the record was stored.
+func isStored(_ string, err error) error { return err }
