@@ -1,6 +1,9 @@
 // Package kafkametadata tests what a Kafka client does when a topic's name is illegal or unknown,
 // when a topic is deleted or recreated, and when metadata arrives late or not at all.
 //
+// Read incident_test.go first. It has the case kafkametadata/bad-name-alone, which tests
+// the incident from the set-up to the recovery.
+//
 // # The incident
 //
 // A broker of 0.8.2.1 with auto.create.topics.enable responds to a metadata request that contains one

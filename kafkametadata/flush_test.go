@@ -2,14 +2,12 @@ package kafkametadata
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -81,25 +79,5 @@ func (f *flush) tookAtLeast(least time.Duration) testenv.Probe {
 			return fmt.Errorf("a record had its outcome after %v", first)
 		}
 		return nil
-	}
-}
-
-// sent returns the one-shot fault of sending the flush. It takes effect when the client has
-// requested metadata, or has rejected the records by itself.
-func (f *flush) sent(env *testenv.Env, kafka *testenv.Kafka, c client, what string) testenv.Fault {
-	before := 0
-	return testenv.Fault{
-		Name: "a record is sent to " + what,
-		Apply: func(context.Context) error {
-			before = kafka.Requests(kmsg.Metadata.Int16())
-			f.start(env.Context(), c)
-			return nil
-		},
-		Bites: func(context.Context) error {
-			if kafka.Requests(kmsg.Metadata.Int16()) > before || f.over() {
-				return nil
-			}
-			return errors.New("nobody was asked for metadata")
-		},
 	}
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// poison is a name like that of the incident.
-const poison = "bad topic(中)"
-
 var poisonReproduces = testenv.Case{
 	Name:       "kafkametadata/poison-reproduces",
 	Claim:      "on 0.8.2.1 with auto-creation one illegal topic name makes every record of the client's valid topics fail too",
@@ -60,7 +57,7 @@ func TestOneIllegalNameFailsTheGoodTopicsTooReproduces(t *testing.T) {
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
 	bad := newFlush(poison)
-	env.Inject(bad.sent(env, kafka, c, "an illegal name"))
+	env.Inject(bad.asFault(env, kafka, c, "an illegal name"))
 	env.Within("the record to the illegal name fails", promptBudget,
 		bad.ends(func(_ string, err error) error { return isInvalidTopic(err) }))
 	for _, s := range streams {
@@ -77,7 +74,7 @@ func TestPurgeOfTheIllegalNameHealsThePoisonedClient(t *testing.T) {
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
-	fault := newFlush(poison).sent(env, kafka, c, "an illegal name")
+	fault := newFlush(poison).asFault(env, kafka, c, "an illegal name")
 	fault.Bites = streams[0].isPoisoned
 	fault.Heal = func(context.Context) error {
 		c.PurgeTopicsFromClient(poison)
@@ -103,7 +100,7 @@ func TestSecondClientForUntrustedNamesKeepsTheFirstHealthy(t *testing.T) {
 	untrusted := otherClient(t, env, kafka, "untrusted")
 	env.Within("the client for untrusted names sends", promptBudget, untrusted.sends(orders))
 
-	fault := newFlush(poison).sent(env, kafka, untrusted, "an illegal name")
+	fault := newFlush(poison).asFault(env, kafka, untrusted, "an illegal name")
 	fault.Bites = func(ctx context.Context) error { return isInvalidTopic(untrusted.send(ctx, orders, "probe")) }
 	env.Inject(fault)
 	env.Holds("the client for untrusted names is poisoned", 3*time.Second, untrusted.isPoisonedFor(orders))

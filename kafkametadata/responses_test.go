@@ -13,15 +13,17 @@ import (
 )
 
 var delayedMetadata = testenv.Case{
-	Name:       "kafkametadata/metadata-delayed",
-	Claim:      "while metadata responses are delayed, known topics never pause, and the first record to a new topic is late by no more than the delay",
+	Name: "kafkametadata/metadata-delayed",
+	Claim: "while metadata responses are delayed, known topics never pause, " +
+		"and the first record to a new topic is late by no more than the delay",
 	Client:     underTest,
 	Concurrent: true,
 }
 
 var droppedMetadata = testenv.Case{
-	Name:       "kafkametadata/metadata-dropped",
-	Claim:      "while metadata responses are dropped, known topics never pause; afterwards a new topic accepts its first record within the client's timeout",
+	Name: "kafkametadata/metadata-dropped",
+	Claim: "while metadata responses are dropped, known topics never pause; " +
+		"afterwards a new topic accepts its first record within the client's timeout",
 	Client:     underTest,
 	Concurrent: true,
 }

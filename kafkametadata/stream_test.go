@@ -161,3 +161,18 @@ func checkStored(sent *ledger.Ledger, topic string, first int, read []string, on
 	}
 	return there.Check(ledger.Limits{Repeats: ledger.InPlace})
 }
+
+// startStreams starts a stream to each topic, and returns when records of all streams are
+// acknowledged.
+func startStreams(env *testenv.Env, c client, topics ...string) []*stream {
+	var all []*stream
+	for _, topic := range topics {
+		env.Within("the client sends to "+baseName(topic)+" before the fault", 20*time.Second, c.sends(topic))
+		all = append(all, startStream(env, c, topic, 1))
+	}
+	for _, s := range all {
+		env.Within("the stream to "+baseName(s.topic)+" flows", 10*time.Second, s.advances())
+		s.resetGap()
+	}
+	return all
+}

@@ -23,10 +23,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// transactionTimeout is the timeout of transactions that a test expects to time out. The brokers
-// check for such transactions every second.
-const transactionTimeout = 3 * time.Second
-
 // client returns a client that logs to the evidence and is closed at the end of the test.
 func (f *fixture) client(name string, options ...kgo.Opt) *kgo.Client {
 	c, err := kgo.NewClient(f.options(name, options...)...)

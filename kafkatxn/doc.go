@@ -1,6 +1,9 @@
 // Package kafkatxn tests what happens to Kafka transactions, and to consumers that read past
 // them, when a producer, a batch, a response or a broker fails or is lost.
 //
+// Read incident_test.go first. It has the case kafkatxn/hanging, which tests
+// the incident from the set-up to the recovery.
+//
 // # The incident
 //
 // A transactional batch that reaches a partition outside of its transaction, because the

@@ -32,15 +32,6 @@ const transactionAbortable = 120
 
 var errTransactionAbortable = errors.New("TRANSACTION_ABORTABLE")
 
-// strayBatch is a transactional batch that is sent without AddPartitionsToTxn.
-type strayBatch struct {
-	*fixture
-	raw      *kgo.Client
-	producer kmsg.InitProducerIDResponse
-	// rejection is the error in the broker's response, or nil if it has accepted the batch.
-	rejection error
-}
-
 // newStrayBatch prepares a batch. version is the highest Produce version that its client supports.
 func (f *fixture) newStrayBatch(version int16) *strayBatch {
 	var options []kgo.Opt
@@ -50,28 +41,6 @@ func (f *fixture) newStrayBatch(version int16) *strayBatch {
 		options = append(options, kgo.MaxVersions(v))
 	}
 	return &strayBatch{fixture: f, raw: f.client("raw", options...)}
-}
-
-// send sends the batch, followed by a record outside of any transaction.
-func (stray *strayBatch) send(ctx context.Context) error {
-	init := kmsg.NewPtrInitProducerIDRequest()
-	init.TransactionalID = kmsg.StringPtr(stray.id(hangingID))
-	init.TransactionTimeoutMillis = int32(transactionTimeout.Milliseconds())
-	producer, err := init.RequestWith(ctx, stray.raw)
-	if err == nil {
-		err = kerr.ErrorForCode(producer.ErrorCode)
-	}
-	if err != nil {
-		return fmt.Errorf("init a producer id: %w", err)
-	}
-	stray.producer = *producer
-	rejection, err := stray.produce(ctx, "hung")
-	if err != nil {
-		return err
-	}
-	stray.rejection = rejection
-	stray.env.Note("the broker's answer to the batch outside of a transaction: %v", rejection)
-	return produces(stray.plain, "after")(ctx)
 }
 
 // produce sends the batch. rejection is the error in the broker's response, and err means that there was no response.
@@ -164,28 +133,4 @@ func batch(producer int64, epoch int16, value string) []byte {
 	b.Length = int32(len(raw) - lengthFrom)
 	b.CRC = int32(crc32.Checksum(raw[crcFrom:], crc32.MakeTable(crc32.Castagnoli)))
 	return b.AppendTo(nil)
-}
-
-// isRejected reports whether the broker has responded to the batch with an error.
-func (stray *strayBatch) isRejected() bool { return stray.rejection != nil }
-
-// rejectedOrStored is the proof on a broker that may reject the batch: the broker has responded, and
-// if it accepted the batch, a transaction is or was open.
-func (stray *strayBatch) rejectedOrStored(ctx context.Context) error {
-	if stray.isRejected() {
-		return nil
-	}
-	state, err := stray.state(ctx, hangingID)
-	if err != nil {
-		return err
-	}
-	stray.env.Note("the coordinator calls the transaction %s", state)
-	end, _, err := stray.offsets(ctx)
-	if err != nil {
-		return err
-	}
-	if end < 3 {
-		return fmt.Errorf("the batch was neither refused nor stored: the log ends at %d", end)
-	}
-	return nil
 }

@@ -44,3 +44,7 @@ func TestSameProducerSendsAgainAfterAgedBacklogIsCleared(t *testing.T) {
 	quota.Heal()
 	env.Recovers("the same producer sends again", 30*time.Second, sends(producer))
 }
+
+// preciseAge makes the broker use the age of the oldest message instead of the age of its ledger. All
+// cases that are not Concurrent have it, so that one can take over the broker of another.
+var preciseAge = map[string]string{"preciseTimeBasedBacklogQuotaCheck": "true"}

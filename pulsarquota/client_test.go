@@ -12,6 +12,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/apache/pulsar-client-go/pulsar/log"
 	"github.com/sirupsen/logrus"
+	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -114,4 +115,29 @@ func fails(sends testenv.Probe) testenv.Probe {
 		}
 		return nil
 	}
+}
+
+// newProducer returns a producer of the client under test, which logs as "client".
+func (f *fixture) newProducer(t *testing.T, options pulsar.ProducerOptions) pulsar.Producer {
+	t.Helper()
+	client, err := newClient(f.env, f.broker, "client")
+	require.NoError(t, err)
+	f.env.CloseAtEnd("the client", client.Close)
+	producer, err := client.CreateProducer(options)
+	require.NoError(t, err)
+	return producer
+}
+
+func (f *fixture) freshProducerSends(ctx context.Context) error {
+	client, err := newClient(f.env, f.broker, "witness")
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	producer, err := client.CreateProducer(producerOptions(f.topic))
+	if err != nil {
+		return fmt.Errorf("create a fresh producer: %w", err)
+	}
+	defer producer.Close()
+	return send(ctx, producer)
 }

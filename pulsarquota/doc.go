@@ -1,6 +1,9 @@
 // Package pulsarquota tests what a Go producer does when a Pulsar backlog quota stops it, and
 // whether it recovers.
 //
+// Read incident_test.go first. It has the case pulsarquota/self-heal, which tests
+// the incident from the set-up to the recovery.
+//
 // # The incident
 //
 // A namespace has a backlog quota of 50K with the policy producer_exception and a subscription

@@ -10,7 +10,7 @@ import (
 var selfHealMoved = testenv.Case{
 	Name:   "pulsarquota/self-heal-moved",
 	Claim:  "on a cluster, the same producer sends again after its blocked topic has moved to another broker and the backlog is cleared",
-	Issue:  selfHeal.Issue,
+	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client: underTest,
 	KnownBad: []testenv.Combination{{
 		Client: "v0.18.0", Versions: quotaBug, Check: "producer/resumes", Symptom: testenv.Stall,

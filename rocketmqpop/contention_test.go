@@ -45,11 +45,11 @@ func TestRetriesOfOneAttemptAreNeverAnsweredEmpty(t *testing.T) {
 
 // retryStorm has the results of concurrent retries.
 type retryStorm struct {
-	fixture    *fixture
-	popper     *popper
-	popRequest popRequest
-	responses  [][]*v2.Message
-	empty      int
+	fixture   *fixture
+	popper    *popper
+	request   popRequest
+	responses [][]*v2.Message
+	empty     int
 	// timedOut is how many retries had no response ten seconds after the end of their poll.
 	timedOut      int
 	maxConcurrent int
@@ -65,7 +65,7 @@ func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
 	t.Helper()
 	env := testenv.New(t, k)
 	f := newFixture(t, env, o)
-	c := &retryStorm{fixture: f, popper: newPopper(t, f, f.broker.Endpoint()), popRequest: popRequest{attempt: "lost"}}
+	c := &retryStorm{fixture: f, popper: newPopper(t, f, f.broker.Endpoint()), request: popRequest{attempt: "lost"}}
 	env.Within("two messages are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error { return c.popper.send(ctx, 0, 1) }))
 	env.Inject(f.abandonPop(c.popper, popRequest{attempt: "lost"}, 0, 1))
 	env.Inject(testenv.Fault{
@@ -107,7 +107,7 @@ func (c *retryStorm) round(ctx context.Context, concurrency int) {
 			running++
 			c.maxConcurrent = max(c.maxConcurrent, running)
 			mu.Unlock()
-			got, err := c.popper.pop(ctx, c.popRequest)
+			got, err := c.popper.pop(ctx, c.request)
 			mu.Lock()
 			defer mu.Unlock()
 			running--

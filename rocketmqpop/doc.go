@@ -1,6 +1,9 @@
 // Package rocketmqpop tests what happens to the messages of a pop whose response was lost: whether
 // the broker returns them to the retry, and whether the Go client retries correctly.
 //
+// Read incident_test.go first. It has the case rocketmqpop/lost-answer-collides, which tests
+// the incident from the set-up to the recovery.
+//
 // # The incident
 //
 // A consumer of an orderly group pops through the gRPC proxy. Its receive has an attempt ID: a

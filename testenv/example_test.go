@@ -2,6 +2,7 @@ package testenv_test
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"testing"
 	"time"
@@ -18,38 +19,17 @@ import (
 // In a test, t is the parameter of the test function.
 var t *testing.T
 
-// A case in full: a client that sends, a broker that is killed and comes back, and the same
-// client that has to send again.
+// A whole case: a producer keeps sending while its broker is killed and restarted, and has 30 seconds to recover.
 func Example() {
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaorders/killed",
-		Claim:  "a producer sends again after its broker was killed",
-		Client: testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient},
-	})
+	env := testenv.Incident(t, "https://example.com/incidents/17", kgo.NewClient)
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	require.NoError(t, kafka.CreateTopic(env.Context(), "orders", 1))
-
-	connect := func() *kgo.Client {
+	producer := env.Busy(func() (testenv.Probe, io.Closer, error) {
 		client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.DefaultProduceTopic("orders"))
-		require.NoError(t, err)
-		return client
-	}
-	sends := func(client *kgo.Client) testenv.Probe {
-		return func(ctx context.Context) error {
-			return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr()
-		}
-	}
-	client := connect()
-	env.CloseAtEnd("the client", client.Close)
-	env.Witness("a fresh client sends", func(ctx context.Context) error {
-		fresh := connect()
-		defer fresh.Close()
-		return sends(fresh)(ctx)
+		send := func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr() }
+		return send, testenv.Closer(client.Close), err
 	})
-
-	env.Within("it sends", 10*time.Second, sends(client))
-	env.Inject(kafka.Kill()).Heal()
-	env.Recovers("the same client sends again", 20*time.Second, sends(client))
+	producer.Survives(30*time.Second, kafka.Kill())
 }
 
 // producer returns a probe that sends one record to a new topic.
@@ -95,7 +75,7 @@ func ExampleFault_Lasting() {
 
 // A custom fault needs a proof that it took effect.
 func ExampleFault() {
-	env := testenv.New(t, testenv.Case{Name: "pulsarorders/unloaded", Claim: "a reader goes on while its topic moves"})
+	env := testenv.New(t, testenv.Case{Name: "pulsarorders/unloaded", Claim: "a reader resumes while its topic moves"})
 	pulsar := env.StartPulsar(testenv.PulsarSpec{})
 	const topic = "persistent://public/default/orders"
 	env.Inject(testenv.Fault{
@@ -110,7 +90,7 @@ func ExampleFault() {
 	})
 }
 
-// The broker registers a producer, and the client does not hear of it.
+// The broker registers a producer, and the client gets no response.
 func ExamplePulsarFromBroker() {
 	env := testenv.New(t, testenv.Case{Name: "pulsarorders/unheard-producer", Claim: "a producer whose creation timed out can be created again"})
 	pulsar := env.StartPulsar(testenv.PulsarSpec{})

@@ -1,0 +1,190 @@
+package kafkametadata
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// The incident: if a metadata request has one illegal topic name, Kafka 0.8.2.1 with auto-creation returns an error for
+// every topic in it. A client requests all its topics together, so one record to such a name makes the records to its
+// valid topics fail too. poison_test.go shows the workarounds.
+//
+// A newer broker rejects only the illegal name. BROKERFAULT_KAFKA=0.8.2.1 selects the broker that fails this test.
+func TestBadNameFailsAloneAndGoodTopicsNeverPause(t *testing.T) {
+	t.Parallel()
+	for _, version := range testenv.KafkaVersions("1.0.0", "4.4.0") {
+		t.Run("on "+version, func(t *testing.T) {
+			t.Parallel()
+			env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-1884", kgo.NewClient, badNameAlone)
+			kafka := env.StartKafka(testenv.KafkaSpec{Version: version, Config: autoCreation(true)})
+			badNamesFailAlone(t, env, kafka, kgo.AllowAutoTopicCreation())
+		})
+	}
+}
+
+func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) {
+	t.Helper()
+	// Set-up: one client sends a stream of numbered records to each of two valid topics, until the end of the test.
+	const orders, invoices = "orders", "invoices"
+	for _, topic := range []string{orders, invoices, "mixed"} {
+		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
+	}
+	env.Witness("a fresh client that asks for a good topic beside a bad one gets its metadata",
+		freshGetsMetadata(env, kafka, orders, poison))
+	c := newClientUnderTest(t, env, kafka, options...)
+	streams := startStreams(env, c, orders, invoices)
+
+	// Faults: the same client sends to each illegal name, and then to all of them and to the valid topic "mixed" in one
+	// flush. A flush is one record for each of its topics. The deadline for their outcomes is promptBudget.
+	all := []string{"mixed"}
+	for _, bad := range badNames {
+		single := newFlush(bad.name)
+		env.Inject(single.asFault(env, kafka, c, "a name "+bad.kind))
+		env.Within("the record to a name "+bad.kind+" fails promptly", promptBudget, single.ends(expectedOutcome(kafka)))
+		all = append(all, bad.name)
+	}
+	mixed := newFlush(append(all, "mixed")...)
+	env.Inject(mixed.asFault(env, kafka, c, "good and bad names in one flush"))
+	env.Within("of a mixed flush the bad names fail promptly and the good ones do not", promptBudget, mixed.ends(expectedOutcome(kafka)))
+
+	// Recovery: none may be needed. The streams have continued, and their acknowledged records are stored in order.
+	neverPaused(env, streams)
+	readBack(env, kafka, streams...)
+}
+
+var badNameAlone = testenv.Case{
+	Name:  "kafkametadata/bad-name-alone",
+	Claim: "with auto-creation a record to an illegal topic name fails alone and promptly, and the client's other topics never pause",
+	KnownBad: []testenv.Combination{
+		{
+			Broker: "0.8.2.1", Evidence: "of a mixed flush a good topic's record fails with INVALID_TOPIC_EXCEPTION; " +
+				"a client that asks for a good topic beside a bad one gets metadata of neither",
+			Fails: "of a mixed flush the bad names fail promptly and the good ones do not", Symptom: testenv.Violation,
+		},
+	},
+	KnownGood: []testenv.Combination{
+		{Broker: "1.0.0"}, {Broker: "3.9.2"}, {Broker: "4.4.0"},
+	},
+}
+
+const (
+	// promptBudget is how long a record to a bad name may take to fail.
+	promptBudget = 3 * time.Second
+	// maxGap is the longest allowed time between two records of a stream meanwhile. A client
+	// that waits for metadata pauses for 5 s, its MetadataMinAge. One that does not paused for up
+	// to 2 s where 25 threads competed for 2 CPUs.
+	maxGap = 4 * time.Second
+)
+
+// poison is a name like that of the incident.
+const poison = "bad topic(中)"
+
+// badNames are invalid topic names, with the reason.
+var badNames = []struct{ kind, name string }{
+	{"with a space", "bad topic"},
+	{"with parentheses", "bad(topic)"},
+	{"that is not ASCII", "bad-topic-中"},
+	{"of one dot", "."},
+	{"of two dots", ".."},
+	{"that is empty", ""},
+	{"of 250 characters", strings.Repeat("x", 250)},
+}
+
+// autoCreation returns the setting that turns auto-creation on or off. On 0.8 it triggers the
+// incident.
+func autoCreation(on bool) map[string]string {
+	return map[string]string{"auto.create.topics.enable": fmt.Sprint(on)}
+}
+
+// asFault returns the fault of sending the flush. Its proof, Bites, is that the client has
+// requested metadata, or has rejected the records by itself.
+func (f *flush) asFault(env *testenv.Env, kafka *testenv.Kafka, c client, what string) testenv.Fault {
+	before := 0
+	return testenv.Fault{
+		Name: "a record is sent to " + what,
+		Apply: func(context.Context) error {
+			before = kafka.Requests(kmsg.Metadata.Int16())
+			f.start(env.Context(), c)
+			return nil
+		},
+		Bites: func(context.Context) error {
+			if kafka.Requests(kmsg.Metadata.Int16()) > before || f.over() {
+				return nil
+			}
+			return errors.New("nobody was asked for metadata")
+		},
+		// The client rejects some names by itself, without an error response.
+		Met: func(context.Context) error {
+			if !f.over() || errors.Join(f.errs...) == nil {
+				return errors.New("no record has failed")
+			}
+			return nil
+		},
+	}
+}
+
+// expectedOutcome returns the check of a record's result: success for a good name and an error for a bad
+// one. A broker of 0.8 without auto-creation reports a bad name as unknown.
+func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
+	rejectsName := func(err error) bool {
+		return errors.Is(err, kerr.InvalidTopicException) || kafka.Before(0, 9) && errors.Is(err, kerr.UnknownTopicOrPartition)
+	}
+	return func(topic string, err error) error {
+		bad := slices.ContainsFunc(badNames, func(b struct{ kind, name string }) bool { return b.name == topic })
+		switch {
+		case !bad:
+			return err
+		case err == nil:
+			return errors.New("it was taken")
+		case topic == "" || rejectsName(err) || strings.Contains(err.Error(), "invalid long topic name"):
+			// The client itself rejects the empty name, and a name of over 249 characters that
+			// the broker accepts (0.9), with untyped errors.
+			return nil
+		}
+		return fmt.Errorf("it failed, but not for its name: %w", err)
+	}
+}
+
+// neverPaused requires that no record of the streams has failed, and that no stream has paused for more than maxGap.
+func neverPaused(env *testenv.Env, streams []*stream) {
+	for _, s := range streams {
+		env.Holds("the records to "+baseName(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)
+		env.RecordCount("longest_gap_ms_"+baseName(s.topic), int(s.longestGap().Milliseconds()))
+	}
+}
+
+// freshGetsMetadata returns the witness that requests metadata for a good and a bad name in one request.
+// It distinguishes a client that gives up good topics because of a bad one from a broker that
+// returns errors for all of them.
+func freshGetsMetadata(env *testenv.Env, kafka *testenv.Kafka, good, bad string) testenv.Probe {
+	return fresh(env, kafka, func(ctx context.Context, c client) error {
+		r := kmsg.NewPtrMetadataRequest()
+		for _, name := range []string{good, bad} {
+			topic := kmsg.NewMetadataRequestTopic()
+			topic.Topic = kmsg.StringPtr(name)
+			r.Topics = append(r.Topics, topic)
+		}
+		response, err := r.RequestWith(ctx, c)
+		if err != nil {
+			return err
+		}
+		for _, topic := range response.Topics {
+			if topic.Topic != nil && *topic.Topic == good {
+				return kerr.ErrorForCode(topic.ErrorCode)
+			}
+		}
+		return fmt.Errorf("the answer does not name %q", good)
+	})
+}
