@@ -36,7 +36,7 @@ func TestOtherChaptersOnlyPointToTheReference(t *testing.T) {
 	require.NoError(t, err)
 	for _, file := range pages {
 		page := strings.TrimPrefix(file, root)
-		if !slices.Contains(manual, page) && page != "docs/internals.md" {
+		if !slices.Contains(manual, page) && page != "docs/internals.md" && page != "docs/README.md" {
 			assert.Less(t, countWords(readPage(t, page)), 60, "%s belongs in docs/reference", page)
 		}
 	}
@@ -65,5 +65,14 @@ func TestIndexHasEachPageOfTheReference(t *testing.T) {
 	for _, file := range pages {
 		name := filepath.Base(file)
 		assert.True(t, name == "README.md" || strings.Contains(index, "]("+name+")"), "add %s to docs/reference/README.md", name)
+	}
+}
+
+func TestIndexHasEachPageOfTheManual(t *testing.T) {
+	index := readPage(t, "docs/README.md")
+	for _, page := range manual {
+		if name, inDocs := strings.CutPrefix(page, "docs/"); inDocs {
+			assert.Contains(t, index, "]("+name+")")
+		}
 	}
 }
