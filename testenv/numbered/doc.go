@@ -14,6 +14,7 @@
 //	...
 //	orders.RequireStored()
 //
-// The harness's reference client feeds and reads the topic. It shares no code with the client under test and bypasses
-// the links, so these checks need no witness. They are the checks of the conformance suites, with the same IDs.
+// The harness's reference client feeds and reads the topic. It bypasses the links, and is independent of the client
+// libraries except for the message definitions of franz-go (kmsg), so these checks need no witness. They are the checks
+// of the conformance suites, with the same IDs.
 package numbered
