@@ -22,9 +22,9 @@ type group struct {
 	commits.Timeline
 	// began is when the topic's history did.
 	began time.Time
-	// repeating says that the latest handled message was a repeat, and repeats counts those.
-	repeating atomic.Bool
-	repeats   atomic.Int64
+	// earlier is how often the latest handled message had been handled before, and repeats counts such messages.
+	earlier atomic.Int64
+	repeats atomic.Int64
 	// unresponsive says that a handler has waited for the position in vain, and no reading has succeeded since.
 	unresponsive atomic.Bool
 	// shared says that the group was seen with several members of the case.
@@ -55,15 +55,15 @@ func (t *Topic) watchPosition(ctx context.Context) {
 	}
 }
 
-// beforeHandled reads the position where repeats begin, since they can follow a commit within microseconds. The reading
-// where they end shows whether the consumer commits a message before it handles it.
+// beforeHandled reads the position where each run of repeats begins, since it can follow a commit within microseconds. The
+// reading where it ends shows whether the consumer commits a message before it handles it.
 func (t *Topic) beforeHandled(id history.ID) {
 	g := &t.group
-	isRepeat := history.Query(t.history, func(s *history.State) bool { return len(s.Record(id).Deliveries) > 0 })
-	if isRepeat {
+	earlier := history.Query(t.history, func(s *history.State) int64 { return int64(len(s.Record(id).Deliveries)) })
+	if earlier > 0 {
 		g.repeats.Add(1)
 	}
-	if t.spec.Repeats || g.repeating.Swap(isRepeat) == isRepeat || g.unresponsive.Load() {
+	if t.spec.Repeats || g.earlier.Swap(earlier) == earlier || g.unresponsive.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), time.Second)

@@ -77,6 +77,15 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 				b.handle()
 			}
 		}},
+		"retries too": {expectation{"consumer/no-replay", testenv.Duplicates, "confirmed"}, func(ctx context.Context, b *batcher) {
+			retries := b.afterFault.Load()
+			if b.handle(); retries {
+				b.handle()
+			}
+			if b.commit(ctx) && retries && b.afterFault.Swap(false) {
+				b.handle()
+			}
+		}},
 	} {
 		for _, ending := range []string{"RequireHandled", "own wait", "closed"} {
 			if ending == "closed" && name != "healthy" {
@@ -244,20 +253,24 @@ func TestOrderFollowsPulsarsSubscriptionTypeUnderTLS(t *testing.T) {
 func TestSlowPulsarConsumerHasToAcknowledgeAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	for skipped, want := range map[int64]expectation{0: {}, 30: {}, 1e6: stopsCommitting} {
-		want.run(t, fmt.Sprint(skipped, " lost acknowledgements"), pulsar.NewClient, concurrent, func(env *testenv.Env) {
+	for name, want := range map[string]expectation{"healthy": {}, "acknowledgements are dropped": {}, "stops": stopsCommitting} {
+		want.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
 			broker := env.StartPulsar(testenv.PulsarSpec{})
 			orders := numbered.NewTopic(env, broker, numbered.Spec{Partitions: 2})
-			var toSkip atomic.Int64
+			var stopped atomic.Bool
 			options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group}
 			require.NoError(t, consumePulsar(env, broker, options, func(m pulsar.Message) bool {
 				workload.Sleep(env.Context(), 150*time.Millisecond)
 				orders.Handled(m.Payload())
-				return toSkip.Add(-1) < 0
+				return !stopped.Load()
 			}))
 			orders.Feed()
-			env.Inject(broker.ResetConnections())
-			toSkip.Store(skipped)
+			fault := broker.ResetConnections()
+			if name == "acknowledgements are dropped" { // The gap stays, because the broker has no reason to deliver it again.
+				fault = broker.Drop(testenv.PulsarFromClients("ACK")).For(2 * time.Second)
+			}
+			env.Inject(fault)
+			stopped.Store(want.check != "")
 			orders.RequireHandled(20 * time.Second)
 		})
 	}
