@@ -80,10 +80,10 @@ func TestNeitherDockerNorJavaNamesBothWays(t *testing.T) {
 	}
 }
 
-func TestJavaWithoutMavenIsNoWayEither(t *testing.T) {
-	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=auto", withJava(t), noEngine(t))
-	require.Contains(t, out, "nowhere to run a broker")
-	require.Contains(t, out, "process: maven is not on this machine")
+func TestJavaWithoutMavenCannotFillAnEmptyCache(t *testing.T) {
+	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=auto", "BROKERFAULT_CACHE="+t.TempDir(), withJava(t), noEngine(t))
+	require.Contains(t, out, "maven is not on this machine")
+	require.Contains(t, out, "install Maven")
 }
 
 func TestOldJavaIsNamed(t *testing.T) {

@@ -20,7 +20,7 @@ var _ hooks.Holder[Fault] = privateEnv{}
 func (p privateEnv) Hold(runtime string, ports map[string]int) hooks.Held[Fault] {
 	p.e.settings.Runtime = cmp.Or(runtime, p.e.settings.Runtime)
 	p.e.fixedPorts = ports
-	return heldEnv{p.e}
+	return heldEnv(p)
 }
 
 // heldEnv implements hooks.Held.

@@ -118,7 +118,8 @@ func (e *Env) warnOfSilence() {
 		return
 	}
 	missing := e.confirmation(lifecycle.Claim{})()
-	if missing == nil {
+	missedFault := slices.ContainsFunc(e.warnings, func(w evidence.FailedCheck) bool { return w.Check == evidence.FaultMetCheck })
+	if missing == nil || missedFault {
 		return
 	}
 	const claim = "the client works with the broker again"

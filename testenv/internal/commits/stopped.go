@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	// Claim is the text of the check, and Hint its advice.
+	// Claim is the text of the check.
 	Claim = "a group that committed before the fault commits after it"
-	Hint  = "look at the errors of its commits, and at whether it has joined its group again"
+	// Hint is its advice.
+	Hint = "look at the errors of its commits, and at whether it has joined its group again"
 	// LongestInterval is how long a consumer gets whose interval is unknown. Few commit less than once a minute.
 	LongestInterval = 65 * time.Second
 	// slack allows for a commit that is on its way.

@@ -159,9 +159,9 @@ func (r *result) Error(args ...any)                 { r.Log(args...) }
 func (r *result) Fatal(args ...any)                 { r.Log(args...); r.SkipNow() }
 func (r *result) Fatalf(format string, args ...any) { r.Fatal(fmt.Sprintf(format, args...)) }
 
-func runCase(outer *testing.T, b behavior, start, steps func(*fixture)) *result {
-	r := &result{outer: outer, attributes: map[string]string{}}
-	outer.Run("case", func(t *testing.T) {
+func runCase(t *testing.T, b behavior, start, steps func(*fixture)) *result {
+	r := &result{outer: t, attributes: map[string]string{}}
+	t.Run("case", func(t *testing.T) {
 		r.TB = t
 		f := &fixture{t: r, behavior: b}
 		start(f)

@@ -79,7 +79,7 @@ func runKafka(t *testing.T) *testcontainers.DockerContainer {
 // addressOf does not ask for the host, for which testcontainers-go may guess a gateway. The port is published on loopback.
 func addressOf(t *testing.T, ctr testcontainers.Container) string {
 	port, err := ctr.MappedPort(t.Context(), "9092/tcp")
-	assert.NoError(t, err)
+	require.NoError(t, err)
 	return "localhost:" + port.Port()
 }
 

@@ -39,7 +39,9 @@ func newFake(t testing.TB, options ...kfake.Opt) (*kfake.Cluster, testenv.Attach
 func newClient(t testing.TB, k *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		bypass, err := k.Bypass(address)
-		assert.NoError(t, err)
+		if !assert.NoError(t, err) {
+			return nil, err
+		}
 		assert.NotEqual(t, bypass, address)
 		if config := k.TLSConfig(); config != nil {
 			return (&tls.Dialer{Config: config}).DialContext(ctx, network, address)

@@ -53,7 +53,7 @@ func runCase(t testing.TB, client any, steps func(*testenv.Env), c ...testenv.Ca
 }
 
 func (o *outcome) requireVerdict(verdict, reason string) {
-	o.TB.Helper()
+	o.Helper()
 	require.Equal(o.TB, verdict, o.attrs["verdict"], o.text.String())
 	require.Contains(o.TB, o.attrs["reason"], reason)
 }
