@@ -81,6 +81,13 @@ func (r *reader) resetGap() {
 	}
 }
 
+// forgetGap lets the current gap of a topic begin now.
+func (r *reader) forgetGap(topic string) {
+	r.lock.Lock()
+	defer r.lock.Unlock()
+	r.of(topic).since = time.Now()
+}
+
 // hasRead returns the probe "each of these numbers was read".
 func (r *reader) hasRead(topic string, first, last int) testenv.Probe {
 	return func(context.Context) error {

@@ -59,6 +59,7 @@ func otherClient(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, name stri
 func (g *group) recreate(env *testenv.Env) {
 	held := env.Inject(g.kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
 	env.Inject(g.admin.recreated(g.kafka, g.orders))
+	g.forgetGap(g.invoices.topic) // No client can read while its fetches are held.
 	held.Heal()
 }
 
@@ -95,8 +96,8 @@ func TestNoOldOffsetIsCommittedOnceTheRecreatedTopicIsTold(t *testing.T) {
 	env := testenv.New(t, recreatedOffsets)
 	g := startGroup(t, env, "")
 	g.hasUncommitted(t, env)
-	began := time.Now()
 	g.recreate(env)
+	began := time.Now()
 	// A commit contains only the topic's name, so the client commits old offsets until it notices
 	// the change. A client that never does gets five seconds.
 	env.Within("the consumer has an error, or had its time to have one", 10*time.Second, func(context.Context) error {
