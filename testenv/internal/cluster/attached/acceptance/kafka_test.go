@@ -39,7 +39,8 @@ func newFake(t testing.TB, options ...kfake.Opt) (*kfake.Cluster, testenv.Attach
 func newClient(t testing.TB, k *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		bypass, err := k.Bypass(address)
-		if !assert.NoError(t, err) {
+		if err != nil {
+			t.Errorf("the client has dialed past the links: %v", err)
 			return nil, err
 		}
 		assert.NotEqual(t, bypass, address)
