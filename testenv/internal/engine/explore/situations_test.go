@@ -63,7 +63,7 @@ func playSituations(t *testing.T, api episode.API[*fakeBroker]) map[string]strin
 func TestSituationsRecordHowASendAndItsCloseEnd(t *testing.T) {
 	waits := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	sleeps := func(context.Context) error { time.Sleep(time.Hour); return nil }
-	wrapped := fmt.Errorf("send: %w", errors.Join(errors.New("no topic orders-x7 after 12ms"), io.EOF))
+	wrapped := fmt.Errorf("send: %w", errors.Join(errors.New("no topic orders-x7 host@41@hpluobbzoe after 12ms"), io.EOF))
 	for name, test := range map[string]struct {
 		send                func(context.Context) error
 		ending, close, ends string
