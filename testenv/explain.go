@@ -25,7 +25,7 @@ func (e *Env) explainable() evidence.Result {
 	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason, Checks: e.failures.checks()}
 	r.NoFault = e.c.NoFault
 	if o.Known != nil && o.Verdict == evidence.NotRecovered {
-		r.Known = *o.Known
+		r.Known, r.FixedIn = *o.Known, e.fixedIn(*o.Known)
 	}
 	return r
 }

@@ -53,6 +53,19 @@ func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
 	return tested, inferred
 }
 
+// fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or nothing.
+func (e *Env) fixedIn(bug evidence.Combination) string {
+	onBroker := func(all []Combination) (some []evidence.Combination) {
+		for _, c := range all {
+			if c.Broker == "" || c.Broker == e.version {
+				some = append(some, evidence.Combination(c))
+			}
+		}
+		return some
+	}
+	return bug.FixedIn(e.c.Client.Version(), onBroker(e.c.KnownBad), onBroker(e.c.KnownGood))
+}
+
 // isListed reports whether a check was seen to fail with the versions of this run.
 func (e *Env) isListed(check, claim string) bool {
 	tested, _ := e.knownBad()

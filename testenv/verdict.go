@@ -101,6 +101,7 @@ func (e *Env) reportResult(r verdict.Result) {
 	if bad := r.Known; bad != nil {
 		e.attr("known_bad", bad.Evidence)
 		attrs["helps"], attrs["reported"] = bad.Helps, bad.Open
+		attrs["fixed_in"] = e.fixedIn(*bad)
 		if bad.Sometimes {
 			attrs["sometimes"] = cmp.Or(bad.Fails, bad.Check)
 		}

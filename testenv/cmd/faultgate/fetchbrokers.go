@@ -2,13 +2,17 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
@@ -86,4 +90,27 @@ func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases results.Catalog
 		_, err = fetchBrokers(c, s, brokers...)
 	}
 	return err
+}
+
+// fetchMeanwhile downloads, while the tests compile, the broker that the name of the selected package begins with. A test
+// that needs it waits for this download, and repeats it if it has failed. stop ends a download that no test has needed.
+func fetchMeanwhile(ctx context.Context, s *suite.Suite, set suite.Set) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var fetching sync.WaitGroup
+	in, _ := settings.Parse(slices.Concat(os.Environ(), s.Env, set.Settings())) // The command has validated them.
+	for _, b := range in.Brokers() {
+		bill, err := distributions.Jars(b.Broker, b.Version)
+		if err != nil || !strings.HasPrefix(s.Named, b.Broker) {
+			continue
+		}
+		fetching.Go(func() {
+			if rt, err := newRuntime(ctx, auto.Choice{Runtime: in.Runtime, Cache: in.Cache, BaseImage: in.BaseImage}); err == nil {
+				_, _ = rt.Prepare(ctx, bill, func(format string, args ...any) { progress.Detail(s.Stderr, format, args...) })
+			}
+		})
+	}
+	return func() {
+		cancel()
+		fetching.Wait()
+	}
 }

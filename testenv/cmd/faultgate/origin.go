@@ -3,11 +3,13 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
+	"github.com/shirou/gopsutil/v4/process"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -54,6 +56,22 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 	}
 	return results.Origin{
 		Started: began.UTC().Truncate(time.Second), Command: command, Revision: revision,
+		TookMS:  time.Since(began).Milliseconds(),
 		Machine: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU()),
 	}
+}
+
+// ownBuildTime returns how long go tool or go run took to start this process. It is zero with any other parent.
+func ownBuildTime() time.Duration {
+	parent, own := process.Process{Pid: int32(os.Getppid())}, process.Process{Pid: int32(os.Getpid())}
+	args, _ := parent.CmdlineSlice() // An unknown parent is not the go command.
+	if len(args) < 2 || filepath.Base(args[0]) != "go" || !slices.Contains([]string{"tool", "run"}, args[1]) {
+		return 0
+	}
+	from, errParent := parent.CreateTime()
+	to, errOwn := own.CreateTime()
+	if errParent != nil || errOwn != nil {
+		return 0
+	}
+	return time.Duration(max(0, to-from)) * time.Millisecond
 }

@@ -64,6 +64,7 @@ func (r *run) addVersions(c *cobra.Command) {
 }
 
 func (r *run) run(c *cobra.Command, goTestFlags []string) error {
+	began := time.Now().Add(-ownBuildTime())
 	if c.Flags().Changed("parallel") && r.parallel < 1 {
 		return fmt.Errorf("--parallel %d: it takes a number from 1 on", r.parallel)
 	}
@@ -109,6 +110,14 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
+	if s.Builtin() {
+		defer fetchMeanwhile(c.Context(), s, sets[0])()
+		remove, err := s.KeepBuilds(sets)
+		if err != nil {
+			return exitEnvironment(c, err)
+		}
+		defer remove()
+	}
 	if picks || len(deployed) > 0 || s.NeedsListing() {
 		cases, err := r.selected(c, s, sets[0], deployed)
 		if err != nil {
@@ -126,11 +135,9 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 			s = s.Only(cases)
 		}
 	}
-	if r.parallel == 0 && len(sets) > 1 {
-		r.parallel = s.MaxRuns(c.Context())
-	}
-	began := time.Now()
-	report := s.Grid(c.Context(), sets, max(1, r.parallel))
+	prepared := time.Since(began)
+	report := s.Grid(c.Context(), sets, r.parallel)
+	report.BuildMS += prepared.Milliseconds()
 	if err := report.Refused(); err != nil {
 		return err
 	}

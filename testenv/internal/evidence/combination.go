@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/mod/semver"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
@@ -75,4 +77,28 @@ func (c Combination) Describes(f FailedCheck) bool {
 		return c.Check == f.Check
 	}
 	return c.Fails == "" || FailsAt(c.Fails, f.Claim, f.Reason)
+}
+
+// FixedIn returns the first release after a client version that a case knows to be free of this entry's bug, or nothing.
+// bad and good are the entries of the case that apply to the broker.
+func (c Combination) FixedIn(client string, bad, good []Combination) string {
+	same := slices.DeleteFunc(slices.Clone(bad), func(other Combination) bool { return other.Check != c.Check || other.Fails != c.Fails })
+	var releases []string
+	for _, entry := range good {
+		releases = append(releases, entry.Client)
+	}
+	for _, entry := range same {
+		affected, _ := versionrange.Parse(entry.Versions) // Validate reports an invalid range.
+		for _, interval := range affected {
+			releases = append(releases, interval.Max)
+		}
+	}
+	semver.Sort(releases)
+	for _, release := range releases {
+		isUpgrade := semver.IsValid(client) && semver.Compare(release, client) > 0 && semver.Prerelease(release) == ""
+		if isUpgrade && !slices.ContainsFunc(same, func(entry Combination) bool { return entry.Covers(release) }) {
+			return release
+		}
+	}
+	return ""
 }

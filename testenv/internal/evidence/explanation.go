@@ -54,7 +54,9 @@ type Result struct {
 	// Fault is for a failure outside any check.
 	Fault string
 	// Known is the KnownBad entry that lists the failure, or zero.
-	Known            Combination
+	Known Combination
+	// FixedIn is the first release of the client that is known to fix it, or empty.
+	FixedIn          string
 	Replay, Evidence string
 	// NoFault says that the case injects no fault, so there is nothing to recover from.
 	NoFault bool
@@ -181,7 +183,11 @@ func (r Result) addKnown(x *Explanation) {
 	}
 	x.Add("workaround", r.Known.Helps)
 	x.Add("open", r.Known.Open)
-	if r.Known.Evidence != "" && r.Known.Open == "" && r.Known.Helps == "" && r.AtFault == Client {
+	switch {
+	case r.Known.Evidence == "":
+	case r.FixedIn != "":
+		x.Add("fix", "upgrade the client: "+r.FixedIn+" is the first release that is known to fix this")
+	case r.Known.Open == "" && r.Known.Helps == "" && r.AtFault == Client:
 		x.Add("fix", "change the client's version; faultgate audit recommends one")
 	}
 }

@@ -26,7 +26,7 @@ type Failure struct {
 func resultOf(c results.Cell) evidence.Result {
 	r := evidence.Result{
 		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay, NoFault: c.IsFaultless(),
-		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(),
+		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(), FixedIn: c.FixedIn,
 		Known: evidence.Combination{Evidence: c.KnownBad, Helps: c.Helps, Open: c.Reported, Sometimes: c.Sometimes != ""},
 	}
 	if c.TestFailed() {

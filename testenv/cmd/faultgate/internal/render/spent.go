@@ -55,7 +55,7 @@ func parts(of map[string]int64) []Spent {
 	return all
 }
 
-// spentLine returns the noticeable parts of [TotalSpent] in a line, or "".
+// spentLine returns the time of the whole command and the noticeable parts of [TotalSpent] in a line, or "".
 func spentLine(r *results.Report) string {
 	var words []string
 	for _, s := range TotalSpent(r) {
@@ -66,7 +66,11 @@ func spentLine(r *results.Report) string {
 	if len(words) == 0 {
 		return ""
 	}
-	return "time, summed over the tests: " + strings.Join(words, ", ")
+	steps := "summed over steps that may overlap: " + strings.Join(words, ", ")
+	if len(r.Origins) == 1 && r.Origins[0].TookMS > 0 {
+		return "time: " + seconds(r.Origins[0].TookMS) + " in all; " + steps
+	}
+	return "time, " + steps
 }
 
 // brief is milliseconds below a second, else tenths of one.

@@ -18,4 +18,8 @@ func TestReportSaysWhereTheTimeWent(t *testing.T) {
 	}
 	text := ReportText(r)
 	require.Contains(t, text, "build 1.5s, start 3s, fault and observation 4s, recovery 300ms\n")
+	r.Origins = []results.Origin{{TookMS: 6000}}
+	require.Contains(t, spentLine(r), "time: 6s in all; ")
+	r.Add(r)
+	require.NotContains(t, spentLine(r), "in all", "shards have no common time")
 }

@@ -47,6 +47,8 @@ type Cell struct {
 	Recoveries map[string]evidence.Recovery `json:"recoveries,omitempty"`
 	// KnownBad is the evidence for which this combination is listed as failing.
 	KnownBad string `json:"known_bad,omitempty"`
+	// FixedIn is the first release of the client that is known to fix that failure.
+	FixedIn string `json:"fixed_in,omitempty"`
 	// Helps is what a service can do about a listed failure, and Reported where one that no release
 	// fixes is reported.
 	Helps    string `json:"helps,omitempty"`
@@ -144,7 +146,7 @@ type Report struct {
 	Cells       []Cell    `json:"cells"`
 	Failures    []Failure `json:"failures"`
 	Environment []Failure `json:"environment"`
-	// BuildMS is how long the tests took to compile.
+	// BuildMS is how long it took to find, list and compile the tests, and under go tool to compile the command.
 	BuildMS int64 `json:"build_ms"`
 	// Interrupted says that the run was interrupted.
 	Interrupted bool `json:"interrupted"`
@@ -161,6 +163,8 @@ type Report struct {
 // Origin is a command that ran cases, and when and where it did.
 type Origin struct {
 	Started time.Time `json:"started"`
+	// TookMS is how long the whole command took, or zero if that is unknown.
+	TookMS int64 `json:"took_ms,omitempty"`
 	// Command is the line for a shell.
 	Command string `json:"command"`
 	// Machine is "linux/amd64, 2 CPUs".

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
@@ -35,6 +37,21 @@ func NewBuilds() (*Builds, error) {
 		return nil, err
 	}
 	return &Builds{dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){remove}}, nil
+}
+
+// KeepBuilds makes the listing build what the first run of a grid needs, so that nothing is compiled or linked twice.
+func (s *Suite) KeepBuilds(sets []Set) (remove func(), err error) {
+	if s.Builds, err = NewBuilds(); err != nil {
+		return nil, err
+	}
+	distinct := map[string]bool{}
+	for _, set := range sets {
+		distinct[s.buildKey(set.Clients)] = true
+	}
+	// Concurrent runs must not write the same binary, as they would if they differ only in another module's client or in the broker.
+	s.Builds.Binaries = len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0
+	s.ListWith = sets[0].Clients
+	return s.Builds.Close, nil
 }
 
 // Close removes everything.
@@ -154,4 +171,18 @@ func (s *Suite) CanRace(ctx context.Context) bool {
 	}
 	_, err = exec.LookPath(words[1])
 	return err == nil
+}
+
+// perCompiler is the memory that a compiler may take if it rarely collects garbage, in bytes.
+const perCompiler = 2 << 30
+
+// compilerSettings trade memory for the compilers' time. Test binaries inherit them, so only runs that test nothing get them.
+func (s *Suite) compilerSettings(ctx context.Context) []string {
+	if !s.lists || os.Getenv("GOGC") != "" {
+		return nil
+	}
+	if cpus, memory := auto.Capacity(ctx, auto.Process); memory < uint64(cpus)*perCompiler {
+		return nil
+	}
+	return []string{"GOGC=400"}
 }

@@ -63,11 +63,20 @@ func (s *Suite) WithFewTrials() *Suite {
 }
 
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.
-// No run starts after an interrupt.
+// A limit of zero follows the machine. No run starts after an interrupt.
 func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
+	if limit == 0 && len(sets) > 1 {
+		limit = s.MaxRuns(ctx)
+		// Brokerfault's cases mostly wait, unlike its sweeps and episodes.
+		if limit == 1 && s.builtin && !s.SuitesOnly {
+			if limit = s.MaxSides(ctx); limit > 1 {
+				s = s.BesideAnother()
+			}
+		}
+	}
 	reports := make([]*results.Report, len(sets))
 	var g errgroup.Group
-	g.SetLimit(limit)
+	g.SetLimit(max(1, limit))
 	for i, set := range sets {
 		g.Go(func() error {
 			if ctx.Err() == nil {

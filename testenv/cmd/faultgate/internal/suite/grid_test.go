@@ -16,3 +16,24 @@ func TestPairedRunTestsHalfAsManyPackagesUnlessTheUserChose(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod -p=8")
 	require.Empty(t, flags())
 }
+
+func TestRunsOfAGridNeverShareABinary(t *testing.T) {
+	for name, tt := range map[string]struct {
+		clients, brokers []string
+		isKept           bool
+	}{
+		"one run":             {isKept: true},
+		"two versions":        {clients: []string{"example.com/a=v1.0.0,v1.1.0"}, isKept: true},
+		"one version twice":   {clients: []string{"example.com/a=v1.0.0,v1.0.0"}},
+		"two brokers":         {brokers: []string{"kafka=3.9.2,4.0.0"}},
+		"an unchanged client": {clients: []string{"example.com/a=v1.0.0,v1.1.0", "example.com/b=v1.0.0"}},
+	} {
+		sets, err := Sets(tt.clients, tt.brokers)
+		require.NoError(t, err)
+		s := &Suite{Packages: []string{"./orders"}}
+		remove, err := s.KeepBuilds(sets)
+		require.NoError(t, err)
+		t.Cleanup(remove)
+		require.Equal(t, tt.isKept, len(s.binaryFlags(sets[0].Clients)) > 0, name)
+	}
+}

@@ -260,6 +260,7 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 	defer removeTemp()
 	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
 	env = append(env, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
+	env = append(env, s.compilerSettings(ctx)...)
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(goFlags(), s.budgets())...)
 	args = append(args, s.binaryFlags(set.modules())...)
 	if s.Artifacts != "" {
