@@ -12,6 +12,7 @@ var selfHealMoved = testenv.Case{
 	Claim:  "on a cluster, the same producer sends again after its blocked topic has moved to another broker and the backlog is cleared",
 	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
 	Client: underTest,
+	Shares: true,
 	KnownBad: []testenv.Combination{{
 		Client: "v0.18.0", Versions: quotaBug, Check: "producer/resumes", Symptom: testenv.Stall,
 		Evidence: "the producer stops reconnecting at the first rejection, and never reaches the new owner; a fresh producer sends",
