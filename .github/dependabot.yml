@@ -2,7 +2,7 @@ version: 2
 updates:
   - package-ecosystem: gomod
     # testenv/clients builds on the root module, so a group bumps a shared module in both with one pull request.
-    directories: [/, /testenv/clients, /.ci/browser, /.ci/typecheck]
+    directories: [/, /testenv/clients, /testenv/internal/cluster/attached/acceptance, /.ci/browser, /.ci/typecheck]
     schedule:
       interval: weekly
     # Each client comes alone, so that the gate judges one bump at a time. The rest comes together.

@@ -63,6 +63,7 @@ jobs:
           path: ~/.cache/brokerfault
           key: brokerfault-test-${{ matrix.runtime }}-${{ hashFiles('testenv/internal/cluster/dist/*.go', 'testenv/internal/cluster/broker/*.go', 'testenv/internal/kafka/*.go', 'testenv/internal/pulsar/*.go', 'testenv/internal/rocketmq/*.go') }}
       - run: go test -short -race ./testenv/...
+      - run: go -C testenv/internal/cluster/attached/acceptance test -tags harness -timeout 30m
       - run: mkdir -p "$RUNNER_TEMP/evidence"
       - run: go test -tags harness -count=1 -timeout 30m -artifacts -outputdir "$RUNNER_TEMP/evidence" ./...
         env:

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor/leaktest"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
 // patience bounds waits for something that should happen at once.
 const patience = 10 * time.Second
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // open returns a link to target. The link is closed before the target.
 func open(t testing.TB, target string) *Link {

@@ -1,3 +1,3 @@
-// Package acceptance tests attached brokers through package testenv. No package imports it, so go mod tidy in a
-// user's module ignores its dependencies.
+// Package acceptance tests attached brokers through package testenv and the command. It is a separate module, so that
+// users do not inherit its version of kfake.
 package acceptance

@@ -15,11 +15,11 @@ import (
 
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor/leaktest"
 )
 
 // answerLimit replaces pingLimit.
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	if _, err := supervisor.Current(); err != nil {
 		panic(err)
 	}
-	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
+	leaktest.Main(m)
 }
 
 // stuck returns an engine that accepts connections and never responds.

@@ -1,4 +1,4 @@
-package main
+package acceptance
 
 import (
 	"crypto/tls"
@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
@@ -27,7 +26,9 @@ import (
 func fakeKafka(t *testing.T, options ...kfake.Opt) *kfake.Cluster {
 	_, err := supervisor.Current() // The session of this process has to outlive the directory of one test.
 	require.NoError(t, err)
-	isolateUp(t)
+	_, err = faultgate()
+	require.NoError(t, err)
+	t.Setenv("TMPDIR", t.TempDir()) // The commands find the broker of up through this directory.
 	fake, err := kfake.NewCluster(options...)
 	require.NoError(t, err)
 	t.Cleanup(fake.Close)
@@ -47,7 +48,7 @@ func TestAttachRejectsAWrongCommandLine(t *testing.T) {
 		"pulsar -topic orders":          "FAULTGATE_ADMIN",
 		"rocketmq -- true {nameserver}": "unknown placeholder",
 	} {
-		_, stderr := says(t, exitUsage, strings.Fields(attach+line)...)
+		stderr := says(t, exitUsage, strings.Fields(attach+line)...)
 		assert.Contains(t, stderr, want, line)
 	}
 }
@@ -61,14 +62,14 @@ func TestAttachDoesNotBlameAFaultForOtherCauses(t *testing.T) {
 	}{
 		{"cut -node 7", "the nodes are 0, 1, 2", exitUsage},
 		{"reject-reauthentication", "-auth", exitUsage},
-		{"cut", "no client connected to the links", results.ExitOK},
+		{"cut", "no client connected to the links", exitOK},
 	} {
-		_, stderr := says(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
+		stderr := says(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
 		assert.Contains(t, stderr, tt.says)
 	}
 	startUp(t, attach...)
 	fake.Close()
-	_, stderr := says(t, results.ExitEnvironment, "heal")
+	stderr := says(t, exitEnvironment, "heal")
 	assert.Contains(t, stderr, "the attached broker does not respond")
 }
 
@@ -82,7 +83,7 @@ func TestAttachInjectsFaultsInFrontOfASecuredBroker(t *testing.T) {
 	t.Setenv("FAULTGATE_USER", "team")
 	t.Setenv("FAULTGATE_PASSWORD", password)
 	args := []string{"-broker", "kafka", "-attach", fake.ListenAddrs()[0], "-tls", "-auth", "plain", "-topic", "orders"}
-	_, stderr := says(t, results.ExitEnvironment, append([]string{"up"}, args...)...)
+	stderr := says(t, exitEnvironment, append([]string{"up"}, args...)...)
 	assert.Contains(t, stderr, "unknown authority")
 
 	t.Setenv("FAULTGATE_CA", caFile)
@@ -104,10 +105,10 @@ func TestAttachInjectsFaultsInFrontOfASecuredBroker(t *testing.T) {
 	defer client.Close()
 	require.NoError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
 
-	says(t, results.ExitOK, "inject", "reset", "-node", "9")
-	_, stderr = says(t, exitUsage, "inject", "cut", "-node", "3")
+	says(t, exitOK, "inject", "reset", "-node", "9")
+	stderr = says(t, exitUsage, "inject", "cut", "-node", "3")
 	assert.Contains(t, stderr, "the nodes are 0, 1, 2, 9")
-	_, stderr = says(t, exitUsage, "inject", "move-leaders", "orders")
+	stderr = says(t, exitUsage, "inject", "move-leaders", "orders")
 	assert.Contains(t, stderr, "an attached broker")
 
 	require.NoError(t, process.Process.Signal(syscall.SIGTERM))
@@ -126,7 +127,7 @@ func (m mappedPort) Addr() net.Addr { return m.advertised }
 func TestAttachTakesThePortThatTheBrokerAdvertises(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	port := freePort(t)
+	_, port, _ := strings.Cut(closedPort(t), ":")
 	advertised := &net.UnixAddr{Name: "localhost:" + port} // A TCPAddr cannot have a name.
 	listen := func(string, string) (net.Listener, error) { return mappedPort{listener, advertised}, nil }
 	fakeKafka(t, kfake.NumBrokers(1), kfake.ListenFn(listen))
