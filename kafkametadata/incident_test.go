@@ -47,7 +47,8 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	streams := startStreams(env, c, orders, invoices)
 
 	// Faults: the same client sends to each illegal name, and then to all of them and to the valid topic "mixed" in one
-	// flush. A flush is one record for each of its topics. The deadline for their outcomes is promptBudget.
+	// flush. A flush is one record for each of its topics. The deadline for their outcomes is promptBudget, 3 s.
+	// "mixed" gets the first and the last record of that flush.
 	all := []string{"mixed"}
 	for _, bad := range badNames {
 		single := newFlush(bad.name)
@@ -59,7 +60,8 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	env.Inject(mixed.asFault(env, kafka, c, "good and bad names in one flush"))
 	env.Within("of a mixed flush the bad names fail promptly and the good ones do not", promptBudget, mixed.ends(expectedOutcome(kafka)))
 
-	// Recovery: none may be needed. The streams have continued, and their acknowledged records are stored in order.
+	// The valid topics must not need a recovery: no stream has paused for more than maxGap, 4 s, and their acknowledged
+	// records are stored in order.
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }
@@ -83,8 +85,8 @@ const (
 	// promptBudget is how long a record to a bad name may take to fail.
 	promptBudget = 3 * time.Second
 	// maxGap is the longest allowed time between two records of a stream meanwhile. A client
-	// that waits for metadata pauses for 5 s, its MetadataMinAge. One that does not paused for up
-	// to 2 s where 25 threads competed for 2 CPUs.
+	// that waits for metadata pauses for 5 s, its MetadataMinAge. A correct client can pause for
+	// 2 s on an overloaded machine.
 	maxGap = 4 * time.Second
 )
 
@@ -108,8 +110,8 @@ func autoCreation(on bool) map[string]string {
 	return map[string]string{"auto.create.topics.enable": fmt.Sprint(on)}
 }
 
-// asFault returns the fault of sending the flush. Its proof, Bites, is that the client has
-// requested metadata, or has rejected the records by itself.
+// asFault returns the fault of sending the flush. Its proof has two parts. Inject waits for Bites: the client has
+// requested metadata, or every record has an outcome. Met has to succeed by the end of the case: a record has failed.
 func (f *flush) asFault(env *testenv.Env, kafka *testenv.Kafka, c client, what string) testenv.Fault {
 	before := 0
 	return testenv.Fault{
@@ -150,7 +152,7 @@ func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
 			return errors.New("it was taken")
 		case topic == "" || rejectsName(err) || strings.Contains(err.Error(), "invalid long topic name"):
 			// The client itself rejects the empty name, and a name of over 249 characters that
-			// the broker accepts (0.9), with untyped errors.
+			// Kafka 0.9 accepts, with untyped errors.
 			return nil
 		}
 		return fmt.Errorf("it failed, but not for its name: %w", err)
@@ -158,6 +160,7 @@ func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
 }
 
 // neverPaused requires that no record of the streams has failed, and that no stream has paused for more than maxGap.
+// neverPauses looks at the whole life of a stream, which Holds extends by half a second.
 func neverPaused(env *testenv.Env, streams []*stream) {
 	for _, s := range streams {
 		env.Holds("the records to "+baseName(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)

@@ -49,7 +49,9 @@ func starvesNobody(t *testing.T, version string, produceVersion int16) {
 		Name:  "a transactional batch is sent outside of a transaction",
 		Apply: stray.send,
 		Bites: stray.rejectedOrStored,
-		Met:   readsPastBatch, // A stored batch causes no error, but the consumer has to skip it.
+		// Inject waits only for Bites. Met shows afterwards that the fault has reached the client: a stored batch causes no
+		// error, but the consumer has to skip it.
+		Met: readsPastBatch,
 	})
 
 	// Recovery: the deadline is 13 s after the fault, which is 10 s after the transaction should have timed out.

@@ -29,14 +29,14 @@ func TestRetryAfterLostAnswerUnblocksQueue(t *testing.T) {
 	env.Inject(c.retryConcurrently())
 	c.recordCounts()
 
-	// Recovery: no retry may have had an empty response. One more retry then has a deadline of 5 s to get both messages
-	// and to acknowledge them.
+	// Recovery: the broker gets no time for it, because one empty response to those retries already blocks the queue.
 	env.Recovers(retryFinds, 5*time.Second, testenv.NoRetry(func(context.Context) error {
 		if c.empty > 0 {
 			return fmt.Errorf("%d of %d colliding retries were answered empty, so the client takes a new attempt ID", c.empty, c.retries)
 		}
 		return nil
 	}))
+	// One more retry then has a deadline of 5 s to get both messages and to acknowledge them.
 	retry := popRequest{attempt: lostPop.attempt}
 	env.Within("the lost messages are acknowledged", 5*time.Second, testenv.NoRetry(c.popper.finds(retry, 0, 1)))
 	c.requireResumed()
