@@ -25,8 +25,6 @@ var poisonReproduces = testenv.Case{
 var purgeHeals = testenv.Case{
 	Name:       "kafkametadata/purge-heals-poison",
 	Claim:      "a poisoned client sends to its valid topics again once the illegal name is purged from it",
-	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
-	Client:     underTest,
 	About:      testenv.AboutClient,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Broker: "0.8.2.1"}},
@@ -70,7 +68,7 @@ func TestOneIllegalNameFailsTheGoodTopicsTooReproduces(t *testing.T) {
 
 func TestPurgeOfTheIllegalNameHealsThePoisonedClient(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, purgeHeals)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, purgeHeals)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)

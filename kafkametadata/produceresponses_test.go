@@ -19,7 +19,6 @@ import (
 var pipelined = testenv.Case{
 	Name:       "kafkametadata/pipelined-produces",
 	Claim:      "pipelined produce requests whose responses are held, delayed, dropped or lost are stored exactly once, in order",
-	Client:     underTest,
 	Concurrent: true,
 }
 
@@ -70,7 +69,7 @@ func (b *burst) acknowledged(context.Context) error {
 func TestPipelinedProducesAreStoredOnceAndInOrder(t *testing.T) {
 	t.Parallel()
 	const records = 1000
-	env := testenv.New(t, pipelined)
+	env := testenv.Incident(t, "", underTest, pipelined)
 	kafka, orders := env.StartKafka(testenv.KafkaSpec{}), env.UniqueName("orders")
 	require.NoError(t, kafka.CreateTopic(env.Context(), orders, 1))
 	env.Witness("a fresh client sends", freshSends(env, kafka, orders))

@@ -13,8 +13,6 @@ const firstNewNumber = 1_000_000
 var recreatedProducer = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-producer",
 	Claim:      "records to a recreated topic are stored or fail, the producer's other topic never pauses, and after a purge the same client sends",
-	Issue:      "https://github.com/twmb/franz-go/issues/1426",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v1.21.5",
@@ -141,7 +139,7 @@ var pausedOffsets = testenv.Case{
 
 func TestProducerOfARecreatedTopicIsToldAndItsOtherTopicGoesOn(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, recreatedProducer)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1426", underTest, recreatedProducer)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	a := newAdmin(t, env, kafka)
 	c := newClientUnderTest(t, env, kafka)

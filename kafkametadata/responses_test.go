@@ -16,7 +16,6 @@ var delayedMetadata = testenv.Case{
 	Name: "kafkametadata/metadata-delayed",
 	Claim: "while metadata responses are delayed, known topics never pause, " +
 		"and the first record to a new topic is late by no more than the delay",
-	Client:     underTest,
 	Concurrent: true,
 }
 
@@ -24,14 +23,12 @@ var droppedMetadata = testenv.Case{
 	Name: "kafkametadata/metadata-dropped",
 	Claim: "while metadata responses are dropped, known topics never pause; " +
 		"afterwards a new topic accepts its first record within the client's timeout",
-	Client:     underTest,
 	Concurrent: true,
 }
 
 var bootstrapCut = testenv.Case{
 	Name:       "kafkametadata/bootstrap-cut",
 	Claim:      "a client whose only bootstrap broker is cut off, from its start or later, sends soon after the broker is reachable",
-	Client:     underTest,
 	Concurrent: true,
 }
 
@@ -45,7 +42,7 @@ func timeout(env *testenv.Env) time.Duration { return env.ByProfile(2*time.Secon
 func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 	t.Parallel()
 	const late = time.Second
-	env := testenv.New(t, delayedMetadata)
+	env := testenv.Incident(t, "", underTest, delayedMetadata)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	receipts := env.UniqueName("receipts")
 	require.NoError(t, kafka.CreateTopic(env.Context(), receipts, 1))
@@ -67,7 +64,7 @@ func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 
 func TestClientResumesAfterItsMetadataAnswersWereSwallowed(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, droppedMetadata)
+	env := testenv.Incident(t, "", underTest, droppedMetadata)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	c := newClientUnderTest(t, env, kafka, kgo.RequestTimeoutOverhead(timeout(env)))
 	streams := startStreams(env, c, orders)
@@ -87,7 +84,7 @@ func TestClientResumesAfterItsMetadataAnswersWereSwallowed(t *testing.T) {
 
 func TestClientResumesAfterItsOnlyBootstrapBrokerWasCutOff(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, bootstrapCut)
+	env := testenv.Incident(t, "", underTest, bootstrapCut)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders)

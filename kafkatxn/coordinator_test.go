@@ -18,11 +18,9 @@ var commitHolds = []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}, {C
 
 func TestCommitOutlastsPausedCoordinator(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, commitIssue, underTest, testenv.Case{
 		Name:      "kafkatxn/commit-paused",
 		Claim:     "a commit while its coordinator hangs returns within its bound and reports what happened: all records or none, once",
-		Issue:     commitIssue,
-		Client:    underTest,
 		Shares:    true,
 		KnownGood: commitHolds,
 	})
@@ -35,11 +33,9 @@ func TestCommitOutlastsPausedCoordinator(t *testing.T) {
 
 func TestCommitOutlastsKilledCoordinator(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, commitIssue, underTest, testenv.Case{
 		Name:      "kafkatxn/commit-killed",
 		Claim:     "a commit while its coordinator is down returns within its bound and reports what happened: all records or none, once",
-		Issue:     commitIssue,
-		Client:    underTest,
 		Shares:    true,
 		KnownGood: commitHolds,
 	})
@@ -56,11 +52,9 @@ func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 	t.Parallel()
 	const abortedToo = "the commit returns an error while the coordinator is down, the abort that the client's documentation asks for returns none, " +
 		"and the records are committed: whoever repeats them has them twice"
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, commitIssue, underTest, testenv.Case{
 		Name:   "kafkatxn/commit-killed-after",
 		Claim:  "a commit whose coordinator is killed after it has accepted it, and before it responds, returns within its bound and reports what happened: all records or none, once",
-		Issue:  commitIssue,
-		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
 			{Client: "v1.22.3", Broker: "3.5.1", Evidence: abortedToo, Fails: asReported, Symptom: testenv.Phantom, Versions: ">=v1.22.2 <v1.22.4"},
@@ -91,8 +85,6 @@ func TestCommitReportsOutcomeWhenAnswerIsLost(t *testing.T) {
 	withoutResponse(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-lost",
 		Claim:      "a commit whose response is lost with its connection returns within its bound and reports what happened: all records or none, once",
-		Issue:      commitIssue,
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  commitHolds,
 	}, (*testenv.Kafka).Lose)
@@ -103,8 +95,6 @@ func TestCommitReportsOutcomeWhenNoAnswerComes(t *testing.T) {
 	withoutResponse(t, testenv.Case{
 		Name:       "kafkatxn/commit-answer-dropped",
 		Claim:      "a commit whose response is dropped on an open connection returns within its bound and reports what happened: all records or none, once",
-		Issue:      commitIssue,
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  commitHolds,
 	}, (*testenv.Kafka).Drop)
@@ -115,7 +105,7 @@ func withoutResponse(t *testing.T, k testenv.Case, fault func(*testenv.Kafka, te
 	t.Helper()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.New(t, k)
+			env := testenv.Incident(t, commitIssue, underTest, k)
 			c := newCommitting(t, env, testenv.KafkaSpec{Version: version})
 			missing := env.Inject(fault(c.kafka, firstResponse).Then(c.begins))
 			missing.Heal()
@@ -126,11 +116,9 @@ func withoutResponse(t *testing.T, k testenv.Case, fault func(*testenv.Kafka, te
 
 func TestCommitGoesToCoordinatorThatTakesOver(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, commitIssue, underTest, testenv.Case{
 		Name:      "kafkatxn/commit-failover",
 		Claim:     "a commit whose coordinator is killed, with two brokers left, returns within its bound and reports what happened: all records or none, once",
-		Issue:     commitIssue,
-		Client:    underTest,
 		Shares:    true,
 		KnownGood: commitHolds,
 	})

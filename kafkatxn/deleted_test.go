@@ -14,10 +14,9 @@ import (
 
 func TestTopicDeletedInsideTransactionHoldsUpNothingElse(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:       "kafkatxn/topic-deleted",
 		Claim:      "when a topic is deleted during a transaction, the commit returns within a bound, the other topic's records are visible, and the client resumes",
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})

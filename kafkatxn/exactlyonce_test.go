@@ -13,10 +13,9 @@ const atLeast = 10_000
 func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	t.Parallel()
 	const resumes = "records flow through the two brokers left"
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:      "kafkatxn/exactly-once",
 		Claim:     "a transactional consume-transform-produce loop processes each record exactly once while brokers are killed and paused",
-		Client:    underTest,
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 		KnownBad: []testenv.Combination{{
 			Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: resumes, Open: notReported,

@@ -67,10 +67,9 @@ func (f *fixture) freshJoins(group string) testenv.Probe {
 // coordinator and admits members immediately.
 func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:   "kafkatxn/join-takeover",
 		Claim:  "a member that joins while the group coordinator hangs is admitted by the next coordinator",
-		Client: underTest,
 		Shares: true,
 		Cohort: "coordinator hangs",
 		KnownBad: []testenv.Combination{

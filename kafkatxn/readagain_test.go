@@ -22,11 +22,9 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 		again = "the same session reads the record of the aborted transaction again"
 		skips = "the record is not read again for the 20 s that were watched: the session goes on behind it"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkatxn/aborted-while-moved",
-		Claim:  "a session that aborts a transaction reads its records again, even if their leader has just moved",
-		Issue:  "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md", underTest, testenv.Case{
+		Name:  "kafkatxn/aborted-while-moved",
+		Claim: "a session that aborts a transaction reads its records again, even if their leader has just moved",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.17.1", Fails: again, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.17.1 <v1.21.4"},
 			{Client: "v1.21.3", Fails: again, Evidence: skips, Symptom: testenv.Stall},

@@ -17,7 +17,6 @@ const (
 var takeover = testenv.Case{
 	Name:   "kafkatxn/commit-takeover",
 	Claim:  "a commit whose coordinator hangs goes to the broker that takes over, and reports what happened: all records or none, once",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{
@@ -39,7 +38,7 @@ var takeover = testenv.Case{
 // more of the client's requests to it may time out by then, after 2 s.
 func TestCommitLeavesCoordinatorThatHangs(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, takeover)
+	env := testenv.Incident(t, "", underTest, takeover)
 	c := newCommitting(t, env, threeBrokers(env))
 	env.Inject(c.kafka.Node(c.coordinator(ofTransaction, c.id(commitID))).Pause().Then(c.begins).Lasting())
 	env.Witness("a rebuilt client commits", c.rebuiltCommits)

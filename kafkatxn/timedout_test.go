@@ -16,11 +16,9 @@ const abortInterval = time.Second
 
 func TestTimedOutTransactionIsNeverReportedCommittedAndRebuiltClientGoesOn(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/confluentinc/librdkafka/issues/3297", underTest, testenv.Case{
 		Name:       "kafkatxn/timed-out",
 		Claim:      "the commit of a transaction that the broker has timed out fails, none of its records is visible, and a client rebuilt with the same transactional ID commits the next",
-		Issue:      "https://github.com/confluentinc/librdkafka/issues/3297",
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})

@@ -15,10 +15,9 @@ import (
 
 func TestZombieIsFencedAndItsRecordsNeverShow(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:       "kafkatxn/zombie",
 		Claim:      "a zombie producer is fenced with a typed error; only its successor's records become visible",
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})

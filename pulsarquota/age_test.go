@@ -12,8 +12,6 @@ import (
 var messageAge = testenv.Case{
 	Name:   "pulsarquota/message-age",
 	Claim:  "a producer that was stopped by a quota on the age of messages sends again after the backlog is cleared",
-	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{
@@ -25,7 +23,7 @@ var messageAge = testenv.Case{
 
 func TestSameProducerSendsAgainAfterAgedBacklogIsCleared(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, messageAge)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, messageAge)
 	f := newFixture(t, env, "", preciseAge)
 	const oldest = 2 // seconds
 	require.NoError(t, f.broker.SetBacklogQuota(env.Context(), f.namespace,

@@ -15,8 +15,6 @@ import (
 var killedWhileBlocked = testenv.Case{
 	Name:   "pulsarquota/killed-while-blocked",
 	Claim:  "a producer that is blocked while the broker is killed and restarted sends again after the backlog is cleared",
-	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{
@@ -28,7 +26,7 @@ var killedWhileBlocked = testenv.Case{
 
 func TestBlockedProducerHealsAfterBrokerWasKilled(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, killedWhileBlocked)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, killedWhileBlocked)
 	f := newFixture(t, env, "producer_exception", preciseAge)
 	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
 	env.CountLogLines("client", countsOfIncident)

@@ -19,10 +19,9 @@ import (
 
 func TestProducerSendsAgainAfterBrokerHung(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:      "pulsarquota/broker-hangs",
 		Claim:     "the same producer sends again after its broker hung",
-		Client:    testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		KnownGood: []testenv.Combination{{Client: "v0.21.0", Broker: "3.0.2"}},
 	})
 	broker := env.StartPulsar(testenv.PulsarSpec{})

@@ -15,13 +15,12 @@ import (
 var requestHold = testenv.Case{
 	Name:       "pulsarquota/request-hold",
 	Claim:      "with producer_request_hold no send is rejected, and all of them complete once there is room",
-	Client:     underTest,
 	Concurrent: true,
 }
 
 func TestHeldSendsCompleteOnceThereIsRoom(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, requestHold)
+	env := testenv.Incident(t, "", underTest, requestHold)
 	f := newFixture(t, env, "producer_request_hold", nil)
 	options := withShortBackoff(producerOptions(f.topic))
 	options.SendTimeout = -1 // none, since a send must not time out here

@@ -10,8 +10,6 @@ import (
 var selfHealMoved = testenv.Case{
 	Name:   "pulsarquota/self-heal-moved",
 	Claim:  "on a cluster, the same producer sends again after its blocked topic has moved to another broker and the backlog is cleared",
-	Issue:  "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{{
 		Client: "v0.18.0", Versions: quotaBug, Check: "producer/resumes", Symptom: testenv.Stall,
@@ -22,7 +20,7 @@ var selfHealMoved = testenv.Case{
 
 func TestBlockedProducerFollowsItsTopicToAnotherBroker(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, selfHealMoved)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, selfHealMoved)
 	f := newFixtureOn(t, env, "producer_exception", testenv.PulsarSpec{Brokers: 2, Config: brokerConfig(env)})
 	producer := f.newProducer(t, producerOptions(f.topic))
 	env.CountLogLines("client", countsOfIncident)

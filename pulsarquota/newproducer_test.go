@@ -17,13 +17,12 @@ import (
 var newProducer = testenv.Case{
 	Name:       "pulsarquota/new-producer",
 	Claim:      "creating a producer on a full topic fails promptly with a quota error, and succeeds after the backlog is cleared",
-	Client:     underTest,
 	Concurrent: true,
 }
 
 func TestNewProducerIsRefusedPromptlyAndMadeAfterClearing(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, newProducer)
+	env := testenv.Incident(t, "", underTest, newProducer)
 	f, client, quota := fullTopic(t, env)
 	env.Within("a new producer is refused promptly, for the quota", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {
 		return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded")

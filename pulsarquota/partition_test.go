@@ -14,8 +14,6 @@ import (
 var onePartition = testenv.Case{
 	Name:       "pulsarquota/one-full-partition",
 	Claim:      "while one partition is full, sends to the others continue, and the full one resumes after its backlog is cleared",
-	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{
@@ -39,7 +37,7 @@ func sendsTo(p pulsar.Producer, number string, size int) testenv.Probe {
 
 func TestOtherPartitionsGoOnWhileOneIsFull(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, onePartition)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, onePartition)
 	f := newFixture(t, env, "producer_exception", nil)
 	whole := "persistent://" + f.namespace + "/parted"
 	require.NoError(t, f.broker.CreatePartitionedTopic(env.Context(), whole, 3))

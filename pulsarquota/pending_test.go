@@ -15,8 +15,6 @@ import (
 var pendingSends = testenv.Case{
 	Name:       "pulsarquota/pending-sends",
 	Claim:      "every pending send has exactly one outcome, rejected sends get the quota error, and acknowledged messages are stored exactly once, in order",
-	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client:     underTest,
 	Concurrent: true,
 	// Without a Symptom the test ends at the known failure: the later checks need the sends that hang.
 	KnownBad: []testenv.Combination{
@@ -41,7 +39,7 @@ func (f *fixture) storeOnce(ctx context.Context) error {
 
 func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, pendingSends)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, pendingSends)
 	f := newFixture(t, env, "producer_exception", nil)
 	require.NoError(t, f.storeOnce(env.Context()))
 	client, err := newClient(env, f.broker, "client")

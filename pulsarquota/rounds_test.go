@@ -19,8 +19,6 @@ import (
 var fiveRounds = testenv.Case{
 	Name:       "pulsarquota/five-rounds",
 	Claim:      "the producer survives five quota cycles and leaks no goroutine or send permit",
-	Issue:      "https://github.com/apache/pulsar-client-go/pull/1457",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{
@@ -36,7 +34,7 @@ const maxPending = 4
 func TestProducerIsAliveAfterFiveBlocks(t *testing.T) {
 	t.Parallel()
 	pprof.SetGoroutineLabels(pprof.WithLabels(t.Context(), pprof.Labels(label, t.Name())))
-	env := testenv.New(t, fiveRounds)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, fiveRounds)
 	f := newFixture(t, env, "producer_exception", nil)
 	options := withShortBackoff(producerOptions(f.topic))
 	options.MaxPendingMessages = maxPending

@@ -37,7 +37,7 @@ const (
 // are sent before the fault.
 func newConsumers(t *testing.T, k testenv.Case, kinds ...string) *consumers {
 	t.Helper()
-	env := testenv.New(t, k)
+	env := testenv.Incident(t, k.Issue, k.Client, k)
 	c := &consumers{fixture: newFixture(t, env, fixtureSpec{})}
 	c.keepLog()
 	for i, kind := range kinds {

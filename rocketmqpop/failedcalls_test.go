@@ -34,15 +34,13 @@ var internalError = &v2.Status{Code: v2.Code_INTERNAL_SERVER_ERROR, Message: "th
 var ackFails = testenv.Case{
 	Name:       "rocketmqpop/ack-fails",
 	Claim:      "a message whose acknowledgement failed once is eventually acknowledged, and the queue resumes",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1265",
-	Client:     underTest,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Client: "v5.1.3"}, {Client: "v5.1.4"}},
 }
 
 func TestFailedAckIsMadeAgain(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, ackFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", underTest, ackFails)
 	f := newFixture(t, env, fixtureSpec{})
 	relay, got := f.pushBehindRelay(t, acceptAll)
 	sender := newPopper(t, f, f.broker.Endpoint())
@@ -59,15 +57,13 @@ func TestFailedAckIsMadeAgain(t *testing.T) {
 var nackFails = testenv.Case{
 	Name:       "rocketmqpop/change-invisible-fails",
 	Claim:      "an unconsumed message is redelivered although changing its invisible time failed once",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1265",
-	Client:     underTest,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Client: "v5.1.3"}, {Client: "v5.1.4"}},
 }
 
 func TestMessageComesAgainAfterFailedChangeOfInvisibleTime(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, nackFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", underTest, nackFails)
 	f := newFixture(t, env, fixtureSpec{normal: true})
 	relay, got := f.pushBehindRelay(t, func(n, times int) bool { return times > 1 || n%2 == 0 })
 	sender := newPopper(t, f, f.broker.Endpoint())
@@ -94,8 +90,6 @@ func TestMessageComesAgainAfterFailedChangeOfInvisibleTime(t *testing.T) {
 var forwardFails = testenv.Case{
 	Name:       "rocketmqpop/dead-letter-fails",
 	Claim:      "a message whose forwarding to the dead-letter queue failed once arrives there exactly once, and the queue resumes",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1266",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client: "v5.1.3", Evidence: "20 s later the message is in no queue: the second try to forward it is an acknowledgement, so it is lost",
@@ -108,7 +102,7 @@ var forwardFails = testenv.Case{
 
 func TestFailedForwardToDeadLetterQueueIsMadeAgain(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, forwardFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1266", underTest, forwardFails)
 	// Odd messages are never consumed; each is delivered twice at most.
 	f := newFixture(t, env, fixtureSpec{retries: 1})
 	relay, got := f.pushBehindRelay(t, func(n, _ int) bool { return n%2 == 0 })

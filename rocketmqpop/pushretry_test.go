@@ -47,8 +47,6 @@ func TestPushConsumerRetriesLostReceiveWithItsAttemptID(t *testing.T) {
 var pushBlocked = testenv.Case{
 	Name:       "rocketmqpop/push-lost-answer",
 	Claim:      "the messages of a lost response reach the push consumer with its next receive",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v5.1.3", Broker: "5.5.1", Evidence: blocked, Fails: backSoon, Open: onlyJava, Symptom: testenv.Stall, Versions: ">=v5.1.3"},
@@ -65,7 +63,7 @@ var pushBlocked = testenv.Case{
 
 func TestPushConsumerConsumesMessagesOfLostAnswer(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, pushBlocked)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, pushBlocked)
 	f := newFixture(t, env, fixtureSpec{})
 	relay, got := f.pushBehindRelay(t, acceptAll)
 	env.Inject(f.loseResponse(relay, newPopper(t, f, f.broker.Endpoint()), 1, 2, 3))
@@ -76,8 +74,6 @@ func TestPushConsumerConsumesMessagesOfLostAnswer(t *testing.T) {
 var attemptKept = testenv.Case{
 	Name:       "rocketmqpop/push-lost-answer-attempt-kept",
 	Claim:      "when an intermediary writes the lost attempt ID into the retry, its messages reach the push consumer immediately",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
-	Client:     underTest,
 	Concurrent: true,
 }
 
@@ -85,7 +81,7 @@ var attemptKept = testenv.Case{
 // above can succeed.
 func TestMessagesOfLostAnswerComeOnceTheAttemptIDIsKept(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, attemptKept)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, attemptKept)
 	f := newFixture(t, env, fixtureSpec{})
 	relay, got := f.pushBehindRelay(t, acceptAll)
 	relay.Add(&testenv.RelayRule{
