@@ -232,6 +232,7 @@ func TestCleanupHealsLinkFaults(t *testing.T) {
 }
 
 func TestOneWayCutsLeaveConnectionsOpenAndTheOtherWayAlone(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(b *Broker) Fault{"to broker": (*Broker).CutToBroker, "to clients": (*Broker).CutToClients} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(tb testing.TB) {
@@ -315,6 +316,7 @@ func TestClosedConnectionsEndInAnOrderlyWayAndNewOnesPass(t *testing.T) {
 }
 
 func TestSilentConnectionsStaySilentUntilTheCleanupResetsThem(t *testing.T) {
+	t.Parallel()
 	var conn net.Conn
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})

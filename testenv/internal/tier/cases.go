@@ -17,7 +17,12 @@ import (
 // founding are the scenario packages of which plain go test runs every case.
 var founding = []string{"pulsarquota", "kafkatxn", "kafkametadata", "rocketmqpop"}
 
-var suites = []string{"testenv/kafkatest", "testenv/pulsartest", "testenv/rocketmqtest"}
+// mainAdapters has the adapter with which each suite runs all of its claims. Its other adapters repeat some of them.
+var mainAdapters = map[string]string{
+	"testenv/kafkatest": "franz-go", "testenv/pulsartest": "pulsar-client-go", "testenv/rocketmqtest": "rocketmq-clients",
+}
+
+const howToRun = "select it with -run, or run all cases with -run . or -tags harness"
 
 // run is how a test binary was started.
 type run struct {
@@ -36,7 +41,9 @@ func IsUsers() bool { return ownPackage() == "" }
 func OmitsCase(name string) (reason string) { return currentRun().omitsCase(name) }
 
 // OmitsClaim is like [OmitsCase], for a claim that one of this repository's suites tests with its own adapter.
-func OmitsClaim(name string) (reason string) { return currentRun().omitsClaim(name) }
+func OmitsClaim(name string, hasFault bool) (reason string) {
+	return currentRun().omitsClaim(name, hasFault)
+}
 
 func (r run) omitsCase(name string) string {
 	switch {
@@ -50,8 +57,13 @@ func (r run) omitsCase(name string) string {
 	return r.omitsUnlessCore(name)
 }
 
-func (r run) omitsClaim(name string) string {
-	if !slices.Contains(suites, r.pkg) {
+func (r run) omitsClaim(name string, hasFault bool) string {
+	switch adapter := mainAdapters[r.pkg]; {
+	case adapter == "" || r.wantsAll:
+		return ""
+	case strings.Contains(name, "/"+adapter+"-"):
+		return "it repeats a claim with another API of the client: " + howToRun
+	case !hasFault:
 		return ""
 	}
 	return r.omitsUnlessCore(name)
@@ -61,7 +73,7 @@ func (r run) omitsUnlessCore(name string) string {
 	if r.wantsAll || core.Has(name) {
 		return ""
 	}
-	return "it is not in the core: select it with -run, or run all cases with -run . or -tags harness"
+	return "it is not in the core: " + howToRun
 }
 
 func currentRun() run {

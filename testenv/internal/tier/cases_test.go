@@ -30,12 +30,20 @@ func TestOnlyPlainRunsOfThisRepositoryOmitCases(t *testing.T) {
 
 func TestWrappersOfUsersMeetEveryClaim(t *testing.T) {
 	const claim = "kafkatest/slow-network/franz-go"
-	require.NotEmpty(t, run{pkg: "testenv/kafkatest"}.omitsClaim(claim))
-	require.Empty(t, run{pkg: "testenv/kafkatest", wantsAll: true}.omitsClaim(claim))
-	require.Empty(t, run{}.omitsClaim(claim))
+	require.NotEmpty(t, run{pkg: "testenv/kafkatest"}.omitsClaim(claim, true))
+	require.Empty(t, run{pkg: "testenv/kafkatest", wantsAll: true}.omitsClaim(claim, true))
+	require.Empty(t, run{}.omitsClaim(claim, true))
 }
 
 func TestRunKnowsItsPackageAndFaultgateSelectsForItself(t *testing.T) {
 	t.Setenv("FAULTGATE_RUN", "1")
 	require.Equal(t, run{pkg: "testenv/internal/tier", wantsAll: true}, currentRun())
+}
+
+func TestPlainRunTestsEachClaimWithOneAdapter(t *testing.T) {
+	for claim, hasFault := range map[string]bool{"kafkatest/buffers-full/franz-go": true, "kafkatest/feature-keys/franz-go": false} {
+		assert.Empty(t, run{pkg: "testenv/kafkatest"}.omitsClaim(claim, hasFault))
+		assert.NotEmpty(t, run{pkg: "testenv/kafkatest"}.omitsClaim(claim+"-keyed", hasFault))
+		assert.Empty(t, run{pkg: "testenv/kafkatest", wantsAll: true}.omitsClaim(claim+"-keyed", hasFault))
+	}
 }

@@ -20,6 +20,7 @@ func TestNothingOutlivesAProgramThatIsKilled(t *testing.T) {
 }
 
 func TestNothingOutlivesAProgramThatEnds(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{endPanic, endExit, endReturn} {
 		t.Run(how, func(t *testing.T) {
 			_, state := startHelper(t, t.TempDir(), how)
@@ -45,6 +46,7 @@ func TestDirectoryForTemporaryFilesIsNotMade(t *testing.T) {
 // A terminal's interrupt reaches the whole foreground group, which the
 // supervisor must not be a member of.
 func TestSupervisorHeedsNoInterrupt(t *testing.T) {
+	t.Parallel()
 	cmd, state := startHelper(t, t.TempDir(), endNever)
 	for _, s := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT} {
 		require.NoError(t, syscall.Kill(state.Supervisor, s))
@@ -57,6 +59,7 @@ func TestSupervisorHeedsNoInterrupt(t *testing.T) {
 // Only the kernel can kill the children then, and only Linux does. Processes that a leader forked
 // survive, and so does the directory, which the next session removes.
 func TestLeadersDoNotOutliveAKilledSupervisor(t *testing.T) {
+	t.Parallel()
 	if !platform.Linux {
 		t.Skip("not checked: only Linux ends a process with its parent")
 	}

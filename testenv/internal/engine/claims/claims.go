@@ -180,7 +180,7 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})
-	if reason := tier.OmitsClaim(name); reason != "" && !c.IsFeature() {
+	if reason := tier.OmitsClaim(name, !c.IsFeature()); reason != "" {
 		env.Unsupported("%s", reason)
 	}
 	c.KnownBad = subject.KnownBad[c.Name]
