@@ -87,7 +87,9 @@ func kindOf(line string) Kind {
 
 // Words returns the first n words of a text, without those that differ between runs.
 func Words(text string, n int) string {
-	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_@", r) })
+	words := strings.FieldsFunc(text, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_@", r)
+	})
 	words = slices.DeleteFunc(words, func(word string) bool {
 		// Generated names have a dash, and RocketMQ's client IDs an at sign.
 		return len(word) > maxWordBytes || strings.ContainsFunc(word, unicode.IsDigit) || strings.ContainsAny(word, "-@")
