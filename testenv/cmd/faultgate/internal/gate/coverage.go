@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Coverage says which of the functions that the head has changed in a module were run. It does not decide.
@@ -33,10 +36,17 @@ func (c *Comparison) coverageLine() string {
 		if slices.ContainsFunc(c.Coverage, func(m Coverage) bool { return m.Raced && len(m.NotRun) > 0 }) {
 			text += ", not counting the tests under the race detector"
 		}
+		if slices.ContainsFunc(c.Changes, Change.panickedOnHead) { // A process that crashes writes no coverage.
+			text += ", except perhaps in a run that panicked"
+		}
 		parts = slices.Insert(parts, 0, text, "a function that was entered may still have a regression")
 	}
 	if parts != nil && !c.own {
 		parts = append(parts, "to cover the calls that you make, add your own tests (--own)")
 	}
 	return strings.Join(parts, "; ")
+}
+
+func (ch Change) panickedOnHead() bool {
+	return slices.ContainsFunc(ch.HeadRuns.cells, func(c *results.Cell) bool { return c.ReasonKind == evidence.Panicked })
 }

@@ -29,3 +29,12 @@ func TestInterruptedCasesDoNotCountAsTested(t *testing.T) {
 	c := Decide(Results{Base: results.NewReport(), Head: head, Ended: true}, Policy{Quick: true, Limit: limit})
 	require.Equal(t, "tested within 1m: core (1 of 2); left out: core (1)", c.Limit.String())
 }
+
+func TestCountOfChangedFunctionsAdmitsThatACrashLosesItsCoverage(t *testing.T) {
+	head := &results.Report{Cells: []results.Cell{
+		{Case: "p/a", Test: "A", Verdict: evidence.NotRecovered, ReasonKind: evidence.Panicked, Result: "fail"},
+	}}
+	coverage := []Coverage{{Module: "m", Changed: 1, NotRun: []string{"m.F"}}}
+	c := Decide(Results{Base: results.NewReport(), Head: head, Ended: true, Coverage: coverage}, Policy{})
+	require.Contains(t, c.coverageLine(), "except perhaps in a run that panicked")
+}
