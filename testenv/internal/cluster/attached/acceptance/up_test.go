@@ -127,7 +127,10 @@ func (m mappedPort) Addr() net.Addr { return m.advertised }
 func TestAttachTakesThePortThatTheBrokerAdvertises(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	_, port, _ := strings.Cut(closedPort(t), ":")
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	require.NoError(t, free.Close())
+	_, port, _ := strings.Cut(free.Addr().String(), ":")
 	advertised := &net.UnixAddr{Name: "localhost:" + port} // A TCPAddr cannot have a name.
 	listen := func(string, string) (net.Listener, error) { return mappedPort{listener, advertised}, nil }
 	fakeKafka(t, kfake.NumBrokers(1), kfake.ListenFn(listen))
