@@ -36,13 +36,12 @@ func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
 		_, client = e.library()
 	}
 	base := e.baseRelease()
-	onBroker := func(c Combination) bool { return c.Broker == "" || c.Broker == e.version }
 	goodAt := func(version string) bool {
-		return slices.ContainsFunc(e.c.KnownGood, func(c Combination) bool { return c.Client == version && onBroker(c) })
+		return slices.ContainsFunc(e.c.KnownGood, func(c Combination) bool { return c.Client == version && e.appliesToBroker(c) })
 	}
 	for _, c := range e.c.KnownBad {
 		switch bad := evidence.Combination(c); {
-		case !onBroker(c):
+		case !e.appliesToBroker(c):
 		case bad.Tested(own):
 			tested = append(tested, bad)
 		case bad.Covers(client) && !goodAt(client), bad.Open != "" && base != "" && bad.Covers(base) && !goodAt(base):
@@ -53,11 +52,14 @@ func (e *Env) knownBad() (tested, inferred []evidence.Combination) {
 	return tested, inferred
 }
 
+// appliesToBroker reports whether an entry is about the broker version of this run, or about any.
+func (e *Env) appliesToBroker(c Combination) bool { return c.Broker == "" || c.Broker == e.version }
+
 // fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or nothing.
 func (e *Env) fixedIn(bug evidence.Combination) string {
 	onBroker := func(all []Combination) (some []evidence.Combination) {
 		for _, c := range all {
-			if c.Broker == "" || c.Broker == e.version {
+			if e.appliesToBroker(c) {
 				some = append(some, evidence.Combination(c))
 			}
 		}
