@@ -32,13 +32,23 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 	maps.Copy(l.Files, c.security.files(c.bill.Version))
 	if !c.zooKeeper() {
 		l.Setup = []broker.Program{{Class: "kafka.tools.StorageTool", Args: []string{"format", "-t", c.clusterID(), "-c", file}}}
-		// The formatted directory depends on the roles, but on neither ports nor voters.
-		l.Makes, l.MadeFrom = dataDir, fmt.Sprintf("%s %s %q", c.clusterID(), NodeName(id), broker.Properties(c.Settings(id), nil))
-		if c.DedicatedController {
-			l.MadeFrom += " dedicated"
-		}
+		l.Makes, l.MadeFrom = dataDir, c.formatInputs(id)
 	}
 	return l
+}
+
+// affectsFormat matches the settings that StorageTool may read: directories, versions, and the node's identity and roles.
+var affectsFormat = regexp.MustCompile(`\bdirs?\b|version|unstable|\.id$|roles|controller|zookeeper`)
+
+// formatInputs identifies a node's formatted directory, so that clusters with other settings need no JVM to format theirs.
+func (c cluster) formatInputs(id int) string {
+	settings := c.Settings(id)
+	maps.DeleteFunc(settings, func(key, _ string) bool { return !affectsFormat.MatchString(key) })
+	inputs := fmt.Sprintf("%s %s %q", c.clusterID(), NodeName(id), broker.Properties(settings, nil))
+	if c.DedicatedController {
+		inputs += " dedicated"
+	}
+	return inputs
 }
 
 // defaults returns settings for tests: internal topics with one partition, no initial delay for
