@@ -68,6 +68,12 @@ func (o *owner) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
+// ArtifactDir is called only in a test binary with -artifacts. The Env still stops its brokers.
+func (o *owner) ArtifactDir() string {
+	o.Fatal("a broker of up has no directory for artifacts")
+	return ""
+}
+
 func (o *owner) Cleanup(f func())                 { o.cleanups = append(o.cleanups, f) }
 func (o *owner) Fatal(args ...any)                { o.Fatalf("%s", fmt.Sprint(args...)) }
 func (o *owner) Skip(args ...any)                 { o.Fatal(args...) }
