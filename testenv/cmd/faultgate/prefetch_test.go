@@ -16,11 +16,11 @@ import (
 )
 
 // fakeMaven is first in PATH, with a java. It notes each run and copies one jar, the
-// smallest zip file there is, except of version 9.9.9.
+// smallest zip file there is, except of version 3.9.9.
 const fakeMaven = `#!/bin/sh
 echo run >>"$MAVEN_RUNS"
-if grep -q 9.9.9 pom.xml; then
-	echo '[ERROR] Could not find artifact org.apache.pulsar:pulsar-broker:jar:9.9.9'
+if grep -q 3.9.9 pom.xml; then
+	echo '[ERROR] Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.9.9'
 	exit 1
 fi
 for a; do
@@ -111,13 +111,13 @@ func TestPrefetchGetsWhatTheSettingsAndTheCasesName(t *testing.T) {
 func TestPrefetchGoesOnAfterAFailureAndGivesMavensWords(t *testing.T) {
 	cases(t)
 	fakeTools(t)
-	items, _ := fetched(t, results.ExitEnvironment, "-broker", "pulsar=9.9.9", "-broker", "rocketmq=5.5.1")
-	require.Contains(t, items["jars of pulsar 9.9.9"].Error, "Could not find artifact org.apache.pulsar:pulsar-broker:jar:9.9.9")
+	items, _ := fetched(t, results.ExitEnvironment, "-broker", "pulsar=3.9.9", "-broker", "rocketmq=5.5.1")
+	require.Contains(t, items["jars of pulsar 3.9.9"].Error, "Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.9.9")
 	require.Empty(t, items["jars of rocketmq 5.5.1"].Error)
 
 	var out, progress bytes.Buffer
-	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=9.9.9"}, &out, &progress))
-	require.Contains(t, out.String(), "jars of pulsar 9.9.9: get the jars of pulsar 9.9.9: maven: ")
+	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=3.9.9"}, &out, &progress))
+	require.Contains(t, out.String(), "jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: maven: ")
 	require.Contains(t, out.String(), "1 of 2 are there")
 	require.Equal(t, exitUsage, Main([]string{"prefetch", "-broker", "redis=7"}, &out, &progress))
 	t.Setenv("BROKERFAULT_SCALE", "fast")
