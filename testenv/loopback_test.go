@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"encoding/json"
 	"net"
 	"os"
 	"path/filepath"
@@ -160,9 +161,11 @@ func sessionContainers(t *testing.T) ([]container.Summary, []network.Summary, []
 	t.Helper()
 	session, err := supervisor.Current()
 	require.NoError(t, err)
-	engine, err := os.ReadFile(filepath.Join(session.Dir, "engine"))
+	stored, err := os.ReadFile(filepath.Join(session.Dir, "engine"))
 	require.NoError(t, err)
-	cli, err := client.New(client.WithHost(strings.TrimSpace(string(engine))))
+	var engine supervisor.Engine
+	require.NoError(t, json.Unmarshal(stored, &engine))
+	cli, err := engine.Client()
 	require.NoError(t, err)
 	defer cli.Close()
 	filters := make(client.Filters).Add("label", supervisor.Label+"="+session.ID)
