@@ -86,7 +86,8 @@ func (r Replay) String() string {
 	if isTrial {
 		command, r.Case, r.Test = "faultgate "+trial.Command()+" -trial "+trial.String(), sweepCase, path.Dir(r.Test)
 	}
-	if len(r.Clients)+len(r.Dependencies) > 0 || r.Installed || r.Revision != "" {
+	// faultgate cannot select a case that has no name.
+	if r.Case != "" && (len(r.Clients)+len(r.Dependencies) > 0 || r.Installed || r.Revision != "") {
 		picked := shellescape.Quote("^" + regexp.QuoteMeta(r.Case) + "$")
 		switch {
 		case r.Installed:

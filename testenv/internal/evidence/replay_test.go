@@ -18,6 +18,9 @@ func TestReplayIsALineForAShell(t *testing.T) {
 		`go tool faultgate run -own -packages ./orders -client a/b=v1.0.0 -client a/b/c=v1.1.0 -case '^orders/late$'`: {
 			Package: "./orders", Test: "TestX", Clients: []string{"a/b=v1.0.0", "a/b/c=v1.1.0"}, Case: "orders/late", Own: true,
 		},
+		`go test -run '^TestWithoutCaseName$' -count=1 .`: {
+			Package: ".", Test: "TestWithoutCaseName", Installed: true,
+		},
 		`go test -run '^TestX$/^with_\(one\)_\$it'"'"'s$' -count=1 '/tmp/a b'`: {
 			Package: "/tmp/a b", Test: "TestX/with_(one)_$it's",
 		},
