@@ -150,7 +150,7 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 	r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
 	j.report, j.cut = report, cut
 	if cut {
-		j.report = cutShort(j.ended)
+		j.report = j.cutShort()
 	}
 	switch {
 	case j.isFollowUp():
@@ -165,12 +165,13 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 }
 
 // cutShort returns the report of a job that ran out of time, from the results that it had until then. A sweep without
-// trials says nothing, and neither does an exploration, whose findings may be missing.
-func cutShort(ended []results.Cell) *results.Report {
-	report := results.NewReport()
+// trials says nothing, and neither does an exploration, whose findings may be missing. A job that asks only for
+// fault-free runs keeps all its results, since they may have confirmed the regression that has ended it.
+func (j *job) cutShort() *results.Report {
+	report, ended := results.NewReport(), j.ended
 	for _, c := range ended {
 		hasTrials := slices.ContainsFunc(ended, func(t results.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held })
-		if !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
+		if j.sweep.FaultFree || !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}
 	}

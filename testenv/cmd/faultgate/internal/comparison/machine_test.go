@@ -130,6 +130,9 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.
 			cell := m.run(ctx, j, e, name)
 			report.Cells = append(report.Cells, cell)
 			s.Finished(results.Progress{Cell: &cell})
+			if ctx.Err() == nil {
+				time.Sleep(time.Nanosecond) // As with real tests, the comparison reacts to a result before the job goes on or ends.
+			}
 			if ctx.Err() != nil {
 				report.Interrupted = true
 				return report

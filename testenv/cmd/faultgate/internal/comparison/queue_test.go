@@ -330,3 +330,21 @@ func TestRepeatIsNotJudgedBeforeTheSlowerBaseHasHadItsChance(t *testing.T) {
 		require.Equal(t, "allow", result.Decision())
 	})
 }
+
+// A confirmation ends all jobs, including those whose results it rests on.
+func TestConfirmedRegressionBlocksWhicheverSideEndsLast(t *testing.T) {
+	for _, claim := range []string{"core-a", "rare-a", "sweep", "explore"} {
+		for _, slower := range []string{"base", "head"} {
+			for _, failure := range []string{"l", "s"} {
+				t.Run(claim+" "+slower+" "+failure, func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						m := &machine{scripts: map[string]script{claim: {head: failure}}}
+						m.takes = durations{slower + " " + claim: 3 * time.Second}
+						result, _ := m.compare(t.Context())
+						require.Equal(t, "block", result.Decision())
+					})
+				})
+			}
+		}
+	}
+}
