@@ -168,9 +168,11 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 // trials says nothing, and neither does an exploration, whose findings may be missing. A job that asks only for
 // fault-free runs keeps all its results, since they may have confirmed the regression that has ended it.
 func (j *job) cutShort() *results.Report {
-	report, ended := results.NewReport(), j.ended
-	for _, c := range ended {
-		hasTrials := slices.ContainsFunc(ended, func(t results.Cell) bool { return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held })
+	report := results.NewReport()
+	for _, c := range j.ended {
+		hasTrials := slices.ContainsFunc(j.ended, func(t results.Cell) bool {
+			return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held
+		})
 		if j.sweep.FaultFree || !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}

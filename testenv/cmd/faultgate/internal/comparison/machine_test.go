@@ -131,7 +131,7 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.
 			report.Cells = append(report.Cells, cell)
 			s.Finished(results.Progress{Cell: &cell})
 			if ctx.Err() == nil {
-				time.Sleep(time.Nanosecond) // As with real tests, the comparison reacts to a result before the job goes on or ends.
+				time.Sleep(time.Nanosecond) // As with real tests, the comparison reacts to a result before the job resumes or ends.
 			}
 			if ctx.Err() != nil {
 				report.Interrupted = true
