@@ -18,8 +18,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 

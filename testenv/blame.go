@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.

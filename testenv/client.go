@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
 // Client names a client library through one of its functions, so that its

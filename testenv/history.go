@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // latestHistory returns nil if the test has none.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
 // Incident begins the case of an incident. It is [New] with a [Case] that follows from the test:

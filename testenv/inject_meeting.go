@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // meetLimit is how long a client that is in use gets to notice a fault. It covers three heartbeats of a Kafka consumer.

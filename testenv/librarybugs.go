@@ -9,12 +9,12 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // Advisory returns the check as one whose failure is a warning: the wait returns false, and the test

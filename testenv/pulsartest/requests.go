@@ -4,8 +4,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // command has the types of a request and of its response. Either may be empty.

@@ -7,9 +7,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Sweep fails each command of a client in each way that a broker can, and runs the checks of the claims on

@@ -5,8 +5,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Sweep fails each request of a client in each way that a broker can. A fault-free run finds the

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // input hands messages of one caller to the service. It returns nil if all are accepted.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // excuseFiltered sends the missing messages once more, without a fault. The service drops on purpose those that

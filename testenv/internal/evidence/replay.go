@@ -10,7 +10,7 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // ClientsSetting is the variable in which faultgate tells the tests which clients they are built with: MODULE=SOURCE

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // The checks of what is stored.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // Topic is one read of a topic, with the history that it is judged against.

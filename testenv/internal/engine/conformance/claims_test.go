@@ -14,9 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/memory"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 type (

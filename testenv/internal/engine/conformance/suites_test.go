@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 var evidenceDir = flag.String("evidence", "", "the -outputdir of a run of the three suites with -artifacts, on brokers as processes")

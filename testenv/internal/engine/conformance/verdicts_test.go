@@ -16,8 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/memory"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 func (o *outcome) recoveries(t *testing.T) (all map[string]evidence.Recovery) {

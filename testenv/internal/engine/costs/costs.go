@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // Costs has those of an episode, by names such as "send-errors", "close-ms" and "metadata-requests".

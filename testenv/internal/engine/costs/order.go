@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // excesses returns what makes an episode a suspect.

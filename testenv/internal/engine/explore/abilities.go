@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // silentEpisodes without a request show that a value of a setting rules it out, and unsentEpisodes that the client lacks it.

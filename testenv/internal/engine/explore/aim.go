@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // addAimedFault adds a fault, the steps that make the client send its request, and steps that meet the client while it

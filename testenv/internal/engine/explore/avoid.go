@@ -3,8 +3,8 @@ package explore
 import (
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // family is equal for steps that tend to reach the same bugs.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // benchmarkTime is how long each kind runs to warm the broker up, and again to be measured.

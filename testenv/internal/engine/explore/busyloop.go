@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // findBusyLoop returns a stack in text form of an episode that has been running in many profiles, or "" once ctx ends.

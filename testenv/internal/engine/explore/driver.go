@@ -17,11 +17,11 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // Driver is the reference client of one cluster. It is used concurrently, and bypasses all links.

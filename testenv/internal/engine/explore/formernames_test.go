@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 func TestFormerNameOfAFaultWorksInSchedulesAndPatterns(t *testing.T) {

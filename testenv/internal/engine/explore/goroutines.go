@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // The pprof labels of a client's goroutines. A crash prints them with GODEBUG=tracebacklabels=1, as faultgate sets it.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // persist returns the context of a counted fault that has a time in place of a count, and the function that it calls when

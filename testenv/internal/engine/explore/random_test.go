@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 func TestEveryFaultIsDrawnBeforeAnyIsRepeated(t *testing.T) {

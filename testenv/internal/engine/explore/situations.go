@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // situation is something that happens to a service while its broker is healthy. Unlike an episode, it has the same

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // backlog is the number of batches of two records with which each partition of a consumer's topic begins.

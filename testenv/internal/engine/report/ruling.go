@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // Ruling applies the rule of a check to one read of a topic while the history grows, and keeps the latest result.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 var update = flag.Bool("update-tables", false, "rewrite the golden files of trials and schedules")

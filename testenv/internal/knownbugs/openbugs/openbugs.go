@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 //go:embed openbugs.json

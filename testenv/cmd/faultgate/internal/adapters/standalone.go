@@ -10,9 +10,9 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // location says where the adapter of a library is.

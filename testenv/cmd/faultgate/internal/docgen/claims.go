@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // BrokerTitles has the brokers' names as prose spells them, in the order of the pages.

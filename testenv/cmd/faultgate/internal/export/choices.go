@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // optionalCalls are those that a client may lack, besides the ones that begin with "call-".

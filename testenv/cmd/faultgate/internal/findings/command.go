@@ -9,8 +9,8 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Command returns the shell command that reproduces the bug with the newest failing version. It is empty

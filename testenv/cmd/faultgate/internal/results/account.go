@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Account adds a cell with the verdict environment for each test of these cases that ran less often

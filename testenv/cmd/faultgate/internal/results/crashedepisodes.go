@@ -5,8 +5,8 @@ import (
 	"path"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // maxCrashedEpisodes limits the restarts of an exploration, each of which costs a cluster.

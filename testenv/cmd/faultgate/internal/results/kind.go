@@ -4,8 +4,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // kindOf returns the kind that a test has reported. Older tests and reports have none, so it follows from the name of

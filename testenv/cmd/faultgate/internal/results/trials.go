@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // Episodes returns how many random episodes the cell has run.

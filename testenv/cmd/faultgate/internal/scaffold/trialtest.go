@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // ErrNoSweep is the error for a package without a matching test that calls Sweep, or Explore for a schedule.

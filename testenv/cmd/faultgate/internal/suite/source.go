@@ -18,7 +18,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
 // source is what the syntax of the tests shows before they are built: which packages are

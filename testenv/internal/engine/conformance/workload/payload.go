@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 // Payloads makes records large. The history knows a record by its number. A large record is that number, a dash

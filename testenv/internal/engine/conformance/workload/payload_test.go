@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
 func TestOnlyTheWholeTextOfALargeRecordIsKnown(t *testing.T) {
