@@ -11,12 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(3)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m))
 }
 
 // underTest is the client of this package.

@@ -9,12 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
 // underTest is the client of this package.

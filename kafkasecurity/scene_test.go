@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -33,7 +34,7 @@ var knownGood = []testenv.Combination{
 // TestMain runs three tests in parallel, because they mostly wait.
 func TestMain(m *testing.M) {
 	testenv.SetParallel(3)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
 // session is how long a login lasts.

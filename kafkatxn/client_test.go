@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -20,7 +21,7 @@ var underTest = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.N
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(4)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m))
 }
 
 // client returns a client that logs to the evidence and is closed at the end of the test.

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar/log"
 	"github.com/sirupsen/logrus"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -19,7 +20,7 @@ var underTest = testenv.Client{Module: "github.com/apache/pulsar-client-go", Sym
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
 // permits is the size of a consumer's queue, and so the number of messages that the broker may send after a reconnect.

@@ -14,12 +14,13 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m))
 }
 
 // underTest is the client of this package.

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -28,7 +29,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	rmq.ResetLogger()
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
 // scene is a RocketMQ with an ACL, a topic, and a relay that counts the calls of the client under

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -37,7 +38,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	rmq.ResetLogger()
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m))
 }
 
 // keepLog adds the client's log, from now on, to the evidence.

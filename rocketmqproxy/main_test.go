@@ -7,6 +7,7 @@ import (
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,5 +18,5 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	rmq.ResetLogger()
-	os.Exit(m.Run())
+	os.Exit(tier.Cases(m, secondTier...))
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 // badInputConfig makes this test binary run the scenario below, with these

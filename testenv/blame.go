@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -78,7 +78,7 @@ func (e *Env) suspect() string {
 		return "the service"
 	}
 	module, _ := e.library()
-	namesLibrary := !e.ofSuite && (e.faults.Strict || tier.IsUsers())
+	namesLibrary := !e.ofSuite && (e.faults.Strict || packagename.IsUsers())
 	switch wrapper := e.c.Client.built().Path; {
 	case namesLibrary && module != wrapper:
 		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))

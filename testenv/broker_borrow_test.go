@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // hostClusters makes this process the host of its own clusters until the test ends.

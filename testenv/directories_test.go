@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // inDirectory makes this test binary run one of the scenarios below, in a directory for

@@ -21,7 +21,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -136,9 +135,6 @@ func New(t testing.TB, c Case) *Env {
 	}
 	if err := supervisor.Supported(); err != nil {
 		e.NotRun("%v", err)
-	}
-	if reason := tier.OmitsCase(c.Name); reason != "" {
-		e.Unsupported("%s", reason)
 	}
 	if c.Name == "" {
 		e.Note("the case has no Name: faultgate neither lists nor runs it by name")

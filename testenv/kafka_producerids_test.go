@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 func TestFreshKafkaAssignsAProducerIDAtTheFirstRequest(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 func TestMain(m *testing.M) {

@@ -15,12 +15,18 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetParallel(16)
+	tier.Second(
+		TestFranzGoManualCommits, TestFranzGoSyncCommits, TestFranzGoFlushing, TestFranzGoTransactSession,
+		TestFranzGoKeyed, TestFranzGoKeyedTrial, TestFranzGoKIP848, TestFranzGoKIP848Sweep,
+		TestFranzGoSweep, TestFranzGoExplore,
+	)
 	os.Exit(m.Run())
 }
 
@@ -39,6 +45,9 @@ func TestFranzGo(t *testing.T) {
 	t.Parallel()
 	c := adapter()
 	c.Features, c.API = franzFeatures, franzWithAPI().API
+	if tier.IsPlain() {
+		c.Claims = []string{"outage-under-load"} // The other claims are second tier.
+	}
 	kafkatest.Test(t, c)
 }
 

@@ -11,12 +11,17 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar/log"
 	"github.com/sirupsen/logrus"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetParallel(8)
+	tier.Second(
+		TestPulsarClientGoCumulative, TestPulsarClientGoShared, TestPulsarClientGoUnbatched, TestPulsarClientGoInterrupted,
+		TestPulsarClientGoSynchronous, TestPulsarClientGoRedirected, TestPulsarClientGoSweep, TestPulsarClientGoExplore,
+	)
 	os.Exit(m.Run())
 }
 
@@ -80,6 +85,9 @@ func TestPulsarClientGo(t *testing.T) {
 	t.Parallel() // with the other APIs, which would otherwise wait for the package's next turn
 	c := clientGo
 	c.Features, c.API = clientGoFeatures, clientGoWithAPI().API
+	if tier.IsPlain() {
+		c.Claims = []string{"outage-under-load"} // The other claims are second tier.
+	}
 	pulsartest.Test(t, c)
 }
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 

@@ -14,12 +14,16 @@ import (
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetParallel(4)
+	tier.Second(
+		TestRocketMQClientsOrdered, TestRocketMQClientsSimple, TestRocketMQClientsSweep, TestRocketMQClientsExplore,
+	)
 	os.Exit(m.Run())
 }
 
@@ -121,6 +125,9 @@ func TestRocketMQClients(t *testing.T) {
 	t.Parallel()
 	c := official()
 	c.Features, c.API = officialFeatures, officialWithAPI().API
+	if tier.IsPlain() {
+		c.Claims = []string{"outage-under-load"} // The other claims are second tier.
+	}
 	rocketmqtest.Test(t, c)
 }
 

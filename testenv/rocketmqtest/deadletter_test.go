@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 func TestOnlyDeadLettersThatNeverReachedTheClientAreExcused(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 func docker(t *testing.T, input []byte, args ...string) string {

@@ -5,6 +5,7 @@ package packagename
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime/debug"
 	"strings"
 
@@ -21,6 +22,14 @@ func OfTest() string {
 	}
 	dir, _ := os.Getwd()
 	return filepath.Base(dir)
+}
+
+// IsUsers reports whether the test that runs is in another module than this one.
+func IsUsers() bool {
+	type here struct{}
+	own := strings.TrimSuffix(reflect.TypeFor[here]().PkgPath(), "testenv/internal/packagename")
+	info, ok := debug.ReadBuildInfo()
+	return !ok || !strings.HasPrefix(info.Path, own)
 }
 
 // Of returns the last part of an import path, such as "example.com/orders/v2", without a major version. It

@@ -19,7 +19,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // Subject is the client under test.
@@ -180,9 +179,6 @@ func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with
 		KnownBad:   subject.KnownBad[c.Name],
 		KnownGood:  subject.KnownGood[c.Name],
 	})
-	if reason := tier.OmitsClaim(name, !c.IsFeature()); reason != "" {
-		env.Unsupported("%s", reason)
-	}
 	c.KnownBad = subject.KnownBad[c.Name]
 	s.Run(t, env, c, with)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // scheduled returns the findings that have a schedule, with their folders.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 // suite is the checkout that this package is in.

@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
 )
 
 func started(t *testing.T, broker string, orders Topic) *Broker {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/tier"
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 func TestContainerWithALoopbackOfItsOwnIsFound(t *testing.T) {

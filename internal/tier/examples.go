@@ -2,9 +2,6 @@ package tier
 
 import (
 	"os"
-	"path"
-	"reflect"
-	"runtime"
 	"testing"
 )
 
@@ -16,8 +13,7 @@ func RunExamples(t *testing.T, current **testing.T, examples ...func()) {
 		t.Skip("the examples run with BROKERFAULT_PROFILE=full")
 	}
 	for _, example := range examples {
-		name := runtime.FuncForPC(reflect.ValueOf(example).Pointer()).Name()
-		t.Run(path.Ext(name)[1:], func(t *testing.T) {
+		t.Run(nameOf(example), func(t *testing.T) {
 			*current = t
 			example()
 		})

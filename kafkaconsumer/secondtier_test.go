@@ -1,0 +1,11 @@
+package kafkaconsumer
+
+import "testing"
+
+// secondTier has the tests that plain go test leaves out.
+var secondTier = []func(*testing.T){
+	TestMemberThatCommitsEachRecordReadsOnAfterItsCoordinatorMoved,
+	TestLateMarkDoesNotRewindTheGroup,
+	TestConsumerReadsOnWithoutItsNearestBroker,
+	TestConsumerReadsWhatRetentionHasLeft,
+}

@@ -1,0 +1,10 @@
+package rocketmqlogin
+
+import "testing"
+
+// secondTier has the tests that plain go test leaves out.
+var secondTier = []func(*testing.T){
+	TestConsumerWithFormerSecretIsPatient,
+	TestProducerWithFormerSecretReportsIt,
+	TestProducerSendsWithNewSecret,
+}
