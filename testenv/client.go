@@ -1,12 +1,10 @@
 package testenv
 
 import (
-	"errors"
-	"io/fs"
-	"maps"
-	"slices"
+	"fmt"
+	"os"
 	"strings"
-	"sync"
+	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
@@ -89,18 +87,6 @@ func (e *Env) reportClient() {
 	e.say("client", "%s %s%s", e.c.Client.Module, e.c.Client.Version(), suffix)
 }
 
-var testsModule = sync.OnceValues(func() (*pins.Module, error) { return pins.Load(moduleRoot(built.Dir)) })
-
-var testedServices = sync.OnceValues(func() ([]*pins.Module, error) {
-	tests, err := testsModule()
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // A compiled test may run away from its source.
-	} else if err != nil {
-		return nil, err
-	}
-	return tests.Services()
-})
-
 // checkClient ends the test if its result would be about another client or version than the service uses.
 func (e *Env) checkClient() {
 	e.t.Helper()
@@ -108,19 +94,14 @@ func (e *Env) checkClient() {
 	if err := client.Validate(); err != nil {
 		e.endUnproven(evidence.BadScenario, "%v", err)
 	}
-	services, err := testedServices()
+	warning, err := client.CheckShipped(e.ctx, e.clientBroker())
 	if err != nil {
-		e.endUnproven(evidence.BadSettings, "find the service of the tests module: %v", err)
-	}
-	if len(services) == 0 {
-		return
-	}
-	build, err := client.Build(e.clientBroker())
-	if err != nil {
-		e.Note("the client's dependencies are not compared with the service's versions: %v", err)
-	}
-	tests, _ := testsModule()
-	if err := tests.Check(e.ctx, services, build, slices.Collect(maps.Keys(evidence.ChosenClients()))); err != nil {
 		e.endUnproven(evidence.BadSettings, "%v", err)
+	}
+	if warning != "" {
+		e.Note("warning: %s", warning)
+		if !testing.Verbose() { // The log of a passing test is not shown.
+			fmt.Fprintf(os.Stderr, "warning: %s: %s\n", e.t.Name(), warning)
+		}
 	}
 }

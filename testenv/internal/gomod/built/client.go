@@ -142,11 +142,11 @@ func speaksTo(module, broker string) bool {
 	return slices.ContainsFunc(library.All, func(l library.Library) bool { return evidence.SpeaksTo(module, cmp.Or(broker, l.Broker)) })
 }
 
-// Build returns the client modules in the test binary. If go list fails, it returns what the symbol shows, and the error.
-func (c Client) Build(broker string) (pins.Build, error) {
+// build returns the client modules in the test binary. If go list fails, it returns what the symbol shows, and the error.
+func (c Client) build(broker string) (pins.Build, error) {
 	g, err := load()
 	own := cmp.Or(g.moduleOf(c.Path), c.Path)
-	b := pins.Build{Clients: []string{own}, Sources: map[string]pins.Source{}}
+	b := pins.Build{Clients: []string{own}, Sources: map[string]pins.Source{}, Replaced: g.replaced}
 	for _, d := range c.Under(broker) {
 		b.Clients = append(b.Clients, d.Module)
 	}

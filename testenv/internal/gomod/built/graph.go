@@ -35,6 +35,9 @@ type graph struct {
 	replaced map[string]string
 }
 
+// listTimeout limits the commands that read the versions.
+const listTimeout = 2 * time.Minute
+
 var load = sync.OnceValues(func() (graph, error) {
 	args := []string{"list", "-e", "-deps", "-test", "-buildvcs=false", "-json=ImportPath,Imports,Module,DepOnly"}
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -44,7 +47,7 @@ var load = sync.OnceValues(func() (graph, error) {
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, "go", append(args, ".")...)

@@ -19,6 +19,8 @@ type Build struct {
 	Clients []string
 	// Sources has the modules that the test imports, other than through the harness.
 	Sources map[string]Source
+	// Replaced has the required version of each module that a replace directive applies to.
+	Replaced map[string]string
 }
 
 // Check returns an error unless the build has the client versions of one of the services. The error ends with the
@@ -50,10 +52,11 @@ func (m *Module) Check(ctx context.Context, services []*Module, b Build, chosen 
 	return first
 }
 
+func isChosen(module string, chosen []string) bool {
+	return slices.ContainsFunc(chosen, func(c string) bool { return library.Current(c) == library.Current(module) })
+}
+
 func (m *Module) compare(s *Module, b Build, chosen []string) error {
-	isChosen := func(module string) bool {
-		return slices.ContainsFunc(chosen, func(c string) bool { return library.Current(c) == library.Current(module) })
-	}
 	var pins []Dependency
 	var differences []string
 	if len(chosen) == 0 { // Otherwise faultgate has chosen the dependencies too.
@@ -61,7 +64,7 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 	}
 	for _, client := range b.Clients {
 		path := s.PathOf(client)
-		if path == "" || isChosen(client) || client == m.Path {
+		if path == "" || isChosen(client, chosen) || client == m.Path {
 			continue
 		}
 		if path != client {
@@ -70,7 +73,7 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 		}
 		for _, module := range slices.Sorted(maps.Keys(b.Sources)) {
 			got, want := b.Sources[module], s.Source(module)
-			if PartOf(module, client) && module != m.Path && !isChosen(module) && want != (Source{}) && !want.Same(got) {
+			if PartOf(module, client) && module != m.Path && !isChosen(module, chosen) && want != (Source{}) && !want.Same(got) {
 				pins = append(pins, Dependency{module, want})
 				differences = append(differences, difference(module, got, want))
 			}

@@ -134,10 +134,11 @@ func anyPackage(root string, match func(*build.Package) bool) bool {
 	return found
 }
 
+// Harness is the module path of brokerfault.
+var Harness = strings.TrimSuffix(reflect.TypeFor[Module]().PkgPath(), "/testenv/internal/gomod/pins")
+
 // IsBrokerfault reports whether a module or package path belongs to this project.
-func IsBrokerfault(path string) bool {
-	return Within(path, strings.TrimSuffix(reflect.TypeFor[Module]().PkgPath(), "/testenv/internal/gomod/pins"))
-}
+func IsBrokerfault(path string) bool { return Within(path, Harness) }
 
 // Within reports whether path is root or is below it.
 func Within(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }

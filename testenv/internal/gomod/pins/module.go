@@ -57,16 +57,22 @@ func (m *Module) Source(path string) Source {
 	if path == m.Path {
 		return Source{Dir: m.Dir}
 	}
+	version := m.selected(path)
+	if version == "" {
+		return Source{}
+	}
+	return m.replacement(path, version)
+}
+
+// selected returns the highest version that the module or its workspace requires, or "".
+func (m *Module) selected(path string) string {
 	version := m.required(path)
 	for _, peer := range m.peers {
 		if v := peer.required(path); semver.Compare(v, version) > 0 {
 			version = v
 		}
 	}
-	if version == "" {
-		return Source{}
-	}
-	return m.replacement(path, version)
+	return version
 }
 
 // replacement applies the use and replace directives to a required version, in the go command's order.

@@ -27,6 +27,12 @@ func (all files) write(t *testing.T) string {
 	t.Setenv("GOPROXY", "off")
 	t.Setenv("GOMODCACHE", t.TempDir())
 	root := t.TempDir()
+	all.writeIn(t, root)
+	return root
+}
+
+func (all files) writeIn(t *testing.T, root string) {
+	t.Helper()
 	for name, text := range all {
 		if base := filepath.Base(name); (base == "go.mod" || base == "go.work") && !strings.Contains(text, ";go 1.") {
 			text += ";go 1.26"
@@ -35,7 +41,6 @@ func (all files) write(t *testing.T) string {
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 	}
-	return root
 }
 
 // load returns the module in the directory t, and its services.
@@ -115,7 +120,9 @@ func TestCheckGivesTheCommandThatPinsTheServicesVersions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tests, services := tt.files.load(t)
-			b := Build{[]string{franz}, map[string]Source{franz: {Version: "v1.20.6"}, kmsg: {Version: "v1.12.0"}, sarama: {Version: "v1.62.0"}}}
+			b := Build{Clients: []string{franz}, Sources: map[string]Source{
+				franz: {Version: "v1.20.6"}, kmsg: {Version: "v1.12.0"}, sarama: {Version: "v1.62.0"},
+			}}
 			if err := tests.Check(t.Context(), services, b, strings.Fields(tt.chosen)); tt.want == "" {
 				require.NoError(t, err)
 			} else {

@@ -11,6 +11,18 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
+// Root returns the nearest directory at or above dir that has a go.mod, or dir itself if there is none.
+func Root(dir string) string {
+	for at := dir; ; at = filepath.Dir(at) {
+		if exists(at, "go.mod") {
+			return at
+		}
+		if at == filepath.Dir(at) {
+			return dir
+		}
+	}
+}
+
 // Load reads the tests module whose go.mod is in dir.
 func Load(dir string) (*Module, error) {
 	dir, err := filepath.Abs(dir)
@@ -21,11 +33,18 @@ func Load(dir string) (*Module, error) {
 }
 
 // reader reads module files on behalf of the tests module in a directory.
-type reader struct{ tests string }
+type reader struct {
+	tests string
+	// committed, if it is not nil, reads the last commit in place of the working tree.
+	committed func(path string) ([]byte, error)
+}
 
 // read returns a file's content, and makes go test's result cache depend on it. The cache ignores files whose
 // paths do not begin with the tests module's directory, so the file is opened as TESTS/../FILE.
 func (r reader) read(path string) ([]byte, error) {
+	if r.committed != nil {
+		return r.committed(path)
+	}
 	from, errFrom := filepath.EvalSymlinks(r.tests)
 	if rel, err := filepath.Rel(from, path); err == nil && errFrom == nil {
 		path = r.tests + string(filepath.Separator) + rel
@@ -60,6 +79,9 @@ func (r reader) load(dir string) (*Module, error) {
 			continue
 		}
 		peer, err := r.gomod(member)
+		if errors.As(err, new(notCommittedError)) {
+			continue // It is in another repository.
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -68,8 +90,9 @@ func (r reader) load(dir string) (*Module, error) {
 	return m, nil
 }
 
-func (r reader) gomod(dir string) (*Module, error) {
-	path := filepath.Join(dir, "go.mod")
+func (r reader) gomod(dir string) (*Module, error) { return r.parse(filepath.Join(dir, "go.mod")) }
+
+func (r reader) parse(path string) (*Module, error) {
 	text, err := r.read(path)
 	if err != nil {
 		return nil, err
@@ -78,7 +101,7 @@ func (r reader) gomod(dir string) (*Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Module{Path: modfile.ModulePath(text), Dir: dir, file: f, reader: r}, nil
+	return &Module{Path: modfile.ModulePath(text), Dir: filepath.Dir(path), file: f, reader: r}, nil
 }
 
 // gowork returns the go.work that GOWORK names, or the nearest one at or above dir, or nil.

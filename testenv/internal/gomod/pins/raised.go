@@ -1,0 +1,137 @@
+package pins
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+)
+
+// Baseline shows whether importing brokerfault has raised the client of a service whose cases are in its own module.
+type Baseline struct {
+	// harness is brokerfault's go.mod, and committed is the service's module in the last commit.
+	harness, committed *Module
+	// err says why one of them is nil.
+	err error
+}
+
+// Baseline reads brokerfault's requirements, and the module's requirements in the last commit. It needs no network.
+func (m *Module) Baseline(ctx context.Context) Baseline {
+	harness, errHarness := m.loadHarness(ctx)
+	committed, err := reader{tests: m.Dir, committed: func(path string) ([]byte, error) { return m.readCommitted(ctx, path) }}.load(m.Dir)
+	if err == nil {
+		err = errHarness
+	}
+	return Baseline{harness, committed, err}
+}
+
+// Check returns an error if brokerfault's requirement has raised a client module of the build above its version in the
+// last commit. It returns a warning if that may have happened, but one of the versions is unknown.
+func (base Baseline) Check(b Build, chosen []string) (warning string, err error) {
+	var raised, upgrades, unknown []string
+	for _, module := range b.selectedByGo(chosen) {
+		got := b.Sources[module]
+		if base.harness != nil && base.harness.required(module) != got.Version {
+			continue // Something else requires this version.
+		}
+		switch was := base.committed; {
+		case was == nil, was.selected(module) == "" && !was.listsAll():
+			unknown = append(unknown, module+" "+got.Version)
+		case was.selected(module) == "", was.Source(module).Same(got), semver.Compare(was.selected(module), got.Version) >= 0:
+		case base.harness == nil:
+			unknown = append(unknown, module+" "+got.Version)
+		default:
+			raised = append(raised, fmt.Sprintf("%s from %s to %s", module, was.Source(module), got))
+			upgrades = append(upgrades, module+"@"+got.Version)
+		}
+	}
+	newModule := "faultgate new -client " + b.libraryName() + " -issue URL"
+	if len(raised) > 0 {
+		return "", fmt.Errorf("the test is not built with the versions in the last commit, because brokerfault's requirements have raised %s. "+
+			"To test what you ship, undo the import of brokerfault, and move the case to a tests module, which this command creates: %s. "+
+			"To ship the newer versions, run go get %s, and commit go.mod",
+			strings.Join(raised, ", and "), newModule, strings.Join(upgrades, " "))
+	}
+	if len(unknown) == 0 {
+		return "", nil
+	}
+	reason := base.err
+	if reason == nil {
+		reason = errors.New("the committed go.mod does not list its indirect requirements")
+	}
+	return fmt.Sprintf("the test is built with %s, and brokerfault's requirements may have raised what you ship (%v). "+
+		"A tests module keeps your versions; to create one, run this in your service's directory: %s",
+		strings.Join(unknown, " and "), reason, newModule), nil
+}
+
+// selectedByGo returns the client modules whose versions follow from requirements, and not from a replace directive or
+// from faultgate's choice.
+func (b Build) selectedByGo(chosen []string) []string {
+	clients := b.Clients
+	if clients[0] == "" { // The case names no client.
+		clients = library.Paths()
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.Sources)), func(module string) bool {
+		isTested := slices.ContainsFunc(clients, func(c string) bool {
+			return b.Sources[c] != Source{} && PartOf(module, c) && !isChosen(c, chosen)
+		})
+		_, isReplaced := b.Replaced[module]
+		return !isTested || isReplaced || isChosen(module, chosen) || b.Sources[module].Version == ""
+	})
+}
+
+// libraryName returns the name of the build's library for faultgate new, or a placeholder.
+func (b Build) libraryName() string {
+	for _, client := range b.Clients {
+		if _, ok := library.Of(client); ok {
+			return evidence.LibraryName(client)
+		}
+	}
+	return "LIBRARY"
+}
+
+// loadHarness reads the go.mod of the brokerfault that the module is built with. A vendor directory lacks that file.
+func (m *Module) loadHarness(ctx context.Context) (*Module, error) {
+	cmd := exec.CommandContext(ctx, "go", "list", "-mod=readonly", "-e", "-m", "-f={{.GoMod}}", Harness)
+	cmd.Dir, cmd.Env = m.Dir, append(os.Environ(), "GOPROXY=off")
+	out, _ := cmd.Output() // After an error, the output is empty.
+	path := string(bytes.TrimSpace(out))
+	if path == "" {
+		return nil, errors.New("brokerfault's go.mod is not in the module cache")
+	}
+	return m.reader.parse(path)
+}
+
+// readCommitted returns a file's content in the last commit of the module's repository.
+func (m *Module) readCommitted(ctx context.Context, path string) ([]byte, error) {
+	rel, err := filepath.Rel(m.Dir, path)
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, "git", "-C", m.Dir, "cat-file", "blob", "HEAD:./"+filepath.ToSlash(rel))
+	// A hook may inherit GIT_DIR, with which git takes any directory for the top of the repository.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "GIT_DIR=") })
+	text, err := cmd.Output()
+	if err != nil {
+		return nil, notCommittedError(rel)
+	}
+	return text, nil
+}
+
+// notCommittedError names a file that git cannot read from the last commit, for whatever reason.
+type notCommittedError string
+
+func (e notCommittedError) Error() string { return "git finds no committed " + string(e) }
+func (e notCommittedError) Unwrap() error { return fs.ErrNotExist }
