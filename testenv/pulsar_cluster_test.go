@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
@@ -45,8 +46,8 @@ func BenchmarkPulsarCluster(b *testing.B) {
 	start := func(brokers int) started {
 		return measureStart(b, func(e *Env) *Broker { return e.StartPulsar(PulsarSpec{Brokers: brokers}).Broker }, nil)
 	}
-	// The first start records its classes, and the second creates the archive. With -short they must exist.
-	for i := 0; i < 2 && !testing.Short(); i++ {
+	// The first start records its classes, and the last creates the archive. With -short they must exist.
+	for i := 0; i <= headstart.StartsUntilArchive && !testing.Short(); i++ {
 		start(0)
 		start(2)
 	}

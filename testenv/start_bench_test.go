@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -83,8 +84,8 @@ func BenchmarkStart(b *testing.B) {
 		b.Run(kind.name, func(b *testing.B) {
 			tuned := func(e *Env) *Broker { return kind.start(e, nil) }
 			asShipped := func(e *Env) *Broker { return kind.start(e, leftOut(kind.added)) }
-			// The first start writes its classes down, the second makes the archive.
-			for range 2 {
+			// The first start lists its classes, and the last creates the archive.
+			for range 1 + headstart.StartsUntilArchive {
 				measureStart(b, tuned, nil)
 			}
 			// What its setup makes is there for the official one, too.

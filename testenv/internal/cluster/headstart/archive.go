@@ -31,20 +31,20 @@ type Program struct {
 	Jars []string
 }
 
-// Archive returns the path of the program's class-data archive, and creates the archive from the
-// saved class list if it is missing or was changed. The path is empty if there is no list yet, or
+// Archive returns the path of the program's class-data archive for one start, and creates the archive from
+// the saved class list if it is missing or was changed. The path is empty if no archive is due yet, or
 // if Java could not create the archive, which is retried once an hour.
 func (s Store) Archive(ctx context.Context, p Program) (path string, err error) {
-	list, there := s.Classes(p.Main)
-	if !there {
-		return "", nil
-	}
+	list, isDue := s.CountStart(p.Main)
 	name, err := p.archive()
 	if err != nil {
 		return "", err
 	}
 	if s.sealed(name) {
 		return s.use(name), nil
+	}
+	if !isDue {
+		return "", nil
 	}
 	lock := flock.New(s.path(p.Main + ".lock"))
 	if _, err := lock.TryLockContext(ctx, lockPoll); err != nil {

@@ -2,10 +2,19 @@ package headstart
 
 import (
 	"bytes"
+	"os"
 )
 
-// listSuffix ends the name of a list of classes.
-const listSuffix = ".classes"
+const (
+	// listSuffix ends the name of a list of classes.
+	listSuffix = ".classes"
+	// startsSuffix ends the name of a file that has one byte for each start with a known list.
+	startsSuffix = ".starts"
+)
+
+// StartsUntilArchive is the number of starts with a known list of classes, the last of which creates the archive. An
+// archive costs as much CPU time as it saves in about six starts, so a version that is rarely used is faster without one.
+const StartsUntilArchive = 6
 
 // Record returns the JVM flag that writes a list of the classes a program loads to a file.
 func Record(file string) string { return "-XX:DumpLoadedClassList=" + file }
@@ -31,6 +40,22 @@ func Dump(list, archive, classPath string) []string {
 // there is false if no list has been saved.
 func (s Store) Classes(main string) (path string, there bool) {
 	return s.path(main + listSuffix), s.sealed(main + listSuffix)
+}
+
+// CountStart counts a start of a program. It returns the path of its list of classes, and reports whether an
+// archive is due.
+func (s Store) CountStart(main string) (list string, isDue bool) {
+	list, there := s.Classes(main)
+	if !there {
+		return list, false
+	}
+	starts, _ := os.ReadFile(s.path(main + startsSuffix))
+	if len(starts)+1 >= StartsUntilArchive {
+		return list, true
+	}
+	// A count that is lost, to an error or to a concurrent start, only delays the archive.
+	_ = s.write(main+startsSuffix, append(starts, '.'))
+	return list, false
 }
 
 // KeepClasses saves the list of a program that has none yet.

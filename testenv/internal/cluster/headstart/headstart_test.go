@@ -42,7 +42,16 @@ func store(t *testing.T, j *java) (Store, Program) {
 	return New(dir, "key", j.run), Program{Main: main, Java: "java", Build: "17.0.1", Jars: []string{jar}}
 }
 
-func TestArchiveIsMadeOnceOfTheFirstStartsClasses(t *testing.T) {
+// makeDue saves a list of classes, and counts starts until the next one creates the archive.
+func makeDue(t *testing.T, s Store) {
+	t.Helper()
+	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
+	for range StartsUntilArchive - 1 {
+		s.CountStart(main)
+	}
+}
+
+func TestArchiveIsMadeOnceAndOnlyAfterSeveralStarts(t *testing.T) {
 	j := &java{}
 	s, p := store(t, j)
 	path, err := s.Archive(t.Context(), p)
@@ -56,6 +65,11 @@ func TestArchiveIsMadeOnceOfTheFirstStartsClasses(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "java/lang/Object id: 0\n", string(text))
 
+	for range StartsUntilArchive - 1 {
+		path, err = s.Archive(t.Context(), p)
+		require.NoError(t, err)
+		require.Empty(t, path, "it would cost more than it has saved")
+	}
 	for range 2 {
 		path, err = s.Archive(t.Context(), p)
 		require.NoError(t, err)
@@ -67,7 +81,7 @@ func TestArchiveIsMadeOnceOfTheFirstStartsClasses(t *testing.T) {
 func TestDamagedArchiveIsMadeAnew(t *testing.T) {
 	j := &java{}
 	s, p := store(t, j)
-	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
+	makeDue(t, s)
 	path, err := s.Archive(t.Context(), p)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, []byte("cut"), 0o644))
@@ -82,7 +96,7 @@ func TestDamagedArchiveIsMadeAnew(t *testing.T) {
 func TestArchiveIsOfOneBuildOfJavaAndOfTheJarsAsTheyAre(t *testing.T) {
 	j := &java{}
 	s, p := store(t, j)
-	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
+	makeDue(t, s)
 	first, err := s.Archive(t.Context(), p)
 	require.NoError(t, err)
 
@@ -105,7 +119,7 @@ func TestArchiveThatJavaCannotMakeIsTriedOnceAndIsNoError(t *testing.T) {
 	s, p := store(t, j)
 	var said []string
 	s.Progress = func(format string, _ ...any) { said = append(said, format) }
-	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
+	makeDue(t, s)
 	for range 2 {
 		path, err := s.Archive(t.Context(), p)
 		require.NoError(t, err)
@@ -129,7 +143,7 @@ func TestArchiveThatJavaCannotMakeIsTriedOnceAndIsNoError(t *testing.T) {
 
 func TestDamagedListIsNotUsedAndKeptAnew(t *testing.T) {
 	s, _ := store(t, &java{})
-	require.NoError(t, s.KeepClasses(main, []byte("A\n")))
+	makeDue(t, s)
 	list, _ := s.Classes(main)
 	require.NoError(t, os.WriteFile(list, []byte("x"), 0o644))
 	_, there := s.Classes(main)

@@ -22,11 +22,11 @@ import (
 // classList is the file to which a node without an archive writes the classes that it loads.
 const classList = home + "/classes.txt"
 
-// withClasses adds the class-data archive of a main class to an image that was built here, if its class list is
-// known. An error only makes starts slower, so it is reported as progress.
+// withClasses adds the class-data archive of a main class to an image that was built here, once that is
+// due. An error only makes starts slower, so it is reported as progress.
 func (r *Runtime) withClasses(ctx context.Context, plain image, main string, report progress) image {
-	list, known := headstart.New(r.cache.Dir, plain.key, nil).Classes(main)
-	if !known || plain.given != nil {
+	list, isDue := headstart.New(r.cache.Dir, plain.key, nil).CountStart(main)
+	if !isDue || plain.given != nil {
 		return plain
 	}
 	ref, err := r.classImage(ctx, plain.ref, main, list, report)

@@ -64,7 +64,11 @@ func TestDefaultBaseImageHasTheJavaOfTheBroker(t *testing.T) {
 func TestImageOfANodeHasOnlyItsOwnClassArchive(t *testing.T) {
 	r := &Runtime{engine: fakeEngine(t), base: "base", cache: &dist.Cache{Dir: t.TempDir()}, session: &supervisor.Session{}}
 	imageAfter := func(main string) string {
-		require.NoError(t, headstart.New(r.cache.Dir, zookeeperBill.Key(), nil).KeepClasses(main, []byte("A\n")))
+		store := headstart.New(r.cache.Dir, zookeeperBill.Key(), nil)
+		require.NoError(t, store.KeepClasses(main, []byte("A\n")))
+		for range headstart.StartsUntilArchive {
+			store.CountStart(main)
+		}
 		advertised := func(string, string) string { return "" }
 		nodes, err := r.Place(t.Context(), runtime.Placement{Nodes: []broker.Node{zookeeper(1, 1)}, Advertised: advertised})
 		require.NoError(t, err)
