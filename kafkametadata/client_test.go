@@ -16,7 +16,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetBrokers(3)
+	testenv.SetBrokers(2)
 	os.Exit(tier.Cases(m))
 }
 

@@ -20,7 +20,7 @@ import (
 var underTest = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}
 
 func TestMain(m *testing.M) {
-	testenv.SetBrokers(4)
+	testenv.SetBrokers(2)
 	os.Exit(tier.Cases(m))
 }
 

@@ -16,6 +16,7 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:      "kafkatxn/exactly-once",
 		Claim:     "a transactional consume-transform-produce loop processes each record exactly once while brokers are killed and paused",
+		Shares:    true,
 		KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 		KnownBad: []testenv.Combination{{
 			Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: resumes, Open: notReported,
@@ -32,7 +33,7 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 		faults = append(faults, faults...)
 	}
 	for _, fault := range faults {
-		hit := env.Inject(fault(f.kafka.Node(f.coordinator(ofTransaction, pipelineID))))
+		hit := env.Inject(fault(f.kafka.Node(f.coordinator(ofTransaction, f.id(pipelineID)))))
 		env.Within(resumes, 60*time.Second, p.reaches(p.out.Distinct()+ahead/2))
 		hit.Heal()
 		env.Recovers("records flow again", 60*time.Second, p.reaches(p.out.Distinct()+ahead))

@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	input, output = "input", "output"
 	// perBatch is how many records are fed in one batch, and the maximum in a transaction.
 	perBatch = 100
 	// ahead is how many records the feeder may be ahead of the pipeline.
@@ -27,6 +26,9 @@ const (
 // pipeline consumes input, and produces each record to output, in transactions.
 type pipeline struct {
 	*fixture
+	// input and output are topics.
+	input, output string
+
 	fed      ledger.Ledger // the records of input, all with one key
 	out      *ledger.Reader
 	feeding  atomic.Bool
@@ -37,15 +39,15 @@ type pipeline struct {
 }
 
 func (f *fixture) pipeline() *pipeline {
-	p := &pipeline{fixture: f}
+	p := &pipeline{fixture: f, input: f.env.UniqueName("input"), output: f.env.UniqueName("output")}
 	p.out = p.fed.Reader()
-	f.createTopic(input, 3)
-	f.createTopic(output, 3)
+	f.createTopic(p.input, 3)
+	f.createTopic(p.output, 3)
 	p.feeding.Store(true)
 	// These two clients are not under test, and have short timeouts for a broker that hangs.
-	feeder := f.client("feeder", kgo.DefaultProduceTopic(input),
+	feeder := f.client("feeder", kgo.DefaultProduceTopic(p.input),
 		kgo.ProduceRequestTimeout(3*time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
-	checker := f.client("checker", kgo.ConsumeTopics(output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	checker := f.client("checker", kgo.ConsumeTopics(p.output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
 	f.env.Go(func(ctx context.Context) { p.feed(ctx, feeder) })
 	f.env.Go(p.transform)
@@ -99,8 +101,9 @@ func (p *pipeline) transform(ctx context.Context) {
 
 func (p *pipeline) session(ctx context.Context) error {
 	s, err := kgo.NewGroupTransactSession(p.options("session",
-		kgo.TransactionalID(pipelineID), kgo.TransactionTimeout(30*time.Second),
-		kgo.ConsumerGroup(pipelineID), kgo.ConsumeTopics(input), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.TransactionalID(p.id(pipelineID)), kgo.TransactionTimeout(30*time.Second),
+		kgo.ConsumerGroup(p.id(pipelineID)), kgo.ConsumeTopics(p.input),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(500*time.Millisecond), kgo.RequestTimeoutOverhead(2*time.Second),
 		// A Produce request to a broker that hangs times out after this time plus the overhead,
@@ -128,7 +131,7 @@ func (p *pipeline) session(ctx context.Context) error {
 		}
 		var lost error
 		f.EachRecord(func(r *kgo.Record) {
-			s.Produce(ctx, &kgo.Record{Topic: output, Value: r.Value}, func(_ *kgo.Record, err error) {
+			s.Produce(ctx, &kgo.Record{Topic: p.output, Value: r.Value}, func(_ *kgo.Record, err error) {
 				if err != nil {
 					lost = err // End waits for all of these
 				}

@@ -16,6 +16,7 @@ var killedWhileBlocked = testenv.Case{
 	Name:   "pulsarquota/killed-while-blocked",
 	Claim:  "a producer that is blocked while the broker is killed and restarted sends again after the backlog is cleared",
 	Shares: true,
+	Cohort: "killed",
 	KnownBad: []testenv.Combination{
 		{
 			Client: "v0.18.0", Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
@@ -68,6 +69,7 @@ var closesWhileGone = testenv.Case{
 	Issue:  "https://github.com/apache/pulsar-client-go/issues/1190",
 	Client: underTest,
 	Shares: true,
+	Cohort: "killed",
 }
 
 func TestFlushAndCloseReturnWhileBrokerIsGone(t *testing.T) {

@@ -25,7 +25,8 @@ var underTest = testenv.Client{Module: "github.com/apache/rocketmq-clients/golan
 var logFile string
 
 func TestMain(m *testing.M) {
-	testenv.SetBrokers(3)
+	// The cases that restart or pause a node take turns on one cluster, because another costs three JVMs.
+	testenv.SetBrokers(1)
 	// The client uses TLS by default, which a relay cannot read.
 	rmq.EnableSsl = false
 	dir, err := testenv.ProcessDir()

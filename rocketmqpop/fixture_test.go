@@ -62,12 +62,13 @@ var proxySettings = map[string]string{
 
 // longPollsFastRenewal are additional settings of the proxy for some tests. Polls may take 20 s, and
 // messages that are invisible for 4 s are renewed every half second if their receive requests
-// that. Both are in one map so that these tests share a broker.
+// that. Groups are refreshed at the default interval. All are in one map so that these tests share a broker.
 var longPollsFastRenewal = map[string]string{
 	"grpcClientConsumerMaxLongPollingTimeoutMillis": "20000",
 	"defaultInvisibleTimeMills":                     "4000",
 	"renewAheadTimeMillis":                          "3000",
 	"renewSchedulePeriodMillis":                     "500",
+	"subscriptionGroupConfigCacheRefreshSeconds":    "20",
 }
 
 // mergeSettings merges maps of settings; for equal names the last one wins.

@@ -75,6 +75,7 @@ var brokerRestarted = testenv.Case{
 	Issue:  "https://github.com/apache/rocketmq/issues/9170",
 	Client: underTest,
 	Shares: true,
+	Cohort: "broker restarted",
 }
 
 func TestConsumersGoOnAfterBrokerRestart(t *testing.T) {

@@ -21,24 +21,27 @@ var groupForgotten = testenv.Case{
 	Name:   "rocketmqpop/group-forgotten",
 	Claim:  "an orderly group keeps its order when the proxy has forgotten it in an outage of the broker",
 	Client: testenv.NoClient,
+	Shares: true,
 	KnownBad: []testenv.Combination{
 		{Broker: "5.5.1", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
 		{Broker: "5.5.0", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
 	},
 }
 
-// The proxy has its default settings here, and forgets the group up to 20 s after its last
-// refresh.
+// The proxy refreshes its groups at the default interval here, and forgets the group up to 20 s after its
+// last refresh.
 func TestOrderIsKeptAlthoughProxyForgotGroup(t *testing.T) {
 	t.Parallel()
-	o := newOutage(t, groupForgotten, map[string]string{"subscriptionGroupConfigCacheRefreshSeconds": "20"})
+	o := newOutage(t, groupForgotten, longPollsFastRenewal)
+	stopped := o.env.Inject(o.broker.BrokerNode().Stop())
 	o.env.Inject(testenv.Fault{
 		Name:        "the proxy forgets the group",
 		Apply:       func(context.Context) error { return nil }, // the proxy refreshes by itself
 		Bites:       func(ctx context.Context) error { return o.first.heartbeatIs(ctx, v2.Code_ILLEGAL_CONSUMER_GROUP) },
 		BitesWithin: 40 * time.Second,
 	})
-	o.end()
+	stopped.Heal()
+	o.requireOrder()
 }
 
 var groupRemembered = testenv.Case{
@@ -46,16 +49,17 @@ var groupRemembered = testenv.Case{
 	Claim:  "an orderly group keeps its order through an outage of the broker in which the proxy does not forget it",
 	Client: testenv.NoClient,
 	Shares: true,
+	Cohort: "broker restarted",
 }
 
 func TestOrderIsKeptWhereProxyRemembersGroup(t *testing.T) {
 	t.Parallel()
 	o := newOutage(t, groupRemembered, nil)
-	o.stopped.Heal()
+	o.env.Inject(o.broker.BrokerNode().Restart())
 	o.env.Within("the proxy knows the group", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return o.first.heartbeatIs(ctx, v2.Code_OK)
 	}))
-	o.end()
+	o.requireOrder()
 }
 
 // outage is an outage of the broker, with consumers of an orderly group that wait for each
@@ -63,10 +67,10 @@ func TestOrderIsKeptWhereProxyRemembersGroup(t *testing.T) {
 type outage struct {
 	*fixture
 	first, second *popper
-	stopped       *testenv.Injected
 }
 
-// newOutage stops the broker after it has checked that the order is kept.
+// newOutage checks that the order is kept before the outage. The test then has to stop the broker rather than
+// kill it, so that it saves all acknowledgements.
 func newOutage(t *testing.T, k testenv.Case, proxy map[string]string) *outage {
 	t.Helper()
 	env := testenv.New(t, k)
@@ -79,14 +83,11 @@ func newOutage(t *testing.T, k testenv.Case, proxy map[string]string) *outage {
 	env.Within("a message is being consumed", 10*time.Second, o.takes(o.first, &consumed, 0))
 	env.Within(orderKept+", before the fault", 5*time.Second, testenv.NoRetry(o.second.waits))
 	require.NoError(t, o.first.ack(env.Context(), consumed...))
-	// The broker is stopped, not killed, so that it saves all acknowledgements.
-	o.stopped = env.Inject(o.broker.BrokerNode().Stop())
 	return o
 }
 
-// end restarts the broker, and requires that the order is kept.
-func (o *outage) end() {
-	o.stopped.Heal()
+// requireOrder requires that the order is kept after the outage.
+func (o *outage) requireOrder() {
 	var consumed []*v2.Message
 	o.env.Within("a message is being consumed again", 15*time.Second, o.takes(o.first, &consumed, 1))
 	o.env.Named("queue/locked").Recovers(orderKept, 10*time.Second, testenv.NoRetry(o.second.waits))
