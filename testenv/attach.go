@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
@@ -137,5 +138,5 @@ func (b *Broker) detach() {
 	e.t.Helper()
 	defer b.attached.Close()
 	e.bounded("leave "+b.name+" running", readyLimit, func(ctx context.Context) error { return b.attached.Restore(ctx, readyLimit) })
-	e.bounded("delete what the test has created on "+b.name, e.scaled(2*topicLimit), b.attached.DeleteCreated)
+	e.bounded("delete what the test has created on "+b.name, e.scaled(2*kafka.TopicLimit), b.attached.DeleteCreated)
 }

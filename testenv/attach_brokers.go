@@ -1,15 +1,10 @@
 package testenv
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -23,39 +18,22 @@ import (
 func (e *Env) AttachKafka(a Attached) *Kafka {
 	e.t.Helper()
 	spec := e.checkAttached("kafka", a)
-	k := e.newKafka()
-	k.topology = new(kafka.Topology)
-	k.terminatesTLS = spec.TLS != nil
+	k := newKafka(e)
+	k.control.TerminatesTLS = spec.TLS != nil
 	// A link that presents the user's certificate must not admit everybody.
-	isMutual := k.terminatesTLS && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
-	k.security.Require(k.terminatesTLS, isMutual, "")
-	faults := func(l *link.Link) link.Inspector { return k.sent.at(l).Watch(k.wire.Inspect) }
-	k.Broker = e.attachTo(spec, attached.Kafka(spec, k.security, faults), plan{
+	isMutual := k.control.TerminatesTLS && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
+	k.control.Security.Require(k.control.TerminatesTLS, isMutual, "")
+	faults := func(l *link.Link) link.Inspector { return k.sent.at(l).Watch(k.control.Wire.Inspect) }
+	k.Broker = e.attachTo(spec, attached.Kafka(spec, k.control.Security, faults), plan{
 		name:        "kafka",
 		frames:      k.readableFrames,
 		rejection:   k.rejection,
-		countErrors: func() { k.wire.CountErrors(kafkaframes.IsError) },
+		countErrors: func() { k.control.Wire.CountErrors(kafkaframes.IsError) },
 	})
-	k.version = k.attached.KafkaRelease()
+	k.control.Target, k.control.Attached, k.control.Created = target{view{k.Broker}}, k.attached, &k.attached.Created
+	k.control.Version = k.attached.KafkaRelease()
 	k.openReference()
 	return k
-}
-
-// createOwnTopic creates a topic on an attached broker, and has it deleted when the test ends.
-func (k *Kafka) createOwnTopic(ctx context.Context, t kafka.Topic) error {
-	// After a lost response, createTopic would take a topic that exists for its own.
-	known, err := k.metadataOf(ctx, k.anyAdmin(), t.Name)
-	if err != nil {
-		return fmt.Errorf("check that it is new: %w", err)
-	}
-	if kafka.FindPartition(known, t.Name, 0) != nil {
-		return kerr.TopicAlreadyExists
-	}
-	if err := k.createTopic(ctx, t); err != nil {
-		return err
-	}
-	k.attached.Created.Add(t.Name, func(ctx context.Context) error { return k.DeleteTopic(ctx, t.Name) })
-	return nil
 }
 
 // AttachPulsar is [Env.AttachKafka] for Pulsar's brokers or its proxy. The IDs of [Pulsar.Node] count from 1: first the given
@@ -63,7 +41,7 @@ func (k *Kafka) createOwnTopic(ctx context.Context, t kafka.Topic) error {
 func (e *Env) AttachPulsar(a Attached) *Pulsar {
 	e.t.Helper()
 	spec := e.checkAttached("pulsar", a)
-	p := e.newPulsar()
+	p := newPulsar(e)
 	p.version = attached.Version
 	p.terminatesTLS = spec.TLS != nil
 	p.security = pulsar.NewSecurity(p.terminatesTLS, false)

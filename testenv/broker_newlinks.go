@@ -36,8 +36,8 @@ func (b *Broker) copyLinks(ports ...string) (map[string]*link.Link, rewrite.Rout
 func (k *Kafka) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
 	links, routes, err := k.copyLinks(kafka.ClientPort)
 	layers := rewrite.Responses(faults, rewrite.Kafka(routes))
-	if k.protocol.TLS() {
-		asBroker, asClient := k.security.LinkTLS()
+	if k.control.Protocol.TLS() {
+		asBroker, asClient := k.control.Security.LinkTLS()
 		layers = rewrite.TLS(layers, asBroker, asClient)
 	}
 	for _, l := range links {

@@ -57,7 +57,7 @@ func TestChaosSuite(t *testing.T) {
 		spec.DataLimit = 256 << 20 // there is more to be left behind then
 	}
 	k := e.StartKafka(spec)
-	ready := func(ctx context.Context) error { return k.answers(ctx) }
+	ready := func(ctx context.Context) error { return k.control.Ready(ctx) }
 	if role == "bystander" {
 		fmt.Println("ready")
 		_, _ = io.Copy(io.Discard, os.Stdin)

@@ -131,7 +131,7 @@ func TestDataLimitIsThatOfTheNodesThatStoreData(t *testing.T) {
 	}
 	require.Equal(t, map[string]int64{"nameserver": 0, "broker": 7, "proxy": 0}, limits)
 
-	k := &Kafka{security: &kafka.Security{}, topology: &kafka.Topology{Brokers: 2}}
+	k := kafkaOn(nil, &kafka.Cluster{Topology: kafka.Topology{Brokers: 2}})
 	p, err = k.plan(KafkaSpec{Version: "4.4.0", Brokers: 2, DataLimit: 7})
 	require.NoError(t, err)
 	require.EqualValues(t, 7, p.nodes[1].DataLimit)

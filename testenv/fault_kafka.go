@@ -1,10 +1,7 @@
 package testenv
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -91,107 +88,25 @@ func (k *Kafka) FailPartition(f KafkaFrames, code int16, partition int) Fault {
 }
 
 func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
-	failure, partition := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}, frames.AllPartitions
-	become := "rejected with " + failure.Name()
-	if f.Answers {
-		become = "replaced with " + failure.Name()
-	}
+	become := failedWith(frames.Failure{Code: code}.Name(), f.Answers)
 	if only != nil {
-		partition, become = *only, become+" for one partition"
+		become += " for one partition"
 	}
-	var topic frames.Topic
-	match := func(ctx context.Context) (m framing.Match, err error) {
-		switch err := failure.Check(); {
-		case err != nil:
-			return framing.Match{}, err
-		case only != nil && !failure.OfPartition():
-			return framing.Match{}, fmt.Errorf("%s does not hit a single partition of %s: use Fail", failure.Name(), failure.Key.Name())
-		case only != nil && partition < AnyPartition:
-			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
-		case f.Topic != "" && failure.Key == frames.ConsumerGroupHeartbeat:
-			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: leave out Of")
-		case k.Before(0, 10):
-			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
-		}
-		if topic, err = k.topicOf(ctx, f); err != nil {
-			return m, err
-		}
-		return KafkaRequests(f.Key).Only(f.Nth).match(k.opaque()) // the editor follows a request to its response
-	}
-	var skipped frames.Skipped
-	editor := sync.OnceValue(func() framing.Editor { return skipped.Editor(failure, topic, partition) })
-	action := framing.Edit(func(frame []byte, take func() bool) *framing.Outcome { return editor()(frame, take) })
-	fault := frameFault{name: frameName(f, f.Nth, become), rules: k.wire, match: match, become: become, action: action, suffix: k.suffix}.fault()
-	acted := fault.Bites
-	fault.Bites = func(ctx context.Context) error {
-		err := acted(ctx)
-		if why := skipped.String(); err != nil && why != "" {
-			return fmt.Errorf("%s; apart from those, %w", why, err)
-		}
-		return err
-	}
-	return fault
+	return Fault{Name: frameName(f, f.Nth, become) + k.suffix, ofLinks: true}.with(k.control.Fail(kafka.Frames(f), become, code, only))
+}
+
+func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Fault {
+	return Fault{Name: frameName(f, f.Nth, become) + k.suffix, ofLinks: true}.with(k.control.OnFrames(kafka.Frames(f), become, action))
 }
 
 // Requests returns how many requests with this API key have reached the links since the start,
 // those of the harness's own metadata probes included: readiness, and the proofs of a kill, a
 // pause, a cut and a restart. With TLS it is always zero.
-func (k *Kafka) Requests(key int16) int { return int(k.wire.Seen(int(key), link.Up)) }
+func (k *Kafka) Requests(key int16) int { return int(k.control.Wire.Seen(int(key), link.Up)) }
 
 // Answers returns how many responses to requests with this API key have reached the links since the
 // start, those to the harness's own probes included. With TLS it is always zero.
-func (k *Kafka) Answers(key int16) int { return int(k.wire.Seen(int(key), link.Down)) }
-
-func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Fault {
-	return frameFault{
-		name:  frameName(f, f.Nth, become),
-		rules: k.wire,
-		match: func(ctx context.Context) (framing.Match, error) {
-			m, err := f.match(k.opaque())
-			if err != nil || f.Topic == "" {
-				return m, err
-			}
-			topic, err := k.topicOf(ctx, f)
-			m.Where = topic.InRequest
-			if f.Answers {
-				m.Where = topic.InResponse
-			}
-			return m, err
-		},
-		become: become,
-		action: action,
-		suffix: k.suffix,
-	}.fault()
-}
-
-// topicOf returns the topic that frames are selected by, with its ID if it has one.
-func (k *Kafka) topicOf(ctx context.Context, f KafkaFrames) (topic frames.Topic, err error) {
-	topic = frames.Topic{Name: f.Topic, Sessions: k.sessions}
-	switch {
-	case f.Topic == "":
-	case !frames.HasTopics(f.Key):
-		err = fmt.Errorf("%s requests list no topics: leave out Of", kmsg.NameForKey(f.Key))
-	case f.Answers && !frames.RespondsWithTopics(f.Key):
-		err = fmt.Errorf("responses to %s list no topics: leave out Of", kmsg.NameForKey(f.Key))
-	case !k.Before(2, 8):
-		topic.ID, err = kafka.TopicID(ctx, k.anyAdmin(), f.Topic)
-	}
-	return topic, err
-}
-
-func (f KafkaFrames) match(tls bool) (framing.Match, error) {
-	if f.Key < 0 || f.Nth < 0 {
-		return framing.Match{}, fmt.Errorf("frames of key %d, number %d: neither can be negative", f.Key, f.Nth)
-	}
-	if tls {
-		return framing.Match{}, errFramesInTLS("KafkaSpec.Security")
-	}
-	m := framing.Match{Type: int(f.Key), Nth: int64(f.Nth)}
-	if f.Answers {
-		m.Direction = link.Down
-	}
-	return m, nil
-}
+func (k *Kafka) Answers(key int16) int { return int(k.control.Wire.Seen(int(key), link.Down)) }
 
 // String says it in words: "response 2 to Metadata".
 func (f KafkaFrames) String() string {

@@ -31,7 +31,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 		return client.Ping(t.Context())
 	}
 
-	k.security.Renew()
+	k.control.Security.Renew()
 	require.ErrorContains(t, k.RenewCertificates().Bites(t.Context()), "shows another certificate", "the brokers do not have it yet")
 	e.Inject(k.RenewCertificates())
 	e.Recovers("a client sends that trusts the authority", 10*time.Second, sends(before))
@@ -95,8 +95,8 @@ func TestSessionsEndOnceTheSettingAsksForIt(t *testing.T) {
 
 func TestFaultsOfSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 	with := func(mechanism string) *Kafka {
-		k := &Kafka{Broker: &Broker{name: "kafka"}, security: &kafka.Security{}}
-		k.security.Require(false, false, mechanism)
+		k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+		k.control.Security.Require(false, false, mechanism)
 		return k
 	}
 	for want, f := range map[string]Fault{

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
 // nowhere is a connection for frames that nobody reads.
@@ -22,7 +22,7 @@ func (nowhere) Touched()              {}
 // ask sends a Metadata request without a body through the rules, and returns what passed.
 func ask(k *Kafka) []byte {
 	var passed []byte
-	up, _ := k.wire.Inspect(nowhere{}, func(b []byte) { passed = append(passed, b...) }, func([]byte) {})
+	up, _ := k.control.Wire.Inspect(nowhere{}, func(b []byte) { passed = append(passed, b...) }, func([]byte) {})
 	up.Pass([]byte{0, 0, 0, 8, 0, 3, 0, 0, 0, 0, 0, 1})
 	up.End()
 	return passed
@@ -30,7 +30,7 @@ func ask(k *Kafka) []byte {
 
 func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 	const metadata = 3
-	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
 	f := k.Drop(KafkaFrames{Key: metadata, Nth: 2})
 	require.NoError(t, f.Heal(t.Context()), "also before it was applied")
 	require.NoError(t, f.Apply(t.Context()))
@@ -50,7 +50,7 @@ func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 }
 
 func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
-	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
 	for want, f := range map[string]Fault{
 		"Produce requests are held":                k.Hold(KafkaFrames{}),
 		"responses to Metadata are delayed by 1s":  k.Delay(KafkaFrames{Key: 3, Answers: true}, time.Second),
@@ -64,7 +64,7 @@ func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
 }
 
 func TestFrameFaultsRefuseNegativeNumbers(t *testing.T) {
-	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
 	for _, frames := range []KafkaFrames{{Key: -1}, {Nth: -1}} {
 		require.ErrorContains(t, k.Hold(frames).Apply(t.Context()), "neither can be negative")
 	}

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -434,34 +433,3 @@ func (b *Broker) fetch(ctx context.Context, next map[string]broker.Node) error {
 }
 
 func (b *Broker) prepares(format string, args ...any) { b.env.say("prepare", format, args...) }
-
-// loggedVersion returns an error unless a broker has logged the wanted version since its
-// start, which begins at an offset. The pattern finds the version in its first group.
-func loggedVersion(log string, from int64, pattern *regexp.Regexp, want string) error {
-	text, err := readFrom(log, from)
-	if err != nil {
-		return err
-	}
-	switch found := pattern.FindStringSubmatch(text); {
-	case found == nil:
-		return errors.New("its log has no version since its start")
-	case found[1] != want:
-		return Permanent(fmt.Errorf("its log has version %q, not %q", found[1], want))
-	}
-	return nil
-}
-
-// configured returns an error unless a broker runs with the wanted settings. It has started, so
-// they do not change any more.
-func configured(want, got map[string]string) error {
-	var errs error
-	for _, key := range slices.Sorted(maps.Keys(want)) {
-		if want[key] != "" && want[key] != got[key] {
-			errs = errors.Join(errs, fmt.Errorf("it has %s=%q, not %q", key, got[key], want[key]))
-		}
-	}
-	if errs != nil {
-		return Permanent(errs)
-	}
-	return nil
-}

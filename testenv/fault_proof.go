@@ -3,25 +3,18 @@ package testenv
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// finding is what a proof has seen instead of the fault. An error of a connection in its chain is
-// what was seen then, not what kept the proof from looking.
-type finding struct{ error }
-
-func (f finding) Unwrap() error { return f.error }
-
-// found returns a finding.
-func found(format string, args ...any) error { return finding{fmt.Errorf(format, args...)} }
+var found = fault.Found
 
 // notProven ends the test after a fault whose proof has not succeeded.
 func (e *Env) notProven(fault string, err error) {
@@ -43,7 +36,7 @@ func couldNotLook(err error) bool {
 	if errors.Is(err, poll.ErrHung) || errors.Is(err, poll.ErrGoexit) || errors.As(err, &panicked) {
 		return true
 	}
-	var seen finding
+	var seen fault.Finding
 	if errors.As(err, &seen) {
 		return false
 	}

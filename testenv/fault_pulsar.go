@@ -3,12 +3,12 @@ package testenv
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
@@ -80,10 +80,7 @@ func (p *Pulsar) Fail(c PulsarCommands, code string) Fault { return p.FailTopic(
 // FailTopic is [Pulsar.Fail] for one topic or partition, such as "orders-partition-0"; empty is all. It
 // takes the commands that name a topic: PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE.
 func (p *Pulsar) FailTopic(c PulsarCommands, code, topic string) Fault {
-	become := "rejected with " + code
-	if c.FromBroker {
-		become = "replaced with " + code
-	}
+	become := failedWith(code, c.FromBroker)
 	if topic != "" {
 		become += " for " + topic
 	}
@@ -98,7 +95,7 @@ func (p *Pulsar) FailTopic(c PulsarCommands, code, topic string) Fault {
 // Count returns how many commands of this type and direction have reached the links, those of the
 // harness's handshakes included. With TLS it is always zero. An unknown type ends the test.
 func (p *Pulsar) Count(c PulsarCommands) int {
-	m, err := c.match(false)
+	m, err := pulsar.Commands(c).Match(false)
 	if err != nil {
 		p.env.t.Helper()
 		p.env.endUnproven(evidence.BadScenario, "count commands: %v", err)
@@ -111,31 +108,8 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 func (p *Pulsar) Topics(command string) []string { return p.topics.Of(command) }
 
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
-	return frameFault{
-		name:   frameName(c, c.Nth, become),
-		rules:  p.wire,
-		match:  func(context.Context) (framing.Match, error) { return c.match(p.opaque()) },
-		become: become,
-		action: action,
-		suffix: p.suffix,
-	}.fault()
-}
-
-func (c PulsarCommands) match(tls bool) (framing.Match, error) {
-	number, known := frames.Type(c.Type)
-	switch {
-	case !known:
-		return framing.Match{}, fmt.Errorf("no command of Pulsar is called %q: there are %s", c.Type, strings.Join(frames.Types(), ", "))
-	case c.Nth < 0:
-		return framing.Match{}, fmt.Errorf("command number %d: it cannot be negative", c.Nth)
-	case tls:
-		return framing.Match{}, errFramesInTLS("PulsarSpec.Security")
-	}
-	m := framing.Match{Type: number, Nth: int64(c.Nth)}
-	if c.FromBroker {
-		m.Direction = link.Down
-	}
-	return m, nil
+	match := func(context.Context) (framing.Match, error) { return pulsar.Commands(c).Match(p.opaque()) }
+	return Fault{Name: frameName(c, c.Nth, become) + p.suffix, ofLinks: true}.with(fault.OnFrames(p.wire, match, become, action))
 }
 
 // String says it in words: "SEND_RECEIPT 2 from the broker".

@@ -1,17 +1,16 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
@@ -51,7 +50,7 @@ func (f RocketMQFrames) Only(n int) RocketMQFrames {
 
 // Errors returns the codes that [RocketMQ.Fail] accepts for these frames.
 func (f RocketMQFrames) Errors() []string {
-	if f.isGRPC() {
+	if rocketmq.Frames(f).IsGRPC() {
 		return rocketmq.CallErrors(f.Request, f.Responses)
 	}
 	return frames.Errors(f.Request, f.Responses)
@@ -60,22 +59,22 @@ func (f RocketMQFrames) Errors() []string {
 // Hold holds frames back until the fault is healed. With remoting, later frames of the same connection
 // and direction wait behind them. It takes effect when a frame is held.
 func (r *RocketMQ) Hold(f RocketMQFrames) Fault {
-	return r.frames(f, "held", framing.Hold(), waitFor(math.MaxInt64))
+	return r.frames(f, "held", framing.Hold(), rocketmq.WaitFor(math.MaxInt64))
 }
 
 // Delay is like [RocketMQ.Hold], but holds each frame for at most d.
 func (r *RocketMQ) Delay(f RocketMQFrames, d time.Duration) Fault {
-	return r.frames(f, fmt.Sprintf("delayed by %v", d), framing.Delay(d), waitFor(d))
+	return r.frames(f, fmt.Sprintf("delayed by %v", d), framing.Delay(d), rocketmq.WaitFor(d))
 }
 
 // Drop drops frames and keeps their connections open. It takes effect when a frame was dropped.
 func (r *RocketMQ) Drop(f RocketMQFrames) Fault {
-	return r.frames(f, "dropped", framing.Drop(), onCall(rawgrpc.Drop))
+	return r.frames(f, "dropped", framing.Drop(), rocketmq.OnCall(rawgrpc.Drop))
 }
 
 // Lose drops frames and resets their connections. It takes effect when a frame was lost.
 func (r *RocketMQ) Lose(f RocketMQFrames) Fault {
-	return r.frames(f, "lost", framing.Lose(), onCall(rawgrpc.Lose))
+	return r.frames(f, "lost", framing.Lose(), rocketmq.OnCall(rawgrpc.Lose))
 }
 
 // Truncate delivers the first half of a response and resets its connection. With gRPC, that is half of
@@ -84,7 +83,7 @@ func (r *RocketMQ) Truncate(responses RocketMQFrames) Fault {
 	if !responses.Responses {
 		return responses.invalid("truncated", errors.New("only responses can be truncated: use RocketMQResponses"))
 	}
-	return r.frames(responses, "truncated", framing.Truncate(), onCall(rawgrpc.Truncate))
+	return r.frames(responses, "truncated", framing.Truncate(), rocketmq.OnCall(rawgrpc.Truncate))
 }
 
 // Fail injects an error response, such as "SYSTEM_BUSY" or "TOO_MANY_REQUESTS". Selected requests get
@@ -92,120 +91,54 @@ func (r *RocketMQ) Truncate(responses RocketMQFrames) Fault {
 // A code that a real broker cannot return in that situation is rejected: see [RocketMQFrames.Errors].
 // It takes effect when a request has failed.
 func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
-	become := "rejected with " + code
-	if f.Responses {
-		become = "replaced with " + code
-	}
+	become := failedWith(code, f.Responses)
 	if !slices.Contains(f.Errors(), code) {
 		return f.invalid(become, fmt.Errorf("invalid error code %q for %v: valid codes are %v for requests (not applied) and %v for responses (applied)",
 			code, f, RocketMQRequests(f.Request).Errors(), RocketMQResponses(f.Request).Errors()))
 	}
-	if f.isGRPC() {
-		return r.calls(f, become, onCall(rawgrpc.Respond(func(c rawgrpc.Call) ([]byte, error) { return rocketmq.FailCall(c, code) })))
+	if rocketmq.Frames(f).IsGRPC() {
+		respond := rawgrpc.Respond(func(c rawgrpc.Call) ([]byte, error) { return rocketmq.FailCall(c, code) })
+		return r.calls(f, become, rocketmq.OnCall(respond))
 	}
 	return r.frames(f, become, framing.Edit(frames.Fail(code)), nil)
 }
 
 // Seen returns how many of these frames have reached the test's links. It ignores Nth.
 func (r *RocketMQ) Seen(f RocketMQFrames) int {
-	if f.isGRPC() && r.intercepted != nil {
-		return r.intercepted.relay.Count(f.Request, f.selects)
+	if rocketmq.Frames(f).IsGRPC() && r.intercepted != nil {
+		return r.intercepted.relay.Count(f.Request, rocketmq.Frames(f).Selects)
 	}
-	m, err := f.match()
+	m, err := rocketmq.Frames(f).Match()
 	if err != nil {
 		return 0
 	}
 	return int(r.wire.Seen(m.Type, m.Direction))
 }
 
-// callAction returns the action of one injection of a gRPC fault.
-type callAction func(healed <-chan struct{}) rawgrpc.Action
-
-func onCall(a rawgrpc.Action) callAction {
-	return func(<-chan struct{}) rawgrpc.Action { return a }
-}
-
-func waitFor(limit time.Duration) callAction {
-	return func(healed <-chan struct{}) rawgrpc.Action { return rawgrpc.Wait(healed, limit) }
-}
-
-func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Action, grpc callAction) Fault {
-	if f.isGRPC() {
+func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Action, grpc rocketmq.CallAction) Fault {
+	if rocketmq.Frames(f).IsGRPC() {
 		return r.calls(f, become, grpc)
 	}
 	if r.isAttached() {
 		return f.invalid(become, errOnlyProxy)
 	}
-	match := func(context.Context) (framing.Match, error) { return f.match() }
-	return frameFault{name: frameName(f, f.Nth, become), rules: r.wire, match: match, become: become, action: remoting, suffix: r.suffix}.fault()
+	match := func(context.Context) (framing.Match, error) { return rocketmq.Frames(f).Match() }
+	return Fault{Name: frameName(f, f.Nth, become) + r.suffix, ofLinks: true}.with(fault.OnFrames(r.wire, match, become, remoting))
 }
 
 // calls returns a fault of gRPC calls.
-func (r *RocketMQ) calls(f RocketMQFrames, become string, action callAction) Fault {
-	var rule *rawgrpc.Rule
-	remove := func() {}
-	return Fault{
-		Name:   frameName(f, f.Nth, become) + r.suffix,
-		effect: func() string { return effectIf(rule != nil && rule.Touched() > 0, "had a call "+become) },
-		Apply: func(context.Context) error {
-			if err := f.validate(); err != nil {
-				return err
-			}
-			if r.intercepted == nil {
-				return fmt.Errorf("%s is a gRPC method: call RocketMQ.Intercept before the client connects", f.Request)
-			}
-			healed := make(chan struct{})
-			rule = &rawgrpc.Rule{Method: f.Request, Unmade: !f.Responses, Matches: f.selects, Times: -1, Action: action(healed)}
-			if f.Nth > 0 {
-				rule.Skip, rule.Times = f.Nth-1, 1
-			}
-			r.intercepted.relay.Add(rule)
-			remove = sync.OnceFunc(func() {
-				r.intercepted.relay.Remove(rule)
-				close(healed)
-			})
-			return nil
-		},
-		Bites: func(ctx context.Context) error { return rule.Bites(ctx) },
-		Heal:  func(context.Context) error { remove(); return nil },
-	}
+func (r *RocketMQ) calls(f RocketMQFrames, become string, action rocketmq.CallAction) Fault {
+	intercepted := func() *rawgrpc.Relay { return cmp.Or(r.intercepted, new(Relay)).relay }
+	return Fault{Name: frameName(f, f.Nth, become) + r.suffix}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
 }
-
-func (f RocketMQFrames) isGRPC() bool { return slices.Contains(rocketmq.Methods, f.Request) }
-
-func (f RocketMQFrames) selects(c rawgrpc.Call) bool { return !f.Responses || rocketmq.Succeeded(c) }
 
 // invalid returns a fault that cannot be applied.
 func (f RocketMQFrames) invalid(become string, reason error) Fault {
-	if err := f.validate(); err != nil {
+	if err := rocketmq.Frames(f).Validate(); err != nil {
 		reason = err
 	}
 	fail := func(context.Context) error { return reason }
 	return Fault{Name: frameName(f, f.Nth, become), Apply: fail, Bites: fail}
-}
-
-func (f RocketMQFrames) validate() error {
-	switch _, _, known := frames.Type(f.Request); {
-	case !known && !f.isGRPC():
-		return fmt.Errorf("unknown RocketMQ request %q: remoting has %s; gRPC has %s", f.Request, strings.Join(frames.Names(), ", "), strings.Join(rocketmq.Methods, ", "))
-	case f.Nth < 0:
-		return fmt.Errorf("frame number %d: it cannot be negative", f.Nth)
-	case f.Responses && f.Request == rocketmq.Telemetry:
-		return errors.New("only the request that opens a Telemetry stream can be selected")
-	}
-	return nil
-}
-
-func (f RocketMQFrames) match() (framing.Match, error) {
-	frameType, fromBroker, known := frames.Type(f.Request)
-	if !known {
-		frameType = framing.Unknown
-	}
-	m := framing.Match{Type: frameType, Nth: int64(f.Nth)}
-	if f.Responses != fromBroker {
-		m.Direction = link.Down
-	}
-	return m, f.validate()
 }
 
 // String describes the selection: "response 2 to PULL_MESSAGE".

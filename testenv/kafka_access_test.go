@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"runtime"
-	"sync"
 	"testing"
 	"time"
 
@@ -50,18 +49,18 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	require.ErrorContains(t, k.Revoke(KafkaWrite("orders")).Apply(ctx), "revoked already")
 	write.Heal()
 	e.Inject(k.Revoke(KafkaJoin("*"))).Heal()
-	e.Recovers("the broker responds by its name", 10*time.Second, func(ctx context.Context) error { return k.respondsByName(ctx, address) })
+	e.Recovers("the broker responds by its name", 10*time.Second, func(ctx context.Context) error { return k.control.RespondsByName(ctx, address) })
 
 	// A rejected request closes its connection without a response.
 	assert.Empty(t, k.rejection(ctx, 1))
-	_, err = kafka.RoundTrip(ctx, k.link(1), &kmsg.HeartbeatRequest{Version: 90})
+	_, err = kafka.RoundTrip(ctx, k.control.Link(1).Address(), &kmsg.HeartbeatRequest{Version: 90})
 	require.Error(t, err)
 	assert.Contains(t, k.rejection(ctx, 1), "the broker rejects Heartbeat v90 and accepts v0 to v")
 	assert.Empty(t, k.rejection(ctx, 2))
 }
 
 func TestFaultsOfNamesAndPermissionsNameTheFieldThatTheyNeed(t *testing.T) {
-	k := &Kafka{topology: &kafka.Topology{}, hosts: new(sync.Map)}
+	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
 	require.ErrorContains(t, k.FailLookups().Apply(t.Context()), "set KafkaSpec.HostNames")
 	require.ErrorContains(t, k.Revoke(KafkaJoin("billing")).Apply(t.Context()), "set KafkaSpec.Authorizer")
 	for want, spec := range map[string]PulsarSpec{

@@ -36,11 +36,11 @@ func (k *Kafka) Bootstrap() string {
 		k.env.CloseAtEnd("the bootstrap address", func() { _ = l.Close() })
 		var turn atomic.Int64
 		l.Forward(func() (string, error) {
-			running := k.runningBrokers()
+			running := k.control.Running()
 			if len(running) == 0 {
 				return "", errors.New("no broker is running")
 			}
-			return k.link(running[int(turn.Add(1)-1)%len(running)]), nil
+			return k.control.Link(running[int(turn.Add(1)-1)%len(running)]).Address(), nil
 		})
 		k.other.bootstrap = l
 	}
@@ -53,24 +53,8 @@ func (k *Kafka) Bootstrap() string {
 // It needs Kafka 0.11.
 func (k *Kafka) MoveBrokers(ids ...int) Fault {
 	k.requireOwn("MoveBrokers")
-	var move addressChange
-	return Fault{
-		Name: "new addresses for " + brokerNames(ids) + k.suffix, ofBroker: true, BitesWithin: changeLimit,
-		Apply: func(ctx context.Context) error {
-			moving := ids
-			if len(ids) == 0 {
-				moving = k.IDs()
-			}
-			if k.Before(0, 11) {
-				return errors.New("brokers before 0.11 do not report the address that they advertise")
-			}
-			if err := k.checkRunning(moving...); err != nil {
-				return err
-			}
-			return move.apply(ctx, k.nodesOf(moving...), k.keepFormer)
-		},
-		Bites: inOrder(move.vacated, k.answers),
-	}
+	f := Fault{Name: "new addresses for " + brokerNames(ids) + k.suffix, ofBroker: true, BitesWithin: changeLimit}
+	return f.with(k.control.MoveBrokers(ids, k.keepFormer))
 }
 
 // keepFormer holds an address that a broker has left until the test ends.
@@ -138,7 +122,7 @@ func (k *Kafka) linkAtAddress(address string) *link.Link {
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
 	for _, l := range slices.Concat(slices.Collect(maps.Values(k.current().links)), k.other.former, []*link.Link{k.other.bootstrap}) {
-		if l != nil && (l.Address() == address || k.topology.Advertised(l.Address()) == address) {
+		if l != nil && (l.Address() == address || k.control.Topology.Advertised(l.Address()) == address) {
 			return l
 		}
 	}

@@ -39,7 +39,7 @@ func (k *Kafka) watchCommits() {
 		return
 	}
 	g := &groupCommits{k: k, Timeline: commits.Timeline{Of: &e.faults}, began: time.Now(), logs: map[string]*commits.Log{}}
-	g.opaque = k.opaque()
+	g.opaque = k.control.Opaque()
 	// The check may close the busy clients, so it follows theirs.
 	register := sync.OnceFunc(func() { e.atEnd = append(e.atEnd, g.judge) })
 	e.beforeEachFault = append(e.beforeEachFault, g.NoteFault, register)
@@ -57,7 +57,7 @@ func (k *Kafka) watchCommits() {
 func (g *groupCommits) discover(ctx context.Context) {
 	k, names := g.k, g.k.env.Observed("group")
 	if g.opaque { // No other test uses such a cluster meanwhile.
-		names, _ = k.reference.Groups(ctx)
+		names, _ = k.control.Reference.Groups(ctx)
 	}
 	for _, name := range names {
 		if g.logs[name] != nil || !g.hasMember(ctx, name) {
@@ -65,7 +65,7 @@ func (g *groupCommits) discover(ctx context.Context) {
 		}
 		g.mu.Lock()
 		g.logs[name] = commits.NewLog(func(ctx context.Context) ([]int64, error) {
-			positions, err := k.reference.Positions(ctx, name)
+			positions, err := k.control.Reference.Positions(ctx, name)
 			sum := []int64{0}
 			for _, p := range positions {
 				sum[0] += p.Offset
@@ -77,7 +77,7 @@ func (g *groupCommits) discover(ctx context.Context) {
 }
 
 func (g *groupCommits) hasMember(ctx context.Context, name string) bool {
-	described, err := g.k.reference.Describe(ctx, name)
+	described, err := g.k.control.Reference.Describe(ctx, name)
 	return err == nil && described.Clients > 0
 }
 
@@ -117,7 +117,7 @@ func (g *groupCommits) requireCommit(name string, log *commits.Log) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(e.ctx, e.scaled(10*time.Second))
-		uncommitted, err := k.reference.Uncommitted(ctx, name)
+		uncommitted, err := k.control.Reference.Uncommitted(ctx, name)
 		s.HasMember = g.hasMember(ctx, name)
 		cancel()
 		if err != nil {

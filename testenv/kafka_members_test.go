@@ -105,7 +105,7 @@ func TestKafkaKeepsItsDataWhileBrokersComeAndGo(t *testing.T) {
 		injectProven(t, e, k.MoveBrokers())
 		require.NotContains(t, k.Addresses(), old)
 		injectProven(t, e, k.PowerOff()).Heal()
-		require.Equal(t, []int{1}, k.runningBrokers())
+		require.Equal(t, []int{1}, k.control.Running())
 		requireNextOffset(t, k, 2)
 
 		e.Inject(k.Redirect(old, e.StartKafka(KafkaSpec{}).Node(1)).Lasting())

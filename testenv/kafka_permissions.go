@@ -1,8 +1,6 @@
 package testenv
 
 import (
-	"context"
-	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -38,44 +36,6 @@ func KafkaJoin(group string) KafkaPermission {
 // permission again. It needs [KafkaSpec.Authorizer].
 func (k *Kafka) Revoke(p KafkaPermission) Fault {
 	k.requireOwn("Revoke")
-	revoked := false
-	isDenied := func(want bool) Probe {
-		return func(ctx context.Context) error {
-			running := k.runningBrokers()
-			if len(running) == 0 {
-				return errors.New("no broker is running")
-			}
-			for _, id := range running {
-				if denied, err := p.acl.Denied(ctx, k.admin(id)); err != nil {
-					return fmt.Errorf("ask kafka-%d: %w", id, err)
-				} else if denied != want {
-					return fmt.Errorf("kafka-%d has not applied the change", id)
-				}
-			}
-			return nil
-		}
-	}
-	return Fault{
-		Name: fmt.Sprintf("the permission to %s %q is revoked", p.text, p.acl.Name), ofBroker: p.acl.Name == kafka.Wildcard,
-		Apply: func(ctx context.Context) error {
-			switch {
-			case !k.topology.Authorizer:
-				return errors.New("the brokers enforce no ACLs: set KafkaSpec.Authorizer")
-			case p.acl.Name == "":
-				return errors.New(`the permission names no topic or group: use "*" for all`)
-			}
-			if denied, _ := p.acl.Denied(ctx, k.anyAdmin()); denied { // Revoke reports a broker that does not respond.
-				return errors.New("it is revoked already: heal that fault first")
-			}
-			revoked = true
-			return p.acl.Revoke(ctx, k.anyAdmin())
-		},
-		Bites: isDenied(true),
-		Heal: func(ctx context.Context) error {
-			if !revoked {
-				return nil
-			}
-			return inOrder(func(ctx context.Context) error { return p.acl.Grant(ctx, k.anyAdmin()) }, isDenied(false))(ctx)
-		},
-	}
+	f := Fault{Name: fmt.Sprintf("the permission to %s %q is revoked", p.text, p.acl.Name), ofBroker: p.acl.Name == kafka.Wildcard}
+	return f.with(k.control.Revoke(p.acl))
 }

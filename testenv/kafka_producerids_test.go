@@ -12,7 +12,7 @@ func TestFreshKafkaAssignsAProducerIDAtTheFirstRequest(t *testing.T) {
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/producer-ids", Claim: "a fresh broker assigns a producer ID at the first request"})
 	k := e.StartKafka(KafkaSpec{})
-	e.Check("the first request succeeds", k.probes().AssignsProducerIDs)
+	e.Check("the first request succeeds", k.control.AssignsProducerIDs)
 	e.Inject(k.Pause()).Heal() // a verdict needs a fault
-	e.Recovers("later requests succeed", 20*time.Second, k.probes().AssignsProducerIDs)
+	e.Recovers("later requests succeed", 20*time.Second, k.control.AssignsProducerIDs)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
@@ -15,23 +16,15 @@ import (
 // Those of an attached broker require the same TLS and authentication as [Kafka.Addresses].
 func (k *Kafka) AdminAddresses() map[int]string {
 	k.env.offersBypass.Store(true)
-	return k.adminAddresses()
-}
-
-func (k *Kafka) adminAddresses() map[int]string {
-	all := map[int]string{}
-	for _, id := range k.runningBrokers() {
-		all[id] = k.admin(id)
-	}
-	return all
+	return k.control.AdminAddresses()
 }
 
 // WatchTopics returns a function that lists the topics whose metadata clients request from now until
 // the test ends. It sees nothing under TLS.
 func (k *Kafka) WatchTopics() func() []string {
 	var seen sync.Map
-	if match, err := KafkaRequests(kmsg.Metadata.Int16()).match(k.opaque()); err == nil {
-		rule := k.wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+	if match, err := k.control.Match(kafka.Frames{Key: kmsg.Metadata.Int16()}); err == nil {
+		rule := k.control.Wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
 			for _, topic := range frames.RequestedTopics(frame) {
 				seen.Store(topic, true)
 			}

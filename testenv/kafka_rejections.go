@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
 // sentRequests has what one test's clients have sent to each broker.
@@ -26,20 +27,20 @@ const versionsLimit = 2 * time.Second
 // rejection describes a request that clients have sent so many times, in a version that the broker does not accept.
 // The broker closes the connection then, so clients see nothing but EOF.
 func (k *Kafka) rejection(ctx context.Context, times int) string {
-	if kafka.HasOneAddress(k.version) {
+	if kafka.HasOneAddress(k.control.Version) {
 		return "" // The harness's own requests would pass through the links.
 	}
 	upgraded := k.upgraded()
-	for _, id := range k.runningBrokers() {
+	for _, id := range k.control.Running() {
 		found := ""
-		if k.opaque() {
+		if k.control.Opaque() {
 			found = k.loggedRejection(id, times)
 		} else {
 			limited, cancel := context.WithTimeout(ctx, k.env.scaled(versionsLimit))
-			accepted, err := kafka.AcceptedVersions(limited, k.admin(id), cmp.Or(upgraded.release, k.version))
+			accepted, err := kafka.AcceptedVersions(limited, k.control.Admin(id), cmp.Or(upgraded.release, k.control.Version))
 			cancel()
 			if err == nil {
-				found = k.sent.at(k.current().links[kafka.NodeName(id)+"/"+kafka.ClientPort]).Unsupported(accepted, upgraded.at, times)
+				found = k.sent.at(k.control.Link(id)).Unsupported(accepted, upgraded.at, times)
 			}
 		}
 		if found != "" {
@@ -52,8 +53,8 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 // loggedRejection is for links that see only TLS. Their cluster is not shared, so the log is about this test's clients.
 // One entry may be that of a client that has chosen another version since.
 func (k *Kafka) loggedRejection(id, times int) string {
-	node := k.nodesOf(id).nodes[0]
-	log, _ := readFrom(node.LogFile(), k.logFrom[node.Name()]) // Without a log there is no evidence.
+	node := k.part(kafka.NodeName(id)).nodes[0]
+	log, _ := logfile.ReadFrom(node.LogFile(), k.logFrom[node.Name()]) // Without a log there is no evidence.
 	if found := kafka.LoggedRejection.FindAllString(log, -1); len(found) >= max(times, rejectionRepeats) {
 		return "the broker logs " + found[len(found)-1]
 	}

@@ -1,12 +1,8 @@
 package testenv
 
 import (
-	"context"
 	"crypto/tls"
-	"fmt"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
@@ -30,8 +26,8 @@ type KafkaSecurity struct {
 // has signed the brokers' present certificates, and has a certificate of its own if the brokers ask
 // for one. It is nil without TLS.
 func (k *Kafka) TLSConfig() *tls.Config {
-	config := k.security.TLSConfig()
-	if config != nil && k.topology.HostNames {
+	config := k.control.Security.TLSConfig()
+	if config != nil && k.control.Topology.HostNames {
 		config.ServerName = "localhost" // The certificates are made before the names are known.
 	}
 	return config
@@ -42,7 +38,7 @@ func (k *Kafka) Credentials() (user, password string) {
 	if k.isAttached() {
 		return k.attached.User, k.attached.Password
 	}
-	return k.security.Credentials()
+	return k.control.Security.Credentials()
 }
 
 // Token returns a new token to log in with, for OAUTHBEARER. It is valid for so long, in whole
@@ -52,29 +48,4 @@ func (k *Kafka) Token(valid time.Duration) string {
 		return k.attached.Token
 	}
 	return kafka.Token(valid)
-}
-
-// admitsClients returns an error unless a client with the present secrets can log in at each broker
-// that is there, or a fault has logins refused. It adds the user for SCRAM, once.
-func (k *Kafka) admitsClients(ctx context.Context) error {
-	if !k.security.Any() || k.refusesLogins.Load() {
-		return nil
-	}
-	if k.security.Scram() && !k.security.UserAdded.Load() {
-		if err := k.askController(ctx, kerr.ResourceNotFound, k.security.AddUser); err != nil {
-			return fmt.Errorf("add the user that clients log in as: %w", err)
-		}
-		k.security.UserAdded.Store(true)
-	}
-	return k.eachLogin(ctx, k.security.Login(), func(err error) error { return err })
-}
-
-// eachLogin logs in at each broker that is there, and returns the first error of seen.
-func (k *Kafka) eachLogin(ctx context.Context, login handshake, seen func(error) error) error {
-	for _, id := range k.runningBrokers() {
-		if err := seen(k.shake(ctx, kafka.NodeName(id), kafka.ClientPort, login)); err != nil {
-			return fmt.Errorf("log in at kafka-%d: %w", id, err)
-		}
-	}
-	return nil
 }

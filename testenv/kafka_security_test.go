@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
 // sendsTo returns the probe that a new client with these options sends an order.
@@ -64,9 +64,9 @@ func TestSecurityIsRefusedWithTheReasonWhereAVersionCannotHaveIt(t *testing.T) {
 }
 
 func TestFaultsOfFramesAreRefusedWhereClientsUseTLS(t *testing.T) {
-	k := &Kafka{Broker: &Broker{lease: new(lease)}, wire: frames.New(), protocol: "SASL_SSL"}
+	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{Protocol: "SASL_SSL"})
 	require.ErrorContains(t, k.Hold(KafkaRequests(0)).Apply(t.Context()), "clients use TLS")
-	k.protocol = "SASL_PLAINTEXT"
+	k.control.Protocol = "SASL_PLAINTEXT"
 	require.NoError(t, k.Hold(KafkaRequests(0)).Apply(t.Context()))
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
@@ -25,17 +24,17 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := e.newKafka()
-	k.version = spec.Version
+	k := newKafka(e)
+	k.control.Version = spec.Version
 	// An authorizer rejects the votes of other controllers until it has read the ACLs, for which it needs their quorum.
 	needsController := spec.Spares > 0 || spec.Authorizer && spec.Brokers > 1
-	k.topology = &kafka.Topology{
+	k.control.Topology = kafka.Topology{
 		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || needsController,
 		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
 		HostNames: spec.HostNames, Authorizer: spec.Authorizer,
 	}
-	k.security.Require(spec.Security.TLS, spec.Security.ClientCertificate, spec.Security.SASL)
-	k.protocol = k.security.Protocol(spec.Config)
+	k.control.Security.Require(spec.Security.TLS, spec.Security.ClientCertificate, spec.Security.SASL)
+	k.control.Protocol = k.control.Security.Protocol(spec.Config)
 	p, err := k.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
@@ -43,42 +42,39 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.start(p)
 	k.openReference()
 	if spec.HostNames {
-		k.publishNames()
+		k.control.PublishNames(e.CloseAtEnd)
 	}
 	if e.c.Shares && !k.shared {
-		*k.inherited, _ = k.partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
+		k.control.Inherited, _ = k.control.Partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
 	}
 	return k
 }
 
 // newKafka returns a handle that has no cluster yet.
-func (e *Env) newKafka() *Kafka {
-	k := &Kafka{
-		wire: frames.New(), sent: &sentRequests{}, other: &otherAddresses{}, security: &kafka.Security{},
-		inherited: new([]kafka.Partition), groups: new(sync.Map),
-	}
-	e.observe((*observed.Clients).WatchKafka, k.wire)
+func newKafka(e *Env) *Kafka {
+	c := &kafka.Cluster{Wire: frames.New(), Security: new(kafka.Security)}
+	e.observe((*observed.Clients).WatchKafka, c.Wire)
 	if !e.ofSuite {
-		k.sessions = frames.WatchSessions(k.wire)
+		c.Sessions = frames.WatchSessions(c.Wire)
 	}
-	return k
+	return &Kafka{control: c, sent: new(sentRequests), other: new(otherAddresses)}
 }
 
 func (k *Kafka) openReference() {
-	k.reference = &reference.Client{Brokers: k.adminAddresses, Legacy: k.Before(0, 10)}
-	context.AfterFunc(k.env.ctx, k.reference.Close)
+	k.control.Reference = &reference.Client{Brokers: k.control.AdminAddresses, Legacy: k.Before(0, 10)}
+	context.AfterFunc(k.env.ctx, k.control.Reference.Close)
 	k.watchCommits()
 }
 
 func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill, err := kafka.Jars(spec.Version)
-	topology := *k.topology
+	topology := k.control.Topology
 	topology.Config = spec.Config
 	if err == nil {
 		err = topology.Check(spec.Version)
 	}
 	if err == nil {
-		err = k.security.Check(spec.Version, spec.Config)
+		err = k.control.Security.Check(spec.Version, spec.Config)
 	}
 	if err != nil {
 		return plan{}, err
@@ -86,7 +82,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill.Image = kafka.Layout.In(spec.Image)
 	// Only the harness's own plaintext listener can be rewritten.
 	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
-	nodes, err := limited(kafka.Nodes(bill, topology, k.security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
+	nodes, err := limited(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
 		return plan{}, err
 	}
@@ -94,7 +90,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		name:       "kafka",
 		version:    spec.Version,
 		image:      spec.Image,
-		secured:    k.security.Any(),
+		secured:    k.control.Security.Any(),
 		concurrent: !custom && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
 		frames:     k.readableFrames,
 		newLinks:   k.newLinks,
@@ -109,22 +105,23 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 			return nil
 		},
 		spec:    []any{spec, topology.Ordinal},
-		secrets: k.security,
+		secrets: k.control.Security,
 		attach: func(b *Broker) {
-			k.Broker, k.security = b, b.secrets.(*kafka.Security)
+			k.Broker, k.control.Target = b, target{view{b}}
+			k.control.Security = b.secrets.(*kafka.Security)
 			for id := spec.Brokers + 1; id <= topology.Size(); id++ {
 				b.state.setAbsent(kafka.NodeName(id), true)
 			}
 		},
-		ready:   k.answers,
-		warm:    func(ctx context.Context) error { return k.probes().AssignsProducerIDs(ctx) },
-		settled: func(ctx context.Context) error { return k.probes().Settled(ctx) },
+		ready:   k.control.Ready,
+		warm:    k.control.AssignsProducerIDs,
+		settled: k.control.Settled,
 		before: func(node string) Probe {
 			id, isBroker := kafka.BrokerID(node)
 			if !isBroker || !kafka.HasZooKeeper(spec.Version) {
 				return nil
 			}
-			return func(ctx context.Context) error { return k.probes().Unregistered(ctx, id) }
+			return func(ctx context.Context) error { return k.control.Unregistered(ctx, id) }
 		},
 		with: func(c Change) (plan, error) {
 			next := spec
@@ -134,29 +131,17 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 			}
 			return k.plan(next)
 		},
-		standstill: k.lacksMajority,
+		standstill: k.control.LacksMajority,
 		rejection:  k.rejection,
 		step: func() map[string]string {
 			set := kafka.ProtocolOf(spec.Version)
 			maps.DeleteFunc(set, func(key, _ string) bool { _, own := spec.Config[key]; return own })
 			return set
 		},
-		verifyChange: k.verifyChange,
-		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.security.Protocol(spec.Config))},
+		verifyChange: verifiedBy(k.control.VerifyChange),
+		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.control.Security.Protocol(spec.Config))},
 		inspect:      k.inspect,
 		cache:        frames.NewCache(),
-		countErrors:  func() { k.wire.CountErrors(frames.IsError) },
+		countErrors:  func() { k.control.Wire.CountErrors(frames.IsError) },
 	}, nil
-}
-
-func (k *Kafka) probes() kafka.Probes {
-	return kafka.Probes{View: view{k.Broker}, Version: k.version, Brokers: k.IDs(), Protocol: k.protocol, HostNames: k.topology.HostNames}
-}
-
-// answers is the readiness probe.
-func (k *Kafka) answers(ctx context.Context) error {
-	if err := k.probes().Ready(ctx); err != nil {
-		return err
-	}
-	return k.admitsClients(ctx)
 }

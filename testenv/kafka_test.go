@@ -10,7 +10,14 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 )
+
+// kafkaOn returns the handle of a cluster that has not been started. b may be nil.
+func kafkaOn(b *Broker, c *kafka.Cluster) *Kafka {
+	c.Target, c.Wire, c.Security = target{view{b}}, frames.New(), new(kafka.Security)
+	return &Kafka{Broker: b, control: c}
+}
 
 func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	tier.Harness(t)
@@ -28,7 +35,7 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	})
 	third := e.Inject(k.Node(3).Pause())
 	second.Heal()
-	e.Within("two brokers are enough", 20*time.Second, k.answers)
+	e.Within("two brokers are enough", 20*time.Second, k.control.Ready)
 	third.Heal()
 	e.Recovers("all three are in sync", 60*time.Second, k.InSync)
 }
@@ -49,9 +56,9 @@ func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 		time.Sleep(4500 * time.Millisecond) // longer than the broker's session with the controller
 		fault.Heal()
 		e.Within("it can be handed on", 20*time.Second, k.Broker.plan.settled)
-		require.NoError(t, kafka.CreateTopic(t.Context(), k.anyAdmin(), k.version, kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}))
+		require.NoError(t, kafka.CreateTopic(t.Context(), k.control.AnyAdmin(), k.control.Version, kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}))
 	}
-	e.Recovers("it answers", 20*time.Second, k.answers)
+	e.Recovers("it answers", 20*time.Second, k.control.Ready)
 }
 
 func TestBrokerWithAZooKeeperIsUpgradedBesideOlderOnes(t *testing.T) {
@@ -78,12 +85,12 @@ func TestOneOfTwoBrokersIsNoMajority(t *testing.T) {
 		"one of two with a ZooKeeper": {"2.4.1", 2, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := &Kafka{version: test.version, topology: &kafka.Topology{Brokers: test.brokers}, Broker: fakeBroker(nil, "kafka", plan{})}
-			require.Empty(t, k.lacksMajority())
+			k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{Version: test.version, Topology: kafka.Topology{Brokers: test.brokers}})
+			require.Empty(t, k.control.LacksMajority())
 			for id := 1; id <= test.down; id++ {
 				k.state.markDown(kafka.NodeName(id))
 			}
-			require.Equal(t, test.stands, k.lacksMajority() != "", k.lacksMajority())
+			require.Equal(t, test.stands, k.control.LacksMajority() != "", k.control.LacksMajority())
 		})
 	}
 }

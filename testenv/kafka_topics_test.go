@@ -3,7 +3,6 @@ package testenv
 import (
 	"context"
 	"fmt"
-	"io"
 	"testing"
 	"time"
 
@@ -13,35 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
-
-func TestTopicIsMadeWhileTheControllerChanges(t *testing.T) {
-	for name, test := range map[string]struct {
-		answers []error // of two brokers in turn, the last for ever
-		fails   error
-		asked   int
-	}{
-		"at once":                       {[]error{nil}, nil, 1},
-		"by the other one":              {[]error{kerr.NotController, nil}, nil, 2},
-		"after an election":             {[]error{kerr.NotController, kerr.NotController, kerr.NotController, nil}, nil, 4},
-		"without an answer":             {[]error{io.ErrUnexpectedEOF, kerr.TopicAlreadyExists}, nil, 2},
-		"it was there before":           {[]error{kerr.TopicAlreadyExists}, kerr.TopicAlreadyExists, 2},
-		"its name is refused":           {[]error{kerr.NotController, kerr.InvalidTopicException, nil}, kerr.InvalidTopicException, 2},
-		"it was there, says the second": {[]error{kerr.NotController, kerr.TopicAlreadyExists, nil}, kerr.TopicAlreadyExists, 2},
-	} {
-		t.Run(name, func(t *testing.T) {
-			asked := 0
-			probe := doneByOneOf([]int{1, 2}, kerr.TopicAlreadyExists, func(context.Context, int) error {
-				asked++
-				return test.answers[min(asked, len(test.answers))-1]
-			})
-			_, err := poll.Until(t.Context(), poll.Options{Budget: 5 * time.Second}, probe)
-			require.ErrorIs(t, err, test.fails)
-			require.Equal(t, test.asked, asked)
-		})
-	}
-}
 
 func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
 	tier.Harness(t)
@@ -50,7 +21,7 @@ func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
 	e := New(t, Case{Name: "testenv/topic-twice", Claim: "a change of a topic succeeds if it is forwarded twice", Shares: true})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2"})
 	twice := func(topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
-		return k.changeTopic(t.Context(), topic, done, func(ctx context.Context, address string) error {
+		return k.control.ChangeTopic(t.Context(), topic, done, func(ctx context.Context, address string) error {
 			if err := ask(ctx, address); err != nil {
 				return err
 			}
@@ -62,17 +33,17 @@ func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
 	require.NoError(t, k.CreateTopic(t.Context(), old, 1))
 	require.ErrorIs(t, k.CreateTopic(t.Context(), old, 1), kerr.TopicAlreadyExists)
 	require.NoError(t, twice(old, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
-		return kafka.DeleteTopic(ctx, address, k.version, old)
+		return kafka.DeleteTopic(ctx, address, k.control.Version, old)
 	}))
 	e.Inject(Fault{Name: "a creation is forwarded twice", Apply: func(context.Context) error {
 		return twice(fresh, kerr.TopicAlreadyExists, func(ctx context.Context, address string) error {
-			return kafka.CreateTopic(ctx, address, k.version, kafka.Topic{Name: fresh, Partitions: 1, Replicas: 1})
+			return kafka.CreateTopic(ctx, address, k.control.Version, kafka.Topic{Name: fresh, Partitions: 1, Replicas: 1})
 		})
 	}, Bites: func(ctx context.Context) error {
 		_, err := k.Leader(ctx, fresh, 0)
 		return err
 	}})
-	e.Recovers("the topic takes requests", time.Minute, func(ctx context.Context) error { return k.awaitLeaders(ctx, fresh) })
+	e.Recovers("the topic takes requests", time.Minute, func(ctx context.Context) error { return k.control.AwaitLeaders(ctx, fresh) })
 }
 
 // A record without retries fails as long as the leader has not taken over its partition, which a

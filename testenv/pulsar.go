@@ -2,11 +2,9 @@ package testenv
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
@@ -95,23 +93,20 @@ func (p *Pulsar) addresses() (all []string) {
 // opaque reports whether the links see only encrypted bytes.
 func (p *Pulsar) opaque() bool { return p.security.TLS && !p.terminatesTLS }
 
-func (p *Pulsar) probes() pulsar.Cluster {
-	return pulsar.Cluster{View: view{p.Broker}, Topology: p.topology, Security: p.security}
+func (p *Pulsar) control() pulsar.Cluster {
+	return pulsar.Cluster{Target: target{view{p.Broker}}, Topology: p.topology, Security: p.security}
 }
-
-// adminLimit bounds one administrative call.
-const adminLimit = 20 * time.Second
 
 // Admin calls the broker's admin interface, bypassing the link. body and response may be nil;
 // both are JSON. A status other than 2xx is an error with the broker's message. In a cluster,
 // the call goes to a running broker and follows its redirects.
 func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
-	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
+	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(pulsar.AdminLimit))
 	defer cancel()
 	if p.isAttached() {
 		return p.attached.PulsarAdmin(ctx, method, path, body, response)
 	}
-	return p.probes().Admin(ctx, method, path, body, response)
+	return p.control().Admin(ctx, method, path, body, response)
 }
 
 // PulsarQuota is a backlog quota of a namespace. Zero means no limit.
@@ -155,17 +150,17 @@ func (p *Pulsar) CreateNamespace(ctx context.Context, name string) (string, erro
 // CreateSubscription creates a subscription at the topic's beginning, and the topic with it.
 func (p *Pulsar) CreateSubscription(ctx context.Context, topic, subscription string) error {
 	earliest := map[string]any{"ledgerId": -1, "entryId": -1, "partitionIndex": -1}
-	return p.Admin(ctx, http.MethodPut, topicPath(topic)+"/subscription/"+url.PathEscape(subscription), earliest, nil)
+	return p.Admin(ctx, http.MethodPut, pulsar.TopicPath(topic)+"/subscription/"+url.PathEscape(subscription), earliest, nil)
 }
 
 // CreatePartitionedTopic creates a topic of that many partitions.
 func (p *Pulsar) CreatePartitionedTopic(ctx context.Context, topic string, partitions int) error {
-	return p.Admin(ctx, http.MethodPut, topicPath(topic)+"/partitions", partitions, nil)
+	return p.Admin(ctx, http.MethodPut, pulsar.TopicPath(topic)+"/partitions", partitions, nil)
 }
 
 // ClearBacklog skips everything that a subscription has not acknowledged.
 func (p *Pulsar) ClearBacklog(ctx context.Context, topic, subscription string) error {
-	return p.Admin(ctx, http.MethodPost, topicPath(topic)+"/subscription/"+url.PathEscape(subscription)+"/skip_all", nil, nil)
+	return p.Admin(ctx, http.MethodPost, pulsar.TopicPath(topic)+"/subscription/"+url.PathEscape(subscription)+"/skip_all", nil, nil)
 }
 
 // PulsarTopicStats is the part of a topic's statistics that scenarios use. Its anonymous struct types are
@@ -188,22 +183,7 @@ type PulsarTopicStats struct {
 // TopicStats returns a topic's statistics, with the precise backlog.
 func (p *Pulsar) TopicStats(ctx context.Context, topic string) (PulsarTopicStats, error) {
 	var s PulsarTopicStats
-	return s, p.Admin(ctx, http.MethodGet, topicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
-}
-
-// topicPath returns the admin path of a topic: "persistent://tenant/namespace/name", or one of the
-// short names that clients accept, "tenant/namespace/name" and "name".
-func topicPath(topic string) string {
-	domain, rest, whole := strings.Cut(topic, "://")
-	if !whole {
-		domain, rest = "persistent", topic
-	}
-	tenant, rest, _ := strings.Cut(rest, "/")
-	namespace, name, hasNamespace := strings.Cut(rest, "/")
-	if !hasNamespace {
-		tenant, namespace, name = "public", "default", topic
-	}
-	return strings.Join([]string{"/admin/v2", domain, tenant, namespace, url.PathEscape(name)}, "/")
+	return s, p.Admin(ctx, http.MethodGet, pulsar.TopicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
 }
 
 // Unload is a one-shot fault: the broker closes a topic without partitions, and disconnects its
@@ -211,62 +191,5 @@ func topicPath(topic string) string {
 // asked for it, which is the proof: a topic that nobody uses is rejected.
 func (p *Pulsar) Unload(topic string) Fault {
 	p.requireOwn("Unload")
-	var before string
-	return Fault{
-		Name:         topic + " is unloaded" + p.suffix,
-		causesErrors: !p.opaque(),
-		Apply: func(ctx context.Context) (err error) {
-			if before, err = p.opened(ctx, topic); err != nil {
-				return err
-			}
-			return p.Admin(ctx, http.MethodPut, topicPath(topic)+"/unload", nil, nil)
-		},
-		Bites: func(ctx context.Context) error {
-			now, err := p.opened(ctx, topic)
-			if err != nil {
-				return err
-			}
-			if now == before {
-				return fmt.Errorf("it has been open since %s", before)
-			}
-			return nil
-		},
-	}
-}
-
-// opened is when the topic was opened last: each time it begins a ledger.
-func (p *Pulsar) opened(ctx context.Context, topic string) (string, error) {
-	var stats struct {
-		At string `json:"lastLedgerCreatedTimestamp"`
-	}
-	err := p.Admin(ctx, http.MethodGet, topicPath(topic)+"/internalStats", nil, &stats)
-	if err == nil && stats.At == "" {
-		err = fmt.Errorf("%s does not say when it was opened", topic)
-	}
-	return stats.At, err
-}
-
-// verifyChange returns an error unless the broker runs with the changed version and settings.
-func (p *Pulsar) verifyChange(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {
-	for _, n := range b.nodes {
-		if !strings.HasPrefix(n.Name(), pulsar.NodeName) {
-			continue // bookies and ZooKeeper report neither
-		}
-		if c.Version != "" {
-			if err := loggedVersion(n.LogFile(), logs[n.LogFile()], pulsar.LoggedVersion, c.Version); err != nil {
-				return err
-			}
-		}
-		if len(c.Config) == 0 {
-			continue
-		}
-		var got map[string]string
-		if err := p.probes().AdminAt(ctx, n.Name(), http.MethodGet, "/admin/v2/brokers/configuration/runtime", nil, &got); err != nil {
-			return err
-		}
-		if err := configured(c.Config, got); err != nil {
-			return err
-		}
-	}
-	return nil
+	return Fault{Name: topic + " is unloaded" + p.suffix, causesErrors: !p.opaque()}.with(p.control().Unload(topic))
 }

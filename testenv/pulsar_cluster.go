@@ -2,9 +2,6 @@ package testenv
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
@@ -23,37 +20,14 @@ func (p *Pulsar) MetadataStore() *Broker { return p.part(pulsar.ZooKeeper) }
 // Owner returns the ID of the broker that serves a topic without partitions, or one partition. A topic
 // without an owner gets one. It is an error if the owner is down and has not yet lost the topic.
 func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
-	defer cancel()
-	return p.probes().Owner(ctx, lookupPath(topic))
+	return p.control().Owner(ctx, topic)
 }
-
-func lookupPath(topic string) string { return strings.TrimPrefix(topicPath(topic), "/admin/v2/") }
 
 // MoveTopic is a one-shot fault: a topic without partitions, or one partition, moves to another broker, as
 // in load balancing. The other topics of its namespace bundle move too. It takes effect once a lookup
 // returns the new owner.
 func (p *Pulsar) MoveTopic(topic string) Fault {
 	p.requireOwn("MoveTopic")
-	var from int
-	return Fault{
-		Name:         topic + " moves to another broker" + p.suffix,
-		causesErrors: !p.opaque(),
-		Apply: func(ctx context.Context) (err error) {
-			if p.topology.Brokers < 2 {
-				return errors.New("a topic can move only with PulsarSpec.Brokers of 2 or more")
-			}
-			if from, err = p.Owner(ctx, topic); err != nil {
-				return err
-			}
-			return p.probes().Transfer(ctx, lookupPath(topic), from)
-		},
-		Bites: func(ctx context.Context) error {
-			if now, err := p.Owner(ctx, topic); err != nil || now != from {
-				return err
-			}
-			return errors.Join(fmt.Errorf("broker %d owns it again", from), p.probes().Transfer(ctx, lookupPath(topic), from))
-		},
-		BitesWithin: time.Minute,
-	}
+	f := Fault{Name: topic + " moves to another broker" + p.suffix, causesErrors: !p.opaque(), BitesWithin: time.Minute}
+	return f.with(p.control().MoveTopic(topic))
 }

@@ -15,15 +15,15 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 		e := New(t, Case{Name: "testenv/pulsar-security", Claim: "the broker takes new secrets"})
 		p := e.StartPulsar(spec)
 		admits := func(token string) Probe {
-			return func(ctx context.Context) error { return p.probes().AtEachBroker(ctx, p.security.Login(token)) }
+			return func(ctx context.Context) error { return p.control().AtEachBroker(ctx, p.security.Login(token)) }
 		}
 		first := p.Token(time.Hour)
 		require.NoError(t, admits(first)(t.Context()))
-		require.NoError(t, p.refusesToken(t.Context(), ""))
-		require.ErrorContains(t, p.refusesToken(t.Context(), first), "still accepted")
+		require.NoError(t, p.ExpireToken("").Bites(t.Context()))
+		require.ErrorContains(t, p.ExpireToken(first).Bites(t.Context()), "still accepted")
 
 		p.security.Renew()
-		require.ErrorContains(t, p.showsCertificate(t.Context()), "another certificate", "the broker does not have it yet")
+		require.ErrorContains(t, p.RenewCertificate().Bites(t.Context()), "another certificate", "the broker does not have it yet")
 		e.Inject(p.RenewCertificate())
 		replaced := e.Inject(p.ReplaceAuthority())
 		replaced.Heal()
@@ -31,7 +31,7 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 
 		e.Inject(p.ExpireToken(p.Token(2 * time.Second)))
 		refused := e.Inject(p.RefuseLogins())
-		require.NoError(t, p.refusesToken(t.Context(), p.Token(time.Hour)))
+		require.NoError(t, p.ExpireToken(p.Token(time.Hour)).Bites(t.Context()))
 		refused.Heal()
 		e.Recovers("the same token is accepted again", 5*time.Second, admits(first))
 		e.Inject(p.ChangeTokenKey())
@@ -40,7 +40,7 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 }
 
 func TestFaultsOfPulsarSecretsAreRefusedWhereThereAreNone(t *testing.T) {
-	p := &Pulsar{Broker: &Broker{name: "pulsar"}}
+	p := &Pulsar{Broker: fakeBroker(nil, "pulsar", plan{})}
 	_, err := p.plan(PulsarSpec{Version: "3.0.2"})
 	require.NoError(t, err)
 	for want, faults := range map[string][]Fault{

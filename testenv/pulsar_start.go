@@ -6,8 +6,10 @@ import (
 	"errors"
 	"net"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -23,7 +25,7 @@ import (
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
 	spec.Version, spec.Image = e.pick("pulsar", spec.Version, spec.Image, e.settings.Pulsar)
-	p := e.newPulsar()
+	p := newPulsar(e)
 	plan, err := p.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)
@@ -37,7 +39,7 @@ func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 }
 
 // newPulsar returns a handle that has no cluster yet.
-func (e *Env) newPulsar() *Pulsar {
+func newPulsar(e *Env) *Pulsar {
 	p := &Pulsar{wire: frames.New(), topics: new(frames.Topics)}
 	p.topics.Watch(p.wire)
 	e.observe((*observed.Clients).WatchPulsar, p.wire)
@@ -90,12 +92,12 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 		secrets:    p.security,
 		attach:     func(b *Broker) { p.Broker, p.security = b, b.secrets.(*pulsar.Security) },
 		ready: func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, p.env.scaled(adminLimit))
+			ctx, cancel := context.WithTimeout(ctx, p.env.scaled(pulsar.AdminLimit))
 			defer cancel()
-			return p.probes().Ready(ctx)
+			return p.control().Ready(ctx)
 		},
-		warm:   func(ctx context.Context) error { return p.probes().Initialize(ctx, pulsar.ClusterName(spec.Config)) },
-		before: func(node string) Probe { return p.probes().Before(node) },
+		warm:   func(ctx context.Context) error { return p.control().Initialize(ctx, pulsar.ClusterName(spec.Config)) },
+		before: func(node string) Probe { return p.control().Before(node) },
 		with: func(c Change) (plan, error) {
 			next := spec
 			next.Config = c.on(spec.Config)
@@ -104,7 +106,9 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 			}
 			return p.plan(next)
 		},
-		verifyChange: p.verifyChange,
+		verifyChange: verifiedBy(func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
+			return p.control().VerifyChange(ctx, nodes, c)
+		}),
 		handshakes: map[string]handshake{
 			pulsar.StoragePort: pulsar.BookieHandshake,
 			pulsar.ZooKeeper:   zookeeper.Handshake,

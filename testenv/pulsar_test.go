@@ -27,19 +27,6 @@ func TestUnloadedTopicIsOpenedAgain(t *testing.T) {
 	e.Recovers("it takes a subscription", 10*time.Second, asks)
 }
 
-func TestTopicPathTakesTheNamesThatClientsTake(t *testing.T) {
-	for topic, want := range map[string]string{
-		"persistent://public/default/orders":       "/admin/v2/persistent/public/default/orders",
-		"non-persistent://shop/eu/orders":          "/admin/v2/non-persistent/shop/eu/orders",
-		"shop/eu/orders":                           "/admin/v2/persistent/shop/eu/orders",
-		"orders":                                   "/admin/v2/persistent/public/default/orders",
-		"orders-partition-0":                       "/admin/v2/persistent/public/default/orders-partition-0",
-		"persistent://public/default/orders?x=1 %": "/admin/v2/persistent/public/default/orders%3Fx=1%20%25",
-	} {
-		require.Equal(t, want, topicPath(topic))
-	}
-}
-
 // A client that reconnects at once met its own old connection in some of 40 resets, which releases of
 // Pulsar before 3.0.7 may never get over.
 func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) {

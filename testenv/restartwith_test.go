@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 )
 
 // changeable is a node whose version and configuration can change, and which logs its version
@@ -50,7 +50,7 @@ func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, 
 // changeableBroker returns a Kafka of one node that is gone whenever it is looked for.
 func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, *changeable) {
 	t.Helper()
-	k := &Kafka{wire: frames.New(), version: "3.9.2", topology: &kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
+	k := kafkaOn(nil, &kafka.Cluster{Version: "3.9.2", Topology: kafka.Topology{Brokers: 1}})
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
 	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}
@@ -161,8 +161,8 @@ func TestChangeSaysWhatItChangesAndLeavesTheSpecAlone(t *testing.T) {
 
 func TestConfiguredNamesWhatIsNot(t *testing.T) {
 	got := map[string]string{"a": "1", "b": "2"}
-	require.NoError(t, configured(map[string]string{"a": "1", "c": ""}, got))
-	require.EqualError(t, configured(map[string]string{"a": "3", "d": "4"}, got), "it has a=\"1\", not \"3\"\nit has d=\"\", not \"4\"")
+	require.NoError(t, fault.Change{Config: map[string]string{"a": "1", "c": ""}}.CheckSettings(got))
+	require.EqualError(t, fault.Change{Config: map[string]string{"a": "3", "d": "4"}}.CheckSettings(got), "it has a=\"1\", not \"3\"\nit has d=\"\", not \"4\"")
 }
 
 func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {

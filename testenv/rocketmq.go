@@ -2,15 +2,14 @@ package testenv
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -70,8 +69,8 @@ type RocketMQ struct {
 	intercepted *Relay
 	// topics and groups have the names in remoting requests as keys.
 	topics, groups *sync.Map
-	// secret is the client's present secret key, if it has changed.
-	secret atomic.Pointer[string]
+	// changed is the client's present login, or nil if no fault has changed it.
+	changed atomic.Pointer[rocketmq.Login]
 }
 
 // Endpoint returns where clients of the proxy connect, host:port: the link in front of it. It stays the
@@ -146,9 +145,6 @@ func (r *RocketMQ) ReplicaAddress(id int) string {
 	return r.link(r.Replica(id).nodes[0].Name(), rocketmq.RemotingPort)
 }
 
-// runningBrokers returns the IDs of the brokers that no fault has taken down.
-func (r *RocketMQ) runningBrokers() []int { return r.running(r.brokers, rocketmq.NodeName) }
-
 // RocketMQTopic is a topic to create.
 type RocketMQTopic struct {
 	Name string
@@ -165,14 +161,10 @@ type RocketMQTopic struct {
 // CreateTopic creates a topic, or changes it, and returns once the name server
 // has its route.
 func (r *RocketMQ) CreateTopic(ctx context.Context, t RocketMQTopic) error {
-	err := r.onBrokers(func(s rocketmq.Server) error { return s.CreateTopic(ctx, rocketmq.Topic(t)) })
-	if err != nil {
-		return err
+	if r.isAttached() {
+		return errOnlyProxy
 	}
-	_, err = poll.Until(ctx, poll.Options{Budget: r.env.scaled(adminLimit)}, func(ctx context.Context) error {
-		return r.hasRoute(ctx, t.Name)
-	})
-	return err
+	return r.control().CreateTopic(ctx, rocketmq.Topic(t))
 }
 
 // RocketMQGroup is a subscription group to create.
@@ -192,7 +184,10 @@ type RocketMQGroup struct {
 
 // CreateGroup creates a subscription group, or changes it.
 func (r *RocketMQ) CreateGroup(ctx context.Context, g RocketMQGroup) error {
-	return r.onBrokers(func(s rocketmq.Server) error { return s.CreateGroup(ctx, rocketmq.Group(g)) })
+	if r.isAttached() {
+		return errOnlyProxy
+	}
+	return r.control().OnBrokers(func(s rocketmq.Server) error { return s.CreateGroup(ctx, rocketmq.Group(g)) })
 }
 
 // RocketMQCommand is the content of a request or a response of the remoting protocol.
@@ -210,7 +205,7 @@ type RocketMQCommand struct {
 //		"topic": "orders", "group": "billing", "timestamp": "1", "isForce": "true",
 //	}})
 func (r *RocketMQ) Admin(ctx context.Context, code int, request RocketMQCommand) (response RocketMQCommand, err error) {
-	admin, err := r.admin(1)
+	admin, err := r.admin()
 	if err == nil {
 		response.Fields, response.Body, err = admin.Request(ctx, code, request.Fields, request.Body)
 	}
@@ -219,7 +214,7 @@ func (r *RocketMQ) Admin(ctx context.Context, code int, request RocketMQCommand)
 
 // ConsumerOffset returns the offset up to which a group has consumed a queue of the first broker.
 func (r *RocketMQ) ConsumerOffset(ctx context.Context, group, topic string, queue int) (int64, error) {
-	admin, err := r.admin(1)
+	admin, err := r.admin()
 	if err != nil {
 		return 0, err
 	}
@@ -228,7 +223,7 @@ func (r *RocketMQ) ConsumerOffset(ctx context.Context, group, topic string, queu
 
 // MaxOffset returns the offset that the next message of a queue of the first broker will have.
 func (r *RocketMQ) MaxOffset(ctx context.Context, topic string, queue int) (int64, error) {
-	admin, err := r.admin(1)
+	admin, err := r.admin()
 	if err != nil {
 		return 0, err
 	}
@@ -239,7 +234,7 @@ func (r *RocketMQ) MaxOffset(ctx context.Context, topic string, queue int) (int6
 // the broker itself, past the proxy and without a group. It decompresses bodies (zlib, LZ4, Zstandard),
 // which most clients compress from 4 KiB on.
 func (r *RocketMQ) Messages(ctx context.Context, topic string, queue int) ([]string, error) {
-	admin, err := r.admin(1)
+	admin, err := r.admin()
 	if err != nil {
 		return nil, err
 	}
@@ -249,70 +244,30 @@ func (r *RocketMQ) Messages(ctx context.Context, topic string, queue int) ([]str
 // MinOffset returns the offset of the first message that the first broker retains in a queue. It is zero
 // until messages expire.
 func (r *RocketMQ) MinOffset(ctx context.Context, topic string, queue int) (int64, error) {
-	admin, err := r.admin(1)
+	admin, err := r.admin()
 	if err != nil {
 		return 0, err
 	}
 	return admin.MinOffset(ctx, topic, queue)
 }
 
-func (r *RocketMQ) hasRoute(ctx context.Context, topic string) error {
-	return r.probes().HasRoute(ctx, topic)
-}
-
-func (r *RocketMQ) onBrokers(request func(rocketmq.Server) error) error {
-	if r.isAttached() {
-		return errOnlyProxy
-	}
-	return r.probes().OnBrokers(request)
-}
-
-func (r *RocketMQ) admin(id int) (rocketmq.Server, error) {
+// admin returns a client for the first broker.
+func (r *RocketMQ) admin() (rocketmq.Server, error) {
 	if r.isAttached() {
 		return rocketmq.Server{}, errOnlyProxy
 	}
-	return r.probes().Admin(id)
+	return r.control().Admin(1)
 }
 
-// verifyChange returns an error unless the brokers run with the changed version and settings.
-func (r *RocketMQ) verifyChange(ctx context.Context, b *Broker, c Change, _ map[string]int64) error {
-	verified := false
-	for _, n := range b.nodes {
-		if !rocketmq.IsBroker(n.Name()) {
-			continue
-		}
-		verified = true
-		if err := r.verifyBroker(ctx, n.Name(), c); err != nil {
-			return fmt.Errorf("%s: %w", n.Name(), err)
-		}
-	}
-	if !verified {
-		return Permanent(errors.New("name server and proxy do not return their version and settings"))
-	}
-	return nil
-}
-
-func (r *RocketMQ) verifyBroker(ctx context.Context, node string, c Change) error {
-	admin, err := r.probes().Node(node)
-	if err != nil {
-		return err
-	}
-	if c.Version != "" {
-		_, want := RocketMQSpec{}.versions(c.Version)
-		got, err := admin.Version(ctx)
-		if err != nil {
-			return err
-		}
-		if got != want {
-			return Permanent(fmt.Errorf("it has version %q, not %q", got, want))
-		}
-	}
-	if len(c.Config) == 0 {
-		return nil
-	}
-	got, err := admin.Config(ctx)
-	if err != nil {
-		return err
-	}
-	return configured(c.Config, got)
+// MoveBroker returns a one-shot fault: the broker with this ID restarts at a new address, with its name and data,
+// like a rescheduled pod. Clients of the remoting protocol learn the address from the name server. The proxy keeps its
+// route, so gRPC clients meet only a restart. It takes effect once the former address refuses connections.
+func (r *RocketMQ) MoveBroker(id int) Fault {
+	r.requireOwn("MoveBroker")
+	r.env.t.Helper()
+	node := r.Node(id)
+	choose := func() (fault.Nodes, error) { return target{view{node}}, nil }
+	keep := func(former *link.Link) { r.env.CloseAtEnd("a former address", func() { _ = former.Close() }) }
+	f := Fault{Name: "a new address for " + node.name, ofBroker: true, hits: node, BitesWithin: changeLimit}
+	return f.with(fault.MoveAddresses(choose, keep, r.roundTrip))
 }

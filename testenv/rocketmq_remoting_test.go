@@ -37,7 +37,7 @@ func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 
 		cut := e.Inject(r.NameServer().Cut())
 		require.Error(t, leads(all...)(t.Context()))
-		require.NoError(t, r.hasRoute(t.Context(), "orders"), "the harness asks past the link")
+		require.NoError(t, r.control().HasRoute(t.Context(), "orders"), "the harness asks past the link")
 		cut.Heal()
 		e.Recovers("it leads to each broker again", 10*time.Second, leads(all...))
 

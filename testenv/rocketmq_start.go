@@ -8,7 +8,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -23,19 +25,19 @@ import (
 // and the last log lines.
 func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
-	e.pickRocketMQ(&spec)
+	spec.pick(e)
 	spec.Brokers, spec.Proxies = cmp.Or(spec.Brokers, 1), cmp.Or(spec.Proxies, 1)
 	r := &RocketMQ{brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated, topics: new(sync.Map), groups: new(sync.Map), wire: frames.New()}
 	r.watchNames()
 	e.observe((*observed.Clients).WatchRocketMQ, r.wire)
 	if spec.ACL {
-		r.users = newUsers()
+		r.users = rocketmq.NewUsers()
 	}
 	p, err := r.plan(spec)
 	if err != nil {
 		e.endUnproven(evidence.NotStarted, "start rocketmq: %v", err)
 	}
-	p.fits = func(runtime string) error { e.warnIfExposed(runtime); return nil }
+	p.fits = func(runtime string) error { warnIfExposed(e, runtime); return nil }
 	e.start(p)
 	if spec.Version != spec.BrokerVersion {
 		e.Note("name server and proxy are RocketMQ %s", spec.Version)
@@ -47,7 +49,7 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 var exposureWarning sync.Once
 
 // warnIfExposed warns of the ports for which RocketMQ has no bind address.
-func (e *Env) warnIfExposed(runtime string) {
+func warnIfExposed(e *Env, runtime string) {
 	const text = "warning: RocketMQ's proxy and replication ports listen on all interfaces in the process runtime; set BROKERFAULT_BACKEND=container to keep them on loopback"
 	if runtime != "process" {
 		return
@@ -58,19 +60,19 @@ func (e *Env) warnIfExposed(runtime string) {
 	}
 }
 
-// pickRocketMQ names both versions, and the image if there is one, which has all parts in one version.
-func (e *Env) pickRocketMQ(spec *RocketMQSpec) {
+// pick sets both versions, and the image if there is one, which has all parts in one version.
+func (s *RocketMQSpec) pick(e *Env) {
 	e.t.Helper()
-	version, image := e.pick("rocketmq", spec.Version, spec.Image, e.settings.RocketMQ)
+	version, image := e.pick("rocketmq", s.Version, s.Image, e.settings.RocketMQ)
 	if image == "" {
-		spec.Version, spec.BrokerVersion = spec.versions(version)
+		s.Version, s.BrokerVersion = s.versions(version)
 		return
 	}
-	if spec.BrokerVersion != "" {
+	if s.BrokerVersion != "" {
 		e.endUnproven(evidence.BadScenario, "start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
-			spec.BrokerVersion, image)
+			s.BrokerVersion, image)
 	}
-	spec.Version, spec.BrokerVersion, spec.Image = version, version, image
+	s.Version, s.BrokerVersion, s.Image = version, version, image
 }
 
 // plan is that of a spec with both versions.
@@ -91,8 +93,11 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		return plan{}, err
 	}
 	bill.Image = rocketmq.Layout.In(spec.Image)
-	cluster := rocketmq.Cluster{Bill: bill, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated, Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users}
-	nodes, err := limited(cluster.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
+	topology := rocketmq.Topology{
+		Bill: bill, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated,
+		Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users,
+	}
+	nodes, err := limited(topology.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
 	if err != nil {
 		return plan{}, err
 	}
@@ -125,12 +130,14 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 			case c.Image != "":
 				next.Version, next.BrokerVersion, next.Image = c.Version, c.Version, c.Image
 			case c.Version != "":
-				next.Version, next.BrokerVersion = RocketMQSpec{}.versions(c.Version)
+				next.Version, next.BrokerVersion = rocketmq.Versions(c.Version, "")
 				next.Image = ""
 			}
 			return r.plan(next)
 		},
-		verifyChange: r.verifyChange,
+		verifyChange: verifiedBy(func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
+			return r.control().VerifyChange(ctx, nodes, c)
+		}),
 		inspect: func(port string, l *link.Link) {
 			switch port {
 			case rocketmq.NamesPort:
@@ -178,12 +185,14 @@ func (r *RocketMQ) neededBy(node string) Probe {
 	if !rocketmq.IsProxy(node) {
 		return nil
 	}
-	return r.probes().PrepareProxy
+	return r.control().PrepareProxy
 }
 
-func (r *RocketMQ) probes() rocketmq.Probes {
-	return rocketmq.Probes{View: view{r.Broker}, Brokers: r.brokers, Proxies: r.proxies, Replicated: r.replicated, Login: r.users.Harness, Limit: r.env.scaled(adminLimit)}
+func (r *RocketMQ) control() rocketmq.Cluster {
+	return rocketmq.Cluster{
+		Target: target{view{r.Broker}}, Brokers: r.brokers, Proxies: r.proxies, Replicated: r.replicated, Login: r.users.Harness,
+	}
 }
 
 // roundTrip is the readiness probe.
-func (r *RocketMQ) roundTrip(ctx context.Context) error { return r.probes().Ready(ctx) }
+func (r *RocketMQ) roundTrip(ctx context.Context) error { return r.control().Ready(ctx) }

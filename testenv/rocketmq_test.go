@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 func TestRocketMQVersions(t *testing.T) {
@@ -31,7 +33,7 @@ func TestRocketMQVersions(t *testing.T) {
 }
 
 func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
-	r := &RocketMQ{Broker: fakeBroker(nil, "rocketmq", plan{}), brokers: 2, users: newUsers()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "rocketmq", plan{}), brokers: 2, users: rocketmq.NewUsers()}
 	r.state.markDown("broker")
 	require.ErrorContains(t, r.ChangeSecret().Apply(t.Context()), "1 of 2 brokers run")
 	r.state.markDown("broker-2")

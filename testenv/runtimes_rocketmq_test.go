@@ -59,7 +59,7 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (subject, *RocketMQ) {
 		change: Change{Config: map[string]string{"fileReservedTime": "77"}},
 		put:    func(ctx context.Context) error { return r.CreateTopic(ctx, RocketMQTopic{Name: topic}) },
 		kept: func(ctx context.Context) error {
-			if err := r.hasRoute(ctx, topic); err != nil {
+			if err := r.control().HasRoute(ctx, topic); err != nil {
 				return err
 			}
 			if _, err := r.MaxOffset(ctx, topic, 0); err != nil {

@@ -78,7 +78,7 @@ func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 	fullProfile(t)
 	t.Setenv("BROKERFAULT_BACKEND", "process")
 	requireRuntime(t)
-	k := &Kafka{version: "3.9.2", topology: &kafka.Topology{Brokers: 1}, security: &kafka.Security{}}
+	k := kafkaOn(nil, &kafka.Cluster{Version: "3.9.2", Topology: kafka.Topology{Brokers: 1}})
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
 	p.inspect = func(string, *link.Link) {}

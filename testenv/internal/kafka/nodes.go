@@ -1,6 +1,6 @@
 // Package kafka has everything that is specific to Kafka: its nodes and their settings, the jars
-// of a version, and a client for the requests that the harness itself sends. It has the same for
-// the ZooKeeper of versions before 3.3.
+// of a version, a client for the requests that the harness itself sends, and the steps of its own
+// faults, which are methods of [Cluster]. It also configures the ZooKeeper of versions before 3.3.
 package kafka
 
 import (
@@ -93,4 +93,12 @@ func (c cluster) node(id int) broker.Node {
 		Data:   dataDir,
 		Spare:  id > c.Brokers,
 	}
+}
+
+// NodeNames returns the names of the nodes of brokers.
+func NodeNames(ids []int) (names []string) {
+	for _, id := range ids {
+		names = append(names, NodeName(id))
+	}
+	return names
 }

@@ -89,3 +89,14 @@ func (w *wait) pause() bool {
 		return false
 	}
 }
+
+// Sleep waits for a duration or until the context ends, and reports whether the context is still active.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
+}

@@ -10,7 +10,11 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 )
+
+// AdminLimit bounds one administrative call, before scaling.
+const AdminLimit = 20 * time.Second
 
 // client keeps no connection open between requests, and leaves redirects to [Cluster.Admin].
 var client = &http.Client{
@@ -86,4 +90,19 @@ func AdminWith(ctx context.Context, client *http.Client, base, token, method, pa
 		return fmt.Errorf("decode the response to %s %s: %w", method, path, err)
 	}
 	return nil
+}
+
+// TopicPath returns the admin path of a topic: "persistent://tenant/namespace/name", or one of the
+// short names that clients accept, "tenant/namespace/name" and "name".
+func TopicPath(topic string) string {
+	domain, rest, whole := strings.Cut(topic, "://")
+	if !whole {
+		domain, rest = "persistent", topic
+	}
+	tenant, rest, _ := strings.Cut(rest, "/")
+	namespace, name, hasNamespace := strings.Cut(rest, "/")
+	if !hasNamespace {
+		tenant, namespace, name = "public", "default", topic
+	}
+	return strings.Join([]string{"/admin/v2", domain, tenant, namespace, url.PathEscape(name)}, "/")
 }

@@ -27,3 +27,16 @@ func TestAdminReturnsTheBrokersMessage(t *testing.T) {
 	require.EqualError(t, Admin(t.Context(), address, "", http.MethodGet, "/gone", nil, nil), "GET /gone: 404 Not Found: Topic not found")
 	require.ErrorContains(t, Admin(t.Context(), address, "", http.MethodPost, "/echo", "text", &got), "decode the response to POST /echo")
 }
+
+func TestTopicPathTakesTheNamesThatClientsTake(t *testing.T) {
+	for topic, want := range map[string]string{
+		"persistent://public/default/orders":       "/admin/v2/persistent/public/default/orders",
+		"non-persistent://shop/eu/orders":          "/admin/v2/non-persistent/shop/eu/orders",
+		"shop/eu/orders":                           "/admin/v2/persistent/shop/eu/orders",
+		"orders":                                   "/admin/v2/persistent/public/default/orders",
+		"orders-partition-0":                       "/admin/v2/persistent/public/default/orders-partition-0",
+		"persistent://public/default/orders?x=1 %": "/admin/v2/persistent/public/default/orders%3Fx=1%20%25",
+	} {
+		require.Equal(t, want, TopicPath(topic))
+	}
+}

@@ -1,5 +1,5 @@
 // Package pulsar has everything that is specific to Pulsar: its nodes and settings, the jars of a
-// version, and the handshake of its binary protocol.
+// version, the handshake of its binary protocol, and the steps of its own faults, which are methods of [Cluster].
 package pulsar
 
 import (

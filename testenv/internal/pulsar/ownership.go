@@ -48,8 +48,11 @@ func (c Cluster) runningAt(host string) int {
 	return 0
 }
 
-// Owner returns the ID of the broker that serves a topic, given as "persistent/tenant/namespace/name".
+// Owner returns the ID of the broker that serves a topic.
 func (c Cluster) Owner(ctx context.Context, topic string) (int, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Scaled(AdminLimit))
+	defer cancel()
+	topic = lookupPath(topic)
 	var found struct{ HTTPURL string }
 	if err := c.Admin(ctx, http.MethodGet, "/lookup/v2/topic/"+topic, nil, &found); err != nil {
 		return 0, err
@@ -61,9 +64,12 @@ func (c Cluster) Owner(ctx context.Context, topic string) (int, error) {
 	return id, nil
 }
 
-// Transfer unloads the bundle of a topic, given as for [Cluster.Owner], in favor of another broker than from.
+// lookupPath returns a topic as "persistent/tenant/namespace/name".
+func lookupPath(topic string) string { return strings.TrimPrefix(TopicPath(topic), "/admin/v2/") }
+
+// transfer unloads the bundle of a topic, given as its lookupPath, in favor of another broker than from.
 // Before Pulsar 3.0 the destination is ignored, so the bundle may return.
-func (c Cluster) Transfer(ctx context.Context, topic string, from int) error {
+func (c Cluster) transfer(ctx context.Context, topic string, from int) error {
 	var brokers []string
 	registered, err := c.registry(ctx)
 	if err != nil {

@@ -10,11 +10,12 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 )
 
 // Cluster is a running Pulsar, which may be standalone.
 type Cluster struct {
-	broker.View
+	fault.Target
 	Topology
 	Security *Security
 }

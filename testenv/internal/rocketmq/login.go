@@ -3,6 +3,7 @@ package rocketmq
 import (
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha1"
 	"encoding/base64"
 	"encoding/hex"
@@ -120,4 +121,12 @@ func (l Login) sign(content []byte) []byte {
 	h := hmac.New(sha1.New, []byte(l.SecretKey))
 	_, _ = h.Write(content)
 	return h.Sum(nil)
+}
+
+// NewUsers returns users with random secret keys.
+func NewUsers() Users {
+	return Users{
+		Harness: Login{AccessKey: "brokerfault", SecretKey: rand.Text()},
+		Client:  Login{AccessKey: "client", SecretKey: rand.Text()},
+	}
 }

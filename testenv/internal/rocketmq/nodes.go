@@ -1,6 +1,6 @@
 // Package rocketmq has everything that is specific to RocketMQ: its nodes and their settings, the
 // jars of a version, and clients of its two protocols: remoting, which name server and broker
-// use, and the gRPC of the proxy.
+// use, and the gRPC of the proxy. The steps of its own faults are methods of [Cluster] and [Frames].
 package rocketmq
 
 import (
@@ -60,8 +60,8 @@ func IsBroker(node string) bool { return strings.HasPrefix(node, Broker) }
 // BrokerName returns the name under which a broker registers itself: "broker-a" for the first.
 func BrokerName(id int) string { return "broker-" + string(rune('a'+id-1)) }
 
-// Cluster has the parameters of a cluster's nodes.
-type Cluster struct {
+// Topology has the parameters of a cluster's nodes.
+type Topology struct {
 	Bill dist.Bill
 	// Brokers is how many there are, each the master of its own queues.
 	Brokers int
@@ -85,7 +85,7 @@ type Cluster struct {
 //
 // The proxy's ports and the brokers' ports for replicas are open on every
 // interface: RocketMQ has no setting for them.
-func (c Cluster) Nodes() []broker.Node {
+func (c Topology) Nodes() []broker.Node {
 	nodes := []broker.Node{{
 		Name:   NameServer,
 		Bill:   c.Bill,
@@ -104,7 +104,7 @@ func (c Cluster) Nodes() []broker.Node {
 	return nodes
 }
 
-func (c Cluster) proxyNode(name string) broker.Node {
+func (c Topology) proxyNode(name string) broker.Node {
 	return broker.Node{
 		Name: name,
 		Bill: c.Bill,
@@ -119,7 +119,7 @@ func (c Cluster) proxyNode(name string) broker.Node {
 	}
 }
 
-func (c Cluster) brokerNode(name string, id int) broker.Node {
+func (c Topology) brokerNode(name string, id int) broker.Node {
 	return broker.Node{
 		Name: name,
 		Bill: c.Bill,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -15,9 +16,12 @@ import (
 // Readiness is the name of the readiness probe's topic and group.
 const Readiness = "brokerfault-ready"
 
-// Probes checks the state of a running cluster.
-type Probes struct {
-	broker.View
+// adminLimit bounds an administrative request, before scaling.
+const adminLimit = 20 * time.Second
+
+// Cluster is a running RocketMQ. Its methods are the harness's requests and probes, and the steps of RocketMQ's own faults.
+type Cluster struct {
+	fault.Target
 
 	Brokers int
 	// Proxies is how many proxies there are; zero is one.
@@ -25,78 +29,86 @@ type Probes struct {
 	Replicated bool
 	// Login is the harness's own.
 	Login Login
-	// Limit bounds an administrative request.
-	Limit time.Duration
 }
 
-func (p Probes) running() []int { return broker.Running(p.View, p.Brokers, NodeName) }
+func (c Cluster) running() []int { return broker.Running(c, c.Brokers, NodeName) }
 
 // PrepareProxy creates what the proxy and Ready need, and succeeds once the proxy can start.
-func (p Probes) PrepareProxy(ctx context.Context) error {
-	if err := p.HasRoute(ctx, ClusterName); err != nil {
+func (c Cluster) PrepareProxy(ctx context.Context) error {
+	if err := c.HasRoute(ctx, ClusterName); err != nil {
 		// A starting broker has no connection to the name server yet, and registers again only after ten seconds.
-		return errors.Join(err, p.OnBrokers(func(s Server) error { return s.Register(ctx) }))
+		return errors.Join(err, c.OnBrokers(func(s Server) error { return s.Register(ctx) }))
 	}
 	// The proxy would create the second topic when it starts, and exits if that takes seconds.
 	for _, topic := range []string{Readiness, "DefaultHeartBeatSyncerTopic"} {
-		if err := p.OnBrokers(func(s Server) error { return s.CreateTopic(ctx, Topic{Name: topic}) }); err != nil {
-			return err
-		}
-		if _, err := poll.Until(ctx, poll.Options{Budget: p.Limit}, func(ctx context.Context) error { return p.HasRoute(ctx, topic) }); err != nil {
+		if err := c.CreateTopic(ctx, Topic{Name: topic}); err != nil {
 			return err
 		}
 	}
-	return p.OnBrokers(func(s Server) error { return s.CreateGroup(ctx, Group{Name: Readiness}) })
+	return c.OnBrokers(func(s Server) error { return s.CreateGroup(ctx, Group{Name: Readiness}) })
 }
 
 // Ready is the readiness probe. Concurrent calls would receive each other's messages.
-func (p Probes) Ready(ctx context.Context) error {
-	err := p.Handshake(ctx, NameServer, NamesPort, RemotingHandshake)
-	proxies := broker.Running(p.View, max(1, p.Proxies), ProxyName)
+func (c Cluster) Ready(ctx context.Context) error {
+	err := c.Handshake(ctx, NameServer, NamesPort, RemotingHandshake)
+	proxies := broker.Running(c, max(1, c.Proxies), ProxyName)
 	if len(proxies) == 0 {
 		proxies = []int{1} // Its handshake fails.
 	}
 	for _, id := range proxies {
-		err = errors.Join(err, p.Handshake(ctx, ProxyName(id), GRPCPort, ProxyHandshake))
+		err = errors.Join(err, c.Handshake(ctx, ProxyName(id), GRPCPort, ProxyHandshake))
 	}
-	for _, id := range p.running() {
-		err = errors.Join(err, p.Handshake(ctx, NodeName(id), RemotingPort, RemotingHandshake))
+	for _, id := range c.running() {
+		err = errors.Join(err, c.Handshake(ctx, NodeName(id), RemotingPort, RemotingHandshake))
 	}
 	if err != nil {
 		return err
 	}
-	if err := p.HasRoute(ctx, Readiness); err != nil {
+	if err := c.HasRoute(ctx, Readiness); err != nil {
 		return err
 	}
 	for _, id := range proxies {
-		proxy, err := p.Address(ProxyName(id), GRPCPort)
+		proxy, err := c.Address(ProxyName(id), GRPCPort)
 		if err != nil {
 			return err
 		}
-		if err := RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: p.Brokers, Login: p.Login}); err != nil {
+		if err := RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: c.Brokers, Login: c.Login}); err != nil {
 			return fmt.Errorf("send and receive through the %s: %w", ProxyName(id), err)
 		}
 	}
-	for _, id := range p.runningReplicas() {
-		if slices.Contains(p.running(), id) {
-			err = errors.Join(err, p.replicates(ctx, id))
+	for _, id := range c.runningReplicas() {
+		if slices.Contains(c.running(), id) {
+			err = errors.Join(err, c.replicates(ctx, id))
 		}
 	}
 	return err
 }
 
+// CreateTopic creates or changes a topic, and waits until the name server has its route.
+func (c Cluster) CreateTopic(ctx context.Context, t Topic) error {
+	if err := c.OnBrokers(func(s Server) error { return s.CreateTopic(ctx, t) }); err != nil {
+		return err
+	}
+	return c.await(ctx, func(ctx context.Context) error { return c.HasRoute(ctx, t.Name) })
+}
+
+func (c Cluster) await(ctx context.Context, probe poll.Probe) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(adminLimit)}, probe)
+	return err
+}
+
 // HasRoute returns an error unless the name server has a topic's route to all brokers that run.
-func (p Probes) HasRoute(ctx context.Context, topic string) error {
-	address, err := p.Direct(NameServer, NamesPort)
+func (c Cluster) HasRoute(ctx context.Context, topic string) error {
+	address, err := c.Direct(NameServer, NamesPort)
 	if err != nil {
 		return err
 	}
-	return Server{Address: address, Limit: dial.Limit}.HasRoute(ctx, topic, p.running()...)
+	return Server{Address: address, Limit: dial.Limit}.HasRoute(ctx, topic, c.running()...)
 }
 
 // OnBrokers makes an administrative request to each broker that runs, which has to be one at least.
-func (p Probes) OnBrokers(request func(Server) error) error {
-	running := p.running()
+func (c Cluster) OnBrokers(request func(Server) error) error {
+	running := c.running()
 	if len(running) == 0 {
 		return errors.New("no broker runs")
 	}
@@ -104,12 +116,12 @@ func (p Probes) OnBrokers(request func(Server) error) error {
 	for _, id := range running {
 		nodes = append(nodes, NodeName(id))
 	}
-	for _, id := range p.runningReplicas() { // a replica copies topics and groups only every ten seconds
+	for _, id := range c.runningReplicas() { // a replica copies topics and groups only every ten seconds
 		nodes = append(nodes, ReplicaName(id))
 	}
 	var errs error
 	for _, node := range nodes {
-		admin, err := p.Node(node)
+		admin, err := c.Node(node)
 		if err == nil {
 			err = request(admin)
 		}
@@ -119,10 +131,10 @@ func (p Probes) OnBrokers(request func(Server) error) error {
 }
 
 // Admin returns a client for the administrative requests to a broker, past the link.
-func (p Probes) Admin(id int) (Server, error) { return p.Node(NodeName(id)) }
+func (c Cluster) Admin(id int) (Server, error) { return c.Node(NodeName(id)) }
 
 // Node is like Admin for a master or a replica, by the node's name.
-func (p Probes) Node(name string) (Server, error) {
-	address, err := p.Direct(name, RemotingPort)
-	return Server{Address: address, Limit: p.Limit, Login: p.Login}, err
+func (c Cluster) Node(name string) (Server, error) {
+	address, err := c.Direct(name, RemotingPort)
+	return Server{Address: address, Limit: c.Scaled(adminLimit), Login: c.Login}, err
 }

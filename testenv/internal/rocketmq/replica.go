@@ -28,17 +28,17 @@ func CheckRoles(config map[string]string, brokers int) error {
 }
 
 // runningReplicas returns the IDs of the masters whose replicas run.
-func (p Probes) runningReplicas() []int {
-	if !p.Replicated {
+func (c Cluster) runningReplicas() []int {
+	if !c.Replicated {
 		return nil
 	}
-	return broker.Running(p.View, p.Brokers, ReplicaName)
+	return broker.Running(c, c.Brokers, ReplicaName)
 }
 
 // replicates succeeds once a replica is registered and has its master's messages of the readiness probe.
-func (p Probes) replicates(ctx context.Context, id int) error {
-	master, err1 := p.Admin(id)
-	replica, err2 := p.Node(ReplicaName(id))
+func (c Cluster) replicates(ctx context.Context, id int) error {
+	master, err1 := c.Admin(id)
+	replica, err2 := c.Node(ReplicaName(id))
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}

@@ -59,6 +59,6 @@ func TestAdvertisedAddressIsThatOfTheConfiguration(t *testing.T) {
 		Node: "broker-2", Home: "/h", Port: func(string) int { return 10911 },
 		Peer: func(node, _ string) string { return node + ":10911" },
 	}
-	require.Equal(t, "broker-2:10911", Advertised(Cluster{}.launchBroker(at, 2)))
-	require.Equal(t, "example:10911", Advertised(Cluster{Config: map[string]string{"brokerIP1": "example"}}.launchBroker(at, 2)))
+	require.Equal(t, "broker-2:10911", Advertised(Topology{}.launchBroker(at, 2)))
+	require.Equal(t, "example:10911", Advertised(Topology{Config: map[string]string{"brokerIP1": "example"}}.launchBroker(at, 2)))
 }

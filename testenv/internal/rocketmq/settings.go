@@ -39,7 +39,7 @@ func launchNameServer(at broker.Site) broker.Launch {
 // brokerFile is the name of a broker's configuration file.
 const brokerFile = "broker.conf"
 
-func (c Cluster) launchBroker(at broker.Site, id int) broker.Launch {
+func (c Topology) launchBroker(at broker.Site, id int) broker.Launch {
 	defaults := brokerDefaults(at, id)
 	maps.Copy(defaults, c.Users.brokerSettings())
 	config := maps.Clone(c.Config)

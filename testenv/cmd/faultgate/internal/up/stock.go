@@ -102,7 +102,7 @@ func (s Spec) writtenSettings() map[string]string {
 		topology, _ := pulsar.NewTopology(s.pulsarTopology().Brokers, 0, nil) // The spec is checked.
 		nodes = topology.Nodes(recent, pulsar.NewSecurity(false, false), s.config())
 	default:
-		nodes = rocketmq.Cluster{Bill: recent, Brokers: s.Nodes, Config: s.config()}.Nodes()
+		nodes = rocketmq.Topology{Bill: recent, Brokers: s.Nodes, Config: s.config()}.Nodes()
 	}
 	anywhere := broker.Site{
 		Port:       func(string) int { return 0 },

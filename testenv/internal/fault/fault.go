@@ -1,0 +1,71 @@
+// Package fault has the parts from which the packages kafka, pulsar and rocketmq build the faults of their brokers: the
+// form of a fault, the cluster that it acts on, and the steps that several brokers have in common.
+package fault
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// Step changes or probes a cluster.
+type Step = func(ctx context.Context) error
+
+// Steps are what a fault does. Package testenv adds its name, its time limit and whom it hits.
+type Steps struct {
+	// Apply injects the fault, and Proof succeeds once the fault has taken effect.
+	Apply, Proof Step
+	// Heal undoes the fault, also if Apply has failed. It is nil for a one-shot fault.
+	Heal Step
+	// Effect, if it is not nil, returns what the fault is known to have done to the client, or "".
+	Effect func() string
+}
+
+// Nodes are some or all nodes of a running cluster.
+type Nodes interface {
+	Processes() []runtime.Node
+	// Links returns the test's links in front of the nodes, by node/port.
+	Links() map[string]*link.Link
+	Kill(ctx context.Context) error
+	ShutDown(ctx context.Context) error
+	// StartUp starts the nodes, and waits until the cluster is ready.
+	StartUp(ctx context.Context) error
+}
+
+// Target is the running cluster that a fault acts on.
+type Target interface {
+	broker.View
+	Nodes
+	// Select returns the nodes with these names, which must exist.
+	Select(names ...string) Nodes
+	// IsAbsent reports whether a node is a spare or has been removed, and SetAbsent changes that.
+	IsAbsent(node string) bool
+	SetAbsent(node string, absent bool)
+	// RefreshMembers asks an attached cluster which nodes it has, before a step that involves all of them.
+	RefreshMembers(ctx context.Context)
+	// Context ends when the cluster's user is done with it.
+	Context() context.Context
+	// Scaled adapts a time limit to the speed of the machine.
+	Scaled(d time.Duration) time.Duration
+}
+
+// Finding is what a proof has seen instead of the fault. An error of a connection in its chain is
+// part of that observation, and does not mean that the proof could not run.
+type Finding struct{ error }
+
+func (f Finding) Unwrap() error { return f.error }
+
+// Found returns a [Finding].
+func Found(format string, args ...any) error { return Finding{fmt.Errorf(format, args...)} }
+
+// EffectIf returns the text of an effect if it has happened, and "" otherwise.
+func EffectIf(happened bool, text string) string {
+	if !happened {
+		return ""
+	}
+	return text
+}

@@ -1,0 +1,139 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// Cluster is a running Kafka as one test uses it. Its methods are the harness's requests and probes, and the steps of
+// Kafka's own faults.
+type Cluster struct {
+	fault.Target
+
+	// Version is the one that the brokers were started with first, or an estimate if they are attached.
+	Version  string
+	Topology Topology
+	Security *Security
+	// Protocol is that of the client listener.
+	Protocol Protocol
+	// TerminatesTLS means that the links decrypt what they forward.
+	TerminatesTLS bool
+	// Wire finds single frames on the links.
+	Wire *framing.Rules
+	// Sessions is nil in a suite, whose faults select no topic.
+	Sessions *frames.Sessions
+	// Reference is the client for the faults of groups and leaders.
+	Reference *reference.Client
+	// Inherited are the partitions that earlier tests have left on a reused cluster.
+	Inherited []Partition
+	// Attached is nil unless somebody else has started the brokers.
+	Attached interface{ IDs() []int }
+	// Created lists the topics that the harness has created on an attached cluster.
+	Created interface {
+		Add(topic string, remove func(context.Context) error)
+		Has(topic string) bool
+		Forget(topic string)
+	}
+
+	// groups has the latest reference.Group of each group that was seen with a subscription.
+	groups sync.Map
+	// hosts maps each link to its *hostnames.Host.
+	hosts sync.Map
+	// userRemoved means that a fault has removed the user of clients.
+	userRemoved atomic.Bool
+}
+
+// Before reports whether the version is older than a release.
+func (c *Cluster) Before(release ...int) bool { return dist.Before(c.Version, release...) }
+
+// Opaque reports whether the links see only encrypted bytes.
+func (c *Cluster) Opaque() bool { return c.Protocol.TLS() && !c.TerminatesTLS }
+
+// IDs returns the IDs of the members, whether they run or not.
+func (c *Cluster) IDs() []int {
+	if c.Attached != nil {
+		return c.Attached.IDs()
+	}
+	return c.idsWhere(false)
+}
+
+func (c *Cluster) spares() []int { return c.idsWhere(true) }
+
+func (c *Cluster) idsWhere(absent bool) (ids []int) {
+	for id := 1; id <= c.Topology.Size(); id++ {
+		if c.IsAbsent(NodeName(id)) == absent {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// Running returns the IDs of the members that no fault has taken down.
+func (c *Cluster) Running() []int {
+	return slices.DeleteFunc(c.IDs(), func(id int) bool { return c.Down(NodeName(id)) })
+}
+
+// checkRunning returns an error unless the IDs are those of different running brokers.
+func (c *Cluster) checkRunning(ids ...int) error {
+	running := c.Running()
+	for i, id := range ids {
+		if !slices.Contains(running, id) {
+			return fmt.Errorf("broker %d is not among the running brokers %v", id, running)
+		}
+		if slices.Contains(ids[:i], id) {
+			return fmt.Errorf("broker %d is listed twice", id)
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) nodesOf(ids ...int) fault.Nodes { return c.Select(NodeNames(ids)...) }
+
+// Link returns the test's link in front of a broker.
+func (c *Cluster) Link(id int) *link.Link { return c.Links()[NodeName(id)+"/"+ClientPort] }
+
+// Admin returns the address for the harness's own requests to a broker: the inter-broker listener,
+// which needs no authentication and which network faults do not affect.
+func (c *Cluster) Admin(id int) string {
+	port := InternalPort
+	if HasOneAddress(c.Version) {
+		port = ClientPort
+	}
+	if address, err := c.Address(NodeName(id), port); err == nil {
+		return address
+	}
+	return c.Advertised(NodeName(id), ClientPort) // the broker is down, so its link refuses the connection
+}
+
+// AnyAdmin returns that address of a running broker, if there is one.
+func (c *Cluster) AnyAdmin() string { return c.Admin(append(c.Running(), 1)[0]) }
+
+// AdminAddresses returns that address of each running broker, by ID.
+func (c *Cluster) AdminAddresses() map[int]string {
+	all := map[int]string{}
+	for _, id := range c.Running() {
+		all[id] = c.Admin(id)
+	}
+	return all
+}
+
+// LacksMajority returns what the cluster cannot do because half of its controllers or more are down,
+// or "". From 3.3 on each broker is one.
+func (c *Cluster) LacksMajority() string {
+	running := len(c.Running())
+	if !c.Topology.Combined(c.Version) || running == 0 || 2*running > c.Topology.Brokers {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d brokers run, which is no majority of controllers: "+
+		"until another one is back, the cluster elects no leaders and creates no topics", running, c.Topology.Brokers)
+}

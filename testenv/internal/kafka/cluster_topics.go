@@ -1,0 +1,266 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// TopicLimit bounds how long the harness waits for a topic to come or to go.
+const TopicLimit = 30 * time.Second
+
+// CreateTopic creates a topic with up to three replicas, and waits until its leaders serve it.
+func (c *Cluster) CreateTopic(ctx context.Context, topic string, partitions int) error {
+	c.RefreshMembers(ctx)
+	return c.createTopicAndWait(ctx, Topic{Name: topic, Partitions: partitions, Replicas: min(3, len(c.IDs()))}, partitions)
+}
+
+// CreateTopicOn is [Cluster.CreateTopic] with the replicas of each partition.
+func (c *Cluster) CreateTopicOn(ctx context.Context, topic string, partitions ...[]int) error {
+	c.RefreshMembers(ctx)
+	return c.createTopicAndWait(ctx, Topic{Name: topic, Placement: partitions}, len(partitions))
+}
+
+func (c *Cluster) createTopicAndWait(ctx context.Context, t Topic, partitions int) error {
+	topic := t.Name
+	select {
+	case creatingTopics <- struct{}{}:
+		defer func() { <-creatingTopics }()
+	case <-ctx.Done():
+		return fmt.Errorf("create topic %q: %w", topic, context.Cause(ctx))
+	}
+	create := c.createTopic
+	if c.Attached != nil {
+		create = c.createOwnTopic
+	}
+	if err := create(ctx, t); err != nil {
+		return fmt.Errorf("create topic %q: %w", topic, err)
+	}
+	err := c.awaitTopic(ctx, topic, func(seen int) error {
+		if seen != partitions {
+			return fmt.Errorf("it has %d partitions with a leader, not %d", seen, partitions)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.AwaitLeaders(ctx, topic)
+}
+
+// creatingTopics limits concurrent creations. Dozens of them make a busy controller miss the deadline
+// of each request, and the retries keep it busy.
+var creatingTopics = make(chan struct{}, 6)
+
+func (c *Cluster) createTopic(ctx context.Context, t Topic) error {
+	if !c.Before(0, 10, 1) {
+		return c.ChangeTopic(ctx, t.Name, kerr.TopicAlreadyExists, func(ctx context.Context, address string) error {
+			return CreateTopic(ctx, address, c.Version, t)
+		})
+	}
+	address, err := c.Address(ZooKeeper, ZooKeeper)
+	if err != nil {
+		return err
+	}
+	return RegisterTopic(ctx, address, t, c.Topology.Brokers)
+}
+
+// createOwnTopic creates a topic on an attached broker, and has it deleted when the test ends.
+func (c *Cluster) createOwnTopic(ctx context.Context, t Topic) error {
+	// After a lost response, createTopic would take a topic that exists for its own.
+	known, err := c.metadataOf(ctx, c.AnyAdmin(), t.Name)
+	if err != nil {
+		return fmt.Errorf("check that it is new: %w", err)
+	}
+	if FindPartition(known, t.Name, 0) != nil {
+		return kerr.TopicAlreadyExists
+	}
+	if err := c.createTopic(ctx, t); err != nil {
+		return err
+	}
+	c.Created.Add(t.Name, func(ctx context.Context) error { return c.DeleteTopic(ctx, t.Name) })
+	return nil
+}
+
+// DeleteTopic deletes a topic, and waits until no broker knows it.
+func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
+	if c.Attached != nil && !c.Created.Has(topic) {
+		return fmt.Errorf("delete topic %q: the broker is attached, and CreateTopic has not created this topic", topic)
+	}
+	c.RefreshMembers(ctx)
+	err := c.ChangeTopic(ctx, topic, kerr.UnknownTopicOrPartition, func(ctx context.Context, address string) error {
+		return DeleteTopic(ctx, address, c.Version, topic)
+	})
+	if err != nil {
+		return fmt.Errorf("delete topic %q: %w", topic, err)
+	}
+	if c.Attached != nil {
+		c.Created.Forget(topic)
+	}
+	return c.awaitTopic(ctx, topic, func(seen int) error {
+		if seen > 0 {
+			return fmt.Errorf("it still has %d partitions", seen)
+		}
+		return nil
+	})
+}
+
+// Leader returns the ID of the broker that leads a partition.
+func (c *Cluster) Leader(ctx context.Context, topic string, partition int) (int, error) {
+	known, err := c.metadataOf(ctx, c.AnyAdmin(), topic)
+	if err != nil {
+		return 0, fmt.Errorf("find the leader of partition %d of %q: %w", partition, topic, err)
+	}
+	p := FindPartition(known, topic, partition)
+	if p == nil || p.Leader < 0 {
+		return 0, fmt.Errorf("partition %d of %q has no leader", partition, topic)
+	}
+	return int(p.Leader), nil
+}
+
+// Leaderless returns the probe that no running broker reports a leader of a partition.
+func (c *Cluster) Leaderless(topic string, partition int) fault.Step {
+	return func(ctx context.Context) error {
+		for _, id := range c.Running() {
+			known, err := c.metadataOf(ctx, c.Admin(id), topic)
+			if err != nil {
+				return err
+			}
+			p := FindPartition(known, topic, partition)
+			if p == nil {
+				return fmt.Errorf("broker %d does not know partition %d of %q", id, partition, topic)
+			}
+			if p.Leader >= 0 {
+				return fmt.Errorf("broker %d reports broker %d as the leader of partition %d of %q", id, p.Leader, partition, topic)
+			}
+		}
+		return nil
+	}
+}
+
+// metadataOf asks for one topic where that cannot create it, and for all topics otherwise.
+func (c *Cluster) metadataOf(ctx context.Context, address, topic string) (*kmsg.MetadataResponse, error) {
+	if c.Before(0, 11) {
+		return Metadata(ctx, address)
+	}
+	response, err := RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+	if err != nil {
+		return nil, err
+	}
+	return response.(*kmsg.MetadataResponse), nil
+}
+
+// ChangeTopic is askController for a creation or a deletion. A broker that loses its controller forwards a request
+// again, so even the first attempt can get done. That is an error only if it was already true before.
+func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
+	before, lookupErr := c.metadataOf(ctx, c.AnyAdmin(), topic)
+	err := c.askController(ctx, done, ask)
+	if lookupErr == nil && errors.Is(err, done) {
+		if existed, creates := FindPartition(before, topic, 0) != nil, done == kerr.TopicAlreadyExists; existed != creates {
+			return nil
+		}
+	}
+	return err
+}
+
+// askController asks the brokers in turn, for without KRaft only the controller answers.
+func (c *Cluster) askController(ctx context.Context, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, doneByOneOf(c.IDs(), done, func(ctx context.Context, id int) error {
+		return ask(ctx, c.Admin(id))
+	}))
+	return err
+}
+
+// doneByOneOf returns the probe "one of the brokers has done it". It ends the wait at the
+// first error that a retry does not change. While the controller changes, an attempt may
+// succeed whose response never comes: done is the error that a later attempt returns then.
+func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, id int) error) poll.Probe {
+	unanswered := false
+	return func(ctx context.Context) error {
+		var errs error
+		final := false
+		for _, id := range brokers {
+			err := ask(ctx, id)
+			if err == nil || unanswered && errors.Is(err, done) {
+				return nil
+			}
+			if code := new(kerr.Error); !errors.As(err, &code) {
+				unanswered = true
+			} else if code == done || !code.Retriable {
+				final = true
+			}
+			errs = errors.Join(errs, fmt.Errorf("ask kafka-%d: %w", id, err))
+		}
+		if final {
+			return poll.Stop(errs)
+		}
+		return errs
+	}
+}
+
+// awaitTopic waits until each broker's number of partitions with a leader is as wanted.
+func (c *Cluster) awaitTopic(ctx context.Context, topic string, wanted func(partitions int) error) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, func(ctx context.Context) error {
+		for _, id := range c.IDs() {
+			known, err := c.metadataOf(ctx, c.Admin(id), topic)
+			if err != nil {
+				return err
+			}
+			seen := 0
+			for _, t := range known.Topics {
+				for _, p := range t.Partitions {
+					if *t.Topic == topic && p.Leader >= 0 {
+						seen++
+					}
+				}
+			}
+			if err := wanted(seen); err != nil {
+				return fmt.Errorf("ask kafka-%d: %w", id, err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("wait for topic %q: %w", topic, err)
+	}
+	return nil
+}
+
+// AwaitLeaders waits until the leader of each partition takes requests for it. With
+// KRaft metadata names a leader before that broker has taken the partition over; till
+// then it answers NOT_LEADER_FOR_PARTITION, and a client's second try waits for new
+// metadata, for 5 s in franz-go.
+func (c *Cluster) AwaitLeaders(ctx context.Context, topic string) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, func(ctx context.Context) error {
+		known, err := c.metadataOf(ctx, c.AnyAdmin(), topic)
+		if err != nil {
+			return err
+		}
+		for _, t := range known.Topics {
+			if *t.Topic != topic {
+				continue
+			}
+			for _, p := range t.Partitions {
+				if !slices.Contains(c.IDs(), int(p.Leader)) {
+					return fmt.Errorf("partition %d: %w", p.Partition, kerr.LeaderNotAvailable)
+				}
+				if err := Leads(ctx, c.Admin(int(p.Leader)), c.Version, topic, p.Partition); err != nil {
+					return fmt.Errorf("ask kafka-%d for the end of partition %d: %w", p.Leader, p.Partition, err)
+				}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the leaders of topic %q: %w", topic, err)
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// Frames selects requests or responses at the links. Its fields are those of testenv.KafkaFrames.
+type Frames struct {
+	Key     int16
+	Answers bool
+	Nth     int
+	Topic   string
+}
+
+// OnFrames applies an action to frames. become says what the action does to them: "dropped".
+func (c *Cluster) OnFrames(f Frames, become string, action framing.Action) fault.Steps {
+	return fault.OnFrames(c.Wire, func(ctx context.Context) (framing.Match, error) {
+		m, err := c.Match(f)
+		if err != nil || f.Topic == "" {
+			return m, err
+		}
+		topic, err := c.topicOf(ctx, f)
+		m.Where = topic.InRequest
+		if f.Answers {
+			m.Where = topic.InResponse
+		}
+		return m, err
+	}, become, action)
+}
+
+// Fail makes requests fail with an error code, for one partition unless only is nil.
+func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Steps {
+	failure, partition := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}, frames.AllPartitions
+	if only != nil {
+		partition = *only
+	}
+	var topic frames.Topic
+	match := func(ctx context.Context) (m framing.Match, err error) {
+		switch err := failure.Check(); {
+		case err != nil:
+			return framing.Match{}, err
+		case only != nil && !failure.OfPartition():
+			return framing.Match{}, fmt.Errorf("%s does not hit a single partition of %s: use Fail", failure.Name(), failure.Key.Name())
+		case only != nil && partition < frames.FirstPartition:
+			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
+		case f.Topic != "" && failure.Key == frames.ConsumerGroupHeartbeat:
+			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: leave out Of")
+		case c.Before(0, 10):
+			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
+		}
+		if topic, err = c.topicOf(ctx, f); err != nil {
+			return m, err
+		}
+		return c.Match(Frames{Key: f.Key, Nth: f.Nth}) // the editor follows a request to its response
+	}
+	var skipped frames.Skipped
+	editor := sync.OnceValue(func() framing.Editor { return skipped.Editor(failure, topic, partition) })
+	action := framing.Edit(func(frame []byte, take func() bool) *framing.Outcome { return editor()(frame, take) })
+	steps := fault.OnFrames(c.Wire, match, become, action)
+	acted := steps.Proof
+	steps.Proof = func(ctx context.Context) error {
+		err := acted(ctx)
+		if why := skipped.String(); err != nil && why != "" {
+			return fmt.Errorf("%s; apart from those, %w", why, err)
+		}
+		return err
+	}
+	return steps
+}
+
+// topicOf returns the topic that frames are selected by, with its ID if it has one.
+func (c *Cluster) topicOf(ctx context.Context, f Frames) (topic frames.Topic, err error) {
+	topic = frames.Topic{Name: f.Topic, Sessions: c.Sessions}
+	switch {
+	case f.Topic == "":
+	case !frames.HasTopics(f.Key):
+		err = fmt.Errorf("%s requests list no topics: leave out Of", kmsg.NameForKey(f.Key))
+	case f.Answers && !frames.RespondsWithTopics(f.Key):
+		err = fmt.Errorf("responses to %s list no topics: leave out Of", kmsg.NameForKey(f.Key))
+	case !c.Before(2, 8):
+		topic.ID, err = TopicID(ctx, c.AnyAdmin(), f.Topic)
+	}
+	return topic, err
+}
+
+// Match returns what the links match frames by, apart from their topic.
+func (c *Cluster) Match(f Frames) (framing.Match, error) {
+	if f.Key < 0 || f.Nth < 0 {
+		return framing.Match{}, fmt.Errorf("frames of key %d, number %d: neither can be negative", f.Key, f.Nth)
+	}
+	if c.Opaque() {
+		return framing.Match{}, fault.FramesInTLS("KafkaSpec.Security")
+	}
+	m := framing.Match{Type: int(f.Key), Nth: int64(f.Nth)}
+	if f.Answers {
+		m.Direction = link.Down
+	}
+	return m, nil
+}

@@ -1,0 +1,273 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// rejoinPause is the time between two requests of the harness's member.
+const rejoinPause = 200 * time.Millisecond
+
+// Describe describes a group, and remembers the group's assignor and topics for [Cluster.newMember].
+func (c *Cluster) Describe(ctx context.Context, group string) (reference.Group, error) {
+	g, err := c.Reference.Describe(ctx, group)
+	if len(g.Topics) > 0 {
+		c.groups.Store(group, g)
+	}
+	return g, err
+}
+
+// AddMember keeps a further member in a group until the fault is healed. A member that restarts may be the group's first one.
+// mayBeOfClient reports whether the client under test may be a member too.
+func (c *Cluster) AddMember(group string, restarts bool, mayBeOfClient func() bool) fault.Steps {
+	leave := func(context.Context) error { return nil }
+	var added atomic.Pointer[addedMember]
+	added.Store(new(addedMember))
+	return fault.Steps{
+		Effect: func() string {
+			return fault.EffectIf(added.Load().progress().hitClient() && mayBeOfClient(), "had to rebalance")
+		},
+		Apply: func(ctx context.Context) error {
+			g, err := c.joinableGroup(ctx, group, restarts)
+			if err != nil {
+				return err
+			}
+			m := &addedMember{Member: c.newMember(group, g)}
+			if m.Assignor == "stream" {
+				return fmt.Errorf("group %q is of Kafka Streams, whose assignor fails on a foreign member: use EvictMembers", group)
+			}
+			m.Stalls = restarts
+			m.seen = rebalancing{restarts: restarts, hadMembers: len(g.Members) > 0, group: g, changed: time.Now()}
+			added.Store(m)
+			if len(g.Members) == 0 {
+				err = m.Join(ctx) // The first member leads.
+			}
+			active, stop := context.WithCancel(c.Context())
+			done := make(chan struct{})
+			go func() {
+				defer close(done)
+				for ; active.Err() == nil; poll.Sleep(c.Context(), rejoinPause) {
+					m.step(active)
+				}
+			}()
+			leave = func(ctx context.Context) error {
+				stop()
+				<-done
+				return c.Reference.Remove(ctx, group, m.ID)
+			}
+			return err
+		},
+		Proof: func(ctx context.Context) error {
+			g, err := c.Describe(ctx, group)
+			if err != nil {
+				return err
+			}
+			seen := added.Load().progress()
+			return seen.proof(g, time.Since(seen.changed) >= c.Scaled(rebalanceLimit))
+		},
+		Heal: func(ctx context.Context) error { return leave(ctx) },
+	}
+}
+
+// newMember returns a member with the group's assignor and its first topic. An empty or rebalancing group names
+// neither, so the latest that it has named apply.
+func (c *Cluster) newMember(group string, g reference.Group) *reference.Member {
+	if earlier, known := c.groups.Load(group); known && len(g.Topics) == 0 {
+		g = earlier.(reference.Group)
+	}
+	return &reference.Member{Client: c.Reference, Group: group, Topic: append(g.Topics, "any")[0], Assignor: cmp.Or(g.Assignor, "range")}
+}
+
+// joinableGroup waits until a group has a member with a subscription, which is not visible during a rebalance. With
+// anyState, it only rejects a group of another kind.
+func (c *Cluster) joinableGroup(ctx context.Context, group string, anyState bool) (reference.Group, error) {
+	noMember := fmt.Errorf("group %q has no member with a subscription: check its name, and start the consumer first", group)
+	var waitsFor error
+	for began := time.Now(); ; poll.Sleep(c.Context(), rejoinPause) {
+		g, err := c.Describe(ctx, group)
+		if err == nil {
+			err = c.requireConsumerGroup(ctx, group)
+		}
+		switch {
+		case ctx.Err() != nil:
+			return g, cmp.Or(waitsFor, err, ctx.Err())
+		case err != nil:
+			return g, err
+		case g.ServerSide && g.Owned == 0:
+			waitsFor = fmt.Errorf("no member of group %q has a partition: create its topic first", group)
+		case len(g.Topics) == 0 && !anyState:
+			waitsFor = noMember
+		default:
+			return g, nil
+		}
+		if limit := c.Scaled(2 * rebalanceLimit); time.Since(began) > limit {
+			return g, fmt.Errorf("after %v, %w", limit, waitsFor)
+		}
+	}
+}
+
+// requireConsumerGroup returns an error that names the kind of any other group.
+func (c *Cluster) requireConsumerGroup(ctx context.Context, group string) error {
+	kind, err := c.Reference.ProtocolType(ctx, group)
+	if err != nil || kind == "" || kind == "consumer" {
+		return err
+	}
+	return fmt.Errorf("group %q is a %s group, and this fault needs a consumer group: use MoveCoordinator or a network fault", group, kind)
+}
+
+// EvictMembers removes every member of a consumer group.
+func (c *Cluster) EvictMembers(group string) fault.Steps {
+	var evicted []string
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			g, err := c.Describe(ctx, group)
+			evicted = g.Members
+			if err == nil && len(evicted) == 0 {
+				return c.requireConsumerGroup(ctx, group)
+			}
+			for _, id := range evicted {
+				err = errors.Join(err, c.Reference.Remove(ctx, group, id))
+			}
+			return err
+		},
+		Proof: func(ctx context.Context) error {
+			if len(evicted) == 0 {
+				return poll.Stop(fmt.Errorf("group %q had no member: check its name, and start the consumer first", group))
+			}
+			g, err := c.Describe(ctx, group)
+			if i := slices.IndexFunc(g.Members, func(id string) bool { return slices.Contains(evicted, id) }); i >= 0 {
+				return fmt.Errorf("%s is still a member", g.Members[i])
+			}
+			return err
+		},
+	}
+}
+
+const (
+	// A member without partitions waits for secondRebalance, in which a cooperative assignor hands them over.
+	secondRebalance = 2 * time.Second
+	// rebalanceLimit is how long the proof of a rebalance waits for its end. A member that never joins again is the
+	// client's bug, and must not count as a fault without effect.
+	rebalanceLimit = 10 * time.Second
+)
+
+// rebalancing is what the harness's member has seen of its group.
+type rebalancing struct {
+	// restarts says that the member keeps the group rebalancing, and hadMembers that it was not the first one.
+	restarts, hadMembers bool
+	group                reference.Group
+	// settled says that its latest rebalance is over.
+	settled bool
+	// changed is when the member was added, or when the clients of a KIP-848 group last got another assignment.
+	changed time.Time
+	// revocations counts how often the clients of a KIP-848 group were told to give up partitions.
+	revocations int
+	// movesNothing says that a rebalance of such a group has ended without a partition for the member.
+	movesNothing bool
+}
+
+func (r rebalancing) hitClient() bool {
+	return r.revocations > 0 || r.hadMembers && !r.group.ServerSide
+}
+
+// proof returns nil once the fault has taken effect. now is the latest description of the group. overdue says that a
+// rebalance has lasted for rebalanceLimit.
+func (r rebalancing) proof(now reference.Group, overdue bool) error {
+	switch {
+	case r.movesNothing:
+		return poll.Stop(errors.New("the broker has moved no partition to the added member, so no client of this KIP-848 group " +
+			"has rebalanced: give the topic more partitions than the group has members, or use EvictMembers"))
+	case len(now.Members) < 2:
+		return errors.New("the group has no second member")
+	case now.ServerSide && r.revocations == 0:
+		return errors.New("no member of this KIP-848 group has learned of the rebalance, which takes a heartbeat")
+	case r.restarts && !now.ServerSide, r.restarts && r.revocations > 1, !r.restarts && r.settled, overdue:
+		return nil
+	}
+	return errors.New("the rebalance is not over")
+}
+
+// addedMember is the member of [Cluster.AddMember]. It speaks the classic protocol, which a
+// group of KIP-848 accepts too.
+type addedMember struct {
+	*reference.Member
+	// synced is when it got its partitions, or zero if it has to join.
+	synced     time.Time
+	partitions []int32
+	// hasLeft says that it waits until the others have taken its partitions back.
+	hasLeft bool
+
+	mu   sync.Mutex
+	seen rebalancing
+}
+
+func (m *addedMember) progress() rebalancing {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.seen
+}
+
+// step sends the member's next requests. It ignores their errors: the proof fails if they last.
+func (m *addedMember) step(ctx context.Context) {
+	g, err := m.Client.Describe(ctx, m.Group)
+	if err != nil {
+		return
+	}
+	switch isCurrent := !m.synced.IsZero() && m.Heartbeat(ctx) == nil; {
+	case m.hasLeft && g.ServerSide && !g.Stable:
+		m.note(g, false)
+	case !isCurrent || m.Stalls && !g.ServerSide:
+		m.note(g, false)
+		m.rejoin(ctx, g)
+	case !g.ServerSide:
+		m.note(g, len(m.partitions) > 0 || time.Since(m.synced) > secondRebalance)
+	default:
+		m.note(g, g.Stable)
+		if m.Stalls && g.Stable && m.Client.Remove(ctx, m.Group, m.ID) == nil {
+			m.ID, m.synced, m.hasLeft = "", time.Time{}, true
+		}
+	}
+}
+
+func (m *addedMember) rejoin(ctx context.Context, g reference.Group) {
+	m.synced, m.hasLeft = time.Time{}, false
+	if g.Owned > 0 && !slices.Contains(g.Topics, m.Topic) { // The member may have been the first, and have known no topic.
+		m.Topic = g.Topics[0]
+	}
+	if m.Join(ctx) != nil || m.Stalls && !g.ServerSide {
+		return
+	}
+	if partitions, err := m.Sync(ctx); err == nil {
+		m.partitions, m.synced = partitions, time.Now()
+	}
+}
+
+func (m *addedMember) note(g reference.Group, settled bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := &m.seen
+	if g.ServerSide && g.Owned != r.group.Owned {
+		r.changed = time.Now()
+	}
+	if g.ServerSide && g.Owned < r.group.Owned {
+		r.revocations++
+	}
+	if len(g.Members) > 0 {
+		r.group = g
+	}
+	r.settled = settled
+	isEmptyHanded := settled && len(m.partitions) == 0 && slices.Contains(g.Topics, m.Topic)
+	if g.ServerSide && isEmptyHanded && r.revocations == 0 {
+		r.movesNothing = true
+	}
+}

@@ -1,0 +1,239 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// admitsClients returns an error unless a client with the present secrets can log in at each broker
+// that is there, or a fault has logins refused. It adds the user for SCRAM, once.
+func (c *Cluster) admitsClients(ctx context.Context) error {
+	if !c.Security.Any() || c.userRemoved.Load() {
+		return nil
+	}
+	if c.Security.Scram() && !c.Security.UserAdded.Load() {
+		if err := c.askController(ctx, kerr.ResourceNotFound, c.Security.AddUser); err != nil {
+			return fmt.Errorf("add the user that clients log in as: %w", err)
+		}
+		c.Security.UserAdded.Store(true)
+	}
+	return c.eachLogin(ctx, c.Security.Login(), func(err error) error { return err })
+}
+
+// eachLogin logs in at each broker that is there, and returns the first error of seen.
+func (c *Cluster) eachLogin(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
+	for _, id := range c.Running() {
+		if err := seen(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
+			return fmt.Errorf("log in at kafka-%d: %w", id, err)
+		}
+	}
+	return nil
+}
+
+// RenewCertificates gives every broker a new certificate of the same CA.
+func (c *Cluster) RenewCertificates() fault.Steps {
+	return fault.Steps{
+		Apply: func(ctx context.Context) error { return c.installCertificates(ctx, c.Security.Renew) },
+		Proof: c.showsCertificates,
+	}
+}
+
+// ReplaceAuthority gives every broker a certificate of another CA.
+func (c *Cluster) ReplaceAuthority() fault.Steps {
+	return fault.ReplaceAuthority(c, c.Security.ReplaceAuthority, c.installCertificates, c.showsCertificates)
+}
+
+// RevokeClientCertificate has the brokers trust another CA for the certificates of clients.
+func (c *Cluster) RevokeClientCertificate() fault.Steps {
+	var former func(net.Conn) error
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if !c.Security.AsksForCertificate() {
+				return errors.New("clients present no certificate: set KafkaSecurity.ClientCertificate")
+			}
+			former = c.Security.Login()
+			return c.installCertificates(ctx, c.Security.ReplaceClientCertificate)
+		},
+		Proof: func(ctx context.Context) error {
+			if err := c.onEachThread(ctx, c.Security.Login()); err != nil {
+				return err
+			}
+			return c.eachLogin(ctx, former, func(err error) error {
+				if err == nil {
+					return errors.New("the former certificate was accepted")
+				}
+				return nil
+			})
+		},
+	}
+}
+
+// installCertificates makes a new certificate and gives it to every broker, down or not: one that
+// missed it would come back with an old one.
+func (c *Cluster) installCertificates(ctx context.Context, renew func()) error {
+	if c.Security.TLSConfig() == nil {
+		return errors.New("clients connect without TLS: KafkaSpec.Security has to ask for it")
+	}
+	renew()
+	if !ReadsPEM(c.Version) {
+		return c.restartAll(ctx)
+	}
+	for _, id := range c.IDs() {
+		if err := AlterConfigs(ctx, c.Admin(id), id, c.Security.KeyStore()); err != nil {
+			return fmt.Errorf("give kafka-%d a certificate: %w", id, err)
+		}
+	}
+	return nil
+}
+
+// restartAll is for secrets that brokers read only when they start.
+func (c *Cluster) restartAll(ctx context.Context) error {
+	if err := c.ShutDown(ctx); err != nil {
+		return err
+	}
+	return c.StartUp(ctx)
+}
+
+// networkThreads is more than a broker has for clients. Each of them takes over a new certificate by
+// itself, and they take turns with new connections.
+const networkThreads = 8
+
+// showsCertificates returns an error unless every broker shows clients its present certificate.
+func (c *Cluster) showsCertificates(ctx context.Context) error {
+	return c.onEachThread(ctx, c.Security.ShowsCertificate)
+}
+
+// onEachThread requires a handshake to succeed with each network thread of each broker.
+func (c *Cluster) onEachThread(ctx context.Context, try func(net.Conn) error) error {
+	for range networkThreads {
+		if err := c.eachLogin(ctx, try, func(err error) error { return err }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ChangePassword changes the password of clients.
+func (c *Cluster) ChangePassword() fault.Steps {
+	var former func(net.Conn) error
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if !c.Security.HasPassword() {
+				return errors.New("clients log in without a password: KafkaSpec.Security has to ask for PLAIN or SCRAM")
+			}
+			former = c.Security.Login()
+			c.Security.ChangePassword()
+			if c.Security.Scram() {
+				return c.askController(ctx, kerr.ResourceNotFound, c.Security.AddUser)
+			}
+			return c.restartAll(ctx)
+		},
+		Proof: func(ctx context.Context) error {
+			if err := c.eachLogin(ctx, former, wasNotAdmitted); err != nil {
+				return err
+			}
+			return c.eachLogin(ctx, c.Security.Login(), func(err error) error { return err })
+		},
+	}
+}
+
+// RefuseLogins removes the SCRAM user of clients.
+func (c *Cluster) RefuseLogins() fault.Steps {
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if !c.Security.Scram() {
+				return errors.New("only users of SCRAM can be removed while brokers run: KafkaSpec.Security has to ask for it")
+			}
+			c.userRemoved.Store(true)
+			return c.askController(ctx, kerr.ResourceNotFound, c.Security.RemoveUser)
+		},
+		Proof: func(ctx context.Context) error { return c.eachLogin(ctx, c.Security.Login(), wasNotAdmitted) },
+		Heal: func(ctx context.Context) error {
+			if !c.userRemoved.Load() {
+				return nil
+			}
+			if err := c.askController(ctx, kerr.ResourceNotFound, c.Security.AddUser); err != nil {
+				return err
+			}
+			c.userRemoved.Store(false)
+			return c.admitsClients(ctx)
+		},
+	}
+}
+
+// wasNotAdmitted succeeds if a login was refused for its user or password.
+func wasNotAdmitted(came error) error {
+	if came == nil {
+		return errors.New("it was admitted")
+	}
+	if !errors.Is(came, kerr.SaslAuthenticationFailed) {
+		return fmt.Errorf("it was not refused for its password: %w", came)
+	}
+	return nil
+}
+
+// RejectReauthentication spoils the credentials in a client's next reauthentication.
+func (c *Cluster) RejectReauthentication() fault.Steps {
+	return fault.OnFrames(c.Wire, func(context.Context) (framing.Match, error) {
+		if !c.Topology.Reauthenticates() && c.Attached == nil {
+			return framing.Match{}, errors.New(
+				"no client reauthenticates: set KafkaSpec.Security.SASL, and connections.max.reauth.ms in KafkaSpec.Config")
+		}
+		m, err := c.Match(Frames{Key: kmsg.SASLAuthenticate.Int16()})
+		m.Where = frames.ExpiredCredentials()
+		return m, err
+	}, "rejected", framing.Edit(frames.SpoilCredentials))
+}
+
+// Revoke denies a permission to every client.
+func (c *Cluster) Revoke(p Permission) fault.Steps {
+	revoked := false
+	isDenied := func(want bool) fault.Step {
+		return func(ctx context.Context) error {
+			running := c.Running()
+			if len(running) == 0 {
+				return errors.New("no broker is running")
+			}
+			for _, id := range running {
+				if denied, err := p.Denied(ctx, c.Admin(id)); err != nil {
+					return fmt.Errorf("ask kafka-%d: %w", id, err)
+				} else if denied != want {
+					return fmt.Errorf("kafka-%d has not applied the change", id)
+				}
+			}
+			return nil
+		}
+	}
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			switch {
+			case !c.Topology.Authorizer:
+				return errors.New("the brokers enforce no ACLs: set KafkaSpec.Authorizer")
+			case p.Name == "":
+				return errors.New(`the permission names no topic or group: use "*" for all`)
+			}
+			if denied, _ := p.Denied(ctx, c.AnyAdmin()); denied { // Revoke reports a broker that does not respond.
+				return errors.New("it is revoked already: heal that fault first")
+			}
+			revoked = true
+			return p.Revoke(ctx, c.AnyAdmin())
+		},
+		Proof: isDenied(true),
+		Heal: func(ctx context.Context) error {
+			if !revoked {
+				return nil
+			}
+			return poll.InOrder(func(ctx context.Context) error { return p.Grant(ctx, c.AnyAdmin()) }, isDenied(false))(ctx)
+		},
+	}
+}
