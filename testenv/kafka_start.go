@@ -6,12 +6,18 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
 // StartKafka starts a Kafka cluster, or reuses one (Case.Shares). It returns once every broker lists all
@@ -144,4 +150,75 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		cache:        frames.NewCache(),
 		countErrors:  func() { k.control.Wire.CountErrors(frames.IsError) },
 	}, nil
+}
+
+// inspect installs the layers of a link. From the client to the broker, they are the record of request
+// versions, frame faults, the cache of lookups and the rewriting of addresses.
+// Only private links terminate TLS, because they have to rewrite.
+func (k *Kafka) inspect(_ string, l *link.Link) {
+	layers := rewrite.Responses(k.lease.plan.cache.Behind(k.control.Wire.Inspect), rewrite.Kafka(k.routes()))
+	layers = k.sent.at(l).Watch(layers)
+	if k.control.TerminatesTLS = k.shared && k.control.Protocol.TLS(); k.control.TerminatesTLS {
+		asBroker, asClient := k.control.Security.LinkTLS()
+		layers = rewrite.TLS(layers, asBroker, asClient)
+	}
+	l.Inspect(layers)
+}
+
+// readableFrames returns the rules of the links, or nil if they are opaque.
+func (k *Kafka) readableFrames() *framing.Rules {
+	if k.control.Opaque() {
+		return nil
+	}
+	return k.control.Wire
+}
+
+// sentRequests has what one test's clients have sent to each broker.
+type sentRequests struct {
+	byLink sync.Map // *link.Link to *kafka.Requests
+}
+
+func (s *sentRequests) at(l *link.Link) *kafka.Requests {
+	requests, _ := s.byLink.LoadOrStore(l, new(kafka.Requests))
+	return requests.(*kafka.Requests)
+}
+
+// versionsLimit is short, because a wait is in progress. A broker that does not respond has rejected nothing.
+const versionsLimit = 2 * time.Second
+
+// rejection describes a request that clients have sent so many times, in a version that the broker does not accept.
+// The broker closes the connection then, so clients see nothing but EOF.
+func (k *Kafka) rejection(ctx context.Context, times int) string {
+	if kafka.HasOneAddress(k.control.Version) {
+		return "" // The harness's own requests would pass through the links.
+	}
+	upgraded := k.upgraded()
+	for _, id := range k.control.Running() {
+		found := ""
+		if k.control.Opaque() {
+			found = k.loggedRejection(id, times)
+		} else {
+			limited, cancel := context.WithTimeout(ctx, k.env.scaled(versionsLimit))
+			accepted, err := kafka.AcceptedVersions(limited, k.control.Admin(id), cmp.Or(upgraded.release, k.control.Version))
+			cancel()
+			if err == nil {
+				found = k.sent.at(k.control.Link(id)).Unsupported(accepted, upgraded.at, times)
+			}
+		}
+		if found != "" {
+			return found
+		}
+	}
+	return ""
+}
+
+// loggedRejection is for links that see only TLS. Their cluster is not shared, so the log is about this test's clients.
+// One entry may be that of a client that has chosen another version since.
+func (k *Kafka) loggedRejection(id, times int) string {
+	node := k.part(kafka.NodeName(id)).nodes[0]
+	log, _ := logfile.ReadFrom(node.LogFile(), k.logFrom[node.Name()]) // Without a log there is no evidence.
+	if found := kafka.LoggedRejection.FindAllString(log, -1); len(found) >= max(times, rejectionRepeats) {
+		return "the broker logs " + found[len(found)-1]
+	}
+	return ""
 }

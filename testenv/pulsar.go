@@ -2,10 +2,14 @@ package testenv
 
 import (
 	"context"
+	"crypto/tls"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
@@ -186,10 +190,65 @@ func (p *Pulsar) TopicStats(ctx context.Context, topic string) (PulsarTopicStats
 	return s, p.Admin(ctx, http.MethodGet, pulsar.TopicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
 }
 
-// Unload is a one-shot fault: the broker closes a topic without partitions, and disconnects its
-// clients, as it does where load is balanced between brokers. It is open again once a client has
-// asked for it, which is the proof: a topic that nobody uses is rejected.
-func (p *Pulsar) Unload(topic string) Fault {
-	p.requireOwn("Unload")
-	return Fault{Name: topic + " is unloaded" + p.suffix, causesErrors: !p.opaque()}.with(p.control().Unload(topic))
+// Node returns one broker, with faults that hit it alone. IDs count from 1.
+func (p *Pulsar) Node(id int) *Broker { return p.part(p.topology.BrokerName(id)) }
+
+// Bookie returns one storage node of a cluster, for faults of its process and its disk. IDs count from 1.
+// While a cluster's only bookie is down, the brokers accept connections but store nothing.
+func (p *Pulsar) Bookie(id int) *Broker { return p.part(pulsar.BookieName(id)) }
+
+// MetadataStore returns the ZooKeeper of a cluster, for faults of its process.
+func (p *Pulsar) MetadataStore() *Broker { return p.part(pulsar.ZooKeeper) }
+
+// Owner returns the ID of the broker that serves a topic without partitions, or one partition. A topic
+// without an owner gets one. It is an error if the owner is down and has not yet lost the topic.
+func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
+	return p.control().Owner(ctx, topic)
 }
+
+// Proxy returns the proxy of [PulsarSpec.Proxy], with faults that hit it alone. All network faults and faults of
+// single frames apply between clients and proxy. [Pulsar.Node] has the faults of a broker's process behind it.
+func (p *Pulsar) Proxy() *Broker {
+	p.env.t.Helper()
+	if !p.topology.Proxy {
+		p.env.endUnproven(evidence.BadScenario, "there is no proxy: set PulsarSpec.Proxy")
+	}
+	return p.part(pulsar.Proxy)
+}
+
+// Bypass is [Broker.Bypass], except that it also leads past a Pulsar proxy, to a broker.
+func (p *Pulsar) Bypass(address string) (string, error) {
+	if !p.topology.Proxy {
+		return p.Broker.Bypass(address)
+	}
+	for _, id := range p.running(max(1, p.topology.Brokers), p.topology.BrokerName) {
+		name := p.topology.BrokerName(id)
+		direct, err := p.pastLink(name, pulsar.BinaryPort)
+		if address == p.addresses()[0] || address == direct || strings.HasPrefix(address, name+":") {
+			return direct, err
+		}
+	}
+	return "", fmt.Errorf("no running broker has the address %q", address)
+}
+
+// PulsarSecurity is what a broker requires of clients. All certificates and keys are generated for the run;
+// [Pulsar.TLSConfig], [Pulsar.Authority] and [Pulsar.Token] return the client's part. The
+// harness authenticates by itself.
+type PulsarSecurity struct {
+	// TLS has clients connect with TLS: [Pulsar.ServiceURL] begins with pulsar+ssl then.
+	TLS bool
+	// Tokens has clients authenticate with a JSON Web Token. There is no authorization.
+	Tokens bool
+}
+
+// TLSConfig returns a new configuration that trusts the CA that has signed the broker's
+// present certificate. It is nil without TLS.
+func (p *Pulsar) TLSConfig() *tls.Config { return p.security.TLSConfig() }
+
+// Authority returns the certificate of that CA, in PEM, for clients that read it from a file.
+// It is empty without TLS.
+func (p *Pulsar) Authority() string { return p.security.Authority() }
+
+// Token returns a new token with which a client authenticates. It is valid for the given duration, in whole seconds,
+// unless a fault changes the key. It is empty if tokens are disabled.
+func (p *Pulsar) Token(valid time.Duration) string { return p.security.Token(valid) }

@@ -1,16 +1,17 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
 // RocketMQSpec says which RocketMQ to start. Its zero value is a name server, a
@@ -259,15 +260,46 @@ func (r *RocketMQ) admin() (rocketmq.Server, error) {
 	return r.control().Admin(1)
 }
 
-// MoveBroker returns a one-shot fault: the broker with this ID restarts at a new address, with its name and data,
-// like a rescheduled pod. Clients of the remoting protocol learn the address from the name server. The proxy keeps its
-// route, so gRPC clients meet only a restart. It takes effect once the former address refuses connections.
-func (r *RocketMQ) MoveBroker(id int) Fault {
-	r.requireOwn("MoveBroker")
-	r.env.t.Helper()
-	node := r.Node(id)
-	choose := func() (fault.Nodes, error) { return target{view{node}}, nil }
-	keep := func(former *link.Link) { r.env.CloseAtEnd("a former address", func() { _ = former.Close() }) }
-	f := Fault{Name: "a new address for " + node.name, ofBroker: true, hits: node, BitesWithin: changeLimit}
-	return f.with(fault.MoveAddresses(choose, keep, r.roundTrip))
+// Credentials returns the access key and the present secret key of the client under test. Both are
+// empty without [RocketMQSpec.ACL].
+func (r *RocketMQ) Credentials() (accessKey, secretKey string) {
+	login := r.login()
+	return login.AccessKey, login.SecretKey
+}
+
+func (r *RocketMQ) login() rocketmq.Login { return *cmp.Or(r.changed.Load(), &r.users.Client) }
+
+// Requested returns the topics that the test's clients have looked up, and the groups that they have
+// tried to consume in. It sees gRPC clients only after [RocketMQ.Intercept], and remoting clients only
+// with JSON headers, which are the default.
+func (r *RocketMQ) Requested() (topics, groups []string) {
+	return r.requested(r.topics, "QueryRoute"), r.requested(r.groups, rocketmq.ReceiveMessage)
+}
+
+func (r *RocketMQ) requested(remoting *sync.Map, method string) (names []string) {
+	for name := range remoting.Range {
+		names = append(names, name.(string))
+	}
+	if r.intercepted != nil {
+		for _, c := range r.intercepted.Calls(method) {
+			names = append(names, rocketmq.FirstResource(c.Request))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// watchNames records the names in remoting requests.
+func (r *RocketMQ) watchNames() {
+	watch := func(request, field string, names *sync.Map) {
+		frameType, _, _ := frames.Type(request)
+		r.wire.Add(framing.Match{Type: frameType}, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+			if name := frames.Fields(frame)[field]; name != "" {
+				names.Store(name, true)
+			}
+			return nil
+		}))
+	}
+	watch("GET_ROUTEINFO_BY_TOPIC", "topic", r.topics)
+	watch("GET_CONSUMER_LIST_BY_GROUP", "consumerGroup", r.groups)
 }

@@ -2,6 +2,8 @@ package testenv
 
 import (
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -123,4 +125,26 @@ func (f KafkaFrames) String() string {
 		return fmt.Sprintf("%s request %d", api, f.Nth)
 	}
 	return api + " requests"
+}
+
+// WatchTopics returns a function that lists the topics whose metadata clients request from now until
+// the test ends. It sees nothing under TLS.
+func (k *Kafka) WatchTopics() func() []string {
+	var seen sync.Map
+	if match, err := k.control.Match(kafka.Frames{Key: kmsg.Metadata.Int16()}); err == nil {
+		rule := k.control.Wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+			for _, topic := range frames.RequestedTopics(frame) {
+				seen.Store(topic, true)
+			}
+			return nil
+		}))
+		k.env.t.Cleanup(rule.Remove)
+	}
+	return func() (topics []string) {
+		for topic := range seen.Range {
+			topics = append(topics, topic.(string))
+		}
+		slices.Sort(topics)
+		return topics
+	}
 }

@@ -11,10 +11,32 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
+
+// MoveBroker returns a one-shot fault: the broker with this ID restarts at a new address, with its name and data,
+// like a rescheduled pod. Clients of the remoting protocol learn the address from the name server. The proxy keeps its
+// route, so gRPC clients meet only a restart. It takes effect once the former address refuses connections.
+func (r *RocketMQ) MoveBroker(id int) Fault {
+	r.requireOwn("MoveBroker")
+	r.env.t.Helper()
+	node := r.Node(id)
+	choose := func() (fault.Nodes, error) { return target{view{node}}, nil }
+	keep := func(former *link.Link) { r.env.CloseAtEnd("a former address", func() { _ = former.Close() }) }
+	f := Fault{Name: "a new address for " + node.name, ofBroker: true, hits: node, BitesWithin: changeLimit}
+	return f.with(fault.MoveAddresses(choose, keep, r.roundTrip))
+}
+
+// ChangeSecret returns the fault of a secret key that was changed: brokers and proxy reject the
+// old one, and [RocketMQ.Credentials] returns the new one. It heals by changing the key back. For a
+// client that is given the new key, it is [Fault.Lasting].
+func (r *RocketMQ) ChangeSecret() Fault {
+	r.requireOwn("ChangeSecret")
+	return Fault{Name: "the client's secret key is changed"}.with(r.control().ChangeSecret(r.login, r.changed.Store))
+}
 
 // RocketMQFrames selects requests or responses of either protocol. They are counted over all nodes and
 // connections of the test, from the fault's injection on.
