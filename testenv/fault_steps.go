@@ -51,7 +51,9 @@ func (t target) Context() context.Context             { return t.b.env.ctx }
 func (t target) Scaled(d time.Duration) time.Duration { return t.b.env.scaled(d) }
 
 // verifiedBy adapts a broker's proof of a change to plan.verifyChange.
-func verifiedBy(verify func(context.Context, []runtime.Node, fault.Change) error) func(context.Context, *Broker, Change, map[string]int64) error {
+func verifiedBy(
+	verify func(context.Context, []runtime.Node, fault.Change) error,
+) func(context.Context, *Broker, Change, map[string]int64) error {
 	return func(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {
 		return verify(ctx, b.nodes, fault.Change{Version: c.Version, Config: c.Config, LogFrom: logs})
 	}

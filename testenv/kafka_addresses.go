@@ -75,7 +75,8 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 	k.env.t.Helper()
 	from := k.linkAtAddress(address)
 	if from == nil {
-		k.env.endUnproven(evidence.BadScenario, "redirect %q: it is neither the bootstrap address nor a current or former address of a broker", address)
+		k.env.endUnproven(evidence.BadScenario,
+			"redirect %q: it is neither the bootstrap address nor a current or former address of a broker", address)
 	}
 	var targets []linkPort
 	if to != nil {

@@ -82,8 +82,8 @@ func (k *Kafka) ElectPreferred(topic string) Fault {
 // write waits for a running producer. It needs three brokers and Kafka 2.4.
 func (k *Kafka) ElectUnclean(topic string, partition int, write func(ctx context.Context) error) Fault {
 	k.requireOwn("ElectUnclean")
-	f := Fault{Name: fmt.Sprintf("%s-%d is truncated by an unclean election", topic, partition), ofBroker: true, BitesWithin: 2 * changeLimit}
-	return f.with(k.control.ElectUnclean(topic, partition, write))
+	name := fmt.Sprintf("%s-%d is truncated by an unclean election", topic, partition)
+	return Fault{Name: name, ofBroker: true, BitesWithin: 2 * changeLimit}.with(k.control.ElectUnclean(topic, partition, write))
 }
 
 // withErrors returns a fault that clients notice by an error response.

@@ -172,7 +172,9 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	cached, err := Resolver().LookupHost(ctx, host)
 	require.NoError(t, err)
 
-	for _, f := range []Fault{k.MoveHosts(), k.FailLookups(), k.Revoke(KafkaWrite("orders")), k.Revoke(KafkaRead("orders")), k.Revoke(KafkaJoin("*"))} {
+	for _, f := range []Fault{
+		k.MoveHosts(), k.FailLookups(), k.Revoke(KafkaWrite("orders")), k.Revoke(KafkaRead("orders")), k.Revoke(KafkaJoin("*")),
+	} {
 		require.Error(t, f.Bites(ctx), "%s: the proof succeeds without the fault", f.Name)
 	}
 	unnoticed := k.FailLookups()
@@ -191,7 +193,9 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	require.ErrorContains(t, k.Revoke(KafkaWrite("orders")).Apply(ctx), "revoked already")
 	write.Heal()
 	e.Inject(k.Revoke(KafkaJoin("*"))).Heal()
-	e.Recovers("the broker responds by its name", 10*time.Second, func(ctx context.Context) error { return k.control.RespondsByName(ctx, address) })
+	e.Recovers("the broker responds by its name", 10*time.Second, func(ctx context.Context) error {
+		return k.control.RespondsByName(ctx, address)
+	})
 
 	// A rejected request closes its connection without a response.
 	assert.Empty(t, k.rejection(ctx, 1))

@@ -119,19 +119,22 @@ type KafkaPermission struct {
 
 // KafkaWrite is the permission to produce to a topic. Without it, clients get TOPIC_AUTHORIZATION_FAILED.
 func KafkaWrite(topic string) KafkaPermission {
-	return KafkaPermission{kafka.Permission{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operation: kmsg.ACLOperationWrite}, "write to topic"}
+	acl := kafka.Permission{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operation: kmsg.ACLOperationWrite}
+	return KafkaPermission{acl, "write to topic"}
 }
 
 // KafkaRead is the permission to fetch from a topic and to commit its offsets. Without it, clients get
 // TOPIC_AUTHORIZATION_FAILED.
 func KafkaRead(topic string) KafkaPermission {
-	return KafkaPermission{kafka.Permission{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operation: kmsg.ACLOperationRead}, "read topic"}
+	acl := kafka.Permission{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operation: kmsg.ACLOperationRead}
+	return KafkaPermission{acl, "read topic"}
 }
 
 // KafkaJoin is the permission to be a member of a group and to commit in it. Without it, clients get
 // GROUP_AUTHORIZATION_FAILED.
 func KafkaJoin(group string) KafkaPermission {
-	return KafkaPermission{kafka.Permission{Resource: kmsg.ACLResourceTypeGroup, Name: group, Operation: kmsg.ACLOperationRead}, "join group"}
+	acl := kafka.Permission{Resource: kmsg.ACLResourceTypeGroup, Name: group, Operation: kmsg.ACLOperationRead}
+	return KafkaPermission{acl, "join group"}
 }
 
 // Revoke returns the fault of an ACL that was changed by mistake: the brokers deny a permission to every client, also on

@@ -37,7 +37,8 @@ func TestBrokersTakeLoginsThatTheConfigAsksFor(t *testing.T) {
 	k := e.StartKafka(KafkaSpec{Config: map[string]string{
 		"listener.security.protocol.map":               "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"listener.name.client.sasl.enabled.mechanisms": "PLAIN",
-		"listener.name.client.plain.sasl.jaas.config":  `org.apache.kafka.common.security.plain.PlainLoginModule required user_orders="secret";`,
+		"listener.name.client.plain.sasl.jaas.config": "org.apache.kafka.common.security.plain.PlainLoginModule required " +
+			`user_orders="secret";`,
 	}})
 	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
 	sends := sendsTo(k, kgo.SASL(plain.Auth{User: "orders", Pass: "secret"}.AsMechanism()))

@@ -88,7 +88,8 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 	bill.Image = kafka.Layout.In(spec.Image)
 	// Only the harness's own plaintext listener can be rewritten.
 	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
-	nodes, err := limited(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config, "log.dir", "log.dirs", "metadata.log.dir")
+	nodes, err := limited(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config,
+		"log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
 		return plan{}, err
 	}

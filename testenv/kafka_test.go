@@ -59,7 +59,8 @@ func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 		time.Sleep(4500 * time.Millisecond) // longer than the broker's session with the controller
 		fault.Heal()
 		e.Within("it can be handed on", 20*time.Second, k.Broker.plan.settled)
-		require.NoError(t, kafka.CreateTopic(t.Context(), k.control.AnyAdmin(), k.control.Version, kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}))
+		topic := kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}
+		require.NoError(t, kafka.CreateTopic(t.Context(), k.control.AnyAdmin(), k.control.Version, topic))
 	}
 	e.Recovers("it answers", 20*time.Second, k.control.Ready)
 }
@@ -88,7 +89,8 @@ func TestOneOfTwoBrokersIsNoMajority(t *testing.T) {
 		"one of two with a ZooKeeper": {"2.4.1", 2, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{Version: test.version, Topology: kafka.Topology{Brokers: test.brokers}})
+			k := kafkaOn(fakeBroker(nil, "kafka", plan{}),
+				&kafka.Cluster{Version: test.version, Topology: kafka.Topology{Brokers: test.brokers}})
 			require.Empty(t, k.control.LacksMajority())
 			for id := 1; id <= test.down; id++ {
 				k.state.markDown(kafka.NodeName(id))
@@ -195,7 +197,9 @@ func TestTopicIsLedByTheBrokersItWasPlacedOn(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{Name: "testenv/placement", Claim: "a topic is led by the brokers that it was placed on, one after the other", Shares: true})
+	e := New(t, Case{
+		Name: "testenv/placement", Claim: "a topic is led by the brokers that it was placed on, one after the other", Shares: true,
+	})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2", Brokers: 3})
 	topic := e.UniqueName("orders")
 	leads := func(partition, want int) Probe {

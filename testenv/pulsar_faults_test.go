@@ -104,11 +104,12 @@ func TestCommandFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 func TestCommandFaultsSayWhatTheyDo(t *testing.T) {
 	p := unsecured()
 	for want, f := range map[string]Fault{
-		"SEND commands from clients are held":                       p.Hold(PulsarFromClients("SEND")),
-		"SEND_RECEIPT 2 from the broker is lost":                    p.Lose(PulsarFromBroker("SEND_RECEIPT").Only(2)),
-		"PRODUCER_SUCCESS commands from the broker are dropped":     p.Drop(PulsarFromBroker("PRODUCER_SUCCESS")),
-		"LOOKUP commands from clients are delayed by 1s":            p.Delay(PulsarFromClients("LOOKUP"), time.Second),
-		"ACTIVE_CONSUMER_CHANGE 1 from the broker is delayed by 5s": p.Delay(PulsarFromBroker("ACTIVE_CONSUMER_CHANGE").Only(1), 5*time.Second),
+		"SEND commands from clients are held":                   p.Hold(PulsarFromClients("SEND")),
+		"SEND_RECEIPT 2 from the broker is lost":                p.Lose(PulsarFromBroker("SEND_RECEIPT").Only(2)),
+		"PRODUCER_SUCCESS commands from the broker are dropped": p.Drop(PulsarFromBroker("PRODUCER_SUCCESS")),
+		"LOOKUP commands from clients are delayed by 1s":        p.Delay(PulsarFromClients("LOOKUP"), time.Second),
+		"ACTIVE_CONSUMER_CHANGE 1 from the broker is delayed by 5s": p.Delay(
+			PulsarFromBroker("ACTIVE_CONSUMER_CHANGE").Only(1), 5*time.Second),
 	} {
 		require.Equal(t, want, f.Name)
 	}
@@ -116,10 +117,13 @@ func TestCommandFaultsSayWhatTheyDo(t *testing.T) {
 
 func TestCommandFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 	p := unsecured()
-	require.ErrorContains(t, p.Hold(PulsarFromClients("SENT")).Apply(t.Context()), `no command of Pulsar is called "SENT": there are ACK, ACK_RESPONSE, `)
+	require.ErrorContains(t, p.Hold(PulsarFromClients("SENT")).Apply(t.Context()),
+		`no command of Pulsar is called "SENT": there are ACK, ACK_RESPONSE, `)
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND").Only(-1)).Apply(t.Context()), "it cannot be negative")
-	require.ErrorContains(t, p.Fail(PulsarFromBroker("SEND_RECEIPT"), "ChecksumError").Apply(t.Context()), "valid codes are PersistenceError, CLOSE_PRODUCER")
-	require.ErrorContains(t, p.Fail(PulsarFromBroker("LOOKUP"), "ServiceNotReady").Apply(t.Context()), "valid commands are CONNECT, PARTITIONED_METADATA, ")
+	require.ErrorContains(t, p.Fail(PulsarFromBroker("SEND_RECEIPT"), "ChecksumError").Apply(t.Context()),
+		"valid codes are PersistenceError, CLOSE_PRODUCER")
+	require.ErrorContains(t, p.Fail(PulsarFromBroker("LOOKUP"), "ServiceNotReady").Apply(t.Context()),
+		"valid commands are CONNECT, PARTITIONED_METADATA, ")
 	require.ErrorContains(t, p.FailTopic(PulsarFromClients("ACK"), "CLOSE_CONSUMER", "orders").Apply(t.Context()), "ACK has no topic name")
 	p.security = pulsar.NewSecurity(true, true)
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND")).Apply(t.Context()), "leave it out of PulsarSpec.Security; logins can stay")

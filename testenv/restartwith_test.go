@@ -162,7 +162,8 @@ func TestChangeSaysWhatItChangesAndLeavesTheSpecAlone(t *testing.T) {
 func TestConfiguredNamesWhatIsNot(t *testing.T) {
 	got := map[string]string{"a": "1", "b": "2"}
 	require.NoError(t, fault.Change{Config: map[string]string{"a": "1", "c": ""}}.CheckSettings(got))
-	require.EqualError(t, fault.Change{Config: map[string]string{"a": "3", "d": "4"}}.CheckSettings(got), "it has a=\"1\", not \"3\"\nit has d=\"\", not \"4\"")
+	require.EqualError(t, fault.Change{Config: map[string]string{"a": "3", "d": "4"}}.CheckSettings(got),
+		"it has a=\"1\", not \"3\"\nit has d=\"\", not \"4\"")
 }
 
 func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {

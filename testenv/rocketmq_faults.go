@@ -115,7 +115,8 @@ func (r *RocketMQ) Truncate(responses RocketMQFrames) Fault {
 func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
 	become := failedWith(code, f.Responses)
 	if !slices.Contains(f.Errors(), code) {
-		return f.invalid(become, fmt.Errorf("invalid error code %q for %v: valid codes are %v for requests (not applied) and %v for responses (applied)",
+		return f.invalid(become, fmt.Errorf(
+			"invalid error code %q for %v: valid codes are %v for requests (not applied) and %v for responses (applied)",
 			code, f, RocketMQRequests(f.Request).Errors(), RocketMQResponses(f.Request).Errors()))
 	}
 	if rocketmq.Frames(f).IsGRPC() {

@@ -29,10 +29,14 @@ func TestRocketMQWithACLKnowsItsUsersOnly(t *testing.T) {
 		require.NotEqual(t, first, second)
 		require.NoError(t, r.control().Accepts(t.Context(), second))
 		e.Inject(r.BrokerNode().Restart())
-		e.Recovers("the new key outlives a restart", 30*time.Second, func(context.Context) error { return r.control().Accepts(t.Context(), second) })
+		e.Recovers("the new key outlives a restart", 30*time.Second, func(context.Context) error {
+			return r.control().Accepts(t.Context(), second)
+		})
 		changed.Heal()
 		require.Equal(t, first, r.login())
-		e.Recovers("the former key is accepted", 5*time.Second, func(context.Context) error { return r.control().Accepts(t.Context(), first) })
+		e.Recovers("the former key is accepted", 5*time.Second, func(context.Context) error {
+			return r.control().Accepts(t.Context(), first)
+		})
 	})
 }
 
@@ -97,7 +101,8 @@ func TestRocketMQFrameFaultsSayWhatTheyDo(t *testing.T) {
 
 func TestRocketMQFrameFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 	r := &RocketMQ{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
-	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL")).Apply(t.Context()), `unknown RocketMQ request "PULL": remoting has ACK_MESSAGE, `)
+	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL")).Apply(t.Context()),
+		`unknown RocketMQ request "PULL": remoting has ACK_MESSAGE, `)
 	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL_MESSAGE").Only(-1)).Apply(t.Context()), "it cannot be negative")
 }
 

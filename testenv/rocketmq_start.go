@@ -27,7 +27,10 @@ func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
 	spec.pick(e)
 	spec.Brokers, spec.Proxies = cmp.Or(spec.Brokers, 1), cmp.Or(spec.Proxies, 1)
-	r := &RocketMQ{brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated, topics: new(sync.Map), groups: new(sync.Map), wire: frames.New()}
+	r := &RocketMQ{
+		brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated,
+		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(),
+	}
 	r.watchNames()
 	e.observe((*observed.Clients).WatchRocketMQ, r.wire)
 	if spec.ACL {
@@ -50,7 +53,8 @@ var exposureWarning sync.Once
 
 // warnIfExposed warns of the ports for which RocketMQ has no bind address.
 func warnIfExposed(e *Env, runtime string) {
-	const text = "warning: RocketMQ's proxy and replication ports listen on all interfaces in the process runtime; set BROKERFAULT_BACKEND=container to keep them on loopback"
+	const text = "warning: RocketMQ's proxy and replication ports listen on all interfaces in the process runtime; " +
+		"set BROKERFAULT_BACKEND=container to keep them on loopback"
 	if runtime != "process" {
 		return
 	}
@@ -69,7 +73,8 @@ func (s *RocketMQSpec) pick(e *Env) {
 		return
 	}
 	if s.BrokerVersion != "" {
-		e.endUnproven(evidence.BadScenario, "start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
+		e.endUnproven(evidence.BadScenario,
+			"start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
 			s.BrokerVersion, image)
 	}
 	s.Version, s.BrokerVersion, s.Image = version, version, image

@@ -49,7 +49,8 @@ func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
 
 func TestRocketMQRejectsAMasterThatIsConfiguredAsAReplica(t *testing.T) {
 	planWith := func(key, value string) error {
-		_, err := new(RocketMQ).plan(RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 2, Config: map[string]string{key: value}})
+		spec := RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 2, Config: map[string]string{key: value}}
+		_, err := new(RocketMQ).plan(spec)
 		return err
 	}
 	require.ErrorContains(t, planWith("brokerRole", "SLAVE"), "RocketMQSpec.Replicated")

@@ -160,7 +160,7 @@ func (c *Cluster) metadataOf(ctx context.Context, address, topic string) (*kmsg.
 
 // ChangeTopic is askController for a creation or a deletion. A broker that loses its controller forwards a request
 // again, so even the first attempt can get done. That is an error only if it was already true before.
-func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
+func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(context.Context, string) error) error {
 	before, lookupErr := c.metadataOf(ctx, c.AnyAdmin(), topic)
 	err := c.askController(ctx, done, ask)
 	if lookupErr == nil && errors.Is(err, done) {
@@ -173,9 +173,8 @@ func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Erro
 
 // askController asks the brokers in turn, for without KRaft only the controller answers.
 func (c *Cluster) askController(ctx context.Context, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
-	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, doneByOneOf(c.IDs(), done, func(ctx context.Context, id int) error {
-		return ask(ctx, c.Admin(id))
-	}))
+	isDone := doneByOneOf(c.IDs(), done, func(ctx context.Context, id int) error { return ask(ctx, c.Admin(id)) })
+	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, isDone)
 	return err
 }
 

@@ -226,7 +226,8 @@ func (c *Cluster) brokersAgree(want []Partition, matches func(got, want Partitio
 					return err
 				}
 				if !matches(got, p) {
-					return fmt.Errorf("broker %d reports %v with leader %d, replicas %v and ISR %v", id, p, got.Leader, got.Replicas, got.ISR)
+					return fmt.Errorf("broker %d reports %v with leader %d, replicas %v and ISR %v",
+						id, p, got.Leader, got.Replicas, got.ISR)
 				}
 			}
 		}

@@ -74,7 +74,8 @@ func (c *Cluster) complete(ctx context.Context, id int) error {
 	}
 	for _, topic := range known.Topics {
 		for _, partition := range topic.Partitions {
-			could := len(there) == len(c.IDs()) || slices.ContainsFunc(partition.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
+			could := len(there) == len(c.IDs()) ||
+				slices.ContainsFunc(partition.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
 			if partition.Leader < 0 && could {
 				return fmt.Errorf("partition %d of %q has no leader", partition.Partition, *topic.Topic)
 			}
@@ -165,7 +166,8 @@ func (c *Cluster) InSync(ctx context.Context) error {
 				return fmt.Errorf("look at partition %d of %q: %w", partition.Partition, *topic.Topic, err)
 			}
 			if len(partition.ISR) < len(partition.Replicas) {
-				return fmt.Errorf("of partition %d of %q, %v of the replicas %v are in sync", partition.Partition, *topic.Topic, partition.ISR, partition.Replicas)
+				return fmt.Errorf("of partition %d of %q, %v of the replicas %v are in sync",
+					partition.Partition, *topic.Topic, partition.ISR, partition.Replicas)
 			}
 		}
 	}
