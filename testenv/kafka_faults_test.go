@@ -190,7 +190,7 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	write := e.Inject(k.Revoke(KafkaWrite("orders")))
 	require.Error(t, k.Revoke(KafkaRead("orders")).Bites(ctx), "other operations are allowed")
 	require.Error(t, k.Revoke(KafkaWrite("invoices")).Bites(ctx), "other topics are allowed")
-	require.ErrorContains(t, k.Revoke(KafkaWrite("orders")).Apply(ctx), "revoked already")
+	require.ErrorContains(t, k.Revoke(KafkaWrite("orders")).Apply(ctx), "already revoked")
 	write.Heal()
 	e.Inject(k.Revoke(KafkaJoin("*"))).Heal()
 	e.Recovers("the broker responds by its name", 10*time.Second, func(ctx context.Context) error {
@@ -210,8 +210,8 @@ func TestFaultsOfNamesAndPermissionsNameTheFieldThatTheyNeed(t *testing.T) {
 	require.ErrorContains(t, k.FailLookups().Apply(t.Context()), "set KafkaSpec.HostNames")
 	require.ErrorContains(t, k.Revoke(KafkaJoin("billing")).Apply(t.Context()), "set KafkaSpec.Authorizer")
 	for want, spec := range map[string]PulsarSpec{
-		"does not go with TLS": {Version: "3.0.2", Proxy: true, Security: PulsarSecurity{TLS: true}},
-		"set PulsarSpec.Proxy": {Version: "3.0.2", ProxyConfig: map[string]string{"numIOThreads": "1"}},
+		"cannot be combined with TLS": {Version: "3.0.2", Proxy: true, Security: PulsarSecurity{TLS: true}},
+		"set PulsarSpec.Proxy":        {Version: "3.0.2", ProxyConfig: map[string]string{"numIOThreads": "1"}},
 	} {
 		_, err := new(Pulsar).plan(spec)
 		require.ErrorContains(t, err, want)

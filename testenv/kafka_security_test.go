@@ -49,12 +49,12 @@ func TestBrokersTakeLoginsThatTheConfigAsksFor(t *testing.T) {
 
 func TestSecurityIsRefusedWithTheReasonWhereAVersionCannotHaveIt(t *testing.T) {
 	for want, spec := range map[string]KafkaSpec{
-		"before 0.11 answer no TLS handshake":       {Version: "0.10.2.2", Security: KafkaSecurity{ClientCertificate: true}},
-		"before 2.7 have no request that adds":      {Version: "2.6.3", Security: KafkaSecurity{SASL: "SCRAM-SHA-256"}},
-		"store no users for SCRAM before 3.5":       {Version: "3.4.1", Security: KafkaSecurity{SASL: "SCRAM-SHA-512"}},
-		"before 2.0 do not have OAUTHBEARER":        {Version: "1.1.1", Security: KafkaSecurity{SASL: "OAUTHBEARER"}},
-		"before 1.1 have no setting for the logins": {Version: "1.0.2", Security: KafkaSecurity{SASL: "PLAIN"}},
-		`SASL mechanism "plain": it can be PLAIN,`:  {Security: KafkaSecurity{SASL: "plain"}},
+		"cannot complete a TLS handshake":          {Version: "0.10.2.2", Security: KafkaSecurity{ClientCertificate: true}},
+		"before 2.7 have no request that adds":     {Version: "2.6.3", Security: KafkaSecurity{SASL: "SCRAM-SHA-256"}},
+		"store no users for SCRAM before 3.5":      {Version: "3.4.1", Security: KafkaSecurity{SASL: "SCRAM-SHA-512"}},
+		"before 2.0 do not have OAUTHBEARER":       {Version: "1.1.1", Security: KafkaSecurity{SASL: "OAUTHBEARER"}},
+		"before 1.1 cannot configure SASL for one": {Version: "1.0.2", Security: KafkaSecurity{SASL: "PLAIN"}},
+		`SASL mechanism "plain": want PLAIN,`:      {Security: KafkaSecurity{SASL: "plain"}},
 		"leave one of them out": {Security: KafkaSecurity{TLS: true}, Config: map[string]string{
 			"listener.security.protocol.map": "CLIENT:SSL,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		}},
@@ -145,7 +145,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 	}
 
 	k.control.Security.Renew()
-	require.ErrorContains(t, k.RenewCertificates().Bites(t.Context()), "shows another certificate", "the brokers do not have it yet")
+	require.ErrorContains(t, k.RenewCertificates().Bites(t.Context()), "presents another certificate", "the brokers do not have it yet")
 	e.Inject(k.RenewCertificates())
 	e.Recovers("a client sends that trusts the authority", 10*time.Second, sends(before))
 
@@ -155,7 +155,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 	replaced.Heal()
 	e.Recovers("a client sends that trusts the former authority", 10*time.Second, sends(before))
 
-	require.ErrorContains(t, k.RefuseLogins().Bites(t.Context()), "it was admitted")
+	require.ErrorContains(t, k.RefuseLogins().Bites(t.Context()), "the broker accepted the credentials")
 	refused := e.Inject(k.RefuseLogins())
 	require.ErrorIs(t, refuses(before), kerr.SaslAuthenticationFailed)
 	refused.Heal()
@@ -213,11 +213,11 @@ func TestFaultsOfSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 		return k
 	}
 	for want, f := range map[string]Fault{
-		"connect without TLS":       with("PLAIN").RenewCertificates(),
-		"has to ask for it":         with("").ReplaceAuthority(),
-		"log in without a password": with("OAUTHBEARER").ChangePassword(),
-		"present no certificate":    with("").RevokeClientCertificate(),
-		"only users of SCRAM":       with("PLAIN").RefuseLogins(),
+		"connect without TLS":        with("PLAIN").RenewCertificates(),
+		"set KafkaSpec.Security.TLS": with("").ReplaceAuthority(),
+		"clients use no password":    with("OAUTHBEARER").ChangePassword(),
+		"present no certificate":     with("").RevokeClientCertificate(),
+		"only a SCRAM user":          with("PLAIN").RefuseLogins(),
 	} {
 		require.ErrorContains(t, f.Apply(t.Context()), want)
 		if f.Heal != nil {

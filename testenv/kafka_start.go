@@ -107,7 +107,7 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		fits: func(runtime string) error {
 			if runtime == "container" && spec.Brokers > 1 && kafka.HasOneAddress(spec.Version) {
 				return errors.New("before 0.10.2 a broker has one address for clients and brokers alike, " +
-					"and the one for clients does not lead from container to container: ask for one broker, or set BROKERFAULT_BACKEND=process")
+					"and other containers cannot reach it: use one broker, or set BROKERFAULT_BACKEND=process")
 			}
 			return nil
 		},

@@ -114,8 +114,8 @@ func TestKilledBrokerOfTwoIsNotedWithWhatTheClusterCannotDo(t *testing.T) {
 		e.Recovers("another topic is created", 5*time.Second, creates("after"))
 	})
 	d.requireVerdict(t, "not recovered")
-	require.Contains(t, d.text(), "1 of 2 brokers run, which is no majority of controllers")
-	require.Contains(t, d.attrs["reason"], "1 of 2 brokers run, which is no majority of controllers")
+	require.Contains(t, d.text(), "1 of 2 brokers run, so the controllers have no quorum")
+	require.Contains(t, d.attrs["reason"], "1 of 2 brokers run, so the controllers have no quorum")
 }
 
 func TestFreshKafkaAssignsAProducerIDAtTheFirstRequest(t *testing.T) {

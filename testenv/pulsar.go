@@ -36,7 +36,7 @@ type PulsarSpec struct {
 	// Security configures TLS and authentication. The zero value disables both.
 	Security PulsarSecurity
 	// Proxy runs a Pulsar proxy in front of the brokers, in a further JVM. Clients can reach nothing else: see
-	// [Pulsar.Proxy]. It does not go with TLS. ProxyConfig are settings of its proxy.conf.
+	// [Pulsar.Proxy]. It cannot be combined with TLS. ProxyConfig are settings of its proxy.conf.
 	Proxy       bool
 	ProxyConfig map[string]string
 	// ProxyVersion is the proxy's release. Empty is that of the brokers, but 3.0.2 runs with proxy 3.0.0, because

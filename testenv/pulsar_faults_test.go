@@ -48,8 +48,8 @@ func TestFaultsOfPulsarSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 	_, err := p.plan(PulsarSpec{Version: "3.0.2"})
 	require.NoError(t, err)
 	for want, faults := range map[string][]Fault{
-		"connect without TLS":    {p.RenewCertificate(), p.ReplaceAuthority()},
-		"log in without a token": {p.ChangeTokenKey(), p.RefuseLogins()},
+		"connect without TLS":  {p.RenewCertificate(), p.ReplaceAuthority()},
+		"clients use no token": {p.ChangeTokenKey(), p.RefuseLogins()},
 	} {
 		for _, f := range faults {
 			require.ErrorContains(t, f.Apply(t.Context()), want)
@@ -118,7 +118,7 @@ func TestCommandFaultsSayWhatTheyDo(t *testing.T) {
 func TestCommandFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 	p := unsecured()
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SENT")).Apply(t.Context()),
-		`no command of Pulsar is called "SENT": there are ACK, ACK_RESPONSE, `)
+		`unknown Pulsar command "SENT": valid ones are ACK, ACK_RESPONSE, `)
 	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND").Only(-1)).Apply(t.Context()), "it cannot be negative")
 	require.ErrorContains(t, p.Fail(PulsarFromBroker("SEND_RECEIPT"), "ChecksumError").Apply(t.Context()),
 		"valid codes are PersistenceError, CLOSE_PRODUCER")
@@ -126,5 +126,5 @@ func TestCommandFaultsRefuseWhatTheyCannotFind(t *testing.T) {
 		"valid commands are CONNECT, PARTITIONED_METADATA, ")
 	require.ErrorContains(t, p.FailTopic(PulsarFromClients("ACK"), "CLOSE_CONSUMER", "orders").Apply(t.Context()), "ACK has no topic name")
 	p.security = pulsar.NewSecurity(true, true)
-	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND")).Apply(t.Context()), "leave it out of PulsarSpec.Security; logins can stay")
+	require.ErrorContains(t, p.Hold(PulsarFromClients("SEND")).Apply(t.Context()), "turn TLS off in PulsarSpec.Security")
 }

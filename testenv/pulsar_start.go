@@ -62,7 +62,7 @@ func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
 	nodes := p.topology.Nodes(bill, p.security, spec.Config)
 	switch {
 	case spec.Proxy && spec.Security.TLS:
-		return plan{}, errors.New("a proxy does not go with TLS here: unset PulsarSpec.Proxy or Security.TLS")
+		return plan{}, errors.New("a Pulsar proxy cannot be combined with TLS: unset PulsarSpec.Proxy or Security.TLS")
 	case spec.Proxy:
 		proxyBill, err := pulsar.ProxyJars(bill, spec.ProxyVersion)
 		if err != nil {

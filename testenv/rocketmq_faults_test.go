@@ -42,7 +42,7 @@ func TestRocketMQWithACLKnowsItsUsersOnly(t *testing.T) {
 
 func TestSecretThatIsNotThereCannotChange(t *testing.T) {
 	change := new(RocketMQ).ChangeSecret()
-	require.ErrorContains(t, change.Apply(t.Context()), "start RocketMQ with an ACL")
+	require.ErrorContains(t, change.Apply(t.Context()), "set RocketMQSpec.ACL")
 	require.NoError(t, change.Heal(t.Context()))
 }
 

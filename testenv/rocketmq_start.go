@@ -84,14 +84,14 @@ func (s *RocketMQSpec) pick(e *Env) {
 func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 	bill, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MostBrokers) {
-		err = fmt.Errorf("%d brokers: there can be 1 to %d", spec.Brokers, rocketmq.MostBrokers)
+		err = fmt.Errorf("invalid number of brokers %d: want 1 to %d", spec.Brokers, rocketmq.MostBrokers)
 	}
 	if err == nil && (spec.Proxies < 0 || spec.Proxies > rocketmq.MostBrokers) {
-		err = fmt.Errorf("%d proxies: there can be 1 to %d", spec.Proxies, rocketmq.MostBrokers)
+		err = fmt.Errorf("invalid number of proxies %d: want 1 to %d", spec.Proxies, rocketmq.MostBrokers)
 	}
 	for _, version := range []string{spec.Version, spec.BrokerVersion} {
 		if err == nil && spec.ACL && !rocketmq.HasLogins(version) {
-			err = fmt.Errorf("ACL with RocketMQ %s: it needs 5.3, where a broker has users that can be changed while it runs", version)
+			err = fmt.Errorf("RocketMQSpec.ACL needs RocketMQ 5.3 or newer, not %s", version)
 		}
 	}
 	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers)); err != nil {

@@ -119,9 +119,9 @@ func (r *RocketMQ) leadsToLinks(ctx context.Context, topic string, ids ...int) e
 
 func TestRocketMQRefusesWhatItCannotStart(t *testing.T) {
 	for want, spec := range map[string]RocketMQSpec{
-		"-1 brokers: there can be 1 to 9":       {Brokers: -1},
-		"10 brokers: there can be 1 to 9":       {Brokers: 10},
-		"ACL with RocketMQ 5.2.0: it needs 5.3": {Version: "5.2.0", ACL: true},
+		"brokers -1: want 1 to 9": {Brokers: -1},
+		"brokers 10: want 1 to 9": {Brokers: 10},
+		"5.3 or newer, not 5.2.0": {Version: "5.2.0", ACL: true},
 	} {
 		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{}).StartRocketMQ(spec) })
 		d.requireVerdict(t, "environment")

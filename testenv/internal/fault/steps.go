@@ -177,5 +177,5 @@ func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, 
 
 // FramesInTLS returns the error of a fault of frames whose links see only TLS. spec is the field that asks for TLS.
 func FramesInTLS(spec string) error {
-	return errors.New("clients use TLS, in which frames cannot be told apart: leave it out of " + spec + "; logins can stay")
+	return errors.New("the links cannot see frames inside TLS: turn TLS off in " + spec + "; authentication can stay on")
 }

@@ -49,7 +49,7 @@ func FindCoordinator(ctx context.Context, address string, kind int8, key string)
 	}
 	found := response.(*kmsg.FindCoordinatorResponse)
 	if found.ErrorCode != 0 {
-		return 0, fmt.Errorf("answered with error code %d", found.ErrorCode)
+		return 0, fmt.Errorf("the response has error code %d", found.ErrorCode)
 	}
 	return int(found.NodeID), nil
 }
@@ -71,7 +71,7 @@ func DescribeConfigs(ctx context.Context, address, version string, id int) (map[
 	all := map[string]string{}
 	for _, resource := range response.(*kmsg.DescribeConfigsResponse).Resources {
 		if resource.ErrorCode != 0 {
-			return nil, fmt.Errorf("answered with error code %d", resource.ErrorCode)
+			return nil, fmt.Errorf("the response has error code %d", resource.ErrorCode)
 		}
 		for _, config := range resource.Configs {
 			if config.Value != nil {

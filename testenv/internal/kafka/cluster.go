@@ -134,6 +134,6 @@ func (c *Cluster) LacksMajority() string {
 	if !c.Topology.Combined(c.Version) || running == 0 || 2*running > c.Topology.Brokers {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d brokers run, which is no majority of controllers: "+
+	return fmt.Sprintf("%d of %d brokers run, so the controllers have no quorum: "+
 		"until another one is back, the cluster elects no leaders and creates no topics", running, c.Topology.Brokers)
 }

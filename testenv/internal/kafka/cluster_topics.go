@@ -78,7 +78,7 @@ func (c *Cluster) createOwnTopic(ctx context.Context, t Topic) error {
 	// After a lost response, createTopic would take a topic that exists for its own.
 	known, err := c.metadataOf(ctx, c.AnyAdmin(), t.Name)
 	if err != nil {
-		return fmt.Errorf("check that it is new: %w", err)
+		return fmt.Errorf("check that the topic does not exist: %w", err)
 	}
 	if FindPartition(known, t.Name, 0) != nil {
 		return kerr.TopicAlreadyExists

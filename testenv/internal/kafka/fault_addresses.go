@@ -112,7 +112,7 @@ func (c *Cluster) FailLookups(ids ...int) fault.Steps {
 				stored, _ := c.hosts.Load(l)
 				h := stored.(*hostnames.Host)
 				if !h.Hide(true) {
-					return fmt.Errorf("%s does not resolve already: heal that fault first", hostnames.Of(l.Address()))
+					return fmt.Errorf("lookups of %s already fail: heal that fault first", hostnames.Of(l.Address()))
 				}
 				deniedBefore[h] = h.Denied()
 			}

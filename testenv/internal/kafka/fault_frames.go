@@ -54,7 +54,7 @@ func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Ste
 		case only != nil && partition < frames.FirstPartition:
 			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
 		case f.Topic != "" && failure.Key == frames.ConsumerGroupHeartbeat:
-			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: leave out Of")
+			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: remove the call of Of")
 		case c.Before(0, 10):
 			return framing.Match{}, errors.New("error responses need Kafka 0.10 or newer")
 		}
@@ -84,9 +84,9 @@ func (c *Cluster) topicOf(ctx context.Context, f Frames) (topic frames.Topic, er
 	switch {
 	case f.Topic == "":
 	case !frames.HasTopics(f.Key):
-		err = fmt.Errorf("%s requests list no topics: leave out Of", kmsg.NameForKey(f.Key))
+		err = fmt.Errorf("%s requests list no topics: remove the call of Of", kmsg.NameForKey(f.Key))
 	case f.Answers && !frames.RespondsWithTopics(f.Key):
-		err = fmt.Errorf("responses to %s list no topics: leave out Of", kmsg.NameForKey(f.Key))
+		err = fmt.Errorf("responses to %s list no topics: remove the call of Of", kmsg.NameForKey(f.Key))
 	case !c.Before(2, 8):
 		topic.ID, err = TopicID(ctx, c.AnyAdmin(), f.Topic)
 	}
@@ -96,7 +96,7 @@ func (c *Cluster) topicOf(ctx context.Context, f Frames) (topic frames.Topic, er
 // Match returns what the links match frames by, apart from their topic.
 func (c *Cluster) Match(f Frames) (framing.Match, error) {
 	if f.Key < 0 || f.Nth < 0 {
-		return framing.Match{}, fmt.Errorf("frames of key %d, number %d: neither can be negative", f.Key, f.Nth)
+		return framing.Match{}, fmt.Errorf("invalid API key %d or frame number %d: neither can be negative", f.Key, f.Nth)
 	}
 	if c.Opaque() {
 		return framing.Match{}, fault.FramesInTLS("KafkaSpec.Security")

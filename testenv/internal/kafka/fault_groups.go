@@ -44,7 +44,7 @@ func (c *Cluster) AddMember(group string, restarts bool, mayBeOfClient func() bo
 			}
 			m := &addedMember{Member: c.newMember(group, g)}
 			if m.Assignor == "stream" {
-				return fmt.Errorf("group %q is of Kafka Streams, whose assignor fails on a foreign member: use EvictMembers", group)
+				return fmt.Errorf("group %q belongs to Kafka Streams, whose assignor fails on a foreign member: use EvictMembers", group)
 			}
 			m.Stalls = restarts
 			m.seen = rebalancing{restarts: restarts, hadMembers: len(g.Members) > 0, group: g, changed: time.Now()}

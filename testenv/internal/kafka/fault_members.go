@@ -152,7 +152,8 @@ func (c *Cluster) checkReplaceable(ctx context.Context, id int) error {
 		return err
 	}
 	if c.Topology.Combined(c.Version) && c.Topology.Brokers < 3 {
-		return errors.New("the controller quorum would not survive it: use three brokers, or two with KafkaSpec.DedicatedController")
+		return errors.New("the controller quorum would not survive the loss of a disk: " +
+			"use three brokers, or two with KafkaSpec.DedicatedController")
 	}
 	if set := c.Topology.Settings(id); set["log.dirs"]+set["metadata.log.dir"] != "" {
 		return errors.New("only the harness's own data directory can be emptied: remove log.dirs and metadata.log.dir")

@@ -60,7 +60,7 @@ func (c *Cluster) ElectPreferred(topic string) fault.Steps {
 		},
 		Proof: func(ctx context.Context) error {
 			if len(want) == 0 {
-				return poll.Stop(errors.New("the preferred replicas were leading already"))
+				return poll.Stop(errors.New("the preferred replicas were already the leaders"))
 			}
 			return poll.InOrder(c.brokersAgree(want, hasLeader), c.onlyLeadersServe(topic))(ctx)
 		},
@@ -168,7 +168,7 @@ func (u *uncleanElection) truncated(ctx context.Context) error {
 
 func (c *Cluster) checkReassigns() error {
 	if c.Before(2, 4) {
-		return fmt.Errorf("the fault needs requests of Kafka 2.4, and the brokers have %s", c.Version)
+		return fmt.Errorf("the fault needs Kafka 2.4 or newer, not %s", c.Version)
 	}
 	return nil
 }

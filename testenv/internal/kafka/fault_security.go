@@ -23,7 +23,7 @@ func (c *Cluster) admitsClients(ctx context.Context) error {
 	}
 	if c.Security.Scram() && !c.Security.UserAdded.Load() {
 		if err := c.askController(ctx, kerr.ResourceNotFound, c.Security.AddUser); err != nil {
-			return fmt.Errorf("add the user that clients log in as: %w", err)
+			return fmt.Errorf("add the SCRAM user of clients: %w", err)
 		}
 		c.Security.UserAdded.Store(true)
 	}
@@ -34,7 +34,7 @@ func (c *Cluster) admitsClients(ctx context.Context) error {
 func (c *Cluster) eachLogin(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
 	for _, id := range c.Running() {
 		if err := seen(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
-			return fmt.Errorf("log in at kafka-%d: %w", id, err)
+			return fmt.Errorf("authenticate at kafka-%d: %w", id, err)
 		}
 	}
 	return nil
@@ -82,7 +82,7 @@ func (c *Cluster) RevokeClientCertificate() fault.Steps {
 // missed it would come back with an old one.
 func (c *Cluster) installCertificates(ctx context.Context, renew func()) error {
 	if c.Security.TLSConfig() == nil {
-		return errors.New("clients connect without TLS: KafkaSpec.Security has to ask for it")
+		return errors.New("clients connect without TLS: set KafkaSpec.Security.TLS")
 	}
 	renew()
 	if !ReadsPEM(c.Version) {
@@ -129,7 +129,7 @@ func (c *Cluster) ChangePassword() fault.Steps {
 	return fault.Steps{
 		Apply: func(ctx context.Context) error {
 			if !c.Security.HasPassword() {
-				return errors.New("clients log in without a password: KafkaSpec.Security has to ask for PLAIN or SCRAM")
+				return errors.New("clients use no password: set KafkaSpec.Security.SASL to PLAIN or a SCRAM mechanism")
 			}
 			former = c.Security.Login()
 			c.Security.ChangePassword()
@@ -152,7 +152,7 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 	return fault.Steps{
 		Apply: func(ctx context.Context) error {
 			if !c.Security.Scram() {
-				return errors.New("only users of SCRAM can be removed while brokers run: KafkaSpec.Security has to ask for it")
+				return errors.New("only a SCRAM user can be removed while brokers run: set KafkaSpec.Security.SASL to a SCRAM mechanism")
 			}
 			c.userRemoved.Store(true)
 			return c.askController(ctx, kerr.ResourceNotFound, c.Security.RemoveUser)
@@ -174,10 +174,10 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 // wasNotAdmitted succeeds if a login was refused for its user or password.
 func wasNotAdmitted(came error) error {
 	if came == nil {
-		return errors.New("it was admitted")
+		return errors.New("the broker accepted the credentials")
 	}
 	if !errors.Is(came, kerr.SaslAuthenticationFailed) {
-		return fmt.Errorf("it was not refused for its password: %w", came)
+		return fmt.Errorf("expected SASL_AUTHENTICATION_FAILED: %w", came)
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (c *Cluster) Revoke(p Permission) fault.Steps {
 				return errors.New(`the permission names no topic or group: use "*" for all`)
 			}
 			if denied, _ := p.Denied(ctx, c.AnyAdmin()); denied { // Revoke reports a broker that does not respond.
-				return errors.New("it is revoked already: heal that fault first")
+				return errors.New("the permission is already revoked: heal that fault first")
 			}
 			revoked = true
 			return p.Revoke(ctx, c.AnyAdmin())

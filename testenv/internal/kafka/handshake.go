@@ -57,7 +57,7 @@ func (s *Security) ShowsCertificate(conn net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !bytes.Equal(shown, s.server.TLS().Certificate[0]) {
-		return errors.New("it shows another certificate")
+		return errors.New("the broker presents another certificate")
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func Authenticate(conn net.Conn, mechanism sasl.Mechanism) error {
 		return nil
 	}
 	if err := login(conn, mechanism); err != nil {
-		return fmt.Errorf("log in with %s: %w", mechanism.Name(), err)
+		return fmt.Errorf("authenticate with %s: %w", mechanism.Name(), err)
 	}
 	return nil
 }

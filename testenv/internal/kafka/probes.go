@@ -30,7 +30,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 		if err == nil {
 			return c.InSync(ctx)
 		}
-		errs = errors.Join(errs, fmt.Errorf("ask kafka-%d for a place for %d replicas: %w", id, len(there), err))
+		errs = errors.Join(errs, fmt.Errorf("ask kafka-%d whether it can place %d replicas: %w", id, len(there), err))
 	}
 	return errs
 }
@@ -66,7 +66,7 @@ func (c *Cluster) complete(ctx context.Context, id int) error {
 	there := c.Running()
 	for _, other := range there {
 		if at[other] == "" {
-			return fmt.Errorf("it names the brokers %v, and not %d", at, other)
+			return fmt.Errorf("its metadata lists the brokers %v, but not broker %d", at, other)
 		}
 	}
 	if err := c.advertises(ctx, id, at[id]); err != nil {
@@ -115,7 +115,7 @@ func (c *Cluster) advertises(ctx context.Context, id int, known string) error {
 		known = set["advertised.listeners"]
 	}
 	if want := c.Topology.Advertised(c.Advertised(NodeName(id), ClientPort)); !strings.Contains(known, want) {
-		return fmt.Errorf("it leads clients to %q, and not to %s", known, want)
+		return fmt.Errorf("the broker advertises %q, not %s", known, want)
 	}
 	return nil
 }
@@ -157,16 +157,16 @@ func (c *Cluster) InSync(ctx context.Context) error {
 	}
 	for _, topic := range known.Topics {
 		if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
-			return fmt.Errorf("look at %q: %w", *topic.Topic, err)
+			return fmt.Errorf("describe topic %q: %w", *topic.Topic, err)
 		}
 		for _, partition := range topic.Partitions {
 			// The request's first version leaves out the replicas of a broker that is away, and has
 			// this error instead.
 			if err := kerr.ErrorForCode(partition.ErrorCode); err != nil {
-				return fmt.Errorf("look at partition %d of %q: %w", partition.Partition, *topic.Topic, err)
+				return fmt.Errorf("describe partition %d of %q: %w", partition.Partition, *topic.Topic, err)
 			}
 			if len(partition.ISR) < len(partition.Replicas) {
-				return fmt.Errorf("of partition %d of %q, %v of the replicas %v are in sync",
+				return fmt.Errorf("partition %d of %q has the ISR %v, but the replicas %v",
 					partition.Partition, *topic.Topic, partition.ISR, partition.Replicas)
 			}
 		}

@@ -68,11 +68,11 @@ func (s *Security) Check(version string, config map[string]string) error {
 	case !s.Any():
 		return nil
 	case s.mechanism != "" && s.mechanism != Plain && s.mechanism != OAuthBearer && !scram:
-		return fmt.Errorf("SASL mechanism %q: it can be %s, %s, %s or %s", s.mechanism, Plain, Scram256, Scram512, OAuthBearer)
+		return fmt.Errorf("invalid SASL mechanism %q: want %s, %s, %s or %s", s.mechanism, Plain, Scram256, Scram512, OAuthBearer)
 	case config[protocolMap] != "":
 		return errors.New(protocolMap + " is set by both Config and Security: leave one of them out")
 	case s.tls && dist.Before(version, 0, 11):
-		return errors.New("brokers before 0.11 answer no TLS handshake with Java 17, which they run on here")
+		return errors.New("brokers before 0.11 cannot complete a TLS handshake on Java 17, which the harness uses")
 	case s.clientCertificate && s.mechanism != "" && dist.Before(version, 2, 8):
 		return errors.New("brokers before 2.8 ignore client certificates on a SASL listener (KIP-684): use ClientCertificate or SASL, not both")
 	case scram && dist.Before(version, 2, 7):
@@ -82,7 +82,7 @@ func (s *Security) Check(version string, config map[string]string) error {
 	case s.mechanism == OAuthBearer && dist.Before(version, 2, 0):
 		return errors.New("brokers before 2.0 do not have OAUTHBEARER (KIP-255)")
 	case s.mechanism != "" && dist.Before(version, 1, 1):
-		return errors.New("brokers before 1.1 have no setting for the logins of one listener (KIP-226)")
+		return errors.New("brokers before 1.1 cannot configure SASL for one listener (KIP-226)")
 	}
 	return nil
 }

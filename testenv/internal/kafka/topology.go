@@ -67,9 +67,9 @@ func (t Topology) Settings(id int) map[string]string {
 func (t Topology) Check(version string) error {
 	switch {
 	case t.Brokers < 1 || t.Brokers > maxBrokers:
-		return fmt.Errorf("%d brokers: there can be 1 to %d", t.Brokers, maxBrokers)
+		return fmt.Errorf("invalid number of brokers %d: want 1 to %d", t.Brokers, maxBrokers)
 	case t.Spares < 0 || t.Spares > maxBrokers:
-		return fmt.Errorf("%d spares: there can be 0 to %d", t.Spares, maxBrokers)
+		return fmt.Errorf("invalid number of spares %d: want 0 to %d", t.Spares, maxBrokers)
 	case t.HostNames && dist.Before(version, 0, 11):
 		return errors.New("HostNames needs Kafka 0.11: older brokers may connect to the address that they advertise to clients")
 	case t.Authorizer && dist.Before(version, 2, 4):
@@ -77,7 +77,7 @@ func (t Topology) Check(version string) error {
 	}
 	for id := range t.BrokerConfig {
 		if id < 1 || id > t.Size() {
-			return fmt.Errorf("BrokerConfig has settings for broker %d: there are 1 to %d", id, t.Size())
+			return fmt.Errorf("BrokerConfig has settings for broker %d, but the IDs are 1 to %d", id, t.Size())
 		}
 	}
 	for id := 1; id <= t.Size(); id++ {

@@ -31,7 +31,7 @@ func (c Cluster) Unload(topic string) fault.Steps {
 				return err
 			}
 			if now == before {
-				return fmt.Errorf("it has been open since %s", before)
+				return fmt.Errorf("the topic has not been reopened since %s", before)
 			}
 			return nil
 		},
@@ -45,7 +45,7 @@ func (c Cluster) opened(ctx context.Context, topic string) (string, error) {
 	}
 	err := c.limitedAdmin(ctx, http.MethodGet, TopicPath(topic)+"/internalStats", nil, &stats)
 	if err == nil && stats.At == "" {
-		err = fmt.Errorf("%s does not say when it was opened", topic)
+		err = fmt.Errorf("the statistics of %s have no lastLedgerCreatedTimestamp", topic)
 	}
 	return stats.At, err
 }
@@ -73,7 +73,7 @@ func (c Cluster) MoveTopic(topic string) fault.Steps {
 			if now, err := c.Owner(ctx, topic); err != nil || now != from {
 				return err
 			}
-			return errors.Join(fmt.Errorf("broker %d owns it again", from), c.transfer(ctx, lookupPath(topic), from))
+			return errors.Join(fmt.Errorf("broker %d owns the topic again", from), c.transfer(ctx, lookupPath(topic), from))
 		},
 	}
 }
@@ -94,7 +94,7 @@ func (c Cluster) ReplaceAuthority() fault.Steps {
 // installCertificate makes a new certificate and writes it to where the broker looks for one.
 func (c Cluster) installCertificate(ctx context.Context, renew func()) error {
 	if c.Security.TLSConfig() == nil {
-		return errors.New("clients connect without TLS: PulsarSpec.Security has to ask for it")
+		return errors.New("clients connect without TLS: set PulsarSpec.Security.TLS")
 	}
 	renew()
 	var errs error
@@ -147,7 +147,7 @@ func (c Cluster) RefuseLogins() fault.Steps {
 // restartWithKey restarts the broker, which reads its key at its start.
 func (c Cluster) restartWithKey(ctx context.Context, change func()) error {
 	if !c.Security.Tokens {
-		return errors.New("clients log in without a token: PulsarSpec.Security has to ask for one")
+		return errors.New("clients use no token: set PulsarSpec.Security.Tokens")
 	}
 	if err := c.ShutDown(ctx); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (c Cluster) refusesToken(ctx context.Context, token string) error {
 		return errors.New("the token is still accepted")
 	}
 	if !errors.Is(err, ErrLogin) {
-		return fmt.Errorf("log in with the token: %w", err)
+		return fmt.Errorf("authenticate with the token: %w", err)
 	}
 	return nil
 }
@@ -211,9 +211,9 @@ func (c Commands) Match(tls bool) (framing.Match, error) {
 	number, known := frames.Type(c.Type)
 	switch {
 	case !known:
-		return framing.Match{}, fmt.Errorf("no command of Pulsar is called %q: there are %s", c.Type, strings.Join(frames.Types(), ", "))
+		return framing.Match{}, fmt.Errorf("unknown Pulsar command %q: valid ones are %s", c.Type, strings.Join(frames.Types(), ", "))
 	case c.Nth < 0:
-		return framing.Match{}, fmt.Errorf("command number %d: it cannot be negative", c.Nth)
+		return framing.Match{}, fmt.Errorf("invalid command number %d: it cannot be negative", c.Nth)
 	case tls:
 		return framing.Match{}, fault.FramesInTLS("PulsarSpec.Security")
 	}

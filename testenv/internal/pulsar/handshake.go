@@ -44,7 +44,7 @@ func (s *Security) ShowsCertificate(conn net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !bytes.Equal(secure.ConnectionState().PeerCertificates[0].Raw, s.server.TLS().Certificate[0]) {
-		return errors.New("the broker shows another certificate")
+		return errors.New("the broker presents another certificate")
 	}
 	return nil
 }

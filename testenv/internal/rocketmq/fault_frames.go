@@ -36,7 +36,7 @@ func (f Frames) Validate() error {
 		return fmt.Errorf("unknown RocketMQ request %q: remoting has %s; gRPC has %s",
 			f.Request, strings.Join(frames.Names(), ", "), strings.Join(Methods, ", "))
 	case f.Nth < 0:
-		return fmt.Errorf("frame number %d: it cannot be negative", f.Nth)
+		return fmt.Errorf("invalid frame number %d: it cannot be negative", f.Nth)
 	case f.Responses && f.Request == Telemetry:
 		return errors.New("only the request that opens a Telemetry stream can be selected")
 	}

@@ -16,7 +16,7 @@ func (c Cluster) ChangeSecret(login func() Login, changed func(*Login)) fault.St
 	var former, next Login
 	change := func(ctx context.Context, to Login) error {
 		if running := len(c.running()); running < c.Brokers {
-			return fmt.Errorf("%d of %d brokers run: the others would come back with the former key", running, c.Brokers)
+			return fmt.Errorf("%d of %d brokers run, and the others would restart with the former key", running, c.Brokers)
 		}
 		if err := c.OnBrokers(func(s Server) error { return s.SetSecret(ctx, to) }); err != nil {
 			return err
@@ -28,7 +28,7 @@ func (c Cluster) ChangeSecret(login func() Login, changed func(*Login)) fault.St
 		Apply: func(ctx context.Context) error {
 			former = login()
 			if former == (Login{}) {
-				return errors.New("there is no secret key: start RocketMQ with an ACL")
+				return errors.New("there is no secret key: set RocketMQSpec.ACL")
 			}
 			next = Login{AccessKey: former.AccessKey, SecretKey: rand.Text()}
 			return change(ctx, next)
@@ -69,7 +69,7 @@ func (c Cluster) Rejects(ctx context.Context, login Login) error {
 		case err == nil:
 			return errors.New("the former secret key is still accepted")
 		case !errors.Is(err, ErrLogin):
-			return fmt.Errorf("log in with the former secret key: %w", err)
+			return fmt.Errorf("authenticate with the former secret key: %w", err)
 		}
 	}
 	return nil

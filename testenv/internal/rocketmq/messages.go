@@ -81,7 +81,7 @@ const (
 	storeHostIPv6  = 1 << 5
 )
 
-var errCutShort = errors.New("a message is cut short")
+var errCutShort = errors.New("truncated message")
 
 // decodeMessages decodes consecutive messages in the broker's storage format.
 func decodeMessages(messages []byte) ([]Message, error) {

@@ -105,7 +105,7 @@ func readCommand(r io.Reader) (command, error) {
 	}
 	size, header := binary.BigEndian.Uint32(head[:4]), binary.BigEndian.Uint32(head[4:])
 	if serialization := header >> 24; serialization != 0 {
-		return command{}, fmt.Errorf("its header is not JSON but of kind %d", serialization)
+		return command{}, fmt.Errorf("the header has serialization type %d, not JSON", serialization)
 	}
 	if size < 4 || size > maxFrame || header > size-4 {
 		return command{}, fmt.Errorf("its lengths are inconsistent: %d bytes with a header of %d", size, header)
