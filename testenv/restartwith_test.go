@@ -56,7 +56,7 @@ func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, 
 	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}
 	require.NoError(t, n.say("Kafka version: 3.9.2 (x)\n"))
 	b := echoBroker(t, e, "kafka-1")
-	k.Broker = b
+	k.Broker, k.control.Target = b, target{view{b}}
 	b.plan, b.nodes, b.ready = p, []runtime.Node{n}, succeeds
 	b.plan.handshakes = map[string]handshake{kafka.ClientPort: echoes}
 	b.links["kafka-1/client"].Cut()
