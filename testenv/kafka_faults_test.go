@@ -24,7 +24,7 @@ func TestImpossibleKafkaTopologyIsRejectedBeforeAnyStart(t *testing.T) {
 		"conflicts with the ID of broker 2":    {Brokers: 2, Config: config{"node.id": "1"}},
 		"conflicts with the controller quorum": {Brokers: 2, BrokerConfig: map[int]config{2: {"process.roles": "broker"}}},
 		"past the proxy":                       {Config: config{"advertised.listeners": "CLIENT://127.0.0.1:1"}},
-		"-1 spares":                            {Spares: -1},
+		"spares -1":                            {Spares: -1},
 		"ignore client certificates":           {Version: "2.7.2", Security: KafkaSecurity{ClientCertificate: true, SASL: "PLAIN"}},
 	} {
 		if spec.Version == "" {

@@ -69,7 +69,7 @@ func TestSecurityIsRefusedWithTheReasonWhereAVersionCannotHaveIt(t *testing.T) {
 
 func TestFaultsOfFramesAreRefusedWhereClientsUseTLS(t *testing.T) {
 	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{Protocol: "SASL_SSL"})
-	require.ErrorContains(t, k.Hold(KafkaRequests(0)).Apply(t.Context()), "clients use TLS")
+	require.ErrorContains(t, k.Hold(KafkaRequests(0)).Apply(t.Context()), "frames inside TLS")
 	k.control.Protocol = "SASL_PLAINTEXT"
 	require.NoError(t, k.Hold(KafkaRequests(0)).Apply(t.Context()))
 }
