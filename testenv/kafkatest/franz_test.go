@@ -46,7 +46,7 @@ func TestFranzGo(t *testing.T) {
 	c := adapter()
 	c.Features, c.API = franzFeatures, franzWithAPI().API
 	if tier.IsPlain() {
-		c.Claims = []string{"outage-under-load"} // The other claims are second tier.
+		c.Claims = []string{"quota-exceeded"} // It needs only one broker. The other claims are second tier.
 	}
 	kafkatest.Test(t, c)
 }

@@ -103,6 +103,7 @@ func TestCorrectClientPassesRandomEpisodesAndLeavesNoTopics(t *testing.T) {
 }
 
 func TestSchedulesAreValidAndDependOnlyOnTheirSeed(t *testing.T) {
+	t.Parallel()
 	g := generator{requests: append(slices.Clone(fakeRequests), connections), settings: map[string][]string{"buffer": {"100", "1"}}}
 	seen := map[string]bool{}
 	for seed := range uint64(3000) {

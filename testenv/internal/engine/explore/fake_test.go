@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -15,10 +16,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
+
+func TestMain(m *testing.M) {
+	testenv.SetParallel(4) // The tests mostly wait.
+	os.Exit(m.Run())
+}
 
 // fakeBroker has topics of one partition in memory, and a client with some bugs. It tests the episodes, never a client.
 type fakeBroker struct {
