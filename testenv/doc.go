@@ -14,6 +14,12 @@
 //		producer.Survives(30*time.Second, kafka.Kill())
 //	}
 //
+// Keep cases in a module of their own: in a service's module, importing this package can raise the version of the
+// client, and a case then fails until that upgrade is committed. In the service's directory, this command creates a
+// tests module that is pinned to the service's versions, with the skeleton of a case:
+//
+//	faultgate new -client franz-go -name broker-killed -issue https://example.com/incidents/17
+//
 // The [Env] owns what a case starts. However the test ends, it heals the faults, closes the clients, reports the
 // verdict and stops the brokers. Clients connect through links, which are proxies on 127.0.0.1 that inject the
 // network faults.

@@ -24,10 +24,11 @@ func newControls() *cobra.Command {
 	var o options
 	var record string
 	c := &cobra.Command{
-		Use:     "controls [flags] [-- go test flags]",
-		Short:   "verify that each case can fail: with its listed versions, and with -own also without its broker",
-		Example: `  faultgate controls -case '^pulsarquota/'`,
-		Args:    noArguments,
+		Use:   "controls [flags] [-- go test flags]",
+		Short: "verify that each case can fail: with its listed versions, and with -own also without its broker",
+		Example: `  faultgate controls -own
+  faultgate controls -case '^pulsarquota/'`,
+		Args: noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			// Check now whether the record can be read and written, not after an hour of runs.
 			if record == toStdout {

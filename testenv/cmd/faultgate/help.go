@@ -17,6 +17,7 @@ const rootHelp = `faultgate tests clients of Kafka, Pulsar and RocketMQ against 
 First steps, in your service's directory:
   faultgate audit                                  list the known bugs of your client versions, in seconds
   faultgate compare -within 5m -base origin/main   decide whether an upgrade of a client may be merged
+  faultgate new -client franz-go -issue URL        add a case for an incident, in a tests module with your versions
   faultgate new                                    write the file with which "faultgate service" tests your program
 
 Flags take one dash or two.`
@@ -34,10 +35,12 @@ type task struct {
 func tasks() []task {
 	return []task{
 		{"Choose and upgrade a client or a broker", []*cobra.Command{newAudit(), newCompare(), newBisect()}},
-		{"Test your code", []*cobra.Command{newNew(), newService(), newUp(), newInject(), newHeal(), newRun(), newList(), newSweep(), newExplore()}},
+		{"Test your code", []*cobra.Command{
+			newNew(), newRun(), newControls(), newList(), newService(), newUp(), newInject(), newHeal(), newSweep(), newExplore(),
+		}},
 		{"Share a result", []*cobra.Command{newReport(), newExport()}},
 		{setupTask, []*cobra.Command{newDoctor(), newBase(), newPin(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
-		{"Maintain brokerfault", []*cobra.Command{newControls(), newJudge()}},
+		{"Maintain brokerfault", []*cobra.Command{newJudge()}},
 	}
 }
 

@@ -27,12 +27,12 @@ func TestEachCommandHasAGroupAndAnExample(t *testing.T) {
 	}
 }
 
-func TestHelpOpensWithThreeStepsAndEndsWithTheMaintainersCommands(t *testing.T) {
+func TestHelpOpensWithFourStepsAndEndsWithTheMaintainersCommands(t *testing.T) {
 	out, _ := says(t, results.ExitOK)
 	steps, commands, found := strings.Cut(out, "Usage:")
 	require.True(t, found)
-	assert.Len(t, regexp.MustCompile(`(?m)^  faultgate \w+`).FindAllString(steps, -1), 3)
-	assert.Regexp(t, `\n  controls .*\n  judge .*\n\nFlags:`, commands)
+	assert.Len(t, regexp.MustCompile(`(?m)^  faultgate \w+`).FindAllString(steps, -1), 4)
+	assert.Regexp(t, `Maintain brokerfault:\n  judge .*\n\nFlags:`, commands)
 	assertFits(t, out)
 }
 

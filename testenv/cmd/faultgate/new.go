@@ -13,13 +13,19 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
-const newHelp = `With --issue or --claim, new writes the skeleton of a case: a client that is kept busy, and a fault. It compiles,
-and fails at the call that you fill in (docs/writing-cases.md). --client names the library, which is one of
+const newHelp = `With --client, new writes a test of that library, which is one of
   %s
-In a checkout of brokerfault, --package and --name are enough for a case.
 
-With --client alone, it writes tests that run all claims and the sweep, into any package of any module.
-They run as they are; then call your wrapper in them (docs/conformance.md).
+In a service's directory, it writes the test into the module brokertests. It creates that module if necessary, and
+pins the service's versions in it as pin does. The service's go.mod stays as it is. In a module that already requires
+brokerfault, it writes into the current directory. --package names another directory.
+
+With --issue or --claim, the test is the skeleton of a case: a client that is kept busy, and a fault. It compiles,
+and fails at the call that you fill in (docs/writing-cases.md). In a checkout of brokerfault, --package and --name
+are enough for a case, and a package that does not exist is created.
+
+With --client alone, the test runs all claims and the sweep. It runs as it is; then call your wrapper in it
+(docs/conformance.md).
 
 With --trial, it writes one trial or schedule as a standalone case. The case uses the client of the
 package's sweep or exploration, or the library that --client names.
@@ -35,7 +41,7 @@ func newNew() *cobra.Command {
 	var client, trial string
 	c := &cobra.Command{
 		Use:     "new [flags]",
-		Short:   "write the file of a service, a test of your wrapper, or a case",
+		Short:   "write a case, a test of your wrapper, or the file of a service",
 		Long:    fmt.Sprintf(newHelp, strings.Join(scaffold.Clients(), "\n  ")),
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),
@@ -52,7 +58,7 @@ func newNew() *cobra.Command {
 				return newClientTest(c, test)
 			}
 			if k.Package == "" || k.Name == "" {
-				return errors.New("--package and --name are both needed, or --client")
+				return errors.New("name your library with --client; in a checkout of brokerfault, --package and --name are both needed instead")
 			}
 			s := suite.Suite{Stderr: c.ErrOrStderr()}
 			root, err := s.Checkout(c.Context())
@@ -79,7 +85,7 @@ func newNew() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go")
 	f.StringVar(&trial, "trial", "", "the name of a trial as sweep prints it, or a schedule as explore does")
-	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one; without --client or --trial, a scenario package")
+	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one or a service's brokertests; without --client or --trial, a scenario package")
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")

@@ -1,50 +1,187 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
-// newClientTest writes the test and says what to run next.
+// testsDirectory is where new creates the tests module of a service.
+const testsDirectory = "brokertests"
+
+// newClientTest writes the test and says what to run next. In a service, it writes into the tests module, and creates
+// that if necessary.
 func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
-	// The directory may be a module of its own, or not be there yet.
-	there := t.Dir
-	at, err := os.Stat(there)
-	for ; err != nil && there != filepath.Dir(there); at, err = os.Stat(there) {
-		there = filepath.Dir(there)
+	module, err := moduleOfPackage(c, t.Dir)
+	if err != nil {
+		return err
+	}
+	isService, err := module.NeedsTestsModule()
+	if err != nil {
+		return fmt.Errorf("find the service of the tests module: %w", err)
+	}
+	if !isService {
+		return addToTestsModule(c, t, module.Dir)
+	}
+	if !c.Flags().Changed("package") {
+		return newTestOfService(c, t, module)
+	}
+	w, err := writeClientTest(c, t, module.Dir)
+	if err != nil {
+		return err
+	}
+	return printNextSteps(c, t, w, module.Dir, nil)
+}
+
+// addToTestsModule writes a test into an existing module, and completes its go.mod. If that fails, as it may offline,
+// the test stays, and the next steps include the commands that complete the module.
+func addToTestsModule(c *cobra.Command, t scaffold.ClientTest, dir string) error {
+	w, err := writeClientTest(c, t, dir)
+	if err != nil {
+		return err
+	}
+	restore, err := saveModuleFiles(dir)
+	if err != nil {
+		return err
+	}
+	incomplete := completeTestsModule(c, dir)
+	if incomplete != nil {
+		if err := restore(); err != nil {
+			return errors.Join(incomplete, err)
+		}
+		tell(c, "the test is written, but go.mod is not complete: %v", incomplete)
+	}
+	return printNextSteps(c, t, w, dir, incomplete)
+}
+
+// newTestOfService writes a test into the tests module below a service. If it creates that module, and cannot complete
+// it, it leaves nothing behind.
+func newTestOfService(c *cobra.Command, t scaffold.ClientTest, service *pins.Module) error {
+	here, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(service.Dir, testsDirectory)
+	if t.Dir, err = filepath.Rel(here, dir); err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+		return addToTestsModule(c, t, dir)
+	}
+	_ = syscall.Rmdir(dir) // An empty directory is as good as none.
+	if err := os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%s exists and is not a module; rename it, or pass --package to write the test into %s", dir, service.Path)
+	} else if err != nil {
+		return fmt.Errorf("create the tests module: %w", err)
+	}
+	// go mod tidy raises the version of Go to the lowest one that the requirements allow.
+	text := fmt.Sprintf("module %s\n\ngo 1.21\n", modfile.AutoQuote(service.Path+"/"+testsDirectory))
+	if err := os.WriteFile(filepath.Join(dir, "go.mod"), []byte(text), 0o644); err != nil {
+		return errors.Join(fmt.Errorf("create the tests module: %w", err), os.RemoveAll(dir))
+	}
+	w, err := writeClientTest(c, t, dir)
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	tell(c, "creating the tests module in %s", t.Dir)
+	if err := completeTestsModule(c, dir); err != nil {
+		return exitEnvironment(c, errors.Join(fmt.Errorf("create the tests module: %w", err), os.RemoveAll(dir)))
+	}
+	return printNextSteps(c, t, w, dir, nil)
+}
+
+// moduleOfPackage returns the module that has a package, or will have it once its directory exists.
+func moduleOfPackage(c *cobra.Command, dir string) (*pins.Module, error) {
+	existing := dir
+	at, err := os.Stat(existing)
+	for ; err != nil && existing != filepath.Dir(existing); at, err = os.Stat(existing) {
+		existing = filepath.Dir(existing)
 	}
 	if err == nil && !at.IsDir() {
-		return fmt.Errorf("--package %s: %s is a file; name the directory of a package, there or to be made", t.Dir, there)
+		return nil, fmt.Errorf("--package %s: %s is a file; name the directory of a new or existing package", dir, existing)
 	}
-	in := suite.Suite{Dir: there, Stderr: io.Discard}
-	module, err := in.Module(c.Context())
+	gomod, err := (&suite.Suite{Dir: existing}).Module(c.Context())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	tests, err := pins.Load(filepath.Dir(module))
+	module, err := pins.Load(filepath.Dir(gomod))
 	if err != nil {
-		return fmt.Errorf("the module of the new test: %w", err)
+		return nil, fmt.Errorf("the module of the new test: %w", err)
 	}
-	owner, client, err := serviceOfNewTest(tests, t)
+	return module, nil
+}
+
+// writeClientTest writes the test into the module in dir, and pins its client.
+func writeClientTest(c *cobra.Command, t scaffold.ClientTest, dir string) (scaffold.WrittenTest, error) {
+	tests, services, err := loadTestsModule(dir)
 	if err != nil {
-		return err
+		return scaffold.WrittenTest{}, err
+	}
+	owner, client, err := serviceOfNewTest(services, t)
+	if err != nil {
+		return scaffold.WrittenTest{}, err
 	}
 	t.Client = client
 	w, err := t.Write()
 	if err != nil {
+		return w, err
+	}
+	return w, pinService(c, tests, owner, client)
+}
+
+// completeTestsModule makes the module in dir require this brokerfault if it has none, and then does what pin does.
+func completeTestsModule(c *cobra.Command, dir string) error {
+	tests, services, err := loadTestsModule(dir)
+	if err == nil && !tests.HasHarness() {
+		if err := requireHarness(c, tests); err != nil {
+			return err
+		}
+		tests, services, err = loadTestsModule(dir)
+	}
+	if err != nil || len(services) == 0 {
 		return err
 	}
-	if err := pinService(c, tests, owner, client); err != nil {
+	written, err := followServices(c, tests, services)
+	if err != nil {
+		return err
+	}
+	return printPins(c, tests, written)
+}
+
+// requireHarness makes a module require the clone or the release that this command was built from.
+func requireHarness(c *cobra.Command, tests *pins.Module) error {
+	var s suite.Suite
+	if err := s.Locate(c.Context()); err != nil {
+		return err
+	}
+	source := pins.Source{Dir: s.Dir}
+	if s.Dir == "" {
+		return errors.New("this command does not know its source")
+	} else if strings.Contains(filepath.Base(s.Dir), "@") { // It is in the module cache.
+		source = pins.Source{Version: version()}
+	}
+	if err := tests.RequireHarness(source); err != nil {
+		return err
+	}
+	return runInModule(c, tests, "go mod tidy")
+}
+
+// printNextSteps prints the commands that run a new test in the module in dir. incomplete is why its pins may be missing.
+func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenTest, dir string, incomplete error) error {
+	tests, services, err := loadTestsModule(dir)
+	if err != nil {
 		return err
 	}
 	pkg := filepath.ToSlash(filepath.Clean(t.Dir))
@@ -52,17 +189,20 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 		pkg = "./" + pkg
 	}
 	var steps []string
-	here := suite.Suite{Stderr: io.Discard}
-	if at, err := here.Module(c.Context()); err != nil || at != module {
+	if here, err := new(suite.Suite).Root(); err != nil || here != dir {
 		steps = append(steps, "cd "+shellescape.Quote(pkg))
 		pkg = "."
 	}
-	if in.Dir = t.Dir; !in.Provides(c.Context()) {
+	steps = append(steps, tests.SetUpCommands(c.Context())...)
+	if in := (suite.Suite{Dir: t.Dir}); !in.Provides(c.Context()) {
 		update := tests.UpdateCommands(pkg)
 		if len(update) == 0 { // a workspace that lacks the client
 			update = []string{"go get -t " + shellescape.Quote(pkg)}
 		}
 		steps = append(steps, update...)
+	}
+	if incomplete != nil && len(services) > 0 {
+		steps = append(steps, "faultgate pin")
 	}
 	steps = append(steps, fmt.Sprintf("go test -count=1 -timeout 30m -v -run '^%s$' %s", w.Test, shellescape.Quote(pkg)))
 	next := nextClientSteps
@@ -78,14 +218,10 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 
 // serviceOfNewTest returns the service that a new test is for, or nil, and the module path of the client to import.
 // A library's short name stands for the path that the service uses.
-func serviceOfNewTest(tests *pins.Module, t scaffold.ClientTest) (*pins.Module, string, error) {
+func serviceOfNewTest(services []*pins.Module, t scaffold.ClientTest) (*pins.Module, string, error) {
 	client, err := t.Module()
 	if err != nil {
 		return nil, "", err
-	}
-	services, err := tests.Services()
-	if err != nil {
-		return nil, "", fmt.Errorf("find the service of the tests module: %w", err)
 	}
 	for _, s := range services {
 		switch path := s.PathOf(client); {
@@ -106,22 +242,18 @@ func serviceOfNewTest(tests *pins.Module, t scaffold.ClientTest) (*pins.Module, 
 func pinService(c *cobra.Command, tests, owner *pins.Module, client string) error {
 	if owner == nil {
 		if !pins.IsBrokerfault(tests.Path) && tests.HasProductionCode() {
-			c.PrintErrf("faultgate: warning: %s contains production code. Importing testenv there can raise the client versions "+
-				"that you ship; put the tests in a separate module, as docs/conformance.md shows\n", tests.Path)
+			tell(c, "warning: %s contains production code. Importing testenv there can raise the client versions that you ship. "+
+				"To get a tests module, run new without --package, and without brokerfault in the service's go.mod", tests.Path)
 		}
 		return nil
 	}
-	pins, err := tests.Pin(c.Context(), owner, client)
-	if err != nil {
+	if _, err := tests.Pin(c.Context(), owner, client); err != nil {
 		return fmt.Errorf("pin the versions of %s: %w", owner.Path, err)
 	}
 	if owner.PathOf(client) == "" {
-		c.PrintErrf("faultgate: warning: %s does not require %s, so its version is not pinned\n", owner.Path, client)
+		tell(c, "warning: %s does not require %s, so its version is not pinned", owner.Path, client)
 	}
-	if len(pins) > 0 {
-		_, err = fmt.Fprintf(c.OutOrStdout(), "go.mod now follows the service %s:\n\n  replace %s\n\n", owner.Path, strings.Join(pins, "\n  replace "))
-	}
-	return err
+	return nil
 }
 
 // nextClientSteps takes the test, the file and the commands.

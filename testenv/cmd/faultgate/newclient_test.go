@@ -25,8 +25,10 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	require.NoError(t, os.Mkdir("apart", 0o755))
 	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.26\n"), 0o600))
 	out, _ = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "apart")
-	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  go test ")
-	assert.Contains(t, out, "\n  replace example.com/pulsarcases => ..\n")
+	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  faultgate pin\n  go test ", "a test binary cannot complete the module")
+	text, err = os.ReadFile("apart/go.mod")
+	require.NoError(t, err)
+	assert.Contains(t, string(text), "\nreplace example.com/pulsarcases => ..\n")
 
 	_, words := says(t, exitUsage, "new", "-trial", "produce.not-leader-or-follower.once", "-claim", "it sends")
 	assert.Contains(t, words, "--issue and --claim do not go with --trial")
@@ -53,8 +55,11 @@ func TestNewPinsTheClientOfTheService(t *testing.T) {
 	assert.Contains(t, string(gomod), "github.com/Shopify/sarama => github.com/Shopify/sarama v1.38.1")
 	assert.Contains(t, string(gomod), "require example.com/orders v0.0.0")
 
-	_, words = says(t, results.ExitOK, "new", "-client", "sarama")
+	_, words = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "brokertests")
 	assert.Contains(t, words, "warning: example.com/orders contains production code")
+	_, words = says(t, exitUsage, "new", "-client", "sarama", "-name", "second")
+	assert.Contains(t, words, "brokertests exists and is not a module")
+	require.FileExists(t, "brokertests/sarama_test.go")
 }
 
 func TestNewWritesNoTestIntoAModuleThatTheGoCommandCannotRead(t *testing.T) {
@@ -76,6 +81,6 @@ func TestFileInPlaceOfAPackageIsNamed(t *testing.T) {
 	module(t, "package orders\n")
 	for _, dir := range []string{"go.mod", "go.mod/brokertests"} {
 		_, words := says(t, exitUsage, "new", "-client", "sarama", "-package", dir)
-		assert.Equal(t, "faultgate: --package "+dir+": go.mod is a file; name the directory of a package, there or to be made\n", words)
+		assert.Equal(t, "faultgate: --package "+dir+": go.mod is a file; name the directory of a new or existing package\n", words)
 	}
 }

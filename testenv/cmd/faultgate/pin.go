@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,22 +34,17 @@ func newPin() *cobra.Command {
 }
 
 func pin(c *cobra.Command, args []string) error {
-	s := &suite.Suite{Dir: append(args, ".")[0], Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
-	if at, err := os.Stat(s.Dir); err != nil || !at.IsDir() {
-		return fmt.Errorf("%q is not a directory", s.Dir)
+	dir := append(args, ".")[0]
+	if at, err := os.Stat(dir); err != nil || !at.IsDir() {
+		return fmt.Errorf("%q is not a directory", dir)
 	}
-	root, err := s.Root()
+	root, err := (&suite.Suite{Dir: dir}).Root()
 	if err != nil || root == "" {
 		return errors.Join(errors.New("there is no go.mod in the directory or above it"), err)
 	}
-	s.Dir = root
-	tests, err := pins.Load(root)
+	tests, services, err := loadTestsModule(root)
 	if err != nil {
 		return err
-	}
-	services, err := tests.Services()
-	if err != nil {
-		return fmt.Errorf("find the service of the tests module: %w", err)
 	}
 	if len(services) == 0 {
 		return fmt.Errorf("%s is not the tests module of a service; name the directory of that module", tests.Path)
@@ -57,17 +53,34 @@ func pin(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	written, err := followServices(c, s, tests, services)
+	written, err := followServices(c, tests, services)
 	if err != nil {
 		return exitEnvironment(c, errors.Join(err, restore()))
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "%s follows its service:\n\n  replace %s\n", filepath.Join(root, "go.mod"), strings.Join(written, "\n  replace "))
+	return printPins(c, tests, written)
+}
+
+// loadTestsModule returns the module in a directory, and the services that it tests.
+func loadTestsModule(dir string) (tests *pins.Module, services []*pins.Module, err error) {
+	if tests, err = pins.Load(dir); err != nil {
+		return nil, nil, err
+	}
+	if services, err = tests.Services(); err != nil {
+		return nil, nil, fmt.Errorf("find the service of the tests module: %w", err)
+	}
+	return tests, services, nil
+}
+
+func printPins(c *cobra.Command, tests *pins.Module, written []string) error {
+	gomod := filepath.Join(tests.Dir, "go.mod")
+	_, err := fmt.Fprintf(c.OutOrStdout(), "%s follows its service:\n\n  replace %s\n\n", gomod, strings.Join(written, "\n  replace "))
 	return err
 }
 
 // followServices pins the clients that are pinned already, and then those that the tests import. The imports may not
 // resolve while a pin is out of date.
-func followServices(c *cobra.Command, s *suite.Suite, tests *pins.Module, services []*pins.Module) ([]string, error) {
+func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Module) ([]string, error) {
+	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
 	ctx, clients := c.Context(), tests.PinnedClients()
 	if _, err := tests.PinDependencies(nil); err != nil {
 		return nil, err
@@ -84,16 +97,21 @@ func followServices(c *cobra.Command, s *suite.Suite, tests *pins.Module, servic
 	if err != nil {
 		return nil, err
 	}
-	for _, command := range tests.UpdateCommands("./...") {
-		cmd := exec.CommandContext(ctx, "go", strings.Fields(command)[1:]...)
+	return append(written, ofDependencies...), runInModule(c, tests, tests.UpdateCommands("./...")...)
+}
+
+// runInModule runs go commands in a tests module.
+func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error {
+	for _, command := range commands {
+		cmd := exec.CommandContext(c.Context(), "go", strings.Fields(command)[1:]...)
 		if cmd.Dir = tests.Dir; !tests.InWorkspace() {
 			cmd.Env = append(cmd.Environ(), "GOWORK=off")
 		}
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("%s: %w\n%s", command, err, strings.TrimSpace(string(out)))
+			return fmt.Errorf("%s: %w\n%s", command, err, strings.TrimSpace(string(out)))
 		}
 	}
-	return append(written, ofDependencies...), nil
+	return nil
 }
 
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
@@ -124,7 +142,9 @@ func saveModuleFiles(dir string) (restore func() error, err error) {
 	sum, noSum := os.ReadFile(filepath.Join(dir, "go.sum"))
 	return func() error {
 		err := outfile.Write(filepath.Join(dir, "go.mod"), gomod)
-		if noSum == nil {
+		if errors.Is(noSum, fs.ErrNotExist) {
+			return errors.Join(err, os.RemoveAll(filepath.Join(dir, "go.sum")))
+		} else if noSum == nil {
 			err = errors.Join(err, outfile.Write(filepath.Join(dir, "go.sum"), sum))
 		}
 		return err

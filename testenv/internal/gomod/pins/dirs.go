@@ -114,6 +114,23 @@ func (m *Module) HasProductionCode() bool {
 	})
 }
 
+// HasHarness reports whether the module is brokerfault's, or can import its packages.
+func (m *Module) HasHarness() bool {
+	return IsBrokerfault(m.Path) || m.required(Harness) != "" || m.replacement(Harness, "") != Source{} && m.InWorkspace()
+}
+
+// NeedsTestsModule reports whether the module is a service whose versions an import of brokerfault could raise.
+func (m *Module) NeedsTestsModule() (bool, error) {
+	if IsBrokerfault(m.Path) || m.required(Harness) != "" {
+		return false, nil
+	}
+	if anyPackage(m.Dir, func(*build.Package) bool { return true }) {
+		return true, nil
+	}
+	services, err := m.Services()
+	return len(services) == 0 && slices.ContainsFunc(m.requirements(), isClientPart), err
+}
+
 // anyPackage reports whether a package with non-test files in the module at root satisfies match.
 func anyPackage(root string, match func(*build.Package) bool) bool {
 	found := false

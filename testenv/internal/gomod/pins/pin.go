@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,6 +46,18 @@ func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, e
 		written = append(written, directive)
 	}
 	return written, m.save()
+}
+
+// RequireHarness adds brokerfault, from a release or a directory, and its command to the module's go.mod.
+func (m *Module) RequireHarness(from Source) error {
+	err := errors.Join(m.file.AddRequire(Harness, cmp.Or(from.Version, "v0.0.0")), m.file.AddTool(Harness+"/testenv/cmd/faultgate"))
+	if from.Dir != "" {
+		err = errors.Join(err, m.file.AddReplace(Harness, "", from.Dir, ""))
+	}
+	if err != nil {
+		return fmt.Errorf("require %s: %w", Harness, err)
+	}
+	return m.save()
 }
 
 // replace adds a replace directive, and returns it as "OLD => NEW".
@@ -137,6 +150,23 @@ func (m *Module) pinCommand(pins []Dependency) string {
 	}
 	steps := []string{"cd " + shellescape.Quote(m.Dir), shellescape.QuoteCommand(edit)}
 	return "(" + strings.Join(append(steps, m.UpdateCommands("./...")...), " && ") + ")"
+}
+
+// SetUpCommands returns the shell commands without which the go command would apply the service's go.work or vendor
+// directory to the tests module.
+func (m *Module) SetUpCommands(ctx context.Context) []string {
+	cmd := exec.CommandContext(ctx, "go", "env", "GOWORK", "GOFLAGS")
+	cmd.Dir = m.Dir
+	out, _ := cmd.Output() // The next go command reports the error.
+	work, flags, _ := strings.Cut(string(out), "\n")
+	var commands []string
+	if filepath.IsAbs(work) && !m.InWorkspace() {
+		commands = append(commands, "export GOWORK=off    # in your go.work, this module would change the service's versions")
+	}
+	if strings.Contains(flags, "-mod=vendor") && !m.InWorkspace() && !exists(m.Dir, "vendor") {
+		commands = append(commands, "go mod vendor    # GOFLAGS has -mod=vendor")
+	}
+	return commands
 }
 
 // UpdateCommands returns the shell commands that bring checksums and the vendor directory up to date for packages

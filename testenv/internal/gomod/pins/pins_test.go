@@ -87,6 +87,27 @@ func TestDirsFindsTheServices(t *testing.T) {
 	}
 }
 
+func TestOnlyAServiceWithoutBrokerfaultNeedsATestsModule(t *testing.T) {
+	const code = "package t"
+	for name, tt := range map[string]struct {
+		files files
+		want  bool
+	}{
+		"code":                  {files{"t/a/a.go": code}, true},
+		"code in a monorepo":    {files{"go.mod": "module tools", "t/a.go": code}, true},
+		"only a client":         {files{"t/go.mod": orders}, true},
+		"empty":                 {files{}, false},
+		"tests of a service":    {files{"go.mod": "module a", "t/go.mod": orders, "t/a_test.go": code}, false},
+		"requires brokerfault":  {files{"t/go.mod": orders + requires(Harness+" v1.0.0"), "t/a.go": code}, false},
+		"module of brokerfault": {files{"t/go.mod": "module " + Harness, "t/a.go": code}, false},
+	} {
+		m, _ := tt.files.load(t)
+		got, err := m.NeedsTestsModule()
+		require.NoError(t, err)
+		require.Equal(t, tt.want, got, name)
+	}
+}
+
 func TestCheckGivesTheCommandThatPinsTheServicesVersions(t *testing.T) {
 	const replace, pin = "replace " + franz, "go mod edit -replace=" + franz + "="
 	bumped := strings.Replace(orders, "v1.20.6", "v1.21.0", 1)

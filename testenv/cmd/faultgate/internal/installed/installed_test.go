@@ -18,12 +18,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// The command finds its own cases only when it is not a test binary, so this test builds it.
-func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
+// build returns the path of the command, which finds its own source only when it is not a test binary.
+func build(t *testing.T) string {
+	t.Helper()
 	tier.Harness(t)
 	command := filepath.Join(t.TempDir(), "faultgate")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", command, "../..").CombinedOutput()
 	require.NoError(t, err, string(out))
+	return command
+}
+
+func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
+	command := build(t)
 	t.Chdir(t.TempDir())
 	run := func(code int, result any, args ...string) (progress string) {
 		var log bytes.Buffer
@@ -59,4 +65,41 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 	var withoutCgo gate.Comparison
 	require.Contains(t, run(results.ExitEnvironment, &withoutCgo, "compare", "-base", "go.mod", "-head", "confluent.mod"), "needs cgo")
 	require.Len(t, withoutCgo.Untested, 1)
+}
+
+const ordersSource = "package orders\n\nimport \"github.com/twmb/franz-go/pkg/kgo\"\n\nvar Open = kgo.NewClient\n"
+
+// shell runs a script in the current directory, and returns its output. Its last command must exit with code.
+func shell(t *testing.T, code int, script string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	out, _ := cmd.CombinedOutput()
+	require.Equal(t, code, cmd.ProcessState.ExitCode(), "%s\n%s", script, out)
+	return string(out)
+}
+
+func TestNewGivesAServiceATestsModuleWithItsVersions(t *testing.T) {
+	t.Setenv("PATH", filepath.Dir(build(t))+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	t.Setenv("GOWORK", "")
+	t.Setenv("GOFLAGS", "")
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("orders.go", []byte(ordersSource), 0o600))
+	const newCase = "faultgate new -client franz-go -issue https://example.com/17"
+	const checksums = "find . -path ./brokertests -prune -o -type f -exec cksum {} + | sort"
+	shell(t, 0, "go mod init example.com/orders; go get github.com/twmb/franz-go@v1.20.7; go mod tidy; go work init .; mkdir cmd")
+	service := shell(t, 0, checksums)
+
+	shell(t, 2, newCase+" -name Invalid")
+	shell(t, results.ExitEnvironment, "GOPROXY=off GOMODCACHE="+t.TempDir()+" "+newCase)
+	require.NoDirExists(t, "brokertests")
+
+	require.Contains(t, shell(t, 0, "cd cmd; "+newCase), "\n  cd ../brokertests\n  export GOWORK=off ")
+	const versions = "go list -m -f '{{(or .Replace .).Version}}' github.com/twmb/franz-go github.com/pierrec/lz4/v4"
+	require.Equal(t, shell(t, 0, versions), shell(t, 0, "cd brokertests; GOWORK=off "+versions))
+	require.Equal(t, shell(t, 0, "cat brokertests/go.mod"), shell(t, 0, "faultgate pin brokertests >/dev/null 2>&1; cat brokertests/go.mod"))
+
+	require.Contains(t, shell(t, 2, newCase), "brokertests/incident")
+	shell(t, 0, newCase+" -name second")
+	require.Contains(t, shell(t, 0, "cd brokertests; GOWORK=off BROKERFAULT_LIST=1 go test -v -vet=off"), "brokertests/second")
+	require.Equal(t, service, shell(t, 0, checksums))
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // Clients returns the modules that ClientTest takes.
@@ -49,9 +49,6 @@ type ClientTest struct {
 // IsCase reports whether the test is the skeleton of a case.
 func (c ClientTest) IsCase() bool { return c.Issue+c.Claim != "" }
 
-// harness is the module path of brokerfault.
-var harness = strings.TrimSuffix(reflect.TypeFor[Case]().PkgPath(), "/testenv/cmd/faultgate/internal/scaffold")
-
 // WrittenTest is a test that was written: its path and its name.
 type WrittenTest struct{ File, Test string }
 
@@ -73,7 +70,7 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	if c.IsCase() {
-		s, err := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}.writeInto(c.Dir, harness, module)
+		s, err := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}.writeInto(c.Dir, pins.Harness, module)
 		return WrittenTest{s.File, s.Test}, err
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}

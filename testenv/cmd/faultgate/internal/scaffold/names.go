@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -20,11 +21,13 @@ type taken struct {
 	texts map[string]string
 }
 
+var errNoGoFile = errors.New("there is no Go file")
+
 func readPackage(dir string) (taken, error) {
 	t := taken{map[string]string{}, map[string]bool{}, map[string]string{}}
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err == nil && len(paths) == 0 {
-		err = fmt.Errorf("there is no Go file in %s", dir)
+		err = fmt.Errorf("%w in %s", errNoGoFile, dir)
 	}
 	if err != nil {
 		return taken{}, fmt.Errorf("read the package: %w", err)

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed" // for case.tmpl
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ var brokerTerms = map[string]struct{ name, address string }{
 type Case struct {
 	// Root is the directory of the checkout.
 	Root string
-	// Package is a directory of the checkout whose name begins with a broker's.
+	// Package is a directory of the checkout whose name begins with a broker's. Write creates it if necessary.
 	Package string
 	// Name is the case's name within its package: "unconfirmed-commit".
 	Name string
@@ -67,7 +68,10 @@ type Skeleton struct {
 
 const longestName = 60
 
-var nameForm = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var (
+	nameForm    = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+	packageForm = regexp.MustCompile(`^[a-z0-9]+$`)
+)
 
 // checkName refuses what is no name of a case or a client; example is one.
 func checkName(name, of, example string) error {
@@ -81,18 +85,29 @@ func checkName(name, of, example string) error {
 // Write checks the case and writes its skeleton. It never replaces a file.
 func (c Case) Write() (Skeleton, error) {
 	i := slices.IndexFunc(library.All, func(l library.Library) bool { return strings.HasPrefix(c.Package, l.Broker) })
-	if i < 0 || filepath.Base(c.Package) != c.Package {
-		return Skeleton{}, fmt.Errorf("%q is not a scenario package, whose name begins with kafka, pulsar or rocketmq; elsewhere, name the library with --client", c.Package)
+	if i < 0 || !packageForm.MatchString(c.Package) {
+		return Skeleton{}, fmt.Errorf("%q is not a scenario package, whose name begins with kafka, pulsar or rocketmq and has only "+
+			"lower-case letters and digits; for another directory, name the library with --client", c.Package)
 	}
 	harness, err := checkout(c.Root)
 	if err != nil {
 		return Skeleton{}, err
 	}
 	dir := filepath.Join(c.Root, c.Package)
-	if _, err := readPackage(dir); err != nil {
+	_, err = readPackage(dir)
+	isNew := errors.Is(err, errNoGoFile)
+	if err != nil && !isNew {
 		return Skeleton{}, err
 	}
-	return c.writeInto(dir, harness, library.All[i].Module)
+	s, err := c.writeInto(dir, harness, library.All[i].Module)
+	if err != nil || !isNew {
+		return s, err
+	}
+	doc := fmt.Sprintf("// Package %s has the cases of %s.\npackage %[1]s\n", c.Package, cmp.Or(c.Issue, "one incident"))
+	if err := create(filepath.Join(dir, "doc.go"), []byte(doc)); err != nil {
+		return Skeleton{}, errors.Join(err, os.Remove(s.File))
+	}
+	return s, nil
 }
 
 // writeInto writes the skeleton of a case about a library. harness is the module path of brokerfault.

@@ -3,6 +3,7 @@ package scaffold
 import (
 	"encoding/json"
 	"fmt"
+	"go/build"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -77,6 +78,18 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	}
 }
 
+func TestFirstCaseCreatesItsPackage(t *testing.T) {
+	root := copied(t)
+	for _, name := range []string{"first", "second"} {
+		written, err := Case{Root: root, Package: "kafkalag", Name: name, Issue: "https://example.com/" + name}.Write()
+		require.NoError(t, err)
+		require.FileExists(t, written.File)
+	}
+	p, err := build.ImportDir(filepath.Join(root, "kafkalag"), 0)
+	require.NoError(t, err)
+	require.Equal(t, "Package kafkalag has the cases of https://example.com/first.", p.Doc)
+}
+
 func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 	root := copied(t, "kafkatxn")
 	good := Case{Root: root, Package: "kafkatxn", Name: "unseen", Issue: "https://example.com/1"}
@@ -98,7 +111,8 @@ func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 		"a URL of a file":              {func(c *Case) { c.Issue = "file:///issues/1" }, "is no address of a report"},
 		"a URL with a blank":           {func(c *Case) { c.Issue = "https://example.com/a b" }, "is no address of a report"},
 		"no checkout":                  {func(c *Case) { c.Root = filepath.Join(root, "kafkatxn") }, "is no checkout of the suite"},
-		"a package that is not there":  {func(c *Case) { c.Package = "pulsarquota" }, "there is no Go file in"},
+		"a package with a hyphen":      {func(c *Case) { c.Package = "kafka-lag" }, "is not a scenario package"},
+		"a new package and a bad name": {func(c *Case) { c.Package, c.Name = "kafkalag", "" }, "is no name of a case"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := good
@@ -110,6 +124,7 @@ func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 	kept, err := os.ReadFile(filepath.Join(root, "kafkatxn", "client_test.go"))
 	require.NoError(t, err)
 	require.Contains(t, string(kept), "underTest", "the file is as it was")
+	require.NoDirExists(t, filepath.Join(root, "kafkalag"))
 
 	_, err = good.Write()
 	require.NoError(t, err)

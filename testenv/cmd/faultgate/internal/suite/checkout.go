@@ -37,7 +37,7 @@ func (s *Suite) Checkout(ctx context.Context) (string, error) {
 func (s *Suite) Module(ctx context.Context) (string, error) {
 	at, err := s.goCommand(ctx, "env", "GOMOD")
 	if err == nil && (at == "" || at == os.DevNull) {
-		err = errors.New("there is no go.mod here or above; make a module first, with go mod init example.com/brokertests")
+		err = errors.New("there is no go.mod here or above; run this in your service's directory, or create a module with go mod init")
 	}
 	return at, err
 }
