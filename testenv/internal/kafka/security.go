@@ -264,3 +264,27 @@ func Token(valid time.Duration) string {
 	encode := base64.RawURLEncoding.EncodeToString
 	return encode([]byte(`{"alg":"none"}`)) + "." + encode(claims) + "."
 }
+
+// Authority returns the certificate of the CA that has signed the brokers' present one, in PEM, or "" without TLS.
+func (s *Security) Authority() string {
+	if !s.tls {
+		return ""
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.servers.PEM()
+}
+
+// LinkTLS returns the configurations with which a link terminates TLS. It presents the brokers' certificate
+// and requires of clients what the brokers require. The cluster must use TLS.
+func (s *Security) LinkTLS() (asBroker, asClient *tls.Config) {
+	asClient = s.TLSConfig()
+	asClient.ServerName = "localhost"
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	asBroker = &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
+	if s.clientCertificate {
+		asBroker.ClientAuth, asBroker.ClientCAs = tls.RequireAndVerifyClientCert, s.trusted.ClientConfig().RootCAs
+	}
+	return asBroker, asClient
+}

@@ -1,11 +1,16 @@
 package kafka
 
 import (
+	"context"
+	"encoding/json"
+	"fmt"
 	"path"
+	"slices"
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 )
 
 // zooKeeper returns the node of the ZooKeeper whose jars are part of Kafka's distribution.
@@ -38,4 +43,37 @@ func zooKeeper(bill dist.Bill) broker.Node {
 			}
 		},
 	}
+}
+
+// RegisterTopic creates a topic on brokers before 0.10.1: by an entry in their ZooKeeper, which
+// the controller watches. brokers is the number of brokers in the cluster.
+func RegisterTopic(ctx context.Context, zooKeeper string, t Topic, brokers int) error {
+	assigned := map[string][]int{}
+	for p, placed := range t.Placement {
+		assigned[strconv.Itoa(p)] = placed
+	}
+	for p := range t.Partitions {
+		for r := range t.Replicas {
+			number := strconv.Itoa(p)
+			assigned[number] = append(assigned[number], 1+(p+r)%brokers)
+		}
+	}
+	data, err := json.Marshal(map[string]any{"version": 1, "partitions": assigned})
+	if err != nil {
+		return fmt.Errorf("describe its partitions: %w", err)
+	}
+	return zookeeper.Create(ctx, zooKeeper, "/brokers/topics/"+t.Name, data)
+}
+
+// Unregistered returns an error unless ZooKeeper responds and a broker is no longer registered. A
+// broker that finds its own ID registered exits at once.
+func Unregistered(ctx context.Context, zooKeeper string, id int) error {
+	paths, err := zookeeper.Ephemerals(ctx, zooKeeper)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(paths, "/brokers/ids/"+strconv.Itoa(id)) {
+		return fmt.Errorf("broker %d is still registered in zookeeper", id)
+	}
+	return nil
 }

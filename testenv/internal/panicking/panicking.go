@@ -2,9 +2,11 @@
 package panicking
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"runtime/pprof"
 	"strings"
 )
 
@@ -27,4 +29,32 @@ func Where() (where string, is bool) {
 			return "an unknown place", is
 		}
 	}
+}
+
+// Client is a panic of a function of the client under test, which would have ended its service.
+type Client struct {
+	// Function is "Consume".
+	Function string
+	Value    any
+	// At is where: "bus.go:34".
+	At string
+}
+
+func (p *Client) Error() string {
+	return fmt.Sprintf("%s panicked at %s: %v", p.Function, p.At, p.Value)
+}
+
+// BusyLoop begins the message with which episodes panic on behalf of a client. The name of a function follows.
+const BusyLoop = "busy loop in"
+
+// TestLabel is the key of the pprof label that names a goroutine's test. With GODEBUG=tracebacklabels=1, a
+// crash prints it, which tells faultgate which of several concurrent cases panicked.
+const TestLabel = "brokerfault.test"
+
+// Label assigns the calling goroutine, and all that it starts, to a test. Code that sets further labels has to
+// derive them from the returned context.
+func Label(test string) context.Context {
+	ctx := pprof.WithLabels(context.Background(), pprof.Labels(TestLabel, test))
+	pprof.SetGoroutineLabels(ctx)
+	return ctx
 }

@@ -166,3 +166,21 @@ func setError(part reflect.Value, code int16) {
 	failed.FieldByName("ErrorCode").SetInt(int64(code))
 	part.Set(failed)
 }
+
+// Request decodes a whole frame. It returns nil if the frame is invalid, or of a version that kmsg does not know.
+func Request(frame []byte) kmsg.Request {
+	if x := decodeRequest(frame); x != nil {
+		return x.request
+	}
+	return nil
+}
+
+// MemberID returns the member that has sent a request of a group, or "" if the frame names none.
+func MemberID(frame []byte) string {
+	if x := decodeRequest(frame); x != nil {
+		if id := fieldsOf(x.request).FieldByName("MemberID"); id.IsValid() {
+			return id.String()
+		}
+	}
+	return ""
+}

@@ -8,11 +8,14 @@ import (
 	"os"
 	"sync"
 
+	"github.com/shirou/gopsutil/v4/mem"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/process"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
 )
 
 // The values of BROKERFAULT_BACKEND.
@@ -103,4 +106,20 @@ func (m Machine) Choose() (string, error) {
 	}
 	return "", fmt.Errorf("nowhere to run a broker; a container engine or Java 17 with Maven is needed:\n"+
 		"  container: %w\n  process: %w", m.NoEngine, m.NoJava)
+}
+
+// Capacity returns the CPUs and the bytes of memory that brokers can use with a value of
+// BROKERFAULT_BACKEND. A cgroup or an engine in a VM has less than this machine. Unknown memory is unlimited.
+func Capacity(ctx context.Context, backend string) (cpus int, memory uint64) {
+	cpus, memory = cgroup.CPUs(), cgroup.Own().Memory
+	if host, err := mem.VirtualMemoryWithContext(ctx); err == nil {
+		memory = min(memory, host.Available)
+	}
+	if chosen, err := Resolve(ctx, backend); err != nil || chosen == Process {
+		return cpus, memory
+	}
+	if engineCPUs, engineMemory, err := container.Capacity(ctx); err == nil && engineCPUs > 0 {
+		return min(cpus, engineCPUs), min(memory, engineMemory)
+	}
+	return cpus, memory
 }
