@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
@@ -34,7 +35,7 @@ type Driver interface {
 
 type (
 	// Record is a stored record.
-	Record = workload.Record
+	Record = store.Record
 	// Send is the blocking call of a producer.
 	Send = workload.Send
 	// Transactions is the transactional API of a producer.

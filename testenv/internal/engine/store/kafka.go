@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
@@ -42,7 +41,7 @@ type Kafka struct {
 
 func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
 
-// Append implements [workload.Store].
+// Append implements workload.Store.
 func (s Kafka) Append(ctx context.Context, partition int, values []string) error {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {
@@ -64,18 +63,18 @@ func (s Kafka) AppendRecords(ctx context.Context, partition int, records []refer
 	return nil
 }
 
-// Read implements [workload.Store].
-func (s Kafka) Read(ctx context.Context, partition int, last string) (records []workload.Record, err error) {
+// Read implements workload.Store.
+func (s Kafka) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
 	markerWait := 15 * time.Second
 	if deadline, ok := ctx.Deadline(); ok {
 		markerWait = min(markerWait, time.Until(deadline)/4)
 	}
 	all, err := s.Client.Read(ctx, s.Topic, partition, markerWait)
 	for _, r := range all {
-		records = append(records, workload.Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
+		records = append(records, Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
 	}
 	// The high watermark of a new leader may lag.
-	if err == nil && last != "" && !slices.ContainsFunc(records, func(r workload.Record) bool { return r.Value == last }) {
+	if err == nil && last != "" && !slices.ContainsFunc(records, func(r Record) bool { return r.Value == last }) {
 		err = fmt.Errorf("record %.20s is not readable", last)
 	}
 	return records, err
@@ -84,4 +83,12 @@ func (s Kafka) Read(ctx context.Context, partition int, last string) (records []
 // Committed returns the group's committed offset of each partition, or -1 where it has none.
 func (s Kafka) Committed(ctx context.Context, partitions int) ([]int64, error) {
 	return s.Client.Committed(ctx, s.Group, s.Topic, partitions)
+}
+
+// Record is a stored value. Offsets do not decrease within a partition.
+type Record struct {
+	Offset int64
+	Value  string
+	// Key is empty if the record has none, or if keys do not choose partitions.
+	Key string
 }

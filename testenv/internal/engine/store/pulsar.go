@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
@@ -65,12 +64,12 @@ func (s Pulsar) Append(ctx context.Context, partition int, values []string) erro
 // PulsarOffset orders the entries of a partition. The messages of a batch share one.
 func PulsarOffset(ledger, entry int64) int64 { return ledger*1_000_000 + entry }
 
-// Read implements [workload.Store].
-func (s Pulsar) Read(ctx context.Context, partition int, _ string) ([]workload.Record, error) {
+// Read implements workload.Store.
+func (s Pulsar) Read(ctx context.Context, partition int, _ string) ([]Record, error) {
 	messages, err := s.Client.Read(ctx, s.Partition(partition))
-	records := make([]workload.Record, len(messages))
+	records := make([]Record, len(messages))
 	for i, m := range messages {
-		records[i] = workload.Record{Offset: PulsarOffset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)}
+		records[i] = Record{Offset: PulsarOffset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)}
 	}
 	return records, err
 }

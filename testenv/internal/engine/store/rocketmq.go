@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -42,7 +41,7 @@ func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
 	return s.Master(1 + partition/s.Queues), partition % s.Queues
 }
 
-// Append implements [workload.Store]. On a FIFO topic, a key is a message group, and so is a queue without keys.
+// Append implements workload.Store. On a FIFO topic, a key is a message group, and so is a queue without keys.
 func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
 	messages := make([]rocketmq.Message, len(values))
 	for i, v := range values {
@@ -56,10 +55,10 @@ func (s RocketMQ) Append(ctx context.Context, partition int, values []string) er
 	return server.SendMessages(ctx, s.Topic, queue, messages)
 }
 
-// Read implements [workload.Store]. With an empty last, it returns what the queue has now.
-func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records []workload.Record, err error) {
+// Read implements workload.Store. With an empty last, it returns what the queue has now.
+func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
 	// The broker adds a message to its queue shortly after the acknowledgement.
-	for !slices.ContainsFunc(records, func(r workload.Record) bool { return last != "" && r.Value == last }) {
+	for !slices.ContainsFunc(records, func(r Record) bool { return last != "" && r.Value == last }) {
 		server, queue := s.locate(partition)
 		messages, err := server.Read(ctx, s.Topic, queue, int64(len(records)))
 		switch {
@@ -71,7 +70,7 @@ func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records
 			time.Sleep(20 * time.Millisecond)
 		}
 		for _, m := range messages {
-			records = append(records, workload.Record{Offset: int64(len(records)), Value: s.Form.Value([]byte(m.Body))})
+			records = append(records, Record{Offset: int64(len(records)), Value: s.Form.Value([]byte(m.Body))})
 			if s.OnRead != nil {
 				s.OnRead(m)
 			}

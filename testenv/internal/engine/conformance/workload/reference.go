@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
@@ -19,15 +20,7 @@ type Store interface {
 	// Append stores values in a partition. It is called concurrently.
 	Append(ctx context.Context, partition int, values []string) error
 	// Read returns the records of a partition, at least up to the value last, which may be empty. It omits aborted records.
-	Read(ctx context.Context, partition int, last string) ([]Record, error)
-}
-
-// Record is a stored value. Offsets do not decrease within a partition.
-type Record struct {
-	Offset int64
-	Value  string
-	// Key is empty if the record has none, or if keys do not choose partitions.
-	Key string
+	Read(ctx context.Context, partition int, last string) ([]store.Record, error)
 }
 
 // Topic is the topic of a run, as the reference client writes and reads it. Its errors are [evidence.HarnessError].
