@@ -15,12 +15,12 @@ type Room struct {
 	Files uint64
 }
 
-// Brokers and builds need this much: a broker 20 to 60 MB in 60 to 200 files, a test program 40
-// MB, and a build with an empty cache some thousands of files.
+// A broker takes 20 to 60 MB in 60 to 200 files, and a test binary takes 40 MB. A build with an
+// empty cache creates several thousand files.
 var (
-	// Least is less than any run needs.
+	// Least is a lower bound: every run fails with less room.
 	Least = Room{100 * mega, 500}
-	// Enough is for the jars, programs and data of all three brokers.
+	// Enough is the room for the jars, test binaries and data of all three brokers.
 	Enough = Room{2048 * mega, 10_000}
 )
 
