@@ -28,87 +28,105 @@ func franzWithAPI() kafkatest.Client {
 	}}
 }
 
-// franzOptions adds those that all kinds of clients have.
+// franzOptions adds the options that producers, transactors and consumers have in common.
 func franzOptions(at kafkatest.Cluster, s episode.Setup, more ...kgo.Opt) []kgo.Opt {
-	all := append(options(at, more...), kgo.SeedBrokers(at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]...))
+	seeds := at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]
+	opts := append(options(at, more...), kgo.SeedBrokers(seeds...))
 	if episode.Pick(s, "idle-timeout", "usual", "1s") == "1s" {
-		all = append(all, kgo.ConnIdleTimeout(time.Second))
+		opts = append(opts, kgo.ConnIdleTimeout(time.Second))
 	}
-	return all
+	return opts
 }
 
-func franzTimers(s episode.Setup, more ...kgo.Opt) []kgo.Opt {
+// franzTimers adds short backoffs and timeouts to the given options, so that a client recovers within an episode.
+// It returns no option at all if the episode asks for the library's defaults.
+func franzTimers(s episode.Setup, opts ...kgo.Opt) []kgo.Opt {
 	if s.Defaults {
 		return nil
 	}
 	backoff := episode.Pick(s, "backoff", 10*time.Millisecond, time.Millisecond, 50*time.Millisecond)
-	retry := func(tries int) time.Duration { // the last of its 20 retries outlast any fault
-		if tries > 6 {
+	retryBackoff := func(tries int) time.Duration {
+		if tries > 6 { // The client gives up after 20 retries, so the later ones have to outlast any fault.
 			return 250 * time.Millisecond
 		}
 		return backoff
 	}
-	if episode.Pick(s, "protocol", "newest", "newest", "old") == "old" { // no topic IDs, batched lookups or leader hints
-		more = append(more, kgo.MaxVersions(kversion.V2_6_0()))
+	if episode.Pick(s, "protocol", "newest", "newest", "old") == "old" {
+		opts = append(opts, kgo.MaxVersions(kversion.V2_6_0())) // It has no topic IDs, batched lookups or leader hints.
 	}
-	return append(more, kgo.RetryBackoffFn(retry), kgo.RetryTimeout(4*time.Second), kgo.RequestTimeoutOverhead(episode.Pick(s, "timeouts", time.Second, time.Minute)),
-		kgo.MetadataMinAge(min(franzRefresh(s), episode.Pick(s, "min-age", 10*time.Millisecond, time.Second))), kgo.MetadataMaxAge(franzRefresh(s)))
+	timeout := episode.Pick(s, "timeouts", time.Second, time.Minute)
+	maxAge := franzRefresh(s)
+	minAge := min(maxAge, episode.Pick(s, "min-age", 10*time.Millisecond, time.Second))
+	return append(opts,
+		kgo.RetryBackoffFn(retryBackoff),
+		kgo.RetryTimeout(4*time.Second),
+		kgo.RequestTimeoutOverhead(timeout),
+		kgo.MetadataMinAge(minAge),
+		kgo.MetadataMaxAge(maxAge),
+	)
 }
 
+// franzRefresh returns the interval of metadata refreshes. A value that is listed several times is picked more often.
 func franzRefresh(s episode.Setup) time.Duration {
-	return episode.Pick(s, "refresh", 5*time.Minute, 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond, 20*time.Millisecond)
+	const frequent = 500 * time.Millisecond
+	return episode.Pick(s, "refresh", 5*time.Minute, frequent, frequent, frequent, 20*time.Millisecond)
 }
 
+// franzBatching returns the options that producers and transactors have in common.
 func franzBatching(s episode.Setup) []kgo.Opt {
-	codecs := map[string]kgo.CompressionCodec{"snappy": kgo.SnappyCompression(), "none": kgo.NoCompression(), "lz4": kgo.Lz4Compression()}
-	partitioners := map[string]func() kgo.Partitioner{"round-robin": kgo.RoundRobinPartitioner, "least-backup": kgo.LeastBackupPartitioner, "first": kgo.ManualPartitioner}
-	all := franzTimers(s, kgo.ProduceRequestTimeout(100*time.Millisecond), kgo.UnknownTopicRetries(100))
-	all = append(all, kgo.DefaultProduceTopic(s.Topic), kgo.MaxBufferedRecords(episode.Pick(s, "buffer", 10_000, 1, 2, 5)),
+	codecs := map[string]kgo.CompressionCodec{
+		"snappy": kgo.SnappyCompression(),
+		"none":   kgo.NoCompression(),
+		"lz4":    kgo.Lz4Compression(),
+	}
+	partitioners := map[string]func() kgo.Partitioner{
+		"round-robin":  kgo.RoundRobinPartitioner,
+		"least-backup": kgo.LeastBackupPartitioner,
+		"first":        kgo.ManualPartitioner,
+	}
+	opts := franzTimers(s, kgo.ProduceRequestTimeout(100*time.Millisecond), kgo.UnknownTopicRetries(100))
+	opts = append(opts,
+		kgo.DefaultProduceTopic(s.Topic),
+		kgo.MaxBufferedRecords(episode.Pick(s, "buffer", 10_000, 1, 2, 5)),
 		kgo.ProducerBatchCompression(codecs[episode.Pick(s, "compression", "snappy", "none", "none", "lz4")]),
-		kgo.ProducerBatchMaxBytes(episode.Pick[int32](s, "batch-bytes", 1_000_012, 80_000)))
+		kgo.ProducerBatchMaxBytes(episode.Pick[int32](s, "batch-bytes", 1_000_012, 80_000)),
+	)
 	if linger := episode.Pick(s, "linger", "usual", "0s", "2ms", "30ms"); linger != "usual" {
 		d, _ := time.ParseDuration(linger)
-		all = append(all, kgo.ProducerLinger(d))
+		opts = append(opts, kgo.ProducerLinger(d))
 	}
-	if partitioner := partitioners[episode.Pick(s, "partitioner", "usual", "round-robin", "least-backup", "first")]; partitioner != nil {
-		all = append(all, kgo.RecordPartitioner(partitioner()))
+	if name := episode.Pick(s, "partitioner", "usual", "round-robin", "least-backup", "first"); name != "usual" {
+		opts = append(opts, kgo.RecordPartitioner(partitioners[name]()))
 	}
-	return all
+	return opts
 }
 
+// franzProducer begins with the promises of the library's defaults. Each setting withdraws those that it breaks.
 func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
-	all := franzBatching(s)
-	p := episode.Producer{Concurrent: true, Once: true, Ordered: true, Retries: true, ByDesign: franzByDesign, Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true}}
-	switch acks := episode.Pick(s, "acks", "idempotent", "all", "leader", "none"); acks {
-	case "all", "leader", "none":
-		required := map[string]kgo.Acks{"all": kgo.AllISRAcks(), "leader": kgo.LeaderAck(), "none": kgo.NoAck()}
-		all = append(all, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(required[acks]))
-		p.Once, p.MayLose = false, acks == "none" || acks == "leader" && s.Failover
-		inFlight := episode.Pick(s, "in-flight", 1, 5)
-		all, p.Ordered = append(all, kgo.MaxProduceRequestsInflightPerBroker(inFlight)), inFlight == 1
+	p := episode.Producer{
+		Concurrent: true, Once: true, Ordered: true, Retries: true, ByDesign: franzByDesign,
+		Promises: episode.Promises{CloseAnytime: true, ClosesInOutage: true, Releases: true},
 	}
+	opts := append(franzBatching(s), franzAcks(s, &p)...)
+
 	produce := (*kgo.Client).Produce
-	switch episode.Pick(s, "limit", "none", "retries", "timeout", "bytes", "full-buffer") {
-	case "full-buffer":
-		produce, p.Retries = (*kgo.Client).TryProduce, false
+	limit := episode.Pick(s, "limit", "none", "retries", "timeout", "bytes", "full-buffer")
+	p.Retries = limit == "none"
+	switch limit {
 	case "retries":
-		all, p.Retries = append(all, kgo.RecordRetries(2)), false
+		opts = append(opts, kgo.RecordRetries(2))
 	case "timeout":
-		all, p.Retries, p.RetriesFor = append(all, kgo.RecordDeliveryTimeout(time.Second)), false, 900*time.Millisecond
-	case "bytes": // a larger record is rejected
-		all, p.Retries = append(all, kgo.MaxBufferedBytes(40)), false
+		opts = append(opts, kgo.RecordDeliveryTimeout(time.Second))
+		p.RetriesFor = 900 * time.Millisecond
+	case "bytes":
+		opts = append(opts, kgo.MaxBufferedBytes(40)) // The client rejects a larger record.
+	case "full-buffer":
+		produce = (*kgo.Client).TryProduce
 	}
-	c, err := kgo.NewClient(franzOptions(at, s, all...)...)
+
+	c, err := kgo.NewClient(franzOptions(at, s, opts...)...)
 	if err != nil {
 		return p, err
-	}
-	p.Flush, p.Close = c.Flush, c.Close
-	p.Others = franzNeighbors(c, s)
-	if !p.Retries {
-		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }
-	}
-	if !p.Retries && p.RetriesFor == 0 && !p.Once && episode.Pick(s, "purges", false, true) {
-		p.Ordered, p.Others["purge"] = false, func(context.Context) { c.PurgeTopicsFromClient(s.Topic) }
 	}
 	p.Send = func(ctx context.Context, value string) error {
 		return c.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
@@ -116,18 +134,49 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	p.SendAsync = func(ctx context.Context, value string, done func(error)) {
 		produce(c, ctx, kgo.StringRecord(value), func(_ *kgo.Record, err error) { done(err) })
 	}
+	p.Flush, p.Close = c.Flush, c.Close
+
+	// Aborts and purges fail buffered records, so only a producer that may give up records gets them.
+	p.Others = franzNeighbors(c, s)
+	if !p.Retries {
+		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }
+	}
+	mayPurge := !p.Retries && p.RetriesFor == 0 && !p.Once
+	if mayPurge && episode.Pick(s, "purges", false, true) {
+		p.Others["purge"] = func(context.Context) { c.PurgeTopicsFromClient(s.Topic) }
+		p.Ordered = false
+	}
 	return p, nil
 }
 
-// franzNeighbors are the calls of other users of the same client. They fail or give up, which must not affect the episode's topic.
+// franzAcks returns the options of a producer that is not idempotent, and withdraws the promises that they break.
+func franzAcks(s episode.Setup, p *episode.Producer) []kgo.Opt {
+	acks := episode.Pick(s, "acks", "idempotent", "all", "leader", "none")
+	if acks == "idempotent" {
+		return nil
+	}
+	required := map[string]kgo.Acks{"all": kgo.AllISRAcks(), "leader": kgo.LeaderAck(), "none": kgo.NoAck()}
+	inFlight := episode.Pick(s, "in-flight", 1, 5)
+	p.Once = false
+	p.Ordered = inFlight == 1
+	p.MayLose = acks == "none" || acks == "leader" && s.Failover
+	return []kgo.Opt{kgo.DisableIdempotentWrite(), kgo.RequiredAcks(required[acks]), kgo.MaxProduceRequestsInflightPerBroker(inFlight)}
+}
+
+// franzNeighbors returns the calls that other users of the same client make. They fail or give up, which must not affect
+// the episode's topic.
 func franzNeighbors(c *kgo.Client, s episode.Setup) episode.Calls {
 	return episode.Calls{
 		"refresh": func(context.Context) { c.ForceMetadataRefresh() },
-		"admin": func(ctx context.Context) { // the client divides these among the leaders and coordinators
+		"admin": func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
 			defer cancel()
-			newest := []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}, {Partition: 1, CurrentLeaderEpoch: -1, Timestamp: -1}}
-			c.RequestSharded(ctx, &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: s.Topic, Partitions: newest}}})
+			endOffsets := kmsg.ListOffsetsRequestTopic{Topic: s.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
+				{Partition: 0, CurrentLeaderEpoch: -1, Timestamp: -1},
+				{Partition: 1, CurrentLeaderEpoch: -1, Timestamp: -1},
+			}}
+			// The client divides these requests among the leaders and coordinators.
+			c.RequestSharded(ctx, &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{endOffsets}})
 			c.RequestSharded(ctx, &kmsg.DescribeGroupsRequest{Groups: []string{s.Group}})
 			_ = c.Ping(ctx)
 		},
@@ -137,7 +186,7 @@ func franzNeighbors(c *kgo.Client, s episode.Setup) episode.Calls {
 			c.ProduceSync(ctx, &kgo.Record{Topic: s.Topic + "-missing"})
 		},
 		"impatient-requests": func(ctx context.Context) {
-			for id := range 8 { // most of these brokers are unknown
+			for id := range 8 { // Most of these brokers do not exist.
 				ctx, cancel := context.WithTimeout(ctx, 2*time.Millisecond)
 				_, _ = c.Broker(id).Request(ctx, kmsg.NewPtrApiVersionsRequest())
 				cancel()
@@ -147,54 +196,81 @@ func franzNeighbors(c *kgo.Client, s episode.Setup) episode.Calls {
 }
 
 func franzTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
-	limits := map[string][]kgo.Opt{"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)}, "timeout": {kgo.RecordDeliveryTimeout(time.Second)}}
-	limit := episode.Pick(s, "limit", "none", "retries", "timeout")
-	all := slices.Concat(franzBatching(s), limits[limit], []kgo.Opt{kgo.TransactionalID(s.Group)})
-	if episode.Pick(s, "expires", false, true) { // the longest faults outlast a transaction
-		all, limit = append(all, kgo.TransactionTimeout(300*time.Millisecond)), "expiry"
+	limits := map[string][]kgo.Opt{
+		"retries": {kgo.RecordRetries(2), kgo.RequestRetries(2)},
+		"timeout": {kgo.RecordDeliveryTimeout(time.Second)},
 	}
-	async, pace := episode.Pick(s, "async", false, true), episode.Pick(s, "pace", time.Millisecond, 15*time.Millisecond)
+	limit := episode.Pick(s, "limit", "none", "retries", "timeout")
+	opts := slices.Concat(franzBatching(s), limits[limit], []kgo.Opt{kgo.TransactionalID(s.Group)})
+	expires := episode.Pick(s, "expires", false, true)
+	if expires {
+		opts = append(opts, kgo.TransactionTimeout(300*time.Millisecond)) // The longest faults outlast such a transaction.
+	}
+	async := episode.Pick(s, "async", false, true)
+	pace := episode.Pick(s, "pace", time.Millisecond, 15*time.Millisecond)
+
 	p, err := kafkatest.Transactor(s, func() (kafkatest.Transactions, error) {
-		c, err := kgo.NewClient(franzOptions(at, s, all...)...)
+		c, err := kgo.NewClient(franzOptions(at, s, opts...)...)
 		if err != nil {
 			return kafkatest.Transactions{}, err
 		}
-		var outcomes []chan error
-		send := func(ctx context.Context, _ string, values ...string) error {
+		return franzTransactionCalls(c, async, pace), nil
+	})
+	p.Releases = true
+	p.Retries = limit == "none" && !expires
+	p.ByDesign = franzByDesign
+	return p, err
+}
+
+// franzTransactionCalls returns the calls of a transactional client. With async, Send pauses after each record and does not
+// wait for acknowledgements, so some records are in flight when the transaction ends.
+func franzTransactionCalls(c *kgo.Client, async bool, pace time.Duration) kafkatest.Transactions {
+	var outcomes []chan error
+	send := sendWith(c)
+	if async {
+		send = func(ctx context.Context, _ string, values ...string) error {
 			outcomes = nil
 			for _, v := range values {
 				outcome := make(chan error, 1)
 				outcomes = append(outcomes, outcome)
 				c.Produce(ctx, kgo.StringRecord(v), func(_ *kgo.Record, err error) { outcome <- err })
-				<-time.After(pace) // some are in flight when the transaction ends
+				<-time.After(pace)
 			}
 			return nil
 		}
-		if !async {
-			send = sendWith(c)
+	}
+	flush := func(ctx context.Context) (errs error) {
+		if err := c.Flush(ctx); err != nil {
+			return err
 		}
-		return kafkatest.Transactions{Begin: c.BeginTransaction, Send: send, Close: c.Close, End: func(ctx context.Context, commit bool) (err error) {
-			if !commit {
-				err = c.AbortBufferedRecords(ctx)
-			} else if err = c.Flush(ctx); err == nil {
-				for _, outcome := range outcomes {
-					err = errors.Join(err, <-outcome)
-				}
-			}
-			if err != nil {
-				return err
-			}
-			return c.EndTransaction(ctx, kgo.TransactionEndTry(commit))
-		}}, nil
-	})
-	p.Releases, p.Retries, p.ByDesign = true, limit == "none", franzByDesign
-	return p, err
+		for _, outcome := range outcomes {
+			errs = errors.Join(errs, <-outcome)
+		}
+		return errs
+	}
+	end := func(ctx context.Context, commit bool) error {
+		emptyBuffer := c.AbortBufferedRecords
+		if commit {
+			emptyBuffer = flush
+		}
+		if err := emptyBuffer(ctx); err != nil {
+			return err
+		}
+		return c.EndTransaction(ctx, kgo.TransactionEndTry(commit))
+	}
+	return kafkatest.Transactions{Begin: c.BeginTransaction, Send: send, End: end, Close: c.Close}
 }
 
-// franzByDesign reports whether the client has lost its place in the group or waits for its former one to expire, has given up dialing a broker,
-// or takes a connection that is closed before its first response for a sign of wrong settings. Old releases have no types for those errors.
+// franzByDesign reports whether an error is one that the library returns on purpose, although a retry could succeed.
 func franzByDesign(err error) bool {
-	mentions := func(text string) bool { return strings.Contains(err.Error(), text) }
-	return slices.ContainsFunc([]string{"broker closed the connection immediately", "unable to dial", "UNRELEASED_INSTANCE_ID"}, mentions) ||
-		slices.ContainsFunc([]error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}, func(target error) bool { return errors.Is(err, target) })
+	// The caller has canceled or aborted, or the client has lost its place in the group.
+	typed := []error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}
+	// Old releases have no types for these errors.
+	texts := []string{
+		"broker closed the connection immediately", // The client takes that for a sign of wrong settings.
+		"unable to dial",
+		"UNRELEASED_INSTANCE_ID", // The client's former membership has not expired yet.
+	}
+	return slices.ContainsFunc(typed, func(target error) bool { return errors.Is(err, target) }) ||
+		slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
 }
