@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // fakeNode is a node without a JVM.
@@ -62,8 +63,7 @@ const wholeDump = "2026-01-02 03:04:05\nFull thread dump OpenJDK:\n\"main\" #1\n
 
 // withFake gives an Env a broker that consists of the fake.
 func withFake(e *Env, n *fakeNode) {
-	e.runtime = "process"
-	e.brokers = append(e.brokers, fakeBroker(e, "kafka", plan{name: "kafka", version: "3.5.1", setting: "BROKERFAULT_KAFKA=3.5.1"}, n))
+	adopt(e.holder, "kafka", lease.Plan{Version: "3.5.1", Setting: "BROKERFAULT_KAFKA=3.5.1"}, n)
 }
 
 // bundled runs a scenario with BROKERFAULT_KEEP=1 and returns its bundle's directory, which
@@ -212,7 +212,7 @@ func TestTestIsGivenUpBeforeItsTimeoutAndLeavesABundle(t *testing.T) {
 	require.Contains(t, printed, "=== ATTR  TestBundleScenario verdict environment\n")
 	summary := file(t, dir, "summary.txt")
 	require.Contains(t, summary, "verdict   environment\n")
-	require.Regexp(t, `go test's -timeout is over in \d+`, summary)
+	require.Regexp(t, `go test's -timeout expires in \d+`, summary)
 	require.Contains(t, summary, "last: message send timeout")
 	require.Contains(t, file(t, dir, "timeline.txt"), "heal the quota is exceeded: done")
 }
@@ -223,10 +223,10 @@ func TestFailedTrialLeavesASmallBundle(t *testing.T) {
 		e := New(tb, Case{Name: "p/sweep/bus/run.fetch.request-lost.once", Concurrent: true})
 		withFake(e, n)
 		e.Inject(harmless).Heal()
-		require.NoError(tb, n.say(strings.Repeat("INFO\n", maxTrialLog)))
+		require.NoError(tb, n.say(strings.Repeat("INFO\n", lease.MaxTrialLog)))
 		e.Check("it sends", times)
 	})
-	require.Len(t, file(t, dir, "broker-kafka-1.log"), maxTrialLog)
+	require.Len(t, file(t, dir, "broker-kafka-1.log"), lease.MaxTrialLog)
 	require.NoFileExists(t, filepath.Join(dir, "threads-kafka-1.txt"))
 	require.Contains(t, file(t, dir, "goroutines.txt"), t.Name())
 	require.NotContains(t, file(t, dir, "goroutines.txt"), "testing.(*M).Run")

@@ -30,7 +30,7 @@ func inOwnBinary(t *testing.T, c Case, run func(e *Env, s *scheduler.Scheduler))
 	s := privateScheduler(t)
 	d, panicked := scenario(t, func(tb testing.TB) {
 		e := New(tb, c)
-		e.scheduler = s
+		e.holder.scheduler = s
 		run(e, s)
 	})
 	require.Nil(t, panicked)
@@ -52,11 +52,11 @@ func TestNextTestBinaryGetsAClusterThatNothingSpeaksAgainst(t *testing.T) {
 		"first one dedicated":    {Case{}, shares, nothing, 2},
 		"second one dedicated":   {shares, Case{}, nothing, 2},
 		"left killed":            {shares, shares, func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, 2},
-		"unresponsive":           {shares, shares, func(e *Env, b *Broker) { _ = b.nodes[0].Kill(e.ctx) }, 2},
+		"unresponsive":           {shares, shares, func(e *Env, b *Broker) { _ = b.nodes.Processes()[0].Kill(e.Context()) }, 2},
 		"shared, maybe at fault": {concurrent, concurrent, func(e *Env, _ *Broker) { e.t.FailNow() }, 2},
 		"at another address": {shares, shares, func(e *Env, b *Broker) {
 			killed := e.Inject(b.Kill())
-			for _, l := range b.links {
+			for _, l := range b.nodes.Links() {
 				former, err := l.Move()
 				require.NoError(e.t, err)
 				require.NoError(e.t, former.Close())
@@ -126,7 +126,7 @@ func TestEveryBrokerOutlivesItsTestBinary(t *testing.T) {
 	}
 }
 
-func outlivesItsTestBinary(t *testing.T, _ string, start func(*Env) subject) {
+func outlivesItsTestBinary(t *testing.T, _ string, start func(*Env) runningBroker) {
 	inOwnBinary(t, Case{Shares: true}, func(e *Env, _ *scheduler.Scheduler) {
 		s := start(e)
 		e.Inject(s.broker.Cut()).Heal()

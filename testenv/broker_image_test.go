@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -32,7 +33,7 @@ func officialImage(t *testing.T, broker, version string) string {
 	t.Helper()
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
-	rt, err := runtimeOf(t.Context(), s)
+	rt, err := lease.RuntimeOf(t.Context(), s)
 	require.NoError(t, err)
 	bill, err := catalogue.Jars(broker, version)
 	require.NoError(t, err)
@@ -105,13 +106,13 @@ func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 			}
 			e := New(t, Case{Name: "testenv/image", Claim: "a broker runs from an image of the user's", Client: NoClient})
 			of.run(t, e, images)
-			require.Equal(t, of.versions[0]+" ("+images[0]+")", e.version)
+			require.Equal(t, of.versions[0]+" ("+images[0]+")", e.leases.Version())
 		})
 	}
 }
 
 // pausesAndFlows has a message sent and received, which is a part of what is kept.
-func pausesAndFlows(e *Env, s subject) {
+func pausesAndFlows(e *Env, s runningBroker) {
 	e.Within("something is stored", 30*time.Second, s.put)
 	e.Inject(s.broker.Pause()).Heal()
 	e.Recovers("messages flow", 30*time.Second, s.kept)

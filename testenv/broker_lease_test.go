@@ -26,11 +26,11 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 		"killed and healed":              {func(e *Env, b *Broker) { e.Inject(b.Kill()).Heal() }, shares, "", true},
 		"not run":                        {func(e *Env, _ *Broker) { e.Unsupported("no such feature") }, shares, "", true},
 		"left killed":                    {func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, shares, "", false},
-		"unresponsive":                   {func(e *Env, b *Broker) { _ = b.nodes[0].Kill(e.ctx) }, shares, "", false},
+		"unresponsive":                   {func(e *Env, b *Broker) { _ = b.nodes.Processes()[0].Kill(e.Context()) }, shares, "", false},
 		"possibly at fault":              {func(e *Env, _ *Broker) { e.t.FailNow() }, shares, "", false},
 		"with a client left connected": {func(e *Env, b *Broker) {
-			for _, l := range b.links {
-				conn, err := new(net.Dialer).DialContext(e.ctx, "tcp", l.Address())
+			for _, l := range b.nodes.Links() {
+				conn, err := new(net.Dialer).DialContext(e.Context(), "tcp", l.Address())
 				require.NoError(e.t, err)
 				t.Cleanup(func() { _ = conn.Close() })
 			}
@@ -97,13 +97,6 @@ func stopIdleBrokers(t *testing.T) {
 	}
 }
 
-func TestIdleBrokerThatDiedIsNotLent(t *testing.T) {
-	h := &brokerState{}
-	require.True(t, h.alive())
-	h.exited(&brokerExited{node: "kafka-1"})
-	require.False(t, h.alive())
-}
-
 // What is not closed would talk to the broker beside a later test.
 func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 	t.Parallel()
@@ -118,13 +111,13 @@ func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 			var e *Env
 			d, _ := scenario(t, func(tb testing.TB) {
 				e = New(tb, Case{})
-				e.deadline = time.Now().Add(2 * time.Second) // the clean-up waits for nothing for long
+				e.scope.SetDeadline(time.Now().Add(2 * time.Second)) // the clean-up waits for nothing for long
 				leave(e, release)
 				e.Inject(harmless).Heal()
 				e.Recovers("it sends", short, succeeds)
 			})
 			d.requireVerdict(t, "recovered")
-			require.Equal(t, name != "nothing", e.harmed)
+			require.Equal(t, name != "nothing", e.scope.HasLeftovers())
 		})
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // roundTrips serializes RocketMQ's readiness probe, which has one topic.
@@ -89,7 +90,7 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 			const tests = 3
 			private := privateScheduler(t)
 			start := func(e *Env) (*Broker, Probe) {
-				e.scheduler, e.ofSuite = private, true
+				e.holder.scheduler, e.c.OfSuite = private, true
 				return start(e)
 			}
 			c := Case{Name: "testenv/concurrent", Claim: "a cut hits one test alone", Concurrent: true}
@@ -105,12 +106,12 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 						brokers[i] = b
 						started.Done()
 						started.Wait()
-						answers := func(ctx context.Context) error { return errors.Join(b.handshakes(ctx)...) }
+						answers := func(ctx context.Context) error { return errors.Join(b.nodes.Handshakes(ctx)...) }
 						if i == 0 {
 							lies := e.Inject(b.Cut())
 							cut.Done()
 							e.Holds("nobody answers at its own addresses", time.Second, func(ctx context.Context) error {
-								return b.eachLink(ctx, func(ctx context.Context, at linkPort) error { return at.refuses(ctx, silentFor) })
+								return b.Cut().Bites(ctx)
 							})
 							lies.Heal()
 						} else {
@@ -127,11 +128,11 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 			}
 			all.Wait()
 			for _, b := range brokers[1:] {
-				require.Equal(t, brokers[0].nodes[0].LogFile(), b.nodes[0].LogFile(), "they have one broker")
+				require.Equal(t, brokers[0].nodes.Processes()[0].LogFile(), b.nodes.Processes()[0].LogFile(), "they have one broker")
 				require.NotEqual(t, addresses(brokers[0]), addresses(b))
 			}
 			later := addressesOf(t, Case{Name: "testenv/share", Claim: "a later test gets the broker", Shares: true}, start)
-			require.Equal(t, brokers[0].nodes[0].LogFile(), later.nodes[0].LogFile(), "it is left to a later test")
+			require.Equal(t, brokers[0].nodes.Processes()[0].LogFile(), later.nodes.Processes()[0].LogFile(), "it is left to a later test")
 		})
 	}
 }
@@ -152,7 +153,7 @@ func addressesOf(t *testing.T, c Case, start func(e *Env) (*Broker, Probe)) (b *
 }
 
 func TestConcurrentTestMustNotHarmTheBrokerOfOthers(t *testing.T) {
-	b := &Broker{name: "kafka"}
+	b := fakeBroker(nil, "kafka", lease.Plan{})
 	for name, fault := range map[string]Fault{"kill": b.Kill(), "stop": b.Stop(), "restart": b.Restart(), "pause": b.Pause(), "disk": b.FillDisk()} {
 		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Concurrent: true}).Inject(fault) })
 		d.requireVerdict(t, "environment")

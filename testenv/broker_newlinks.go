@@ -1,10 +1,6 @@
 package testenv
 
 import (
-	"maps"
-	"path"
-	"slices"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
@@ -12,29 +8,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// copyLinks opens a link beside each one in front of these ports. It returns them by the address of that one,
-// and the routes from the advertised addresses to them.
-func (b *Broker) copyLinks(ports ...string) (map[string]*link.Link, rewrite.Routes, error) {
-	copies, routes := map[string]*link.Link{}, rewrite.Routes{}
-	for name, original := range b.links {
-		if !slices.Contains(ports, path.Base(name)) {
-			continue
-		}
-		l, err := link.Listen(name)
-		if err != nil {
-			for opened := range maps.Values(copies) {
-				_ = opened.Close()
-			}
-			return nil, nil, err
-		}
-		b.forward(l, name)
-		copies[original.Address()], routes[b.advertised[name].Address()] = l, l.Address()
-	}
-	return copies, routes, nil
-}
-
 func (k *Kafka) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
-	links, routes, err := k.copyLinks(kafka.ClientPort)
+	links, routes, err := k.nodes.CopyLinks(kafka.ClientPort)
 	layers := rewrite.Responses(faults, rewrite.Kafka(routes))
 	if k.control.Protocol.TLS() {
 		asBroker, asClient := k.control.Security.LinkTLS()
@@ -47,7 +22,7 @@ func (k *Kafka) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
 }
 
 func (p *Pulsar) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
-	links, routes, err := p.copyLinks(pulsar.BinaryPort)
+	links, routes, err := p.nodes.CopyLinks(pulsar.BinaryPort)
 	layers := rewrite.Responses(faults, rewrite.Pulsar(routes))
 	if p.security.TLS {
 		layers = rewrite.TLS(layers, p.security.ServerTLS(), p.security.TLSConfig())
@@ -60,12 +35,12 @@ func (p *Pulsar) newLinks(faults link.Inspector) (map[string]*link.Link, error) 
 }
 
 func (r *RocketMQ) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
-	links, _, err := r.copyLinks(rocketmq.NamesPort, rocketmq.RemotingPort, rocketmq.GRPCPort)
+	links, _, err := r.nodes.CopyLinks(rocketmq.NamesPort, rocketmq.RemotingPort, rocketmq.GRPCPort)
 	if err != nil {
 		return nil, err
 	}
 	routes := rocketmq.Routes{}
-	for _, n := range r.nodes {
+	for _, n := range r.nodes.Processes() {
 		if rocketmq.IsBroker(n.Name()) {
 			l := links[r.link(n.Name(), rocketmq.RemotingPort)]
 			l.Inspect(faults)

@@ -12,21 +12,55 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
-// fakeBroker returns a broker of these nodes that belongs to an Env, which may be nil.
-func fakeBroker(e *Env, name string, p plan, nodes ...runtime.Node) *Broker {
-	if e == nil {
-		e = &Env{}
+// fakeBroker returns a broker of these nodes that the judge of its Env does not know. The Env may be nil.
+func fakeBroker(e *Env, name string, p lease.Plan, nodes ...runtime.Node) *Broker {
+	if e != nil {
+		return adopt(newHolder(e.holder.Options, e.endIf), name, p, nodes...)
 	}
-	l := &lease{cluster: newCluster(p), env: e, plan: p, ready: succeeds}
-	l.grant, _ = scheduler.New(schedulerLimits).Acquire(context.Background(), scheduler.Request{})
-	l.members = nodes
-	l.state.join(e)
-	l.whole = &Broker{lease: l, name: name, nodes: nodes, links: l.advertised}
-	return l.whole
+	return adopt(newHolder(lease.Options{
+		Case: new(subject.Case), Settings: new(settings.Settings), Scope: scope.New(context.Background(), nil, nil),
+		Progress: func(lease.Event) {}, Helper: func() {},
+	}, func(err error) { panic(err) }), name, p, nodes...)
+}
+
+// adopt gives a holder a broker of these nodes, which is always ready.
+func adopt(h *holder, name string, p lease.Plan, nodes ...runtime.Node) *Broker {
+	p.Name, p.Ready = name, succeeds
+	b := &Broker{holder: h}
+	b.bind(h.leases.Adopt("process", p, nodes...))
+	return b
+}
+
+// firstBroker returns the whole of an Env's first cluster.
+func firstBroker(e *Env) *Broker {
+	b := &Broker{holder: e.holder}
+	b.bind(e.leases.All()[0].Whole())
+	return b
+}
+
+// idleNode is a node that does nothing.
+type idleNode struct {
+	*fakeNode
+	name string
+}
+
+func (n idleNode) Name() string                 { return n.name }
+func (idleNode) Kill(context.Context) error     { return nil }
+func (idleNode) Address(string) (string, error) { return "", runtime.ErrNotRunning }
+
+func idleNodes(names ...string) (nodes []runtime.Node) {
+	for _, name := range names {
+		nodes = append(nodes, idleNode{new(fakeNode), name})
+	}
+	return nodes
 }
 
 // echoRuntime runs echo servers as nodes, and counts the clusters that it has placed.
@@ -55,23 +89,26 @@ func (r *echoRuntime) Place(_ context.Context, p runtime.Placement) ([]runtime.N
 
 // start leases a cluster of one node.
 func (r *echoRuntime) start(e *Env, spec string) (b *Broker) {
-	e.scheduler = r.scheduler
-	e.startIn(r, r.turns, plan{
-		name: "echo", spec: spec, concurrent: true,
-		nodes:      []broker.Node{{Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}}, Launch: func(broker.Site) broker.Launch { return broker.Launch{} }}},
-		handshakes: map[string]handshake{"client": echoes},
-		inspect:    func(string, *link.Link) {},
-		attach:     func(whole *Broker) { b = whole },
-		ready: func(ctx context.Context) error {
+	b = &Broker{holder: e.holder}
+	e.endIf(e.leases.StartIn(r.scheduler, r, r.turns, lease.Plan{
+		Name: "echo", Spec: spec, Concurrent: true,
+		Nodes: []broker.Node{{
+			Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}},
+			Launch: func(broker.Site) broker.Launch { return broker.Launch{} },
+		}},
+		Handshakes: map[string]lease.Handshake{"client": echoes},
+		Inspect:    func(string, *link.Link) {},
+		Bind:       b.bind,
+		Ready: func(ctx context.Context) error {
 			r.probed.Add(1)
 			return NoRetry(responds(b))(ctx)
 		},
-	})
+	}))
 	return b
 }
 
 func responds(b *Broker) Probe {
-	return func(ctx context.Context) error { return errors.Join(b.handshakes(ctx)...) }
+	return func(ctx context.Context) error { return errors.Join(b.nodes.Handshakes(ctx)...) }
 }
 
 type echoNode struct {

@@ -2,14 +2,12 @@ package testenv
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -24,25 +22,10 @@ const (
 
 // BusyClient is a client that the harness calls again and again until the test ends. [Env.Busy] returns one.
 type BusyClient struct {
-	*busyState
+	env    *Env
+	client *busy.Client
 	// rounds is zero for the default.
 	rounds int
-}
-
-// busyState is what a client shares with the results of its Rounds.
-type busyState struct {
-	env   *Env
-	calls *calls
-	// precedesMessages says that the links had seen no message when it was opened.
-	precedesMessages bool
-	opened           time.Time
-	// claim is what the links have to see of its recovery.
-	claim lifecycle.Claim
-	// recoveredFrom is the latest fault after which it has worked, or nil.
-	recoveredFrom *lifecycle.Injection
-	// retire stops the calls and closes the client, so that the witness can take its place.
-	retire  func(ctx context.Context)
-	witness *witness
 }
 
 // Closer returns an [io.Closer] for a client whose Close returns nothing, or has another name:
@@ -74,75 +57,13 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	if open == nil {
 		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
-	c := &BusyClient{busyState: &busyState{env: e, calls: new(calls), retire: func(context.Context) {}}}
-	c.witness = &witness{claim: "a fresh client works steadily", probe: c.freshClient(open), ofBusy: true}
-	e.busy, e.faults.Strict = append(e.busy, c), true
+	c := &BusyClient{env: e, client: e.busy.Add(open)}
+	e.faults.Strict = true
 	c.takeWitness()
-	c.opened = time.Now()
-	c.precedesMessages = publishedTo(e.brokers) == 0
-	started := c.starter(open, c.calls, &c.retire)
-	e.Named("client/starts").Within("the client works before the fault", startLimit, func(ctx context.Context) error {
-		if err := started(); err != nil {
-			return err
-		}
-		return c.calls.steady(ctx)
-	})
-	c.claim.Busy = true
-	c.calls.setBaseline()
-	e.atEnd = append(e.atEnd, c.requireWorkAtEnd)
+	e.Named("client/starts").Within("the client works before the fault", startLimit, c.client.Starts)
+	c.client.SetBaseline()
+	e.judge.AtEnd(c.requireWorkAtEnd)
 	return c
-}
-
-// starter returns a function that opens a client and starts its calls, unless it has succeeded before.
-func (c *BusyClient) starter(open func() (Probe, io.Closer, error), record *calls, retire *func(context.Context)) func() error {
-	e, started := c.env, false
-	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
-	return func() error {
-		lock.Lock()
-		defer lock.Unlock()
-		if started {
-			return nil
-		}
-		call, client, err := open()
-		if err != nil {
-			return fmt.Errorf("open the client: %w", err)
-		}
-		closeClient := sync.OnceFunc(func() {
-			if client != nil {
-				_ = client.Close() // The case is about the calls.
-			}
-		})
-		e.CloseAtEnd("a busy client", closeClient)
-		if call == nil {
-			return Permanent(toDo("return a call from the function of Busy"))
-		}
-		ctx, stop := context.WithCancel(e.ctx)
-		*retire = func(ctx context.Context) {
-			stop()
-			// A client that is stuck may finish neither its call nor its Close.
-			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, record.returned)
-			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, func(context.Context) error { closeClient(); return nil })
-		}
-		record.observeFromNow(true)
-		e.work.Go(func() { record.run(ctx, call) })
-		started = true
-		return nil
-	}
-}
-
-// freshClient returns the probe of the witness. The client under test goes first, because it may hold an exclusive
-// subscription or the partitions of its group.
-func (c *BusyClient) freshClient(open func() (Probe, io.Closer, error)) Probe {
-	record := new(calls)
-	started := c.starter(open, record, new(func(context.Context)))
-	var retired sync.Once
-	return func(ctx context.Context) error {
-		retired.Do(func() { c.retire(ctx) })
-		if err := started(); err != nil {
-			return err
-		}
-		return record.steady(ctx)
-	}
 }
 
 // Witness replaces the constructor of the fresh client. It is for a bug that a fresh client with the same settings
@@ -152,22 +73,18 @@ func (c *BusyClient) Witness(claim string, open func() (call Probe, client io.Cl
 	if open == nil {
 		c.env.endUnproven(evidence.BadScenario, "Witness needs a function that opens a client")
 	}
-	c.witness.claim, c.witness.probe = claim, c.freshClient(open)
+	c.client.SetWitness(claim, open)
 }
 
 // takeWitness makes this client's witness that of the next wait, unless the case has registered its own.
-func (c *BusyClient) takeWitness() {
-	if e := c.env; e.witness == nil || e.witness.ofBusy {
-		e.witness = c.witness
-	}
-}
+func (c *BusyClient) takeWitness() { c.env.judge.OfferWitness(c.client.Witness()) }
 
 // Rounds returns the same client, for which [BusyClient.Survives] injects its faults n times. The client is busy
 // in the odd rounds and idle in the even ones. Use many rounds for a race, and one for a fault that takes long.
 func (c *BusyClient) Rounds(n int) *BusyClient {
 	c.env.t.Helper()
 	if n < 1 {
-		c.env.endUnproven(evidence.BadScenario, "Rounds(%d): it takes a number from 1 on", n)
+		c.env.endUnproven(evidence.BadScenario, "Rounds(%d): the number must be at least 1", n)
 	}
 	repeated := *c
 	repeated.rounds = n
@@ -213,18 +130,18 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 }
 
 // hasFailed reports whether the witness has replaced the client. The case may continue after a listed failure.
-func (c *BusyClient) hasFailed() bool { return c.witness.asked }
+func (c *BusyClient) hasFailed() bool { return c.client.Witness().WasAsked() }
 
 // undergo injects a fault, and heals it if it needs that.
 func (c *BusyClient) undergo(f Fault, idle bool) {
 	e := c.env
 	e.t.Helper()
 	if idle {
-		c.calls.setPaused(true)
-		defer c.calls.setPaused(false)
+		c.client.SetPaused(true)
+		defer c.client.SetPaused(false)
 		// A call that waits for a message may not return, and the client is then as idle as it gets.
-		_, _ = poll.Until(e.ctx, poll.Options{Budget: e.scaled(steadyFor)}, c.calls.returned)
-		e.pause(idleFor)
+		_, _ = poll.Until(e.Context(), poll.Options{Budget: e.settings.Scaled(busy.SteadyFor)}, c.client.Returned)
+		e.scope.Pause(idleFor)
 		f.Bites = c.resumingAfterFailure(f.Bites)
 	}
 	injected := e.Inject(f)
@@ -232,7 +149,7 @@ func (c *BusyClient) undergo(f Fault, idle bool) {
 		injected.life.BeginAwaiting() // An idle client may never notice the fault.
 	}
 	if injected.life.IsActive() && !f.lasting {
-		e.awaitMeeting()
+		e.judge.AwaitMeeting()
 		injected.Last(usualOutage)
 		injected.Heal()
 	}
@@ -246,7 +163,7 @@ func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
 	return func(ctx context.Context) error {
 		err := proof(ctx)
 		if err != nil {
-			c.calls.setPaused(false)
+			c.client.SetPaused(false)
 		}
 		return err
 	}
@@ -258,6 +175,6 @@ func (c *BusyClient) NeverFailed() {
 	c.env.t.Helper()
 	if !c.hasFailed() {
 		c.takeWitness()
-		c.env.Named("client/never-fails").Check("no call fails", c.calls.neverFailed)
+		c.env.Named("client/never-fails").Check("no call fails", c.client.NeverFailed)
 	}
 }

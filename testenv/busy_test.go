@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 )
 
 // simulated is a fault and its clients, without a socket, so that a case runs on a virtual clock.
@@ -92,7 +94,7 @@ func TestBusyClientHasToRecoverSteadily(t *testing.T) {
 		},
 		"every other call takes five seconds": {
 			outcome: func(_ context.Context, n int, since time.Duration) error {
-				if n == 1 && since%(5*time.Second+2*callPause) > callPause {
+				if n == 1 && since%(5*time.Second+2*busy.CallPause) > busy.CallPause {
 					time.Sleep(5 * time.Second)
 				}
 				return nil
@@ -179,7 +181,7 @@ func TestMistakesWithABusyClientHaveNoVerdict(t *testing.T) {
 		"open the client":    func(e *Env) { e.Busy(func() (Probe, io.Closer, error) { return nil, nil, errRejected }) },
 		"to do: the call":    func(e *Env) { e.Busy(func() (Probe, io.Closer, error) { return ToDo("the call"), nil, nil }) },
 		"needs a fault":      func(e *Env) { e.Busy(s.open).Survives(time.Second) },
-		"from 1 on":          func(e *Env) { e.Busy(s.open).Rounds(0) },
+		"at least 1":          func(e *Env) { e.Busy(s.open).Rounds(0) },
 		"cannot be repeated": func(e *Env) { e.Busy(s.open).Rounds(2).Survives(time.Second, lasting.Lasting()) },
 		"nothing to recover": func(e *Env) { e.Busy(s.open).Recovers(time.Second) },
 	} {

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -14,18 +15,21 @@ func TestNetworkFaultIsBypassedUnlessAClientUsesTheLinks(t *testing.T) {
 		"a client before the fault":     {offered: true, before: true},
 		"a client only after the fault": {offered: true, after: true},
 	} {
-		e := new(Env)
-		e.faults.Begin(e.stepsOf(Fault{ofLinks: true}, false))
-		b := echoBroker(t, e, "one")
-		e.offersBypass.Store(tt.offered)
-		if tt.before {
-			connected(t, b, "one")
-		}
-		e.faults.Clock.Restart(time.Now(), "healing")
-		if tt.after {
-			connected(t, b, "one")
-		}
-		assert.Equal(t, tt.want, e.isBypassed(), name)
-		assert.NoError(t, b.links["one/client"].Close())
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := New(tb, Case{})
+			b := echoBroker(t, e, "one")
+			if tt.offered {
+				e.leases.OfferBypass()
+			}
+			if tt.before {
+				connected(t, b, "one")
+			}
+			e.Inject(b.Cut()).Heal()
+			if tt.after {
+				connected(t, b, "one")
+			}
+			e.Recovers("it sends", time.Minute, succeeds)
+		})
+		assert.Equal(t, tt.want, strings.Contains(d.attrs["reason"], "no client has connected through the links"), name)
 	}
 }

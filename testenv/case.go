@@ -1,9 +1,10 @@
 package testenv
 
 import (
-	"encoding/json"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 // Case declares what a test claims, where the claim comes from, and where it is
@@ -65,32 +66,6 @@ const (
 	AboutRelease About = evidence.AboutRelease
 )
 
-// checkBroker rejects a broker that testenv cannot start.
-func (e *Env) checkBroker() {
-	e.t.Helper()
-	for _, known := range e.settings.Brokers() {
-		if known.Broker == e.c.Broker {
-			return
-		}
-	}
-	e.endUnproven(evidence.BadScenario, "Case.Broker is %q; it takes kafka, pulsar or rocketmq", e.c.Broker)
-}
-
-// list records for the catalogue what New does not record anyway.
-func (e *Env) list() {
-	e.t.Helper()
-	if e.c.About != "" {
-		e.attr("about", string(e.c.About))
-	}
-	for key, all := range map[string][]Combination{"known_bad_at": e.c.KnownBad, "known_good_at": e.c.KnownGood} {
-		text, err := json.Marshal(all)
-		if err != nil {
-			e.endUnproven(evidence.BadScenario, "list the combinations: %v", err)
-		}
-		e.attr(key, string(text))
-	}
-}
-
 // Combination is a client and a broker version; an empty one stands for any.
 type Combination struct {
 	Client string `json:"client,omitempty"`
@@ -123,4 +98,22 @@ type Combination struct {
 	// several intervals. It must contain Client, the version that was tested. The others are
 	// inferred, so the test passes if the claim holds with one of them. Empty is Client alone.
 	Versions string `json:"versions,omitempty"`
+}
+
+// private returns the case as the owners read it.
+func (c Case) private() *subject.Case {
+	convert := func(all []Combination) (converted []evidence.Combination) {
+		if all != nil {
+			converted = make([]evidence.Combination, len(all))
+		}
+		for i, one := range all {
+			converted[i] = evidence.Combination(one)
+		}
+		return converted
+	}
+	return &subject.Case{
+		Name: c.Name, Claim: c.Claim, Issue: c.Issue, Broker: strings.ToLower(c.Broker), Client: c.Client.private(), About: c.About,
+		NoFault: c.NoFault, Shares: c.Shares, Concurrent: c.Concurrent, Cohort: c.Cohort, Help: c.Help,
+		KnownBad: convert(c.KnownBad), KnownGood: convert(c.KnownGood),
+	}
 }

@@ -40,7 +40,7 @@ func cutKafka(t testing.TB, c Case) {
 		k := e.StartKafka(KafkaSpec{})
 		e.Inject(k.Cut()).Heal()
 		e.Recovers("a handshake succeeds", 10*time.Second, func(ctx context.Context) error {
-			return errors.Join(k.handshakes(ctx)...)
+			return errors.Join(k.nodes.Handshakes(ctx)...)
 		})
 	})
 	require.Nil(t, panicked)

@@ -195,7 +195,7 @@ func TestWitnessIsClosedAfterItHasBlamedTheClient(t *testing.T) {
 	d := timedScenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
 		e.Witness("a fresh client sends", func(context.Context) error {
-			e.CloseAtEnd("the witness", func() { closed = string(e.outcome().AtFault) })
+			e.CloseAtEnd("the witness", func() { closed = string(e.judge.Outcome().AtFault) })
 			return nil
 		})
 		e.Inject(harmless).Heal()
@@ -203,19 +203,4 @@ func TestWitnessIsClosedAfterItHasBlamedTheClient(t *testing.T) {
 	})
 	require.Equal(t, "client", closed)
 	require.Equal(t, "client", d.attrs["at_fault"])
-}
-
-func TestClientThatIsRegisteredAfterTheEndIsClosedAtOnce(t *testing.T) {
-	var c closers
-	ended := make(chan string, 3)
-	closes := func(name string) closer { return closer{name, func() { ended <- name }} }
-	c.add(closes("first"))
-	c.add(closes("second"))
-	for _, one := range c.take(true) {
-		one.close()
-	}
-	require.Equal(t, "second", <-ended)
-	require.Equal(t, "first", <-ended)
-	c.add(closes("late"))
-	require.Equal(t, "late", <-ended)
 }

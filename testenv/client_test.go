@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 const franzModule = "github.com/twmb/franz-go"
@@ -24,13 +25,13 @@ var franzClient = Client{Module: franzModule, Symbol: kgo.NewClient}
 func TestVersionBelongsToModuleWhateverSymbolIs(t *testing.T) {
 	require.Equal(t, franzClient.Version(), Client{Module: franzModule, Symbol: kmsg.NameForKey}.Version())
 	require.Equal(t, franzClient.Version(), Client{Module: franzModule, Symbol: times}.Version())
-	require.Equal(t, unversioned, Client{Module: "example.com/orders/bus", Symbol: kgo.NewClient}.Version())
+	require.Equal(t, subject.Unversioned, Client{Module: "example.com/orders/bus", Symbol: kgo.NewClient}.Version())
 	d, _ := scenario(t, func(tb testing.TB) {
 		New(tb, Case{Client: Client{Module: "github.com/IBM/sarama", Symbol: kgo.NewClient}})
 	})
 	require.Equal(t, string(evidence.BadScenario), d.attrs["reason_kind"])
 	require.Contains(t, d.attrs["reason"], franzModule)
-	require.Equal(t, unversioned, d.attrs["client_version"])
+	require.Equal(t, subject.Unversioned, d.attrs["client_version"])
 }
 
 func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
@@ -60,17 +61,6 @@ func TestReplayOfACommandThatRanOutsideItsCheckoutNeedsNoGoTool(t *testing.T) {
 		New(tb, Case{Name: "testenv/double", Broker: "kafka", Client: franzClient}).Within("it sends", short, times)
 	})
 	require.Equal(t, "faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^testenv/double$'", d.attrs["replay"])
-}
-
-func TestReplayOfACaseInACacheNamesNoPackage(t *testing.T) {
-	t.Setenv(evidence.KeepGoing, "1")
-	for _, module := range []string{"", clientsModule} {
-		e := &Env{t: t, dir: t.TempDir(), c: Case{Name: "a/b", Client: franzClient}}
-		writeSettled(t, e.dir+"/go.mod", "module github.com/brokerfault/brokerfault"+module+"\nrequire "+franzModule+" "+franzClient.Version())
-		require.NotContains(t, e.replay(), evidence.KeepGoing)
-		e.failures.all = make([]failure, 2)
-		require.Contains(t, e.replay(), evidence.KeepGoing+"=1 faultgate run -client "+franzModule+"="+franzClient.Version()+" -case '^a/b$'")
-	}
 }
 
 // writeSettled writes a file with a time in the past: go test caches no result that depends on a recent file.

@@ -9,16 +9,21 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 func TestOneKillServesACohortWhoseMembersHaveSeparateVerdicts(t *testing.T) {
 	rt := newEchoRuntime(t)
 	var kills, calls atomic.Int32
 	kill := func(e *Env, b *Broker) *Injected {
-		fault := b.Kill()
-		fault.Apply = inOrder(fault.Apply, func(context.Context) error { kills.Add(1); return nil })
-		killed := e.Inject(fault.Then(func(context.Context) error { calls.Add(1); return nil }))
-		e.Check("its own address refuses dials", func(ctx context.Context) error { return dialIsRefused(ctx, b.links["kafka-1/client"].Address()) })
+		f := b.Kill()
+		f.Apply = poll.InOrder(f.Apply, func(context.Context) error { kills.Add(1); return nil })
+		killed := e.Inject(f.Then(func(context.Context) error { calls.Add(1); return nil }))
+		e.Check("its own address refuses dials", func(ctx context.Context) error {
+			return fault.DialIsRefused(ctx, b.nodes.Links()["kafka-1/client"].Address())
+		})
 		return killed
 	}
 	recovers := func(e *Env, b *Broker) {

@@ -4,24 +4,22 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"os"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 // Env owns everything that a scenario starts. When the test ends, also after a
@@ -30,132 +28,132 @@ import (
 // methods are for the test's goroutine, except where noted. Probes may call Log and Note.
 type Env struct {
 	t        testing.TB
-	c        Case
-	ofSuite  bool // see hooks.Suite
+	c        *subject.Case
 	settings settings.Settings
-	ctx      context.Context
-	cancel   context.CancelCauseFunc
-	timeline *evidence.Timeline
-	logsLock sync.Mutex
-	logs     map[string]*Log
 
-	scheduler    *scheduler.Scheduler
-	brokers      []*Broker
-	faults       lifecycle.Faults
-	harmed       bool // a broker was, so that no other test may be given it
-	closers      closers
-	work         sync.WaitGroup
-	version      string // of the broker
-	runtime      string // where it runs
-	dir          string // the test's package
-	activeFaults activeFaults
-	offersBypass atomic.Bool // the test has asked for addresses that lead past the links
-	witness      *witness
-	counted      []counted
-	counts       map[string]int
-	ending       verdict.Result // why the test has ended early, if no check is the reason
-	result       verdict.Result // zero until the clean-up
-	failures     failures
-	warnings     []evidence.FailedCheck
-	histories    []*history.History
-	relaunch     func(name string, l *broker.Launch) // changes how brokers are launched, if it is not nil
-	fixedPorts   map[string]int                      // see hooks.Hold
-	began        time.Time
-	timings      map[phase]time.Duration
+	// Each of these owns a part of the test's state. None of them can end the test.
+	scope  *scope.Scope
+	leases *lease.Set
+	faults lifecycle.Faults
+	busy   *busy.Set
+	judge  *judge.Judge
+	record *record.Record
 
-	// probeBegan is when the latest probe of a wait began.
-	probeBegan atomic.Pointer[time.Time]
-	// brokersInReplay is how many brokers the reported replay command names.
-	brokersInReplay int
-
-	// logsAtFault is how long each node's log was at the first fault.
-	logsAtFault map[string]int64
-	snapshot    *snapshot
-
-	busy []*BusyClient
-	// claimed has the recoveries that the links have yet to see.
-	claimed []*claimedRecovery
-	control control
-	// beforeEachFault and atEnd have the steps of [hooks.Env.BeforeEachFault] and [hooks.Env.AtEnd].
-	beforeEachFault, atEnd []func()
-	// activity counts the probes and goroutines that the case has started.
-	activity atomic.Int64
-
-	// claimedGroups has the names of [hooks.Env.ClaimGroup].
-	claimedGroups sync.Map
-
-	// clients is what the links have seen of the client under test.
-	clients observed.Clients
-
-	// deadline is go test's own, if it has one, and alarm what goes off before it.
-	deadline time.Time
-	alarm    *time.Timer
+	holder *holder
 }
 
 // New begins a scenario. It fails the test if a setting is wrong. Unlike in an [Incident], a fault that the client
 // misses, or a recovery that the links do not see, causes at most a warning.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
-	suite, ofSuite := t.(hooks.Suite)
-	if ofSuite {
-		t = suite.TB
+	e := newEnv(t, c)
+	e.record.ReportCase()
+	e.t.Cleanup(e.cleanup)
+	e.t.Cleanup(func() { // A failed check ends only this function.
+		e.t.Helper()
+		e.endIf(e.judge.RunFinalChecks())
+	})
+	e.begin()
+	return e
+}
+
+// newEnv joins the owners.
+func newEnv(t testing.TB, c Case) *Env {
+	e := &Env{t: t, c: c.private()}
+	if suite, is := t.(hooks.Suite); is {
+		e.t, e.c.OfSuite = suite.TB, true
 	}
-	c.Broker = strings.ToLower(c.Broker)
-	e := &Env{
-		t: t, c: c, ofSuite: ofSuite, scheduler: processScheduler, timeline: evidence.NewTimeline(),
-		logs: map[string]*Log{}, counts: map[string]int{},
-		began: time.Now(), timings: map[phase]time.Duration{},
+	owners := new(hooks.Owners)
+	e.scope = scope.New(hooks.With(panicking.Label(e.t.Name()), owners), e.t.Helper, func(step string, took time.Duration, err error) {
+		e.t.Helper()
+		e.judge.NoteCleanup(step, took, err)
+	})
+	if limited, is := e.t.(interface{ Deadline() (time.Time, bool) }); is { // A benchmark has no deadline.
+		if deadline, has := limited.Deadline(); has {
+			e.scope.SetDeadline(deadline)
+		}
 	}
-	e.dir, _ = os.Getwd()
-	e.ctx, e.cancel = context.WithCancelCause(hooks.With(panicking.Label(t.Name()), privateEnv{e}))
-	e.attr("case", c.Name)
-	e.attr(evidence.KindAttr, string(evidence.PlainCase))
-	e.attr("claim", c.Claim)
-	if c.Issue != "" {
-		e.attr("issue", c.Issue)
+	progress := func(event lease.Event) {
+		e.t.Helper()
+		e.record.Progress(event)
 	}
-	e.attr("client", c.Client.Module)
-	e.attr("client_version", c.Client.Version())
-	e.watchDeadline(t)
-	t.Cleanup(e.cleanup)
-	t.Cleanup(e.runFinalChecks) // A failed check ends only this function.
+	options := lease.Options{Name: e.t.Name(), Case: e.c, Settings: &e.settings, Scope: e.scope, Progress: progress, Helper: e.t.Helper}
+	e.holder = newHolder(options, e.endIf)
+	e.holder.skip, e.holder.isVerbose = e.Unsupported, testing.Verbose
+	e.leases = e.holder.leases
+	e.busy = busy.NewSet(e.scope, e.leases)
+	e.record = record.New(e.t, e.c, &e.settings, e.scope, e.leases)
+	e.judge = judge.New(e.t, e.c, &e.settings, e.scope, e.leases, &e.faults, e.record)
+	*owners = hooks.Owners{
+		Env: privateEnv{e}, Test: e.t, Settings: &e.settings,
+		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Judge: e.judge, Record: e.record,
+	}
+	return e
+}
+
+// begin reads the settings, and ends the test if the case is invalid or cannot run.
+func (e *Env) begin() {
+	e.t.Helper()
 	s, err := settings.FromEnvironment()
 	if err != nil {
 		e.endUnproven(evidence.BadSettings, "read the settings: %v", err)
 	}
 	e.settings = s
-	if c.Broker != "" {
-		e.checkBroker()
-		e.attr("broker", c.Broker)
+	if e.c.Broker != "" {
+		e.endIf(e.c.CheckBroker())
+		e.record.Attr("broker", e.c.Broker)
 	}
-	e.checkListed()
+	e.endIf(e.c.CheckKnown())
 	if s.List {
-		e.list()
+		e.record.List()
 		e.NotRun("BROKERFAULT_LIST=1 only lists")
 	}
 	if err := supervisor.Supported(); err != nil {
 		e.NotRun("%v", err)
 	}
-	if c.Name == "" {
+	if e.c.Name == "" {
 		e.Note("the case has no Name: faultgate neither lists nor runs it by name")
 	} else {
-		e.say("case", "%s: %s", c.Name, c.Claim)
+		e.record.Say("case", "%s: %s", e.c.Name, e.c.Claim)
 	}
-	if !c.Client.none && !c.Client.program {
-		e.reportClient()
-		e.checkClient()
+	if e.c.Client.IsLibrary() {
+		e.record.ReportClient()
+		warning, err := e.c.CheckVersions(e.Context())
+		e.endIf(err)
+		if warning != "" {
+			e.Note("warning: %s", warning)
+			e.record.ShowWarning(warning)
+		}
 	}
-	return e
+}
+
+// endIf ends the test if an owner has returned a reason to.
+func (e *Env) endIf(reason error) {
+	if reason == nil {
+		return
+	}
+	e.t.Helper()
+	message, fails := e.judge.End(reason)
+	if !fails {
+		e.t.Skip(message)
+	}
+	e.t.Fatal(message)
+}
+
+// endUnproven ends the test because nothing can be proven. The verdict is environment, unless a check has failed.
+func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
+	e.t.Helper()
+	e.endIf(evidence.Unproven(kind, format, args...))
 }
 
 // Context ends with the test, as soon as a broker exits unexpectedly, and shortly before go
 // test's -timeout.
-func (e *Env) Context() context.Context { return e.ctx }
+func (e *Env) Context() context.Context { return e.scope.Context() }
 
 // InContainers reports whether the test's brokers run in containers, which [Broker.FillDisk] needs.
 // It also returns false if no runtime is available; starting a broker reports why.
 func (e *Env) InContainers() bool {
-	rt, err := runtimeOf(e.ctx, e.settings)
+	rt, err := lease.RuntimeOf(e.Context(), e.settings)
 	return err == nil && rt.Name() == "container"
 }
 
@@ -179,8 +177,8 @@ func (e *Env) ByProfile(fast, full time.Duration) time.Duration {
 // Go runs f on a goroutine that the Env waits for. Its context ends with the test.
 func (e *Env) Go(f func(ctx context.Context)) {
 	if f != nil {
-		e.activity.Add(1)
-		e.work.Go(func() { f(e.ctx) })
+		e.judge.NoteActivity()
+		e.scope.Go(func() { f(e.Context()) })
 	}
 }
 
@@ -189,32 +187,24 @@ func (e *Env) Go(f func(ctx context.Context)) {
 // A probe may call it, too: a witness whose own close hangs would blame nobody.
 func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	if closeClient != nil {
-		e.closers.add(closer{name, closeClient})
+		e.scope.CloseAtEnd(name, closeClient)
 	}
 }
 
 // Log returns the named client's log, an io.Writer to give to its logger. It is kept with the
 // evidence, and its lines can be counted.
-func (e *Env) Log(name string) *Log {
-	e.logsLock.Lock()
-	defer e.logsLock.Unlock()
-	if e.logs[name] == nil {
-		e.logs[name] = &Log{}
-	}
-	return e.logs[name]
-}
+func (e *Env) Log(name string) *Log { return e.record.Log(name, new(Log)).(*Log) }
 
 // RecordCount records a count that the report shows.
 func (e *Env) RecordCount(name string, n int) {
 	e.t.Helper()
-	e.counts[name] = n
-	e.say("evidence", "%s: %d", name, n)
+	e.record.Count(name, n)
 }
 
 // Note writes to the timeline.
 func (e *Env) Note(format string, args ...any) {
 	e.t.Helper()
-	e.say("note", format, args...)
+	e.record.Note(format, args...)
 }
 
 // NotRun ends the test with the verdict "not run" and the reason. With
@@ -223,7 +213,7 @@ func (e *Env) NotRun(format string, args ...any) {
 	e.t.Helper()
 	if e.settings.Require && !e.settings.List {
 		reason := fmt.Sprintf(format, args...)
-		e.recordEnding(verdict.NotRun(reason))
+		e.judge.NotRun(reason)
 		e.t.Fatalf("not run, and BROKERFAULT_REQUIRE=1 asks for every test to run: %s", reason)
 	}
 	e.Unsupported(format, args...)
@@ -235,22 +225,6 @@ func (e *Env) NotRun(format string, args ...any) {
 func (e *Env) Unsupported(format string, args ...any) {
 	e.t.Helper()
 	reason := fmt.Sprintf(format, args...)
-	e.recordEnding(verdict.NotRun(reason))
+	e.judge.NotRun(reason)
 	e.t.Skipf("not run: %s", reason)
-}
-
-// say writes a line to the timeline and to the test's log.
-func (e *Env) say(kind, format string, args ...any) {
-	e.t.Helper()
-	e.sayWait(nil, kind, format, args...)
-}
-
-// sayWait says the beginning or the end of a wait.
-func (e *Env) sayWait(w *evidence.Wait, kind, format string, args ...any) {
-	e.t.Helper()
-	e.t.Log(e.timeline.AddWait(w, kind, format, args...))
-}
-
-func (e *Env) scaled(d time.Duration) time.Duration {
-	return time.Duration(float64(d) * e.settings.Scale)
 }

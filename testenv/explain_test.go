@@ -132,7 +132,7 @@ func TestEachRecoveryIsReported(t *testing.T) {
 func TestWrapperFailureNamesBothSuspects(t *testing.T) {
 	for _, name := range []string{"bus", "franz-go-bus"} {
 		d, _ := afterFault(t, Case{Name: "orders/leader-killed/" + name, Client: franzClient, Help: "https://example.com/help"}, func(e *Env) {
-			e.ofSuite = true
+			e.c.OfSuite = true
 			stallConsumer(e)
 		})
 		require.Regexp(t, `responsible: the wrapper or its library.*\n.*hint: .*faultgate run -case /leader-killed/ -client `+franzModule, d.text())

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
@@ -70,14 +70,16 @@ func TestKnownStallHidesNoLaterFailure(t *testing.T) {
 		"stall in consumer/final" + after:     {within("consumer/final", NoRetry(hasRead())), false},
 		"violation in it-is-steady" + after:   {func(e *Env) { e.Check("It is steady", InARow(3, times)) }, false},
 		"violation outside any check" + after: {func(e *Env) { e.Inject(noEffect) }, false},
-		"stall in consumer/closes":            {within("consumer/closes", func(ctx context.Context) error { return hooks.SeparateError{Err: times(ctx)} }), true},
-		"loss in consumer/complete":           {within("consumer/complete", hasRead(1, 3)), true},
-		"order in consumer/complete":          {within("consumer/complete", hasRead(1, 3, 2)), true},
-		"duplicates in consumer/resumes":      {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},
-		"loss in topic/stored":                {within("topic/stored", NoRetry(hasRead(1, 2))), true},
-		"stall in producer/resumes":           {within("producer/resumes", times), true},
-		"panic in close-it":                   {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
-		"violation in later":                  {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
+		"stall in consumer/closes": {within("consumer/closes", func(ctx context.Context) error {
+			return judge.SeparateError{Err: times(ctx)}
+		}), true},
+		"loss in consumer/complete":      {within("consumer/complete", hasRead(1, 3)), true},
+		"order in consumer/complete":     {within("consumer/complete", hasRead(1, 3, 2)), true},
+		"duplicates in consumer/resumes": {within("consumer/resumes", hasRead(1, 2, 3, 3)), true},
+		"loss in topic/stored":           {within("topic/stored", NoRetry(hasRead(1, 2))), true},
+		"stall in producer/resumes":      {within("producer/resumes", times), true},
+		"panic in close-it":              {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
+		"violation in later":             {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
 	} {
 		d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
 			stallConsumer(e)
@@ -104,7 +106,7 @@ func TestKnownStallHealsAndShortensOnlyTheWaitsThatItExplains(t *testing.T) {
 		stallConsumer(e)
 		began := time.Now()
 		e.Named("consumer/commits").Recovers("it commits", time.Minute, times)
-		require.Equal(e.t, afterFailure, time.Since(began))
+		require.Equal(e.t, judge.AfterFailure, time.Since(began))
 		require.False(e.t, e.faults.AnyActive())
 		e.Named("consumer/complete").Recovers("a gap closes late", time.Minute, func(ctx context.Context) error {
 			if time.Since(began) < time.Minute {

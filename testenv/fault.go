@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -51,8 +52,8 @@ type Fault struct {
 	ofBroker bool
 	// ofLinks says that it hits only connections or frames, and so moves no leader.
 	ofLinks bool
-	// then has the functions of Then. In a cohort, the tests that do not apply the fault call them too.
-	then []func(ctx context.Context) error
+	// followUps has the functions of Then. In a cohort, the tests that do not apply the fault call them too.
+	followUps []func(ctx context.Context) error
 	// avoidable says that a new connection or a retry passes while it is active.
 	avoidable bool
 	// lasting says that it stays until the clean-up.
@@ -72,28 +73,27 @@ func (f Fault) Then(start func(ctx context.Context) error) Fault {
 		return f
 	}
 	timed := func(ctx context.Context) error {
-		if clock, is := ctx.Value(thenClockKey{}).(*thenClock); is {
-			defer clock.start()()
+		if timer, is := ctx.Value(followUpTimerKey{}).(*followUpTimer); is {
+			defer timer.start()()
 		}
 		return start(ctx)
 	}
-	f.Apply, f.then = inOrder(apply, timed), append(slices.Clip(f.then), start)
+	f.Apply = poll.InOrder(apply, timed)
+	f.followUps = append(slices.Clip(f.followUps), start)
 	return f
 }
 
-const thenAdvice = "the function of Then must not wait for the client: start its call with Env.Go"
+type followUpTimerKey struct{}
 
-type thenClockKey struct{}
+// followUpTimer measures the functions of Then during one injection.
+type followUpTimer struct{ running, total atomic.Int64 }
 
-// thenClock measures the functions of Then during one injection.
-type thenClock struct{ unfinished, took atomic.Int64 }
-
-func (c *thenClock) start() (stop func()) {
+func (t *followUpTimer) start() (stop func()) {
 	began := time.Now()
-	c.unfinished.Add(1)
+	t.running.Add(1)
 	return func() {
-		c.took.Add(int64(time.Since(began)))
-		c.unfinished.Add(-1)
+		t.total.Add(int64(time.Since(began)))
+		t.running.Add(-1)
 	}
 }
 
@@ -118,24 +118,22 @@ func (f Fault) isRepeatable() bool { return (f.ofLinks || f.hits != nil) && !f.l
 // budget returns BitesWithin or its default.
 func (f Fault) budget() time.Duration { return cmp.Or(f.BitesWithin, 30*time.Second) }
 
-// stepsOf returns a fault as package lifecycle takes it. watched says that its effects on the clients are observed.
-func (e *Env) stepsOf(f Fault, watched bool) lifecycle.Fault {
+// stepsOf returns a fault as package lifecycle takes it, without the function that reads its effects.
+func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 	steps := lifecycle.Fault{
 		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
-		ApplyLimit: e.scaled(f.budget()), ProofLimit: e.scaled(f.budget()), HealLimit: e.scaled(healLimit),
+		ApplyLimit: h.Settings.Scaled(f.budget()), ProofLimit: h.Settings.Scaled(f.budget()), HealLimit: h.Settings.Scaled(lease.HealLimit),
 		Traits: lifecycle.Traits{
 			OfBroker: f.ofBroker, OfLinks: f.ofLinks,
-			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits != f.hits.whole,
+			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits.nodes != f.hits.nodes.Whole(),
 			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,
-			StartsCall: len(f.then) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
+			StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 		},
-	}
-	if watched {
-		steps.Read = e.watchClients(f)
 	}
 	if f.Met != nil {
 		steps.Met = func() bool {
-			_, err := poll.Until(context.WithoutCancel(e.ctx), poll.Options{Budget: e.scaled(5 * time.Second)}, NoRetry(f.Met))
+			limit := poll.Options{Budget: h.Settings.Scaled(5 * time.Second)}
+			_, err := poll.Until(context.WithoutCancel(h.Scope.Context()), limit, NoRetry(f.Met))
 			return err == nil
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // fakeDisk is a disk without a file system. One that leaks never gets full.
@@ -41,7 +42,7 @@ func (d *fakeDisk) Full(context.Context) error {
 func brokerOn(t *testing.T, e *Env, d *fakeDisk) *Broker {
 	t.Helper()
 	d.fakeNode = &fakeNode{log: filepath.Join(t.TempDir(), "log")}
-	return fakeBroker(e, "kafka", plan{nodes: []broker.Node{{Name: "kafka-1", Data: "data"}}}, d)
+	return fakeBroker(e, "kafka", lease.Plan{Nodes: []broker.Node{{Name: "kafka-1", Data: "data"}}}, d)
 }
 
 func TestFullDiskBitesAndHeals(t *testing.T) {
@@ -85,7 +86,7 @@ func TestDiskThatHasRoomDoesNotBite(t *testing.T) {
 func TestFullDiskIsRefusedWhereThereIsNone(t *testing.T) {
 	for want, change := range map[string]func(b *Broker, d *fakeDisk){
 		"others need it": func(_ *Broker, d *fakeDisk) { d.none = errors.New("others need it") },
-		"kafka stores no data, so it has no disk that could be full": func(b *Broker, _ *fakeDisk) { b.plan.nodes[0].Data = "" },
+		"kafka stores no data, so it has no disk that could be full": func(b *Broker, _ *fakeDisk) { b.nodes.Plan().Nodes[0].Data = "" },
 	} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e, disk := New(tb, Case{}), &fakeDisk{}
@@ -101,20 +102,20 @@ func TestFullDiskIsRefusedWhereThereIsNone(t *testing.T) {
 
 // A broker that ends of a full disk is what the test is about, until it was started again.
 func TestBrokerMayEndOfItsFullDiskUntilItIsStarted(t *testing.T) {
-	died := &brokerExited{node: "kafka-1", err: errors.New("exit status 1")}
+	died := errors.New("exit status 1")
 	ended := errors.New("the scenario did not come so far")
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
 		b := brokerOn(t, e, &fakeDisk{})
 		full := e.Inject(b.FillDisk())
-		b.state.exited(died)
-		require.NoError(tb, b.start(e.ctx))
-		b.state.exited(died)
+		b.nodes.NoteExit("kafka-1", died)
+		require.NoError(tb, b.nodes.StartUp(e.Context()))
+		b.nodes.NoteExit("kafka-1", died)
 		full.Heal()
-		b.state.exited(died)
-		ended = e.ctx.Err()
-		require.NoError(tb, b.start(e.ctx))
-		b.state.exited(died)
+		b.nodes.NoteExit("kafka-1", died)
+		ended = e.Context().Err()
+		require.NoError(tb, b.nodes.StartUp(e.Context()))
+		b.nodes.NoteExit("kafka-1", died)
 		e.Within("it goes on", time.Second, succeeds)
 	})
 	require.NoError(t, ended, "it may end")
@@ -126,7 +127,7 @@ func TestDataLimitIsThatOfTheNodesThatStoreData(t *testing.T) {
 	p, err := (&RocketMQ{}).plan(RocketMQSpec{Version: "5.5.0", BrokerVersion: "5.5.0", Brokers: 1, DataLimit: 7})
 	require.NoError(t, err)
 	limits := map[string]int64{}
-	for _, n := range p.nodes {
+	for _, n := range p.Nodes {
 		limits[n.Name] = n.DataLimit
 	}
 	require.Equal(t, map[string]int64{"nameserver": 0, "broker": 7, "proxy": 0}, limits)
@@ -134,41 +135,41 @@ func TestDataLimitIsThatOfTheNodesThatStoreData(t *testing.T) {
 	k := kafkaOn(nil, &kafka.Cluster{Topology: kafka.Topology{Brokers: 2}})
 	p, err = k.plan(KafkaSpec{Version: "4.4.0", Brokers: 2, DataLimit: 7})
 	require.NoError(t, err)
-	require.EqualValues(t, 7, p.nodes[1].DataLimit)
-	changed, err := p.with(Change{Config: map[string]string{"a": "1"}})
+	require.EqualValues(t, 7, p.Nodes[1].DataLimit)
+	changed, err := p.With(lease.Change{Config: map[string]string{"a": "1"}})
 	require.NoError(t, err)
-	require.EqualValues(t, 7, changed.nodes[1].DataLimit)
-	_, err = p.with(Change{Config: map[string]string{"log.dirs": ""}})
-	require.EqualError(t, err, "a DataLimit does not hold where log.dirs= places the data: leave one of them out")
+	require.EqualValues(t, 7, changed.Nodes[1].DataLimit)
+	_, err = p.With(lease.Change{Config: map[string]string{"log.dirs": ""}})
+	require.EqualError(t, err, "DataLimit cannot limit the directory that log.dirs= names: remove one of them")
 	_, err = k.plan(KafkaSpec{Version: "4.4.0", Brokers: 1, DataLimit: -1})
 	require.EqualError(t, err, "a DataLimit of -1 bytes: it cannot be negative")
 
 	p, err = (&Pulsar{}).plan(PulsarSpec{Version: "3.0.2", DataLimit: 7})
 	require.NoError(t, err)
-	changed, err = p.with(Change{Version: "4.2.4"})
+	changed, err = p.With(lease.Change{Version: "4.2.4"})
 	require.NoError(t, err)
-	require.EqualValues(t, 7, changed.nodes[0].DataLimit)
+	require.EqualValues(t, 7, changed.Nodes[0].DataLimit)
 }
 
 // limitedKinds are brokers whose data have a disk of their own, and which part of each to
 // hurt. There, 256 MiB are enough for a test.
-var limitedKinds = map[string]func(e *Env) (whole subject, hurt *Broker){
-	"kafka": func(e *Env) (subject, *Broker) {
+var limitedKinds = map[string]func(e *Env) (whole runningBroker, hurt *Broker){
+	"kafka": func(e *Env) (runningBroker, *Broker) {
 		s := kafkaSubject(e, KafkaSpec{Version: "4.4.0", DataLimit: 256 << 20}, "")
 		return s, s.broker
 	},
-	"pulsar": func(e *Env) (subject, *Broker) {
+	"pulsar": func(e *Env) (runningBroker, *Broker) {
 		s := pulsarSubject(e, PulsarSpec{Version: "3.0.2", DataLimit: 256 << 20})
 		return s, s.broker
 	},
-	"rocketmq": func(e *Env) (subject, *Broker) {
+	"rocketmq": func(e *Env) (runningBroker, *Broker) {
 		s, r := rocketMQSubject(e, RocketMQSpec{Version: "5.5.0", DataLimit: 256 << 20})
 		return s, r.BrokerNode()
 	},
 }
 
 func TestEveryBrokerMeetsAFullDiskAndHasItsDataAfterIt(t *testing.T) {
-	inEveryRuntime(t, limitedKinds, func(t *testing.T, place string, start func(*Env) (subject, *Broker)) {
+	inEveryRuntime(t, limitedKinds, func(t *testing.T, place string, start func(*Env) (runningBroker, *Broker)) {
 		if place == "process" {
 			d, _ := scenario(t, func(tb testing.TB) { start(New(tb, Case{})) })
 			d.requireVerdict(t, "environment")
@@ -179,7 +180,7 @@ func TestEveryBrokerMeetsAFullDiskAndHasItsDataAfterIt(t *testing.T) {
 	})
 }
 
-func outlivesAFullDisk(t *testing.T, start func(*Env) (subject, *Broker)) {
+func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) {
 	e := New(t, Case{Name: "testenv/full-disk", Claim: "a broker has its data after a full disk"})
 	s, b := start(e)
 	e.Within("something is stored", 30*time.Second, s.put)
@@ -189,7 +190,7 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (subject, *Broker)) {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
 		err := s.write(ctx)
-		for _, n := range b.nodes {
+		for _, n := range b.nodes.Processes() {
 			log, e := os.ReadFile(n.LogFile())
 			// BookKeeper looks at its disks now and then, and may see it before it writes.
 			if bytes.Contains(log, []byte("No space left on device")) || bytes.Contains(log, []byte("is out-of-space")) {
@@ -208,13 +209,13 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (subject, *Broker)) {
 
 // hasRoom wants a page to have been written to each disk.
 func (b *Broker) hasRoom(ctx context.Context) error {
-	disks, err := b.disks()
+	disks, err := b.nodes.Disks()
 	if err != nil {
 		return err
 	}
 	for _, d := range disks {
 		if d.Full(ctx) == nil {
-			return errors.New("there is no room on the disk of " + d.node)
+			return errors.New("there is no room on the disk of " + d.Node)
 		}
 	}
 	return nil

@@ -7,14 +7,18 @@ import (
 	"io"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // echoes greets an echo.
@@ -35,28 +39,45 @@ func echoes(conn net.Conn) error {
 // echoBroker returns a broker of an Env that consists of echoes behind links.
 func echoBroker(t *testing.T, e *Env, nodes ...string) *Broker {
 	t.Helper()
-	b := fakeBroker(e, "the echo", plan{name: "echo", version: "1", setting: "BROKERFAULT_ECHO=1", handshakes: map[string]handshake{"client": echoes}})
+	p := lease.Plan{Version: "1", Setting: "BROKERFAULT_ECHO=1", Handshakes: map[string]lease.Handshake{"client": echoes}}
 	for _, node := range nodes {
-		address := linktest.Serve(t, linktest.Echo)
-		l, err := link.Listen(node)
-		require.NoError(t, err)
-		l.Forward(func() (string, error) { return address, nil })
-		b.links[node+"/client"] = l
+		p.Nodes = append(p.Nodes, broker.Node{Name: node, Ports: []broker.Port{{Name: "client", Client: true}}})
 	}
-	e.brokers = append(e.brokers, b)
+	b := adopt(e.holder, "the echo", p, idleNodes(nodes...)...)
+	for _, node := range nodes {
+		addEcho(t, b, node)
+	}
 	return b
+}
+
+// addEcho gives a node a link that leads to an echo.
+func addEcho(t *testing.T, b *Broker, node string) {
+	t.Helper()
+	address := linktest.Serve(t, linktest.Echo)
+	l, err := link.Listen(node)
+	require.NoError(t, err)
+	l.Forward(func() (string, error) { return address, nil })
+	b.nodes.Links()[node+"/client"] = l
 }
 
 // connected returns a client's connection to a node that has been used.
 func connected(t *testing.T, b *Broker, node string) net.Conn {
 	t.Helper()
-	conn, err := net.Dial("tcp", b.links[node+"/client"].Address())
+	conn, err := net.Dial("tcp", b.nodes.Links()[node+"/client"].Address())
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	require.NoError(t, conn.SetDeadline(time.Now().Add(10*time.Second)))
 	require.NoError(t, echoes(conn))
 	return conn
 }
+
+// linkHandshake makes a round trip through the link of an echo.
+func linkHandshake(ctx context.Context, b *Broker, node string) error {
+	return lease.HandshakeAt(ctx, b.nodes.Links()[node+"/client"].Address(), echoes)
+}
+
+// appliesAgain succeeds if the links no longer count a fault as active.
+func appliesAgain(ctx context.Context, f Fault) error { return poll.InOrder(f.Apply, f.Heal)(ctx) }
 
 // long is far above what a round trip takes on a busy machine.
 const long = 200 * time.Millisecond
@@ -80,9 +101,7 @@ func TestLinkFaultsBiteHealAndMayComeAgain(t *testing.T) {
 				e := New(tb, Case{})
 				b := echoBroker(t, e, "one", "two")
 				greets := func(ctx context.Context) error {
-					return b.eachLink(ctx, func(ctx context.Context, at linkPort) error {
-						return handshakeAt(ctx, at.link.Address(), at.shake)
-					})
+					return errors.Join(linkHandshake(ctx, b, "one"), linkHandshake(ctx, b, "two"))
 				}
 				for range 2 {
 					i := e.Inject(fault(b))
@@ -95,7 +114,7 @@ func TestLinkFaultsBiteHealAndMayComeAgain(t *testing.T) {
 						return errors.Join(err, below(long, time.Since(began)))
 					})
 				}
-				require.Empty(tb, b.env.activeFaults.by[b.links["one/client"]])
+				require.NoError(tb, appliesAgain(t.Context(), fault(b)))
 			})
 			d.requireVerdict(t, "recovered")
 		})
@@ -133,9 +152,7 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{})
 				b := echoBroker(t, e, "one", "two")
-				one := *b
-				one.links = map[string]*link.Link{"one/client": b.links["one/client"]}
-				f, both := fault(&one), fault(b)
+				f, both := fault(b.part("one")), fault(b)
 				// The proof of a throttle takes a quarter of a second where the fault lies.
 				f.Bites, f.BitesWithin = both.Bites, 2*time.Second
 				e.Inject(f)
@@ -153,7 +170,7 @@ func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
 			var proof error
 			scenario(t, func(tb testing.TB) {
 				b := echoBroker(t, New(tb, Case{}), "one")
-				b.links["one/client"].Delay(300 * time.Millisecond)
+				b.nodes.Links()["one/client"].Delay(300 * time.Millisecond)
 				proof = linkFaults[name](b).Bites(t.Context())
 			})
 			require.ErrorContains(t, proof, "not because of the fault")
@@ -188,7 +205,7 @@ func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 					one.Heal()
 					two.Heal()
 					e.Recovers("it greets", 5*time.Second, func(ctx context.Context) error {
-						return handshakeAt(ctx, b.links["one/client"].Address(), echoes)
+						return linkHandshake(ctx, b, "one")
 					})
 				})
 				d.requireVerdict(t, "recovered")
@@ -218,15 +235,18 @@ func TestCleanupHealsLinkFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var b *Broker
-			var atClose error
+			var atClose, again error
 			scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{})
 				b = echoBroker(t, e, "one")
-				e.CloseAtEnd("the client", func() { atClose = handshakeAt(t.Context(), b.links["one/client"].Address(), echoes) })
+				e.CloseAtEnd("the client", func() {
+					atClose = linkHandshake(t.Context(), b, "one")
+					again = appliesAgain(t.Context(), fault(b))
+				})
 				e.Inject(fault(b))
 			})
 			require.NoError(t, atClose, "it is healed before the clients are closed")
-			require.Empty(t, b.env.activeFaults.by[b.links["one/client"]])
+			require.NoError(t, again)
 		})
 	}
 }
@@ -244,9 +264,9 @@ func TestOneWayCutsLeaveConnectionsOpenAndTheOtherWayAlone(t *testing.T) {
 				require.NoError(tb, err)
 				require.NoError(tb, conn.SetReadDeadline(time.Now().Add(short)))
 				_, err = conn.Read(make([]byte, 1))
-				require.True(tb, timedOut(err), err)
+				require.ErrorIs(tb, err, os.ErrDeadlineExceeded)
 				i.Heal()
-				require.NoError(tb, wasReset(conn), "what has lost something is reset")
+				require.NoError(tb, lease.WasReset(conn), "what has lost something is reset")
 				require.NoError(tb, echoes(quiet), "what has lost nothing goes on")
 			})
 		})
@@ -262,7 +282,7 @@ func TestRefusalLeavesOpenConnectionsAlone(t *testing.T) {
 		require.NoError(tb, echoes(conn))
 		i.Heal()
 		e.Recovers("it greets", time.Second, func(ctx context.Context) error {
-			return handshakeAt(ctx, b.links["one/client"].Address(), echoes)
+			return linkHandshake(ctx, b, "one")
 		})
 		require.NoError(tb, echoes(conn))
 	})
@@ -278,13 +298,13 @@ func TestRefusalThatResetsOpenConnectionsDoesNotBite(t *testing.T) {
 		apply := f.Apply
 		f.Apply = func(ctx context.Context) error {
 			err := apply(ctx)
-			b.links["one/client"].Reset()
+			b.nodes.Links()["one/client"].Reset()
 			return err
 		}
 		e.Inject(f)
 	})
 	d.requireVerdict(t, "environment")
-	require.Contains(t, d.attrs["reason"], "that was open before does not go on")
+	require.Contains(t, d.attrs["reason"], "that was open before the fault no longer works")
 }
 
 func TestResetConnectionsResetsOnceAndLetsNewOnesThrough(t *testing.T) {
@@ -293,9 +313,9 @@ func TestResetConnectionsResetsOnceAndLetsNewOnesThrough(t *testing.T) {
 		b := echoBroker(t, e, "one", "two")
 		conn := connected(t, b, "two")
 		e.Inject(b.ResetConnections())
-		require.NoError(tb, wasReset(conn))
+		require.NoError(tb, lease.WasReset(conn))
 		e.Recovers("it greets", time.Second, func(ctx context.Context) error {
-			return handshakeAt(ctx, b.links["two/client"].Address(), echoes)
+			return linkHandshake(ctx, b, "two")
 		})
 	})
 	d.requireVerdict(t, "recovered")
@@ -307,9 +327,9 @@ func TestClosedConnectionsEndInAnOrderlyWayAndNewOnesPass(t *testing.T) {
 		b := echoBroker(t, e, "one", "two")
 		conn := connected(t, b, "two")
 		e.Inject(b.CloseConnections())
-		require.NoError(tb, wasClosed(conn))
+		require.NoError(tb, lease.WasClosed(conn))
 		e.Recovers("it greets", time.Second, func(ctx context.Context) error {
-			return handshakeAt(ctx, b.links["two/client"].Address(), echoes)
+			return linkHandshake(ctx, b, "two")
 		})
 	})
 	d.requireVerdict(t, "recovered")
@@ -324,12 +344,12 @@ func TestSilentConnectionsStaySilentUntilTheCleanupResetsThem(t *testing.T) {
 		conn = connected(t, b, "two")
 		e.Inject(b.SilenceConnections())
 		e.Recovers("a new connection greets", time.Second, func(ctx context.Context) error {
-			return handshakeAt(ctx, b.links["two/client"].Address(), echoes)
+			return linkHandshake(ctx, b, "two")
 		})
-		require.NoError(tb, linkPort{link: b.links["two/client"], shake: echoes}.swallowsAll(conn, 100*time.Millisecond))
+		require.NoError(tb, lease.LinkPort{Link: b.nodes.Links()["two/client"], Handshake: echoes}.DropsAll(conn, 100*time.Millisecond))
 	})
 	d.requireVerdict(t, "recovered")
-	require.NoError(t, wasReset(conn))
+	require.NoError(t, lease.WasReset(conn))
 }
 
 func TestFaultOfNobodysConnectionsProvesNothing(t *testing.T) {
@@ -354,11 +374,11 @@ func TestLinkFaultsRefuseWhatTheyCannotDo(t *testing.T) {
 		"a throttle to 0 bytes a second: it can be 1 to 16777216":     func(b *Broker) Fault { return b.Throttle(0) },
 		"a throttle to 16777217 bytes a second: it can be 1 to 16777": func(b *Broker) Fault { return b.Throttle(16<<20 + 1) },
 		"has no port that clients use": func(b *Broker) Fault {
-			b.links = nil
+			clear(b.nodes.Links())
 			return b.Cut()
 		},
 		"two/client has no handshake": func(b *Broker) Fault {
-			b.plan.handshakes = nil
+			b.nodes.Plan().Handshakes = nil
 			return b.Cut()
 		},
 	} {

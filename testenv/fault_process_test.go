@@ -3,32 +3,16 @@ package testenv
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
-
-// What fails for another reason than that nobody is there proves no cut and no kill.
-func TestOnlyARefusalProvesThatABrokerIsGone(t *testing.T) {
-	for _, came := range []error{
-		fmt.Errorf("connect: %w", syscall.ECONNREFUSED), fmt.Errorf("read: %w", syscall.ECONNRESET), io.EOF, runtime.ErrNotRunning,
-	} {
-		require.NoError(t, wasRefused("kafka", came))
-	}
-	for _, came := range []error{
-		nil, context.Canceled, os.ErrDeadlineExceeded, fmt.Errorf("connect: %w", syscall.EMFILE), errors.New("malformed response"),
-	} {
-		require.Error(t, wasRefused("kafka", came))
-	}
-}
 
 // process is a node that says no when it is asked for what a real one cannot do.
 type process struct {
@@ -62,7 +46,7 @@ func (p *process) Resume(context.Context) error {
 func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := fakeBroker(e, "kafka", plan{}, p)
+		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		inject := func(f Fault) *Injected {
 			f.Bites = succeeds
 			return e.Inject(f)
@@ -80,7 +64,7 @@ func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 func TestNodeIsNotPausedTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := fakeBroker(e, "kafka", plan{}, p)
+		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		pause := func() *Injected {
 			f := b.Pause()
 			f.Bites = succeeds
@@ -97,7 +81,7 @@ func TestNodeIsNotPausedTwice(t *testing.T) {
 func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
-		b := fakeBroker(e, "kafka", plan{}, p)
+		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		kill := func() *Injected {
 			f := b.Kill()
 			f.Bites = succeeds
@@ -117,8 +101,8 @@ func TestRestartThatFailsShowsTheBrokersLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(log, []byte("waiting for the controller\n"), 0o600))
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
-		b := fakeBroker(e, "kafka", plan{}, &process{fakeNode: &fakeNode{log: log}, runs: true})
-		b.ready = NoRetry(func(context.Context) error { return errors.New("no coordinator") })
+		b := fakeBroker(e, "kafka", lease.Plan{}, &process{fakeNode: &fakeNode{log: log}, runs: true})
+		b.nodes.Plan().Ready = NoRetry(func(context.Context) error { return errors.New("no coordinator") })
 		kill := b.Kill()
 		kill.Bites = succeeds
 		e.Inject(kill).Heal()

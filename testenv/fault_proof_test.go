@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -34,16 +36,16 @@ func TestProofThatFailsItselfIsNotCalledAFaultWithoutEffect(t *testing.T) {
 		proof      Probe
 		kind, says string
 	}{
-		"admin call refused":   {asks(refusing), "proof-failed", unknown},
-		"RocketMQ rejects it":  {func(context.Context) error { return fmt.Errorf("pull: %w", &rocketmq.Rejection{}) }, "proof-failed", unknown},
-		"Kafka rejects it":     {func(context.Context) error { return kerr.TopicAuthorizationFailed }, "proof-failed", unknown},
-		"nobody to ask":        {asks(gone), "proof-failed", unknown},
-		"waits for its end":    {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, "proof-failed", unknown},
-		"panics":               {func(context.Context) error { panic("no such topic") }, "proof-failed", unknown},
-		"has seen no effect":   {func(context.Context) error { return errors.New("it still answers") }, "fault-failed", none},
-		"has seen another end": {func(context.Context) error { return found("it is silent, not gone: %w", net.ErrClosed) }, "fault-failed", none},
-		"has seen a silence":   {func(context.Context) error { return wasRefused("kafka", context.DeadlineExceeded) }, "fault-failed", none},
-		"has seen a refusal":   {func(context.Context) error { return wasUnanswered("kafka", refusals[0]) }, "fault-failed", none},
+		"admin call refused":  {asks(refusing), "proof-failed", unknown},
+		"RocketMQ rejects it": {func(context.Context) error { return fmt.Errorf("pull: %w", &rocketmq.Rejection{}) }, "proof-failed", unknown},
+		"Kafka rejects it":    {func(context.Context) error { return kerr.TopicAuthorizationFailed }, "proof-failed", unknown},
+		"nobody to ask":       {asks(gone), "proof-failed", unknown},
+		"waits for its end":   {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, "proof-failed", unknown},
+		"panics":              {func(context.Context) error { panic("no such topic") }, "proof-failed", unknown},
+		"has seen no effect":  {func(context.Context) error { return errors.New("it still answers") }, "fault-failed", none},
+		"has seen another end": {func(context.Context) error {
+			return fault.Found("it is silent, not gone: %w", net.ErrClosed)
+		}, "fault-failed", none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
@@ -63,7 +65,7 @@ func TestBrokerThatExitsDuringAProofIsTheReason(t *testing.T) {
 		e := New(tb, Case{})
 		f := harmless
 		f.Bites = func(ctx context.Context) error {
-			e.cancel(&brokerExited{})
+			e.scope.Cancel(&lease.ExitError{})
 			<-ctx.Done()
 			return ctx.Err()
 		}

@@ -55,7 +55,7 @@ func TestCallThatHangsInTheClientBlamesItWithoutAWitness(t *testing.T) {
 				fault := e.Inject(harmless.Lasting())
 				if c.ready != nil {
 					withFake(e, &fakeNode{log: log})
-					e.brokers[0].ready = c.ready
+					e.leases.All()[0].Plan().Ready = c.ready
 					fault.Heal()
 				}
 				e.Recovers("Close returns", budget, c.probe())

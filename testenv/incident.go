@@ -33,7 +33,7 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	words := wordsOf(t.Name())
 	c.Name = cmp.Or(c.Name, packagename.OfTest()+"/"+strings.Join(words, "-"))
 	c.Claim, c.Issue = cmp.Or(c.Claim, strings.Join(words, " ")), cmp.Or(c.Issue, issue)
-	c.Broker = cmp.Or(c.Broker, c.Client.built().Broker())
+	c.Broker = cmp.Or(c.Broker, c.Client.private().Built().Broker())
 	e := New(t, c)
 	switch {
 	case len(more) > 1:

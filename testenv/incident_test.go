@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 func TestIncidentDerivesItsCase(t *testing.T) {
@@ -39,11 +41,11 @@ func TestNameOfATestBecomesWords(t *testing.T) {
 func TestSecondClusterHasItsOwnNameAndNoSecondSetting(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
-		p := plan{name: "echo", version: "1", setting: "BROKERFAULT_ECHO=1"}
-		first, second := e.acquire(p), e.acquire(p)
+		p := lease.Plan{Version: "1", Setting: "BROKERFAULT_ECHO=1"}
+		first, second := adopt(e.holder, "echo", p), adopt(e.holder, "echo", p)
 		assert.Equal(t, "the links to echo are cut", first.Cut().Name)
 		assert.Equal(t, "the links to echo (cluster 2) are cut", second.Cut().Name)
-		assert.Equal(t, 1, strings.Count(e.replay(), "BROKERFAULT_ECHO"))
+		assert.Equal(t, 1, strings.Count(e.record.Replay(), "BROKERFAULT_ECHO"))
 	})
 	d.requireVerdict(t, "environment")
 }

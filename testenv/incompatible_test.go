@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // onKafka runs a scenario on a fake Kafka 4.0.0 that reports this rejection, and returns how long it took.
@@ -20,8 +21,7 @@ func onKafka(t *testing.T, rejection string, run func(*Env, *Broker)) (d *double
 		began := time.Now()
 		d, _ = scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
-			b := fakeBroker(e, "kafka", plan{name: "kafka", version: "4.0.0", rejection: func(context.Context, int) string { return rejection }})
-			b.active, e.brokers = true, []*Broker{b}
+			b := adopt(e.holder, "kafka", lease.Plan{Version: "4.0.0", Rejection: func(context.Context, int) string { return rejection }})
 			run(e, b)
 		})
 		took = time.Since(began)
@@ -63,8 +63,8 @@ func TestHealthyBrokerIsNotBlamedAfterItsUpgrade(t *testing.T) {
 		named bool
 	}{{"4.4.0", succeeds, true}, {"4.4.0", times, false}, {"4.0.0", succeeds, false}} {
 		d, _ := onKafka(t, "", func(e *Env, b *Broker) {
-			b.ready = tt.ready
-			b.upgrade.Store(&upgrade{release: tt.to})
+			b.nodes.Plan().Ready = tt.ready
+			b.nodes.NoteUpgrade(tt.to)
 			e.Inject(harmless.Lasting())
 			e.Witness("a fresh client commits", times)
 			e.Recovers("it commits", time.Minute, times)

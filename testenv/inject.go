@@ -3,15 +3,17 @@ package testenv
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 // Injected is a fault that has been injected.
@@ -20,115 +22,122 @@ type Injected struct {
 	life *lifecycle.Injection
 }
 
-// healLimit has room for a broker's start.
-const healLimit = readyLimit + 30*time.Second
-
 // Inject injects a fault and returns once it is proven to have taken effect. A fault that does
 // not take effect fails the test, which would prove nothing.
 func (e *Env) Inject(f Fault) *Injected {
 	e.t.Helper()
 	f.Name = cmp.Or(f.Name, "a fault without a name")
-	if f.Apply == nil || f.Bites == nil {
-		e.endUnproven(evidence.BadScenario, "inject %q: a fault needs Apply and a proof, Bites", f.Name)
-	}
-	if e.c.NoFault {
-		e.endUnproven(evidence.BadScenario, "inject %q: the case declares NoFault", f.Name)
-	}
-	if f.ofBroker && e.c.Concurrent {
-		e.endUnproven(evidence.BadScenario,
-			"inject %q: it would hit other tests on the same broker, for the case is Concurrent; take Shares in its place", f.Name)
-	}
-	within := e.scaled(f.budget())
-	e.healAfterStall()
-	e.judgeRecoveries()
-	for _, step := range e.beforeEachFault {
-		step()
-	}
-	if e.faults.Latest() == nil {
-		e.studyBusyClients()
-	}
-	e.reportMeetings(e.faults.SettleEarlier())
-	wait, began := evidence.Begun(f.Name, within), time.Now()
-	defer e.announce("the injection of a fault (" + f.Name + ")")()
-	e.trace(wait, "fault", "%s: injecting", f.Name)
-	e.markLogs()
-	e.noteInHistory(history.Injected, f.Name)
-	// It may be partly applied after an error, so it is healed in any case.
-	i := &Injected{env: e, life: e.faults.Begin(e.stepsOf(f, e.judgesClient()))}
-	e.harmed = e.harmed || f.harms
-	var then thenClock
-	acted, err := e.withCohort(i.life, "inject", func() error {
-		return i.life.Inject(context.WithValue(e.ctx, thenClockKey{}, &then), e.ctx)
-	})
-	if err == nil && !acted { // Each test of a cohort has its own steps after the fault.
-		_, err = poll.Until(e.ctx, poll.Options{Budget: e.scaled(f.budget())}, NoRetry(inOrder(f.then...)))
-	}
-	if e.faults.Clock.Hidden = 0; f.ofLinks { // Other faults are often composed of slow steps.
-		e.faults.Clock.Hidden = time.Duration(then.took.Load())
-	}
-	if err != nil && f.ofLinks && (then.unfinished.Load() > 0 || e.faults.Clock.Hidden > within/2) {
-		err = fmt.Errorf("%w; %s", err, thenAdvice)
-	}
-	if proof, failed := errors.AsType[lifecycle.ProofError](err); failed {
-		e.notProven(f.Name, proof.Err)
-	} else if err != nil {
-		e.endUnproven(kindOfFaultError(err), "inject %q: %v", f.Name, err)
-	}
-	e.sayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
-	if why := e.standstill(); why != "" {
-		e.Note("%s", why)
-	}
-	e.faults.NoteProven(i.life)
+	e.endIf(f.checkFor(e.c))
+	e.prepareForFault()
+	defer e.record.Announce("the injection of a fault (" + f.Name + ")")()
+	i := e.applyAndProve(f)
 	if f.duration != 0 {
 		i.Last(f.duration)
 	}
-	if !i.life.IsActive() || f.lasting {
-		e.noteChanceToRecover()
-	}
 	switch {
-	case !i.life.IsActive():
-		i.life.NoteEnd()
-		e.faults.StartRecovery(i.life, "fault")
-	case f.lasting:
-		e.faults.StartRecovery(i.life, "fault")
+	case !i.life.IsActive() || f.lasting:
+		i.startRecovery()
 	case f.duration != 0:
 		i.Heal()
 	}
 	return i
 }
 
-// recordFaults is Inject for faults that are over.
-func (e *Env) recordFaults(name string, unproven error) {
+// checkFor returns an error if a case cannot inject the fault.
+func (f Fault) checkFor(c *subject.Case) error {
+	var why string
+	switch {
+	case f.Apply == nil || f.Bites == nil:
+		why = "a fault needs Apply and a proof, Bites"
+	case c.NoFault:
+		why = "the case declares NoFault"
+	case f.ofBroker && c.Concurrent:
+		why = "it would hit other tests on the same broker, because the case is Concurrent; set Shares instead"
+	default:
+		return nil
+	}
+	return evidence.Unproven(evidence.BadScenario, "inject %q: %s", f.Name, why)
+}
+
+// prepareForFault concludes what belongs to the earlier faults, or observes the clients before the first one.
+func (e *Env) prepareForFault() {
 	e.t.Helper()
-	wait := evidence.Begun(name, 0)
-	e.trace(wait, "fault", "%s: injected by the workload", name)
-	e.markLogs()
-	if unproven != nil {
-		e.notProven(name, unproven)
+	e.healAfterStall()
+	e.endIf(e.judge.PrepareFault())
+	if e.faults.Latest() == nil {
+		e.busy.FindProducers()
 	}
-	e.sayWait(wait.After(0), "fault", "%s: took effect", name)
-	e.faults.NoteProven(nil)
+	e.judge.ReportMeetings(e.faults.SettleEarlier())
 }
 
-// kindOfFaultError does not blame a fault for go test's time limit.
-func kindOfFaultError(err error) evidence.ReasonKind {
-	if errors.As(err, new(*outOfTime)) {
-		return evidence.OutOfTime
+// applyAndProve returns a fault that has taken effect, or ends the test.
+func (e *Env) applyAndProve(f Fault) *Injected {
+	e.t.Helper()
+	wait, began := evidence.Begun(f.Name, e.settings.Scaled(f.budget())), time.Now()
+	e.record.BeginFault(wait, e.faults.Latest() == nil, "injecting")
+	e.record.NoteInHistory(history.Injected, f.Name)
+	// The clean-up heals the fault from now on, because an error may leave it partly applied.
+	i := &Injected{env: e, life: e.faults.Begin(e.stepsOf(f))}
+	if f.harms {
+		e.leases.MarkHarmed()
 	}
-	return evidence.FaultFailed
+	if err := i.apply(f); err != nil {
+		e.endIf(e.judge.FaultFailed("inject", f.Name, err))
+	}
+	e.record.SayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
+	if why := e.leases.Standstill(); why != "" {
+		e.Note("%s", why)
+	}
+	e.faults.NoteProven(i.life)
+	return i
 }
 
-// markLogs notes where the brokers' logs are at the first fault.
-func (e *Env) markLogs() {
-	if e.logsAtFault != nil {
-		return
-	}
-	e.logsAtFault = map[string]int64{}
-	for _, b := range e.brokers {
-		for _, n := range b.nodes {
-			e.logsAtFault[n.LogFile()] = size(n.LogFile())
+// stepsOf returns the steps of a fault, with the function that reads its effects if the client is judged.
+func (e *Env) stepsOf(f Fault) lifecycle.Fault {
+	steps := e.holder.stepsOf(f)
+	if e.judge.JudgesClient() {
+		readLinks := e.leases.Watch(f.hits.selection())
+		steps.Read = func() lifecycle.Reading {
+			r := readLinks()
+			r.Activity = e.judge.Activity()
+			e.busy.AddTo(&r)
+			return r
 		}
 	}
+	return steps
+}
+
+// apply applies the fault, calls the functions of Then, and waits for the proof.
+func (i *Injected) apply(f Fault) error {
+	e := i.env
+	ctx, budget := e.Context(), e.settings.Scaled(f.budget())
+	var timer followUpTimer
+	acted, err := e.leases.Together(i.life, "inject", func() error {
+		return i.life.Inject(context.WithValue(ctx, followUpTimerKey{}, &timer), ctx)
+	})
+	if err == nil && !acted { // Another test of the cohort has applied the fault, but each has its own follow-ups.
+		_, err = poll.Until(ctx, poll.Options{Budget: budget}, poll.NoRetry(poll.InOrder(f.followUps...)))
+	}
+	e.faults.Clock.Hidden = 0
+	if !f.ofLinks { // Other faults often consist of slow steps, so their duration says nothing about the client.
+		return err
+	}
+	e.faults.Clock.Hidden = time.Duration(timer.total.Load())
+	if waitedForClient := timer.running.Load() > 0 || e.faults.Clock.Hidden > budget/2; err != nil && waitedForClient {
+		return fmt.Errorf("%w; %s", err, judge.ThenAdvice)
+	}
+	return err
+}
+
+// startRecovery starts the clock of a fault that the client has to recover from without a healing.
+func (i *Injected) startRecovery() {
+	e := i.env
+	e.t.Helper()
+	e.judge.NoteChanceToRecover()
+	if !i.life.IsActive() {
+		i.life.NoteEnd()
+	}
+	e.faults.StartRecovery(i.life, "fault")
 }
 
 // Last lets the fault last for a duration, which BROKERFAULT_SCALE does not change. It checks
@@ -140,19 +149,9 @@ func (i *Injected) Last(d time.Duration) {
 		e.endUnproven(evidence.BadScenario, "let %q last: negative duration %v", i.life.Name, d)
 	}
 	e.Note("%s: lasts for %v", i.life.Name, d)
-	defer e.announce("the end of a fault (" + i.life.Name + ")")()
-	if !e.pause(d) {
-		e.endUnproven(e.interrupted(nil), "let %q last: %v", i.life.Name, context.Cause(e.ctx))
-	}
-}
-
-// pause reports whether a duration has passed before the test has ended.
-func (e *Env) pause(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-e.ctx.Done():
-		return false
+	defer e.record.Announce("the end of a fault (" + i.life.Name + ")")()
+	if !e.scope.Pause(d) {
+		e.endUnproven(e.judge.Interrupted(nil), "let %q last: %v", i.life.Name, context.Cause(e.Context()))
 	}
 }
 
@@ -164,17 +163,26 @@ func (i *Injected) Heal() {
 	if !i.life.IsActive() {
 		return
 	}
-	wait, began := evidence.Begun(i.life.Name, e.scaled(healLimit)), time.Now()
-	defer e.announce("the healing of a fault (" + i.life.Name + ")")()
-	e.trace(wait, "heal", "%s: healing", i.life.Name)
-	e.noteChanceToRecover()
+	wait, began := evidence.Begun(i.life.Name, e.settings.Scaled(lease.HealLimit)), time.Now()
+	defer e.record.Announce("the healing of a fault (" + i.life.Name + ")")()
+	e.record.Trace(wait, "heal", "%s: healing", i.life.Name)
+	e.judge.NoteChanceToRecover()
 	i.life.NoteEnd()
-	if _, err := e.withCohort(i.life, "heal", func() error { return i.life.Undo(e.ctx) }); err != nil {
-		e.endUnproven(kindOfFaultError(err), "heal %q: %v", i.life.Name, err)
+	if _, err := e.leases.Together(i.life, "heal", func() error { return i.life.Undo(e.Context()) }); err != nil {
+		e.endIf(e.judge.FaultFailed("heal", i.life.Name, err))
 	}
-	e.noteInHistory(history.Healed, i.life.Name)
+	e.record.NoteInHistory(history.Healed, i.life.Name)
 	e.faults.NoteHealed(i.life)
-	e.sayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
+	e.record.SayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
+}
+
+// healAfterStall heals the lasting faults, so that a stalled client can catch up for the remaining
+// checks. The scenario heals the other faults itself, and may have checks that need them.
+func (e *Env) healAfterStall() {
+	e.t.Helper()
+	if e.judge.TakeStall() {
+		e.healActive(func(i *lifecycle.Injection) bool { return i.Lasting })
+	}
 }
 
 // healActive heals the active faults that meet a condition, the latest first.

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 func isReady(context.Context) error { return nil }
@@ -27,9 +26,7 @@ func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
 					e.faults.Strict = isIncident
 					b := echoBroker(t, e, "used", "unused")
 					conn := connected(t, b, "used")
-					unused := *b
-					unused.links = map[string]*link.Link{"unused/client": b.links["unused/client"]}
-					e.Inject(fault(&unused)).Heal()
+					e.Inject(fault(b.part("unused"))).Heal()
 					e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 				})
 				assert.Contains(t, d.text(), "the links saw no effect on the client")
@@ -64,7 +61,7 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 				conn := connected(t, b, "one")
 				injected := e.Inject(tt.fault(b))
 				_, _ = conn.Write([]byte("x")) // The fault may have ended the connection.
-				e.awaitMeeting()
+				e.judge.AwaitMeeting()
 				injected.Heal()
 				again := connected(t, b, "one")
 				e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(again) })
@@ -100,7 +97,7 @@ func TestBusyClientMeetsAFaultInOneOfItsRounds(t *testing.T) {
 		b := echoBroker(t, e, "one")
 		e.Busy(func() (Probe, io.Closer, error) {
 			return func(context.Context) error {
-				conn, err := net.Dial("tcp", b.links["one/client"].Address())
+				conn, err := net.Dial("tcp", b.nodes.Links()["one/client"].Address())
 				if err != nil {
 					return err
 				}

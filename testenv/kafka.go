@@ -63,7 +63,7 @@ type Kafka struct {
 }
 
 // Version returns the version that the brokers were started with first, or "attached".
-func (k *Kafka) Version() string { return k.Broker.plan.version }
+func (k *Kafka) Version() string { return k.nodes.Plan().Version }
 
 // Before reports whether that version is older than a release: Before(0, 11) is true for
 // 0.10.2.2. Missing parts count as zero. For an attached broker, it is an estimate from the versions of its requests.
@@ -82,7 +82,7 @@ func (k *Kafka) Addresses() (all []string) {
 // the harness's own probes included.
 func (k *Kafka) Connections() int {
 	n := 0
-	for _, l := range k.current().links {
+	for _, l := range k.nodes.Links() {
 		n += int(l.Counts().Accepted)
 	}
 	return n
@@ -90,9 +90,9 @@ func (k *Kafka) Connections() int {
 
 // Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1, unless the cluster is attached.
 func (k *Kafka) Node(id int) *Broker {
-	k.env.t.Helper()
-	if k.state.isAbsent(kafka.NodeName(id)) {
-		k.env.endUnproven(evidence.BadScenario, "broker %d is a spare: inject AddBroker first", id)
+	k.holder.Helper()
+	if k.nodes.IsAbsent(kafka.NodeName(id)) {
+		k.holder.endUnproven(evidence.BadScenario, "broker %d is a spare: inject AddBroker first", id)
 	}
 	return k.part(kafka.NodeName(id))
 }
@@ -105,7 +105,7 @@ func (k *Kafka) InSync(ctx context.Context) error { return k.control.InSync(ctx)
 // nor authentication, and no network fault affects them. They may change when a broker restarts.
 // Those of an attached broker require the same TLS and authentication as [Kafka.Addresses].
 func (k *Kafka) AdminAddresses() map[int]string {
-	k.env.offersBypass.Store(true)
+	k.holder.leases.OfferBypass()
 	return k.control.AdminAddresses()
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/hostnames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
@@ -27,15 +28,15 @@ type otherAddresses struct {
 // service. It forwards each connection to the next running broker, whose network faults apply.
 // A dial to the address itself always succeeds, as one to a load balancer does.
 func (k *Kafka) Bootstrap() string {
-	k.env.t.Helper()
+	k.holder.Helper()
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
 	if k.other.bootstrap == nil {
 		l, err := link.Listen("bootstrap")
 		if err != nil {
-			k.env.endUnproven(evidence.NotStarted, "open a bootstrap address: %v", err)
+			k.holder.endUnproven(evidence.NotStarted, "open a bootstrap address: %v", err)
 		}
-		k.env.CloseAtEnd("the bootstrap address", func() { _ = l.Close() })
+		k.holder.Scope.CloseAtEnd("the bootstrap address", func() { _ = l.Close() })
 		var turn atomic.Int64
 		l.Forward(func() (string, error) {
 			running := k.control.Running()
@@ -55,13 +56,13 @@ func (k *Kafka) Bootstrap() string {
 // It needs Kafka 0.11.
 func (k *Kafka) MoveBrokers(ids ...int) Fault {
 	k.requireOwn("MoveBrokers")
-	f := Fault{Name: "new addresses for " + brokerNames(ids) + k.suffix, ofBroker: true, BitesWithin: changeLimit}
+	f := Fault{Name: "new addresses for " + brokerNames(ids) + k.nodes.Suffix(), ofBroker: true, BitesWithin: changeLimit}
 	return f.with(k.control.MoveBrokers(ids, k.keepFormer))
 }
 
 // keepFormer holds an address that a broker has left until the test ends.
 func (k *Kafka) keepFormer(former *link.Link) {
-	k.env.CloseAtEnd("a former address", func() { _ = former.Close() })
+	k.holder.Scope.CloseAtEnd("a former address", func() { _ = former.Close() })
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
 	k.other.former = append(k.other.former, former)
@@ -72,34 +73,34 @@ func (k *Kafka) keepFormer(former *link.Link) {
 // cluster. The address is [Kafka.Bootstrap], or a current or former address of a broker. Healing
 // resets the connections again.
 func (k *Kafka) Redirect(address string, to *Broker) Fault {
-	k.env.t.Helper()
+	k.holder.Helper()
 	from := k.linkAtAddress(address)
 	if from == nil {
-		k.env.endUnproven(evidence.BadScenario,
+		k.holder.endUnproven(evidence.BadScenario,
 			"redirect %q: it is neither the bootstrap address nor a current or former address of a broker", address)
 	}
-	var targets []linkPort
+	var targets []lease.LinkPort
 	if to != nil {
-		targets, _ = to.linkPorts() // the error means that there is none
+		targets, _ = to.nodes.LinkPorts() // the error means that there is none
 	}
-	if len(targets) != 1 || targets[0].link == from {
-		k.env.endUnproven(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
+	if len(targets) != 1 || targets[0].Link == from {
+		k.holder.endUnproven(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
 	}
 	target := targets[0]
 	return Fault{
-		Name: address + " leads to " + to.name + " at " + target.link.Address(),
+		Name: address + " leads to " + to.nodes.Name() + " at " + target.Link.Address(),
 		Apply: func(context.Context) error {
 			if from.Redirected() {
 				return fmt.Errorf("%s is already redirected: heal that fault first", address)
 			}
-			return from.Redirect(target.link)
+			return from.Redirect(target.Link)
 		},
 		Bites: func(ctx context.Context) error {
-			want, err := target.link.Target()
+			want, err := target.Link.Target()
 			if err != nil {
 				return err
 			}
-			conn, err := linkPort{name: address, link: from}.connect(ctx)
+			conn, err := lease.LinkPort{Name: address, Link: from}.Connect(ctx)
 			if err != nil {
 				return err
 			}
@@ -107,7 +108,7 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 			if got := from.Upstream(conn.LocalAddr().String()); !isAddressOf(ctx, want, got) {
 				return fmt.Errorf("%s leads to %q, not to %s", address, got, want)
 			}
-			return target.shake(conn)
+			return target.Handshake(conn)
 		},
 		Heal: func(context.Context) error { return from.Redirect(nil) },
 	}
@@ -124,7 +125,7 @@ func isAddressOf(ctx context.Context, target, address string) bool {
 func (k *Kafka) linkAtAddress(address string) *link.Link {
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
-	for _, l := range slices.Concat(slices.Collect(maps.Values(k.current().links)), k.other.former, []*link.Link{k.other.bootstrap}) {
+	for _, l := range slices.Concat(slices.Collect(maps.Values(k.nodes.Links())), k.other.former, []*link.Link{k.other.bootstrap}) {
 		if l != nil && (l.Address() == address || k.control.Topology.Advertised(l.Address()) == address) {
 			return l
 		}
@@ -146,9 +147,9 @@ func Resolver() *net.Resolver { return hostnames.Resolver() }
 // elsewhere the test ends as not run.
 func (k *Kafka) MoveHosts(ids ...int) Fault {
 	k.requireOwn("MoveHosts")
-	k.env.t.Helper()
+	k.holder.Helper()
 	if !platform.Linux {
-		k.env.Unsupported("a host can move only on Linux, which has loopback addresses besides 127.0.0.1")
+		k.holder.skip("a host can move only on Linux, which has loopback addresses besides 127.0.0.1")
 	}
 	f := Fault{Name: "new IP addresses for the names of " + brokerNames(ids), ofBroker: true}
 	return f.with(k.control.MoveHosts(ids, k.keepFormer))

@@ -11,8 +11,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -23,7 +25,8 @@ const fetchGap = 6 * time.Second
 // groupCommits checks that a group which committed before the fault commits after it, where no numbered topic does.
 // A group's position is the sum of its offsets here.
 type groupCommits struct {
-	k *Kafka
+	env *Env
+	k   *Kafka
 	commits.Timeline
 	began time.Time
 	// opaque is a copy, because new links write the field that it comes from.
@@ -33,21 +36,20 @@ type groupCommits struct {
 	logs map[string]*commits.Log
 }
 
-func (k *Kafka) watchCommits() {
-	e := k.env
-	if !e.judgesClient() || k.Before(0, 10, 2) { // Older brokers cannot list the offsets of a group.
+func (e *Env) watchCommits(k *Kafka) {
+	if !e.judge.JudgesClient() || k.Before(0, 10, 2) { // Older brokers cannot list the offsets of a group.
 		return
 	}
-	g := &groupCommits{k: k, Timeline: commits.Timeline{Of: &e.faults}, began: time.Now(), logs: map[string]*commits.Log{}}
+	g := &groupCommits{env: e, k: k, Timeline: commits.Timeline{Of: &e.faults}, began: time.Now(), logs: map[string]*commits.Log{}}
 	g.opaque = k.control.Opaque()
 	// The check may close the busy clients, so it follows theirs.
-	register := sync.OnceFunc(func() { e.atEnd = append(e.atEnd, g.judge) })
-	e.beforeEachFault = append(e.beforeEachFault, g.NoteFault, register)
-	e.work.Go(func() {
-		for e.pause(2 * commits.Interval) {
-			g.discover(e.ctx)
+	e.judge.BeforeEachFault(g.NoteFault)
+	e.judge.BeforeFault(func() { e.judge.AtEnd(g.judge) })
+	e.scope.Go(func() {
+		for e.scope.Pause(2 * commits.Interval) {
+			g.discover(e.Context())
 			for _, log := range g.watched() {
-				_ = log.Update(e.ctx) // The broker may be down.
+				_ = log.Update(e.Context()) // The broker may be down.
 			}
 		}
 	})
@@ -55,7 +57,7 @@ func (k *Kafka) watchCommits() {
 
 // discover begins to watch the groups that have got a member. Commits from before that are the case's preparation.
 func (g *groupCommits) discover(ctx context.Context) {
-	k, names := g.k, g.k.env.Observed("group")
+	k, names := g.k, g.env.Observed("group")
 	if g.opaque { // No other test uses such a cluster meanwhile.
 		names, _ = k.control.Reference.Groups(ctx)
 	}
@@ -85,17 +87,15 @@ func (g *groupCommits) watched() map[string]*commits.Log {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	logs := maps.Clone(g.logs)
-	for name := range g.k.env.claimedGroups.Range {
-		delete(logs, name.(string))
-	}
+	maps.DeleteFunc(logs, func(name string, _ *commits.Log) bool { return g.env.judge.IsClaimed(name) })
 	return logs
 }
 
 func (g *groupCommits) judge() {
-	g.k.env.t.Helper()
+	g.env.t.Helper()
 	logs := g.watched()
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		if g.k.env.isPassing() && commits.ArePossible(g.Of) {
+		if g.env.judge.IsPassing() && commits.ArePossible(g.Of) {
 			g.requireCommit(name, logs[name])
 		}
 	}
@@ -103,20 +103,20 @@ func (g *groupCommits) judge() {
 
 // requireCommit waits until the group commits, or has no reason to.
 func (g *groupCommits) requireCommit(name string, log *commits.Log) {
-	k, e := g.k, g.k.env
+	k, e := g.k, g.env
 	e.t.Helper()
 	o := commits.Observation{Began: g.began, Readings: log.Readings(), Faults: g.Faults()}
-	s := commits.Silence{Budget: g.Budget(), Opaque: g.opaque, Busy: len(e.busy) > 0, Alone: len(e.Observed("group")) == 1}
+	s := commits.Silence{Budget: g.Budget(), Opaque: g.opaque, Busy: len(e.busy.All()) > 0, Alone: len(e.Observed("group")) == 1}
 	s.Rhythm = o.Rhythm(func(r commits.Reading) int64 { return r.Offsets[0] - o.Readings[0].Offsets[0] })
 	if s.Rhythm.Commits == 0 {
 		return
 	}
 	var fetches, attempts, backlog recentChange
-	for began := time.Now(); ; e.pause(time.Second) {
+	for began := time.Now(); ; e.scope.Pause(time.Second) {
 		if o.Readings = log.Readings(); o.HasAdvanced(0, e.faults.Clock.Start) {
 			return
 		}
-		ctx, cancel := context.WithTimeout(e.ctx, e.scaled(10*time.Second))
+		ctx, cancel := context.WithTimeout(e.Context(), e.settings.Scaled(10*time.Second))
 		uncommitted, err := k.control.Reference.Uncommitted(ctx, name)
 		s.HasMember = g.hasMember(ctx, name)
 		cancel()
@@ -139,18 +139,17 @@ func (g *groupCommits) requireCommit(name string, log *commits.Log) {
 
 // report blames the client only if it is known to consume, or if a fresh busy client commits in its place.
 func (g *groupCommits) report(name string, log *commits.Log, s commits.Silence) {
-	e := g.k.env
+	e := g.env
 	e.t.Helper()
-	e.preserveGoroutines()
-	check := e.Named("consumer/commits")
-	check.advisory = !e.faults.Strict
+	e.record.PreserveGoroutines()
+	check := judge.Check{ID: "consumer/commits", Advisory: !e.faults.Strict}
 	proof, advice := "the group's coordinator responds", commits.Hint
 	switch {
 	case s.Finding() == commits.Stopped:
-	case slices.ContainsFunc(e.busy, func(c *BusyClient) bool { return g.commitsWhenFresh(c, log, s.Rhythm) }):
+	case slices.ContainsFunc(e.busy.All(), func(c *busy.Client) bool { return g.commitsWhenFresh(c, log, s.Rhythm) }):
 		proof = "a fresh client commits"
 	case s.HasMember:
-		check.advisory = true
+		check.Advisory = true
 		proof, advice = "", "the links cannot tell whether the case still consumes, so use a numbered topic to check its commits"
 	default:
 		return // The case has closed the consumer.
@@ -159,22 +158,22 @@ func (g *groupCommits) report(name string, log *commits.Log, s commits.Silence) 
 	if proof == "" {
 		witness = nil
 	}
-	defer privateEnv{e}.WithWitness(proof, witness)()
+	defer e.judge.WithWitness(proof, witness)()
 	err := fmt.Errorf("group %q has committed nothing for %v, and is %d records behind; %v",
 		name, time.Since(e.faults.Clock.Start).Round(time.Second), s.Uncommitted, s.Rhythm)
-	check.conclude(commits.Claim, WithSymptom(Stall, &evidence.HintedError{Err: err, Hint: advice}))
+	privateEnv{e}.Conclude(check, commits.Claim, WithSymptom(Stall, &evidence.HintedError{Err: err, Hint: advice}))
 }
 
 // commitsWhenFresh replaces a busy client with a fresh one, and reports whether the group commits then.
-func (g *groupCommits) commitsWhenFresh(c *BusyClient, log *commits.Log, rhythm commits.Rhythm) bool {
-	e := g.k.env
+func (g *groupCommits) commitsWhenFresh(c *busy.Client, log *commits.Log, rhythm commits.Rhythm) bool {
+	e := g.env
 	e.t.Helper()
-	c.retire(e.ctx) // A commit at its close says nothing.
+	c.Retire(e.Context()) // A commit at its close says nothing.
 	closed := time.Now()
-	if log.Update(e.ctx) != nil || e.ask(c.witness).Outcome != verdict.Succeeded {
+	if log.Update(e.Context()) != nil || e.judge.Ask(c.Witness()).Outcome != verdict.Succeeded {
 		return false
 	}
-	_, err := poll.Until(e.ctx, poll.Options{Budget: rhythm.Patience()}, func(context.Context) error {
+	_, err := poll.Until(e.Context(), poll.Options{Budget: rhythm.Patience()}, func(context.Context) error {
 		if o := (commits.Observation{Readings: log.Readings()}); !o.HasAdvanced(0, closed) {
 			return errors.New("the group has not committed")
 		}

@@ -88,7 +88,7 @@ func (k *Kafka) ElectUnclean(topic string, partition int, write func(ctx context
 
 // withErrors returns a fault that clients notice by an error response.
 func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
-	return Fault{Name: name + k.suffix, causesErrors: !k.control.Opaque()}.with(steps)
+	return Fault{Name: name + k.nodes.Suffix(), causesErrors: !k.control.Opaque()}.with(steps)
 }
 
 // MoveLeaders returns a one-shot fault: every partition of a topic gets another leader, as before a broker's
@@ -141,7 +141,7 @@ func (k *Kafka) EvictMembers(group string) Fault {
 func (k *Kafka) withMember(name, group string, restarts bool) Fault {
 	// A client in the group has looked it up through the links, unless the links cannot tell.
 	mayBeOfClient := func() bool {
-		return k.control.Opaque() || k.env.c.Client.none || slices.Contains(k.env.Observed("group"), group)
+		return k.control.Opaque() || k.holder.Case.Client.IsNone || slices.Contains(k.holder.leases.Observed().Values("group"), group)
 	}
 	f := k.withErrors(name, k.control.AddMember(group, restarts, mayBeOfClient))
 	f.BitesWithin = time.Minute

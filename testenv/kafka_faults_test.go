@@ -13,7 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 func TestImpossibleKafkaTopologyIsRejectedBeforeAnyStart(t *testing.T) {
@@ -185,7 +187,7 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 
 	e.Inject(k.MoveHosts())
 	require.Equal(t, address, k.Addresses()[0], "the metadata stays the same")
-	require.NoError(t, dialIsRefused(ctx, net.JoinHostPort(cached[0], port)), "a client that has cached the address")
+	require.NoError(t, fault.DialIsRefused(ctx, net.JoinHostPort(cached[0], port)), "a client that has cached the address")
 
 	write := e.Inject(k.Revoke(KafkaWrite("orders")))
 	require.Error(t, k.Revoke(KafkaRead("orders")).Bites(ctx), "other operations are allowed")
@@ -206,7 +208,7 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 }
 
 func TestFaultsOfNamesAndPermissionsNameTheFieldThatTheyNeed(t *testing.T) {
-	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+	k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{})
 	require.ErrorContains(t, k.FailLookups().Apply(t.Context()), "set KafkaSpec.HostNames")
 	require.ErrorContains(t, k.Revoke(KafkaJoin("billing")).Apply(t.Context()), "set KafkaSpec.Authorizer")
 	for want, spec := range map[string]PulsarSpec{

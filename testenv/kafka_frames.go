@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -94,11 +95,13 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 	if only != nil {
 		become += " for one partition"
 	}
-	return Fault{Name: frameName(f, f.Nth, become) + k.suffix, ofLinks: true}.with(k.control.Fail(kafka.Frames(f), become, code, only))
+	name := frameName(f, f.Nth, become) + k.nodes.Suffix()
+	return Fault{Name: name, ofLinks: true}.with(k.control.Fail(kafka.Frames(f), become, code, only))
 }
 
 func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Fault {
-	return Fault{Name: frameName(f, f.Nth, become) + k.suffix, ofLinks: true}.with(k.control.OnFrames(kafka.Frames(f), become, action))
+	name := frameName(f, f.Nth, become) + k.nodes.Suffix()
+	return Fault{Name: name, ofLinks: true}.with(k.control.OnFrames(kafka.Frames(f), become, action))
 }
 
 // Requests returns how many requests with this API key have reached the links since the start,
@@ -138,7 +141,7 @@ func (k *Kafka) WatchTopics() func() []string {
 			}
 			return nil
 		}))
-		k.env.t.Cleanup(rule.Remove)
+		context.AfterFunc(k.nodes.Context(), rule.Remove)
 	}
 	return func() (topics []string) {
 		for topic := range seen.Range {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // nowhere is a connection for frames that nobody reads.
@@ -30,7 +31,7 @@ func ask(k *Kafka) []byte {
 
 func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 	const metadata = 3
-	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+	k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{})
 	f := k.Drop(KafkaFrames{Key: metadata, Nth: 2})
 	require.NoError(t, f.Heal(t.Context()), "also before it was applied")
 	require.NoError(t, f.Apply(t.Context()))
@@ -50,7 +51,7 @@ func TestFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 }
 
 func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
-	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+	k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{})
 	for want, f := range map[string]Fault{
 		"Produce requests are held":                k.Hold(KafkaFrames{}),
 		"responses to Metadata are delayed by 1s":  k.Delay(KafkaFrames{Key: 3, Answers: true}, time.Second),
@@ -64,7 +65,7 @@ func TestFrameFaultsSayWhatTheyDo(t *testing.T) {
 }
 
 func TestFrameFaultsRefuseNegativeNumbers(t *testing.T) {
-	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+	k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{})
 	for _, frames := range []KafkaFrames{{Key: -1}, {Nth: -1}} {
 		require.ErrorContains(t, k.Hold(frames).Apply(t.Context()), "neither can be negative")
 	}

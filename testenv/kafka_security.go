@@ -39,7 +39,7 @@ func (k *Kafka) TLSConfig() *tls.Config {
 // Credentials returns the user and the present password to log in with, for PLAIN and SCRAM.
 func (k *Kafka) Credentials() (user, password string) {
 	if k.isAttached() {
-		return k.attached.User, k.attached.Password
+		return k.nodes.Attached().User, k.nodes.Attached().Password
 	}
 	return k.control.Security.Credentials()
 }
@@ -48,7 +48,7 @@ func (k *Kafka) Credentials() (user, password string) {
 // seconds.
 func (k *Kafka) Token(valid time.Duration) string {
 	if k.isAttached() {
-		return k.attached.Token
+		return k.nodes.Attached().Token
 	}
 	return kafka.Token(valid)
 }
@@ -62,7 +62,8 @@ func (k *Kafka) Authority() string { return k.control.Security.Authority() }
 // it. Open connections go on with the old one: [Broker.ResetConnections] has clients see the new one.
 func (k *Kafka) RenewCertificates() Fault {
 	k.requireOwn("RenewCertificates")
-	return Fault{Name: "the certificates of " + k.name + " are renewed", BitesWithin: changeLimit}.with(k.control.RenewCertificates())
+	f := Fault{Name: "the certificates of " + k.nodes.Name() + " are renewed", BitesWithin: changeLimit}
+	return f.with(k.control.RenewCertificates())
 }
 
 // ReplaceAuthority is the fault of brokers whose certificates come from another authority. Meanwhile
@@ -71,7 +72,7 @@ func (k *Kafka) RenewCertificates() Fault {
 // RenewCertificates.
 func (k *Kafka) ReplaceAuthority() Fault {
 	k.requireOwn("ReplaceAuthority")
-	f := Fault{Name: "the certificates of " + k.name + " come from another authority", BitesWithin: changeLimit}
+	f := Fault{Name: "the certificates of " + k.nodes.Name() + " come from another authority", BitesWithin: changeLimit}
 	return f.with(k.control.ReplaceAuthority())
 }
 
@@ -80,7 +81,7 @@ func (k *Kafka) ReplaceAuthority() Fault {
 // for it. Open connections are not affected, as with RenewCertificates.
 func (k *Kafka) RevokeClientCertificate() Fault {
 	k.requireOwn("RevokeClientCertificate")
-	f := Fault{Name: "the certificate of clients of " + k.name + " is revoked", BitesWithin: changeLimit}
+	f := Fault{Name: "the certificate of clients of " + k.nodes.Name() + " is revoked", BitesWithin: changeLimit}
 	return f.with(k.control.RevokeClientCertificate())
 }
 
@@ -90,7 +91,8 @@ func (k *Kafka) RevokeClientCertificate() Fault {
 // (KIP-368). With PLAIN the brokers are restarted, for they read passwords at their start.
 func (k *Kafka) ChangePassword() Fault {
 	k.requireOwn("ChangePassword")
-	return Fault{Name: "the password of clients of " + k.name + " is changed", BitesWithin: changeLimit}.with(k.control.ChangePassword())
+	f := Fault{Name: "the password of clients of " + k.nodes.Name() + " is changed", BitesWithin: changeLimit}
+	return f.with(k.control.ChangePassword())
 }
 
 // RefuseLogins is the fault of brokers that have lost the user that clients log in as, which takes
@@ -98,7 +100,7 @@ func (k *Kafka) ChangePassword() Fault {
 // the same password. Open connections go on, as with ChangePassword.
 func (k *Kafka) RefuseLogins() Fault {
 	k.requireOwn("RefuseLogins")
-	return Fault{Name: k.name + " refuses logins"}.with(k.control.RefuseLogins())
+	return Fault{Name: k.nodes.Name() + " refuses logins"}.with(k.control.RefuseLogins())
 }
 
 // RejectReauthentication is the fault of a broker that rejects one reauthentication (KIP-368), as Amazon MSK does with
@@ -107,7 +109,7 @@ func (k *Kafka) RefuseLogins() Fault {
 // closes the connection. The brokers need connections.max.reauth.ms in [KafkaSpec.Config]. The fault takes effect when
 // a client that is in use reauthenticates, within two minutes.
 func (k *Kafka) RejectReauthentication() Fault {
-	f := Fault{Name: "a reauthentication is rejected" + k.suffix, ofLinks: true, BitesWithin: 2 * time.Minute}
+	f := Fault{Name: "a reauthentication is rejected" + k.nodes.Suffix(), ofLinks: true, BitesWithin: 2 * time.Minute}
 	return f.with(k.control.RejectReauthentication())
 }
 

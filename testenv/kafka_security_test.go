@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // sendsTo returns the probe that a new client with these options sends an order.
@@ -68,7 +69,7 @@ func TestSecurityIsRefusedWithTheReasonWhereAVersionCannotHaveIt(t *testing.T) {
 }
 
 func TestFaultsOfFramesAreRefusedWhereClientsUseTLS(t *testing.T) {
-	k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{Protocol: "SASL_SSL"})
+	k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{Protocol: "SASL_SSL"})
 	require.ErrorContains(t, k.Hold(KafkaRequests(0)).Apply(t.Context()), "frames inside TLS")
 	k.control.Protocol = "SASL_PLAINTEXT"
 	require.NoError(t, k.Hold(KafkaRequests(0)).Apply(t.Context()))
@@ -208,7 +209,7 @@ func TestSessionsEndOnceTheSettingAsksForIt(t *testing.T) {
 
 func TestFaultsOfSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 	with := func(mechanism string) *Kafka {
-		k := kafkaOn(fakeBroker(nil, "kafka", plan{}), &kafka.Cluster{})
+		k := kafkaOn(fakeBroker(nil, "kafka", lease.Plan{}), &kafka.Cluster{})
 		k.control.Security.Require(false, false, mechanism)
 		return k
 	}

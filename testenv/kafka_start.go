@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -26,53 +27,67 @@ import (
 // clusters of one test have different cluster IDs.
 func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.t.Helper()
-	spec.Version, spec.Image = e.pick("kafka", spec.Version, spec.Image, e.settings.Kafka)
+	k, err := e.holder.StartKafka(spec)
+	e.endIf(err)
+	e.watchCommits(k)
+	return k
+}
+
+func (h *holder) StartKafka(spec KafkaSpec) (*Kafka, error) {
+	h.Helper()
+	version, image, err := h.leases.Pick("kafka", spec.Version, spec.Image, h.Settings.Kafka)
+	if err != nil {
+		return nil, err
+	}
+	spec.Version, spec.Image = version, image
 	if spec.Brokers == 0 {
 		spec.Brokers = 1
 	}
-	k := newKafka(e)
+	k := newKafka(h)
 	k.control.Version = spec.Version
 	// An authorizer rejects the votes of other controllers until it has read the ACLs, for which it needs their quorum.
 	needsController := spec.Spares > 0 || spec.Authorizer && spec.Brokers > 1
 	k.control.Topology = kafka.Topology{
 		Brokers: spec.Brokers, Spares: spec.Spares, DedicatedController: spec.DedicatedController || needsController,
-		Ordinal: len(e.brokers), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
+		Ordinal: len(h.leases.All()), Config: spec.Config, BrokerConfig: spec.BrokerConfig,
 		HostNames: spec.HostNames, Authorizer: spec.Authorizer,
 	}
 	k.control.Security.Require(spec.Security.TLS, spec.Security.ClientCertificate, spec.Security.SASL)
 	k.control.Protocol = k.control.Security.Protocol(spec.Config)
 	p, err := k.plan(spec)
 	if err != nil {
-		e.endUnproven(evidence.NotStarted, "start kafka: %v", err)
+		return nil, evidence.Unproven(evidence.NotStarted, "start kafka: %v", err)
 	}
-	e.start(p)
+	if err := h.leases.Start(h.scheduler, p); err != nil {
+		return nil, err
+	}
 	k.openReference()
 	if spec.HostNames {
-		k.control.PublishNames(e.CloseAtEnd)
+		k.control.PublishNames(h.Scope.CloseAtEnd)
 	}
-	if e.c.Shares && !k.shared {
-		k.control.Inherited, _ = k.control.Partitions(e.ctx, "") // old brokers lack the request, and the faults that need the result
+	if h.Case.Shares && !k.nodes.IsShared() {
+		// Old brokers lack the request, and the faults that need the result.
+		k.control.Inherited, _ = k.control.Partitions(h.Scope.Context(), "")
 	}
-	return k
+	return k, nil
 }
 
 // newKafka returns a handle that has no cluster yet.
-func newKafka(e *Env) *Kafka {
+func newKafka(h *holder) *Kafka {
 	c := &kafka.Cluster{Wire: frames.New(), Security: new(kafka.Security)}
-	e.observe((*observed.Clients).WatchKafka, c.Wire)
-	if !e.ofSuite {
+	h.observe((*observed.Clients).WatchKafka, c.Wire)
+	if !h.Case.OfSuite {
 		c.Sessions = frames.WatchSessions(c.Wire)
 	}
-	return &Kafka{control: c, sent: new(sentRequests), other: new(otherAddresses)}
+	return &Kafka{Broker: &Broker{holder: h}, control: c, sent: new(sentRequests), other: new(otherAddresses)}
 }
 
 func (k *Kafka) openReference() {
 	k.control.Reference = &reference.Client{Brokers: k.control.AdminAddresses, Legacy: k.Before(0, 10)}
-	context.AfterFunc(k.env.ctx, k.control.Reference.Close)
-	k.watchCommits()
+	context.AfterFunc(k.nodes.Context(), k.control.Reference.Close)
 }
 
-func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
+func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 	bill, err := kafka.Jars(spec.Version)
 	topology := k.control.Topology
 	topology.Config = spec.Config
@@ -83,73 +98,74 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 		err = k.control.Security.Check(spec.Version, spec.Config)
 	}
 	if err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
 	bill.Image = kafka.Layout.In(spec.Image)
 	// Only the harness's own plaintext listener can be rewritten.
 	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
-	nodes, err := limited(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config,
+	nodes, err := lease.LimitData(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config,
 		"log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
-	return plan{
-		name:       "kafka",
-		version:    spec.Version,
-		image:      spec.Image,
-		secured:    k.control.Security.Any(),
-		concurrent: !custom && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
-		frames:     k.readableFrames,
-		newLinks:   k.newLinks,
-		usesLinks:  kafka.HasOneAddress(spec.Version),
-		setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
-		nodes:      nodes,
-		fits: func(runtime string) error {
+	return lease.Plan{
+		Name:       "kafka",
+		Version:    spec.Version,
+		Image:      spec.Image,
+		Secured:    k.control.Security.Any(),
+		Concurrent: !custom && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
+		Frames:     k.readableFrames,
+		NewLinks:   k.newLinks,
+		UsesLinks:  kafka.HasOneAddress(spec.Version),
+		Setting:    "BROKERFAULT_KAFKA=" + cmp.Or(spec.Image, spec.Version),
+		Nodes:      nodes,
+		Fits: func(runtime string) error {
 			if runtime == "container" && spec.Brokers > 1 && kafka.HasOneAddress(spec.Version) {
 				return errors.New("before 0.10.2 a broker has one address for clients and brokers alike, " +
 					"and other containers cannot reach it: use one broker, or set BROKERFAULT_BACKEND=process")
 			}
 			return nil
 		},
-		spec:    []any{spec, topology.Ordinal},
-		secrets: k.control.Security,
-		attach: func(b *Broker) {
-			k.Broker, k.control.Target = b, target{view{b}}
-			k.control.Security = b.secrets.(*kafka.Security)
+		Spec:    []any{spec, topology.Ordinal},
+		Secrets: k.control.Security,
+		Bind: func(whole *lease.Selection) {
+			k.bind(whole)
+			k.control.Target = whole
+			k.control.Security = whole.Secrets().(*kafka.Security)
 			for id := spec.Brokers + 1; id <= topology.Size(); id++ {
-				b.state.setAbsent(kafka.NodeName(id), true)
+				whole.SetAbsent(kafka.NodeName(id), true)
 			}
 		},
-		ready:   k.control.Ready,
-		warm:    k.control.AssignsProducerIDs,
-		settled: k.control.Settled,
-		before: func(node string) Probe {
+		Ready:   k.control.Ready,
+		Warm:    k.control.AssignsProducerIDs,
+		Settled: k.control.Settled,
+		Before: func(node string) Probe {
 			id, isBroker := kafka.BrokerID(node)
 			if !isBroker || !kafka.HasZooKeeper(spec.Version) {
 				return nil
 			}
 			return func(ctx context.Context) error { return k.control.Unregistered(ctx, id) }
 		},
-		with: func(c Change) (plan, error) {
+		With: func(c lease.Change) (lease.Plan, error) {
 			next := spec
-			next.Config = c.on(spec.Config)
+			next.Config = c.On(spec.Config)
 			if c.Version != "" {
 				next.Version, next.Image = c.Version, c.Image
 			}
 			return k.plan(next)
 		},
-		standstill: k.control.LacksMajority,
-		rejection:  k.rejection,
-		step: func() map[string]string {
+		Standstill: k.control.LacksMajority,
+		Rejection:  k.rejection,
+		Step: func() map[string]string {
 			set := kafka.ProtocolOf(spec.Version)
 			maps.DeleteFunc(set, func(key, _ string) bool { _, own := spec.Config[key]; return own })
 			return set
 		},
-		verifyChange: verifiedBy(k.control.VerifyChange),
-		handshakes:   map[string]handshake{kafka.ClientPort: kafka.HandshakeOver(k.control.Security.Protocol(spec.Config))},
-		inspect:      k.inspect,
-		cache:        frames.NewCache(),
-		countErrors:  func() { k.control.Wire.CountErrors(frames.IsError) },
+		VerifyChange: k.control.VerifyChange,
+		Handshakes:   map[string]lease.Handshake{kafka.ClientPort: kafka.HandshakeOver(k.control.Security.Protocol(spec.Config))},
+		Inspect:      k.inspect,
+		Cache:        frames.NewCache(),
+		CountErrors:  func() { k.control.Wire.CountErrors(frames.IsError) },
 	}, nil
 }
 
@@ -157,9 +173,9 @@ func (k *Kafka) plan(spec KafkaSpec) (plan, error) {
 // versions, frame faults, the cache of lookups and the rewriting of addresses.
 // Only private links terminate TLS, because they have to rewrite.
 func (k *Kafka) inspect(_ string, l *link.Link) {
-	layers := rewrite.Responses(k.lease.plan.cache.Behind(k.control.Wire.Inspect), rewrite.Kafka(k.routes()))
+	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(k.control.Wire.Inspect), rewrite.Kafka(k.nodes.Routes()))
 	layers = k.sent.at(l).Watch(layers)
-	if k.control.TerminatesTLS = k.shared && k.control.Protocol.TLS(); k.control.TerminatesTLS {
+	if k.control.TerminatesTLS = k.nodes.IsShared() && k.control.Protocol.TLS(); k.control.TerminatesTLS {
 		asBroker, asClient := k.control.Security.LinkTLS()
 		layers = rewrite.TLS(layers, asBroker, asClient)
 	}
@@ -193,17 +209,17 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 	if kafka.HasOneAddress(k.control.Version) {
 		return "" // The harness's own requests would pass through the links.
 	}
-	upgraded := k.upgraded()
+	upgraded := k.nodes.Upgraded()
 	for _, id := range k.control.Running() {
 		found := ""
 		if k.control.Opaque() {
 			found = k.loggedRejection(id, times)
 		} else {
-			limited, cancel := context.WithTimeout(ctx, k.env.scaled(versionsLimit))
-			accepted, err := kafka.AcceptedVersions(limited, k.control.Admin(id), cmp.Or(upgraded.release, k.control.Version))
+			limited, cancel := context.WithTimeout(ctx, k.nodes.Scaled(versionsLimit))
+			accepted, err := kafka.AcceptedVersions(limited, k.control.Admin(id), cmp.Or(upgraded.Release, k.control.Version))
 			cancel()
 			if err == nil {
-				found = k.sent.at(k.control.Link(id)).Unsupported(accepted, upgraded.at, times)
+				found = k.sent.at(k.control.Link(id)).Unsupported(accepted, upgraded.At, times)
 			}
 		}
 		if found != "" {
@@ -216,9 +232,9 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 // loggedRejection is for links that see only TLS. Their cluster is not shared, so the log is about this test's clients.
 // One entry may be that of a client that has chosen another version since.
 func (k *Kafka) loggedRejection(id, times int) string {
-	node := k.part(kafka.NodeName(id)).nodes[0]
-	log, _ := logfile.ReadFrom(node.LogFile(), k.logFrom[node.Name()]) // Without a log there is no evidence.
-	if found := kafka.LoggedRejection.FindAllString(log, -1); len(found) >= max(times, rejectionRepeats) {
+	node := k.part(kafka.NodeName(id)).nodes.Processes()[0]
+	log, _ := logfile.ReadFrom(node.LogFile(), k.nodes.LogFrom(node)) // Without a log there is no evidence.
+	if found := kafka.LoggedRejection.FindAllString(log, -1); len(found) >= max(times, lease.RejectionRepeats) {
 		return "the broker logs " + found[len(found)-1]
 	}
 	return ""

@@ -14,11 +14,12 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // kafkaOn returns the handle of a cluster that has not been started. b may be nil.
 func kafkaOn(b *Broker, c *kafka.Cluster) *Kafka {
-	c.Target, c.Wire, c.Security = target{view{b}}, frames.New(), new(kafka.Security)
+	c.Target, c.Wire, c.Security = b.selection(), frames.New(), new(kafka.Security)
 	return &Kafka{Broker: b, control: c}
 }
 
@@ -58,7 +59,7 @@ func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 		fault := e.Inject(k.Pause())
 		time.Sleep(4500 * time.Millisecond) // longer than the broker's session with the controller
 		fault.Heal()
-		e.Within("it can be handed on", 20*time.Second, k.Broker.plan.settled)
+		e.Within("it can be handed on", 20*time.Second, k.nodes.Plan().Settled)
 		topic := kafka.Topic{Name: e.UniqueName("orders"), Partitions: 1, Replicas: 1}
 		require.NoError(t, kafka.CreateTopic(t.Context(), k.control.AnyAdmin(), k.control.Version, topic))
 	}
@@ -89,11 +90,12 @@ func TestOneOfTwoBrokersIsNoMajority(t *testing.T) {
 		"one of two with a ZooKeeper": {"2.4.1", 2, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := kafkaOn(fakeBroker(nil, "kafka", plan{}),
+			b := fakeBroker(nil, "kafka", lease.Plan{}, idleNodes("kafka-1", "kafka-2")...)
+			k := kafkaOn(b,
 				&kafka.Cluster{Version: test.version, Topology: kafka.Topology{Brokers: test.brokers}})
 			require.Empty(t, k.control.LacksMajority())
 			for id := 1; id <= test.down; id++ {
-				k.state.markDown(kafka.NodeName(id))
+				require.NoError(t, k.part(kafka.NodeName(id)).nodes.Kill(t.Context()))
 			}
 			require.Equal(t, test.stands, k.control.LacksMajority() != "", k.control.LacksMajority())
 		})

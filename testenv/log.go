@@ -42,20 +42,7 @@ func (l *Log) String() string {
 // CountLogLines registers texts to be counted in a log of a client when the test
 // ends or fails: from the name of the count to the text.
 func (e *Env) CountLogLines(log string, texts map[string]string) {
-	e.counted = append(e.counted, counted{log, texts})
-}
-
-type counted struct {
-	log   string
-	texts map[string]string
-}
-
-func (e *Env) logCounts() map[string]int {
-	all := map[string]int{}
-	for _, c := range e.counted {
-		for name, text := range c.texts {
-			all[name] = e.Log(c.log).Count(text)
-		}
+	for name, text := range texts {
+		e.record.CountLater(name, func() int { return e.Log(log).Count(text) })
 	}
-	return all
 }

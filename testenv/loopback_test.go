@@ -22,11 +22,11 @@ import (
 )
 
 // requireLoopbackOnly looks at what the broker listens on. Its wide addresses are left out.
-func requireLoopbackOnly(t *testing.T, place string, s subject) {
+func requireLoopbackOnly(t *testing.T, place string, s runningBroker) {
 	t.Helper()
 	if place == "container" {
 		containers := containersOf(t, s.broker)
-		require.Len(t, containers, len(s.broker.nodes))
+		require.Len(t, containers, len(s.broker.nodes.Processes()))
 		for _, c := range containers {
 			for _, p := range c.Ports {
 				if p.PublicPort != 0 {
@@ -40,7 +40,7 @@ func requireLoopbackOnly(t *testing.T, place string, s subject) {
 		t.Skip("there is no /proc/net here")
 	}
 	pids := processesOf(t, s.broker)
-	require.Len(t, pids, len(s.broker.nodes))
+	require.Len(t, pids, len(s.broker.nodes.Processes()))
 	for _, pid := range pids {
 		listening := listeners(t, pid)
 		require.NotEmpty(t, listening)
@@ -59,7 +59,7 @@ func processesOf(t *testing.T, b *Broker) []int {
 	var found []int
 	for _, pid := range sessionProcesses(t) {
 		output, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "fd", "1")) // it may have ended
-		if slices.ContainsFunc(b.nodes, func(n brokerruntime.Node) bool { return n.LogFile() == output }) {
+		if slices.ContainsFunc(b.nodes.Processes(), func(n brokerruntime.Node) bool { return n.LogFile() == output }) {
 			found = append(found, pid)
 		}
 	}
@@ -70,8 +70,8 @@ func processesOf(t *testing.T, b *Broker) []int {
 func containersOf(t *testing.T, b *Broker) []container.Summary {
 	t.Helper()
 	published := map[string]bool{}
-	for _, n := range b.nodes {
-		for _, port := range b.ports(n.Name()) {
+	for _, n := range b.nodes.Processes() {
+		for _, port := range b.nodes.Plan().Node(n.Name()).Ports {
 			if address, err := n.Address(port.Name); err == nil {
 				_, number, err := net.SplitHostPort(address)
 				require.NoError(t, err)

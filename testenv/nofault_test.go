@@ -41,7 +41,7 @@ func TestCaseWithoutAFaultIsJudged(t *testing.T) {
 				e := New(tb, Case{NoFault: true, About: c.about})
 				if c.ready != nil {
 					withFake(e, &fakeNode{log: filepath.Join(t.TempDir(), "kafka-1.log")})
-					e.brokers[0].ready = c.ready
+					e.leases.All()[0].Plan().Ready = c.ready
 				}
 				c.run(e)
 			})

@@ -30,7 +30,7 @@ func requireOwnFiles(t *testing.T, place string, b *Broker) {
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
 	pids := processesOf(t, b)
-	require.Len(t, pids, len(b.nodes))
+	require.Len(t, pids, len(b.nodes.Processes()))
 	for _, pid := range pids {
 		text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "maps"))
 		require.NoError(t, err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
@@ -78,7 +79,7 @@ func (p *Pulsar) ServiceURL() string {
 
 func (p *Pulsar) addresses() (all []string) {
 	if p.isAttached() {
-		for _, n := range p.attached.Nodes() {
+		for _, n := range p.nodes.Attached().Nodes() {
 			if !n.HasLeft() {
 				all = append(all, n.Link.Address())
 			}
@@ -86,10 +87,10 @@ func (p *Pulsar) addresses() (all []string) {
 		return all
 	}
 	if p.topology.Proxy {
-		return []string{p.links[pulsar.Proxy+"/"+pulsar.BinaryPort].Address()}
+		return []string{p.nodes.Links()[pulsar.Proxy+"/"+pulsar.BinaryPort].Address()}
 	}
 	for id := 1; id <= max(1, p.topology.Brokers); id++ {
-		all = append(all, p.links[p.topology.BrokerName(id)+"/"+pulsar.BinaryPort].Address())
+		all = append(all, p.nodes.Links()[p.topology.BrokerName(id)+"/"+pulsar.BinaryPort].Address())
 	}
 	return all
 }
@@ -98,17 +99,17 @@ func (p *Pulsar) addresses() (all []string) {
 func (p *Pulsar) opaque() bool { return p.security.TLS && !p.terminatesTLS }
 
 func (p *Pulsar) control() pulsar.Cluster {
-	return pulsar.Cluster{Target: target{view{p.Broker}}, Topology: p.topology, Security: p.security}
+	return pulsar.Cluster{Target: p.selection(), Topology: p.topology, Security: p.security}
 }
 
 // Admin calls the broker's admin interface, bypassing the link. body and response may be nil;
 // both are JSON. A status other than 2xx is an error with the broker's message. In a cluster,
 // the call goes to a running broker and follows its redirects.
 func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
-	ctx, cancel := context.WithTimeout(ctx, p.env.scaled(pulsar.AdminLimit))
+	ctx, cancel := context.WithTimeout(ctx, p.nodes.Scaled(pulsar.AdminLimit))
 	defer cancel()
 	if p.isAttached() {
-		return p.attached.PulsarAdmin(ctx, method, path, body, response)
+		return p.nodes.Attached().PulsarAdmin(ctx, method, path, body, response)
 	}
 	return p.control().Admin(ctx, method, path, body, response)
 }
@@ -209,9 +210,9 @@ func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
 // Proxy returns the proxy of [PulsarSpec.Proxy], with faults that hit it alone. All network faults and faults of
 // single frames apply between clients and proxy. [Pulsar.Node] has the faults of a broker's process behind it.
 func (p *Pulsar) Proxy() *Broker {
-	p.env.t.Helper()
+	p.holder.Helper()
 	if !p.topology.Proxy {
-		p.env.endUnproven(evidence.BadScenario, "there is no proxy: set PulsarSpec.Proxy")
+		p.holder.endUnproven(evidence.BadScenario, "there is no proxy: set PulsarSpec.Proxy")
 	}
 	return p.part(pulsar.Proxy)
 }
@@ -221,9 +222,9 @@ func (p *Pulsar) Bypass(address string) (string, error) {
 	if !p.topology.Proxy {
 		return p.Broker.Bypass(address)
 	}
-	for _, id := range p.running(max(1, p.topology.Brokers), p.topology.BrokerName) {
+	for _, id := range broker.Running(p.nodes, max(1, p.topology.Brokers), p.topology.BrokerName) {
 		name := p.topology.BrokerName(id)
-		direct, err := p.pastLink(name, pulsar.BinaryPort)
+		direct, err := p.nodes.Direct(name, pulsar.BinaryPort)
 		if address == p.addresses()[0] || address == direct || strings.HasPrefix(address, name+":") {
 			return direct, err
 		}

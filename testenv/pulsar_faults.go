@@ -17,7 +17,7 @@ import (
 // asked for it, which is the proof: a topic that nobody uses is rejected.
 func (p *Pulsar) Unload(topic string) Fault {
 	p.requireOwn("Unload")
-	return Fault{Name: topic + " is unloaded" + p.suffix, causesErrors: !p.opaque()}.with(p.control().Unload(topic))
+	return Fault{Name: topic + " is unloaded" + p.nodes.Suffix(), causesErrors: !p.opaque()}.with(p.control().Unload(topic))
 }
 
 // MoveTopic is a one-shot fault: a topic without partitions, or one partition, moves to another broker, as
@@ -25,7 +25,7 @@ func (p *Pulsar) Unload(topic string) Fault {
 // returns the new owner.
 func (p *Pulsar) MoveTopic(topic string) Fault {
 	p.requireOwn("MoveTopic")
-	f := Fault{Name: topic + " moves to another broker" + p.suffix, causesErrors: !p.opaque(), BitesWithin: time.Minute}
+	f := Fault{Name: topic + " moves to another broker" + p.nodes.Suffix(), causesErrors: !p.opaque(), BitesWithin: time.Minute}
 	return f.with(p.control().MoveTopic(topic))
 }
 
@@ -152,8 +152,8 @@ func (p *Pulsar) FailTopic(c PulsarCommands, code, topic string) Fault {
 func (p *Pulsar) Count(c PulsarCommands) int {
 	m, err := pulsar.Commands(c).Match(false)
 	if err != nil {
-		p.env.t.Helper()
-		p.env.endUnproven(evidence.BadScenario, "count commands: %v", err)
+		p.holder.Helper()
+		p.holder.endUnproven(evidence.BadScenario, "count commands: %v", err)
 	}
 	return int(p.wire.Seen(m.Type, m.Direction))
 }
@@ -164,7 +164,7 @@ func (p *Pulsar) Topics(command string) []string { return p.topics.Of(command) }
 
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
 	match := func(context.Context) (framing.Match, error) { return pulsar.Commands(c).Match(p.opaque()) }
-	return Fault{Name: frameName(c, c.Nth, become) + p.suffix, ofLinks: true}.with(fault.OnFrames(p.wire, match, become, action))
+	return Fault{Name: frameName(c, c.Nth, become) + p.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(p.wire, match, become, action))
 }
 
 // String says it in words: "SEND_RECEIPT 2 from the broker".

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
@@ -44,7 +45,7 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 }
 
 func TestFaultsOfPulsarSecretsAreRefusedWhereThereAreNone(t *testing.T) {
-	p := &Pulsar{Broker: fakeBroker(nil, "pulsar", plan{})}
+	p := &Pulsar{Broker: fakeBroker(nil, "pulsar", lease.Plan{})}
 	_, err := p.plan(PulsarSpec{Version: "3.0.2"})
 	require.NoError(t, err)
 	for want, faults := range map[string][]Fault{
@@ -75,7 +76,7 @@ func (p *Pulsar) exchange(commands ...byte) (up, down int) {
 }
 
 func unsecured() *Pulsar {
-	return &Pulsar{Broker: &Broker{lease: new(lease)}, wire: frames.New(), security: pulsar.NewSecurity(false, false)}
+	return &Pulsar{Broker: fakeBroker(nil, "", lease.Plan{}), wire: frames.New(), security: pulsar.NewSecurity(false, false)}
 }
 
 func TestCommandFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -24,106 +25,122 @@ import (
 // with the verdict environment and the reason.
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
-	spec.Version, spec.Image = e.pick("pulsar", spec.Version, spec.Image, e.settings.Pulsar)
-	p := newPulsar(e)
+	p, err := e.holder.StartPulsar(spec)
+	e.endIf(err)
+	return p
+}
+
+func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
+	h.Helper()
+	version, image, err := h.leases.Pick("pulsar", spec.Version, spec.Image, h.Settings.Pulsar)
+	if err != nil {
+		return nil, err
+	}
+	spec.Version, spec.Image = version, image
+	p := newPulsar(h)
 	plan, err := p.plan(spec)
 	if err != nil {
-		e.endUnproven(evidence.NotStarted, "start pulsar: %v", err)
+		return nil, evidence.Unproven(evidence.NotStarted, "start pulsar: %v", err)
 	}
 	p.version = spec.Version
 	if spec.Proxy {
-		e.attr("proxy_version", cmp.Or(plan.node(pulsar.Proxy).Bill.Version, spec.Version))
+		h.leases.Attr("proxy_version", cmp.Or(plan.Node(pulsar.Proxy).Bill.Version, spec.Version))
 	}
-	e.start(plan)
-	return p
+	if err := h.leases.Start(h.scheduler, plan); err != nil {
+		return nil, err
+	}
+	return p, nil
 }
 
 // newPulsar returns a handle that has no cluster yet.
-func newPulsar(e *Env) *Pulsar {
-	p := &Pulsar{wire: frames.New(), topics: new(frames.Topics)}
+func newPulsar(h *holder) *Pulsar {
+	p := &Pulsar{Broker: &Broker{holder: h}, wire: frames.New(), topics: new(frames.Topics)}
 	p.topics.Watch(p.wire)
-	e.observe((*observed.Clients).WatchPulsar, p.wire)
+	h.observe((*observed.Clients).WatchPulsar, p.wire)
 	return p
 }
 
-func (p *Pulsar) plan(spec PulsarSpec) (plan, error) {
+func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 	bill, err := pulsar.Jars(spec.Version)
 	if err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
 	bill.Image = pulsar.Layout.In(spec.Image)
 	if p.security == nil {
 		p.security = pulsar.NewSecurity(spec.Security.TLS, spec.Security.Tokens)
 	}
 	if p.topology, err = pulsar.NewTopology(spec.Brokers, spec.Bookies, spec.Config); err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
 	p.topology.Proxy = spec.Proxy
 	nodes := p.topology.Nodes(bill, p.security, spec.Config)
 	switch {
 	case spec.Proxy && spec.Security.TLS:
-		return plan{}, errors.New("a Pulsar proxy cannot be combined with TLS: unset PulsarSpec.Proxy or Security.TLS")
+		return lease.Plan{}, errors.New("a Pulsar proxy cannot be combined with TLS: unset PulsarSpec.Proxy or Security.TLS")
 	case spec.Proxy:
 		proxyBill, err := pulsar.ProxyJars(bill, spec.ProxyVersion)
 		if err != nil {
-			return plan{}, err
+			return lease.Plan{}, err
 		}
 		nodes = p.topology.ProxiedNodes(bill, proxyBill, p.security, spec.Config, spec.ProxyConfig)
 	case len(spec.ProxyConfig) > 0, spec.ProxyVersion != "":
-		return plan{}, errors.New("ProxyConfig and ProxyVersion have no effect without a proxy: set PulsarSpec.Proxy")
+		return lease.Plan{}, errors.New("ProxyConfig and ProxyVersion have no effect without a proxy: set PulsarSpec.Proxy")
 	}
-	nodes, err = limited(nodes, spec.DataLimit, spec.Config,
+	nodes, err = lease.LimitData(nodes, spec.DataLimit, spec.Config,
 		"journalDirectory", "journalDirectories", "ledgerDirectories", "indexDirectories", "metadataStoreUrl")
 	if err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
-	return plan{
-		frames:     func() *framing.Rules { return p.wire },
-		newLinks:   p.newLinks,
-		usesLinks:  spec.Brokers > 0,
-		name:       "pulsar",
-		concurrent: true,
-		secured:    spec.Security.TLS || spec.Security.Tokens,
-		version:    spec.Version,
-		image:      spec.Image,
-		setting:    "BROKERFAULT_PULSAR=" + cmp.Or(spec.Image, spec.Version),
-		nodes:      nodes,
-		spec:       spec,
-		secrets:    p.security,
-		attach:     func(b *Broker) { p.Broker, p.security = b, b.secrets.(*pulsar.Security) },
-		ready: func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, p.env.scaled(pulsar.AdminLimit))
+	return lease.Plan{
+		Frames:     func() *framing.Rules { return p.wire },
+		NewLinks:   p.newLinks,
+		UsesLinks:  spec.Brokers > 0,
+		Name:       "pulsar",
+		Concurrent: true,
+		Secured:    spec.Security.TLS || spec.Security.Tokens,
+		Version:    spec.Version,
+		Image:      spec.Image,
+		Setting:    "BROKERFAULT_PULSAR=" + cmp.Or(spec.Image, spec.Version),
+		Nodes:      nodes,
+		Spec:       spec,
+		Secrets:    p.security,
+		Bind: func(whole *lease.Selection) {
+			p.bind(whole)
+			p.security = whole.Secrets().(*pulsar.Security)
+		},
+		Ready: func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, p.nodes.Scaled(pulsar.AdminLimit))
 			defer cancel()
 			return p.control().Ready(ctx)
 		},
-		warm:   func(ctx context.Context) error { return p.control().Initialize(ctx, pulsar.ClusterName(spec.Config)) },
-		before: func(node string) Probe { return p.control().Before(node) },
-		with: func(c Change) (plan, error) {
+		Warm:   func(ctx context.Context) error { return p.control().Initialize(ctx, pulsar.ClusterName(spec.Config)) },
+		Before: func(node string) Probe { return p.control().Before(node) },
+		With: func(c lease.Change) (lease.Plan, error) {
 			next := spec
-			next.Config = c.on(spec.Config)
+			next.Config = c.On(spec.Config)
 			if c.Version != "" {
 				next.Version, next.Image = c.Version, c.Image
 			}
 			return p.plan(next)
 		},
-		verifyChange: verifiedBy(func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
+		VerifyChange: func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
 			return p.control().VerifyChange(ctx, nodes, c)
-		}),
-		handshakes: map[string]handshake{
+		},
+		Handshakes: map[string]lease.Handshake{
 			pulsar.StoragePort: pulsar.BookieHandshake,
 			pulsar.ZooKeeper:   zookeeper.Handshake,
 			pulsar.BinaryPort:  func(conn net.Conn) error { return p.security.Handshake(conn) },
 		},
-		inspect:     p.inspect,
-		cache:       frames.NewCache(),
-		countErrors: func() { p.wire.CountErrors(frames.IsError) },
+		Inspect:     p.inspect,
+		Cache:       frames.NewCache(),
+		CountErrors: func() { p.wire.CountErrors(frames.IsError) },
 	}, nil
 }
 
 // inspect installs frame faults, the cache of lookups and the rewriting of addresses. Only private links terminate TLS.
 func (p *Pulsar) inspect(_ string, l *link.Link) {
-	layers := rewrite.Responses(p.lease.plan.cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.routes()))
-	if p.terminatesTLS = p.shared && p.security.TLS; p.terminatesTLS {
+	layers := rewrite.Responses(p.nodes.Plan().Cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.nodes.Routes()))
+	if p.terminatesTLS = p.nodes.IsShared() && p.security.TLS; p.terminatesTLS {
 		layers = rewrite.TLS(layers, p.security.ServerTLS(), p.security.TLSConfig())
 	}
 	l.Inspect(layers)

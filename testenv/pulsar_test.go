@@ -63,7 +63,7 @@ func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) 
 	e.Inject(p.ResetConnections())
 	for range 40 {
 		time.Sleep(50 * time.Millisecond) // most are back by then
-		for _, l := range p.links {
+		for _, l := range p.nodes.Links() {
 			l.Reset()
 		}
 	}

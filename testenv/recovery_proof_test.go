@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
@@ -35,7 +36,7 @@ func afterCut(t *testing.T, strict bool, end func(e *Env, cut *Injected, call Pr
 		e.faults.Strict = strict
 		b := echoBroker(t, e, "one")
 		connected(t, b, "one")
-		end(e, e.Inject(b.Cut()), roundTrip(b.links["one/client"]))
+		end(e, e.Inject(b.Cut()), roundTrip(b.nodes.Links()["one/client"]))
 	})
 	return d
 }
@@ -56,11 +57,11 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 		"no traffic": {func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }, lifecycle.Unproven, lifecycle.Warns},
 		"the traffic of a witness": {func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
-			e.ask(&witness{probe: call})
+			e.judge.Ask(&judge.Witness{Probe: call})
 		}, lifecycle.Unproven, lifecycle.Warns},
 		"traffic only after the next fault": {func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
-			e.Inject(e.brokers[0].Cut()).Heal()
+			e.Inject(firstBroker(e).Cut()).Heal()
 			e.Recovers("it works", time.Minute, call)
 		}, lifecycle.Unproven, lifecycle.Passes},
 	} {
@@ -92,7 +93,7 @@ func TestControlKeepsTheBrokerFromTheClientAfterTheLastFault(t *testing.T) {
 	d := afterCut(t, true, func(e *Env, cut *Injected, call Probe) {
 		cut.Heal()
 		e.Recovers("it works after the first", time.Minute, call)
-		e.Inject(e.brokers[0].Cut()).Heal()
+		e.Inject(firstBroker(e).Cut()).Heal()
 		e.Recovers("it works after the last", time.Second, call)
 	})
 	d.requireVerdict(t, "not recovered")
@@ -116,7 +117,7 @@ func TestClientIsBlamedOnlyIfItCouldHaveSucceeded(t *testing.T) {
 			b := echoBroker(t, e, "one")
 			connected(t, b, "one")
 			e.Inject(tt.fault(b))
-			hooks.Of(e).WithWitness("the reference client works", isReady)
+			hooks.Of(e).Judge.WithWitness("the reference client works", isReady)
 			e.Check("it works", func(context.Context) error { return WithSymptom(Stall, errRejected) })
 		})
 		assert.Equal(t, tt.atFault, d.attrs["at_fault"], "%s: %s", name, d.text())

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
 // changeable is a node whose version and configuration can change, and which logs its version
@@ -53,13 +54,13 @@ func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, 
 	k := kafkaOn(nil, &kafka.Cluster{Version: "3.9.2", Topology: kafka.Topology{Brokers: 1}})
 	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
 	require.NoError(t, err)
-	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.nodes[0], says: says}
+	n := &changeable{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, is: p.Nodes[0], says: says}
 	require.NoError(t, n.say("Kafka version: 3.9.2 (x)\n"))
-	b := echoBroker(t, e, "kafka-1")
-	k.Broker, k.control.Target = b, target{view{b}}
-	b.plan, b.nodes, b.ready = p, []runtime.Node{n}, succeeds
-	b.plan.handshakes = map[string]handshake{kafka.ClientPort: echoes}
-	b.links["kafka-1/client"].Cut()
+	b := adopt(e.holder, "kafka", p, n)
+	addEcho(t, b, "kafka-1")
+	k.Broker, k.control.Target = b, b.nodes
+	b.nodes.Plan().Handshakes = map[string]lease.Handshake{kafka.ClientPort: echoes}
+	b.nodes.Links()["kafka-1/client"].Cut()
 	return b, n
 }
 
@@ -104,12 +105,12 @@ func TestRestartWithAsksAgainIfTheBrokerDoesNotAnswer(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
 		b, _ := changeableBroker(t, e, same)
-		verify, asked := b.plan.verifyChange, 0
-		b.plan.verifyChange = func(ctx context.Context, b *Broker, c Change, logs map[string]int64) error {
+		verify, asked := b.nodes.Plan().VerifyChange, 0
+		b.nodes.Plan().VerifyChange = func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
 			if asked++; asked == 1 {
 				return os.ErrDeadlineExceeded
 			}
-			return verify(ctx, b, c, logs)
+			return verify(ctx, nodes, c)
 		}
 		e.Inject(b.RestartWith(Change{Version: "4.4.0"}))
 		e.Recovers("it is there", time.Second, succeeds)
@@ -132,8 +133,8 @@ func TestRestartWithThatWasNotAppliedDoesNotBite(t *testing.T) {
 
 func TestRestartWithIsRefusedBeforeTheBrokerIsHurt(t *testing.T) {
 	for want, c := range map[string]Change{
-		"the change has neither a version nor settings: take Restart":                               {},
-		"kafka 3.9.2 consists of [kafka-1], and 2.8.2 of [zookeeper kafka-1]: it cannot go on with": {Version: "2.8.2"},
+		"the change has neither a version nor settings: use Restart":                                {},
+		"kafka 3.9.2 consists of [kafka-1], and 2.8.2 of [zookeeper kafka-1]: the new nodes cannot": {Version: "2.8.2"},
 		`"[3,4)" is not a plain version`:                                                            {Version: "[3,4)"},
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -154,9 +155,9 @@ func TestChangeSaysWhatItChangesAndLeavesTheSpecAlone(t *testing.T) {
 	c := Change{Version: "4.4.0", Config: map[string]string{"b": "2", "a": "1"}}
 	require.Equal(t, "version 4.4.0 and a=1 and b=2", c.String())
 	spec := map[string]string{"a": "0", "z": "26"}
-	require.Equal(t, map[string]string{"a": "1", "b": "2", "z": "26"}, c.on(spec))
+	require.Equal(t, map[string]string{"a": "1", "b": "2", "z": "26"}, lease.Change(c).On(spec))
 	require.Equal(t, map[string]string{"a": "0", "z": "26"}, spec)
-	require.Equal(t, map[string]string{"a": "1", "b": "2"}, c.on(nil))
+	require.Equal(t, map[string]string{"a": "1", "b": "2"}, lease.Change(c).On(nil))
 }
 
 func TestConfiguredNamesWhatIsNot(t *testing.T) {
@@ -181,15 +182,15 @@ func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{})
 				b, _ := changeableBroker(t, e, same)
-				other, with := broker.Node{Name: "kafka-2"}, b.plan.with
-				b.plan.nodes = append(b.plan.nodes, other)
-				b.plan.with = func(c Change) (plan, error) {
+				other, with := broker.Node{Name: "kafka-2"}, b.nodes.Plan().With
+				b.nodes.Plan().Nodes = append(b.nodes.Plan().Nodes, other)
+				b.nodes.Plan().With = func(c lease.Change) (lease.Plan, error) {
 					next, err := with(c)
-					next.nodes = append(next.nodes, other)
+					next.Nodes = append(next.Nodes, other)
 					return next, err
 				}
-				b.plan.settled = others.settled
-				b.plan.step = nil
+				b.nodes.Plan().Settled = others.settled
+				b.nodes.Plan().Step = nil
 				e.Inject(b.RestartWith(Change{Version: "4.4.0"}))
 				e.Recovers("it is there", time.Second, succeeds)
 			})

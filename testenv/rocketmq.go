@@ -106,10 +106,10 @@ func (r *RocketMQ) NameServerAddress() string {
 	return r.link(rocketmq.NameServer, rocketmq.NamesPort)
 }
 
-func (r *RocketMQ) link(node, port string) string { return r.links[node+"/"+port].Address() }
+func (r *RocketMQ) link(node, port string) string { return r.nodes.Links()[node+"/"+port].Address() }
 
 // Version returns the version of the broker: "5.5.1".
-func (r *RocketMQ) Version() string { return r.Broker.plan.version }
+func (r *RocketMQ) Version() string { return r.nodes.Plan().Version }
 
 // Proxy returns the gRPC proxy alone, or all proxies: what is done to it is not done to the broker.
 func (r *RocketMQ) Proxy() *Broker { return r.part(r.proxyNames()...) }
@@ -138,12 +138,12 @@ func (r *RocketMQ) Replica(id int) *Broker { return r.part(rocketmq.ReplicaName(
 
 // NodeAddress returns the host:port at which remoting clients reach the broker with this ID.
 func (r *RocketMQ) NodeAddress(id int) string {
-	return r.link(r.Node(id).nodes[0].Name(), rocketmq.RemotingPort)
+	return r.link(r.Node(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
 }
 
 // ReplicaAddress is like [RocketMQ.NodeAddress] for the broker's replica.
 func (r *RocketMQ) ReplicaAddress(id int) string {
-	return r.link(r.Replica(id).nodes[0].Name(), rocketmq.RemotingPort)
+	return r.link(r.Replica(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
 }
 
 // RocketMQTopic is a topic to create.

@@ -22,11 +22,11 @@ import (
 // route, so gRPC clients meet only a restart. It takes effect once the former address refuses connections.
 func (r *RocketMQ) MoveBroker(id int) Fault {
 	r.requireOwn("MoveBroker")
-	r.env.t.Helper()
+	r.holder.Helper()
 	node := r.Node(id)
-	choose := func() (fault.Nodes, error) { return target{view{node}}, nil }
-	keep := func(former *link.Link) { r.env.CloseAtEnd("a former address", func() { _ = former.Close() }) }
-	f := Fault{Name: "a new address for " + node.name, ofBroker: true, hits: node, BitesWithin: changeLimit}
+	choose := func() (fault.Nodes, error) { return node.nodes, nil }
+	keep := func(former *link.Link) { r.holder.Scope.CloseAtEnd("a former address", func() { _ = former.Close() }) }
+	f := Fault{Name: "a new address for " + node.nodes.Name(), ofBroker: true, hits: node, BitesWithin: changeLimit}
 	return f.with(fault.MoveAddresses(choose, keep, r.roundTrip))
 }
 
@@ -146,13 +146,13 @@ func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Acti
 		return f.invalid(become, errOnlyProxy)
 	}
 	match := func(context.Context) (framing.Match, error) { return rocketmq.Frames(f).Match() }
-	return Fault{Name: frameName(f, f.Nth, become) + r.suffix, ofLinks: true}.with(fault.OnFrames(r.wire, match, become, remoting))
+	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(r.wire, match, become, remoting))
 }
 
 // calls returns a fault of gRPC calls.
 func (r *RocketMQ) calls(f RocketMQFrames, become string, action rocketmq.CallAction) Fault {
 	intercepted := func() *rawgrpc.Relay { return cmp.Or(r.intercepted, new(Relay)).relay }
-	return Fault{Name: frameName(f, f.Nth, become) + r.suffix}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
+	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix()}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
 }
 
 // invalid returns a fault that cannot be applied.

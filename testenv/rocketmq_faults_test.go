@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
@@ -66,7 +67,7 @@ func remotingFrame(code, id, flag int) []byte {
 
 func TestRocketMQFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 	const pull, heartbeat = 11, 34
-	r := &RocketMQ{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "", lease.Plan{}), wire: frames.New()}
 	f := r.Drop(RocketMQResponses("PULL_MESSAGE").Only(2))
 	require.NoError(t, f.Heal(t.Context()), "also before it was applied")
 	require.NoError(t, f.Apply(t.Context()))
@@ -88,7 +89,7 @@ func TestRocketMQFrameFaultsBiteOnceTheyHaveActedAndHeal(t *testing.T) {
 }
 
 func TestRocketMQFrameFaultsSayWhatTheyDo(t *testing.T) {
-	r := &RocketMQ{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "", lease.Plan{}), wire: frames.New()}
 	for want, f := range map[string]Fault{
 		"SEND_MESSAGE requests are held":               r.Hold(RocketMQRequests("SEND_MESSAGE")),
 		"HEART_BEAT request 2 is lost":                 r.Lose(RocketMQRequests("HEART_BEAT").Only(2)),
@@ -100,14 +101,14 @@ func TestRocketMQFrameFaultsSayWhatTheyDo(t *testing.T) {
 }
 
 func TestRocketMQFrameFaultsRefuseWhatTheyCannotFind(t *testing.T) {
-	r := &RocketMQ{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "", lease.Plan{}), wire: frames.New()}
 	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL")).Apply(t.Context()),
 		`unknown RocketMQ request "PULL": remoting has ACK_MESSAGE, `)
 	require.ErrorContains(t, r.Hold(RocketMQRequests("PULL_MESSAGE").Only(-1)).Apply(t.Context()), "it cannot be negative")
 }
 
 func TestRocketMQRejectsFaultsThatNoBrokerCauses(t *testing.T) {
-	r := &RocketMQ{Broker: &Broker{lease: new(lease)}, wire: frames.New()}
+	r := &RocketMQ{Broker: fakeBroker(nil, "", lease.Plan{}), wire: frames.New()}
 	for want, f := range map[string]Fault{
 		"FLUSH_SLAVE_TIMEOUT] for responses": r.Fail(RocketMQResponses("SEND_MESSAGE"), "SYSTEM_BUSY"),
 		"UNAVAILABLE] for requests":          r.Fail(RocketMQRequests("SendMessage"), "HA_NOT_AVAILABLE"),

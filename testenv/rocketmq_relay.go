@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -86,7 +87,7 @@ func (r *RelayRule) Bites(ctx context.Context) error {
 // Relay opens a relay that lasts as long as the test. Clients connect to its Address, with or
 // without TLS, and the relay connects to the link.
 func (r *RocketMQ) Relay() *Relay {
-	r.env.t.Helper()
+	r.holder.Helper()
 	return r.openRelay(func() (string, error) { return r.Endpoint(), nil })
 }
 
@@ -97,20 +98,20 @@ func (r *RocketMQ) Relay() *Relay {
 // Network faults still hit the client's connections. But the relay hides the proxy's own
 // connections, so do not combine it with faults of the proxy's process.
 func (r *RocketMQ) Intercept() *Relay {
-	r.env.t.Helper()
+	r.holder.Helper()
 	if r.proxies > 1 {
-		r.env.endUnproven(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
+		r.holder.endUnproven(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
 	}
 	if r.intercepted == nil && r.isAttached() {
-		r.intercepted = newRelay(r.attached.Nodes()[0].Relay)
+		r.intercepted = newRelay(r.nodes.Attached().Nodes()[0].Relay)
 		r.intercepted.relay.Record()
 	}
 	if r.intercepted == nil {
-		proxy := func() (string, error) { return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort) }
-		relay, l := r.openRelay(proxy), r.links[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
+		proxy := func() (string, error) { return r.nodes.Direct(rocketmq.Proxy, rocketmq.GRPCPort) }
+		relay, l := r.openRelay(proxy), r.nodes.Links()[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
 		l.Forward(func() (string, error) { return relay.Address(), nil })
 		r.intercepted = relay
-		r.env.CloseAtEnd("the link to the relay", func() { l.Forward(proxy) }) // a later test may get this link
+		r.holder.Scope.CloseAtEnd("the link to the relay", func() { l.Forward(proxy) }) // a later test may get this link
 	}
 	return r.intercepted
 }
@@ -118,18 +119,18 @@ func (r *RocketMQ) Intercept() *Relay {
 // Bypass is [Broker.Bypass], and also bypasses the relay of [RocketMQ.Intercept].
 func (r *RocketMQ) Bypass(address string) (string, error) {
 	if address == r.Endpoint() {
-		return r.pastLink(rocketmq.Proxy, rocketmq.GRPCPort)
+		return r.nodes.Direct(rocketmq.Proxy, rocketmq.GRPCPort)
 	}
 	return r.Broker.Bypass(address)
 }
 
 func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
-	r.env.t.Helper()
+	r.holder.Helper()
 	relay, err := rawgrpc.Listen(target, rocketmq.Certificate(), rocketmq.Telemetry)
 	if err != nil {
-		r.env.endUnproven(evidence.NotStarted, "open a relay: %v", err)
+		r.holder.endUnproven(evidence.NotStarted, "open a relay: %v", err)
 	}
-	r.env.CloseAtEnd("the relay", func() { _ = relay.Close() })
+	r.holder.Scope.CloseAtEnd("the relay", func() { _ = relay.Close() })
 	return newRelay(relay)
 }
 
@@ -180,7 +181,7 @@ func (r *Relay) Fault(name string, rule *RelayRule, apply Probe) Fault {
 			return nil
 		},
 		Bites:  rule.Bites,
-		effect: func() string { return effectIf(rule.Touched() > 0, "had a call that the rule was applied to") },
+		effect: func() string { return fault.EffectIf(rule.Touched() > 0, "had a call that the rule was applied to") },
 	}
 	if apply != nil {
 		f = f.Then(apply)

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"os"
 	"sync"
-	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -25,63 +25,77 @@ import (
 // and the last log lines.
 func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
-	spec.pick(e)
+	r, err := e.holder.StartRocketMQ(spec)
+	e.endIf(err)
+	return r
+}
+
+func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
+	h.Helper()
+	if err := spec.pick(h); err != nil {
+		return nil, err
+	}
 	spec.Brokers, spec.Proxies = cmp.Or(spec.Brokers, 1), cmp.Or(spec.Proxies, 1)
-	r := &RocketMQ{
+	r := &RocketMQ{Broker: &Broker{holder: h},
 		brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated,
 		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(),
 	}
 	r.watchNames()
-	e.observe((*observed.Clients).WatchRocketMQ, r.wire)
+	h.observe((*observed.Clients).WatchRocketMQ, r.wire)
 	if spec.ACL {
 		r.users = rocketmq.NewUsers()
 	}
 	p, err := r.plan(spec)
 	if err != nil {
-		e.endUnproven(evidence.NotStarted, "start rocketmq: %v", err)
+		return nil, evidence.Unproven(evidence.NotStarted, "start rocketmq: %v", err)
 	}
-	p.fits = func(runtime string) error { warnIfExposed(e, runtime); return nil }
-	e.start(p)
+	p.Fits = func(runtime string) error { warnIfExposed(h, runtime); return nil }
+	if err := h.leases.Start(h.scheduler, p); err != nil {
+		return nil, err
+	}
 	if spec.Version != spec.BrokerVersion {
-		e.Note("name server and proxy are RocketMQ %s", spec.Version)
+		h.leases.Say("note", "name server and proxy are RocketMQ %s", spec.Version)
 	}
-	return r
+	return r, nil
 }
 
 // exposureWarning is printed once for each process.
 var exposureWarning sync.Once
 
 // warnIfExposed warns of the ports for which RocketMQ has no bind address.
-func warnIfExposed(e *Env, runtime string) {
+func warnIfExposed(h *holder, runtime string) {
 	const text = "warning: RocketMQ's proxy and replication ports listen on all interfaces in the process runtime; " +
 		"set BROKERFAULT_BACKEND=container to keep them on loopback"
 	if runtime != "process" {
 		return
 	}
-	e.Note("%s", text)
-	if !testing.Verbose() { // the log of a passing test is not shown
+	h.leases.Say("note", "%s", text)
+	if !h.isVerbose() { // the log of a passing test is not shown
 		exposureWarning.Do(func() { fmt.Fprintln(os.Stderr, text) })
 	}
 }
 
 // pick sets both versions, and the image if there is one, which has all parts in one version.
-func (s *RocketMQSpec) pick(e *Env) {
-	e.t.Helper()
-	version, image := e.pick("rocketmq", s.Version, s.Image, e.settings.RocketMQ)
+func (s *RocketMQSpec) pick(h *holder) error {
+	version, image, err := h.leases.Pick("rocketmq", s.Version, s.Image, h.Settings.RocketMQ)
+	if err != nil {
+		return err
+	}
 	if image == "" {
 		s.Version, s.BrokerVersion = s.versions(version)
-		return
+		return nil
 	}
 	if s.BrokerVersion != "" {
-		e.endUnproven(evidence.BadScenario,
+		return evidence.Unproven(evidence.BadScenario,
 			"start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
 			s.BrokerVersion, image)
 	}
 	s.Version, s.BrokerVersion, s.Image = version, version, image
+	return nil
 }
 
 // plan is that of a spec with both versions.
-func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
+func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	bill, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MostBrokers) {
 		err = fmt.Errorf("invalid number of brokers %d: want 1 to %d", spec.Brokers, rocketmq.MostBrokers)
@@ -95,42 +109,45 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 		}
 	}
 	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers)); err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
 	bill.Image = rocketmq.Layout.In(spec.Image)
 	topology := rocketmq.Topology{
 		Bill: bill, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated,
 		Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users,
 	}
-	nodes, err := limited(topology.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
+	nodes, err := lease.LimitData(topology.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
 	if err != nil {
-		return plan{}, err
+		return lease.Plan{}, err
 	}
 	var gateways []string
 	for id := 1; id <= spec.Proxies; id++ {
 		gateways = append(gateways, rocketmq.ProxyName(id)+"/"+rocketmq.GRPCPort)
 	}
-	return plan{
-		gateways:   gateways,
-		frames:     func() *framing.Rules { return r.wire },
-		newLinks:   r.newLinks,
-		usesLinks:  true,
-		name:       "rocketmq",
-		concurrent: true,
-		secured:    spec.ACL,
+	return lease.Plan{
+		Gateways:   gateways,
+		Frames:     func() *framing.Rules { return r.wire },
+		NewLinks:   r.newLinks,
+		UsesLinks:  true,
+		Name:       "rocketmq",
+		Concurrent: true,
+		Secured:    spec.ACL,
 		// The broker's own: what the suite's cases are about is its doing.
-		version: spec.BrokerVersion,
-		image:   spec.Image,
-		setting: "BROKERFAULT_ROCKETMQ=" + cmp.Or(spec.Image, rocketmq.Setting(spec.Version, spec.BrokerVersion)),
-		nodes:   nodes,
-		spec:    spec,
-		secrets: r.users,
-		attach:  func(b *Broker) { r.Broker, r.users = b, b.secrets.(rocketmq.Users) },
-		ready:   r.roundTrip,
-		before:  r.neededBy,
-		with: func(c Change) (plan, error) {
+		Version: spec.BrokerVersion,
+		Image:   spec.Image,
+		Setting: "BROKERFAULT_ROCKETMQ=" + cmp.Or(spec.Image, rocketmq.Setting(spec.Version, spec.BrokerVersion)),
+		Nodes:   nodes,
+		Spec:    spec,
+		Secrets: r.users,
+		Bind: func(whole *lease.Selection) {
+			r.bind(whole)
+			r.users = whole.Secrets().(rocketmq.Users)
+		},
+		Ready:  r.roundTrip,
+		Before: r.neededBy,
+		With: func(c lease.Change) (lease.Plan, error) {
 			next := spec
-			next.Config = c.on(spec.Config)
+			next.Config = c.On(spec.Config)
 			switch {
 			case c.Image != "":
 				next.Version, next.BrokerVersion, next.Image = c.Version, c.Version, c.Image
@@ -140,10 +157,10 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 			}
 			return r.plan(next)
 		},
-		verifyChange: verifiedBy(func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
+		VerifyChange: func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
 			return r.control().VerifyChange(ctx, nodes, c)
-		}),
-		inspect: func(port string, l *link.Link) {
+		},
+		Inspect: func(port string, l *link.Link) {
 			switch port {
 			case rocketmq.NamesPort:
 				r.route()
@@ -151,7 +168,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (plan, error) {
 				l.Inspect(r.wire.Inspect)
 			}
 		},
-		handshakes: map[string]handshake{
+		Handshakes: map[string]lease.Handshake{
 			rocketmq.NamesPort:    rocketmq.RemotingHandshake,
 			rocketmq.RemotingPort: rocketmq.RemotingHandshake,
 			rocketmq.GRPCPort:     rocketmq.ProxyHandshake,
@@ -169,9 +186,9 @@ func (s RocketMQSpec) versions(setting string) (version, brokerVersion string) {
 // route has the name server's link lead clients to the links of the brokers.
 func (r *RocketMQ) route() {
 	links := map[string]*link.Link{}
-	for _, n := range r.nodes {
+	for _, n := range r.nodes.Processes() {
 		if rocketmq.IsBroker(n.Name()) {
-			links[rocketmq.Advertised(n.Launch())] = r.links[n.Name()+"/"+rocketmq.RemotingPort]
+			links[rocketmq.Advertised(n.Launch())] = r.nodes.Links()[n.Name()+"/"+rocketmq.RemotingPort]
 		}
 	}
 	current := func() rocketmq.Routes {
@@ -181,7 +198,7 @@ func (r *RocketMQ) route() {
 		}
 		return routes
 	}
-	r.links[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(rocketmq.CurrentRoutes(current, r.wire.Inspect))
+	r.nodes.Links()[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(rocketmq.CurrentRoutes(current, r.wire.Inspect))
 }
 
 // neededBy is what must hold before a node can start: the proxy ends at once if no
@@ -195,7 +212,7 @@ func (r *RocketMQ) neededBy(node string) Probe {
 
 func (r *RocketMQ) control() rocketmq.Cluster {
 	return rocketmq.Cluster{
-		Target: target{view{r.Broker}}, Brokers: r.brokers, Proxies: r.proxies, Replicated: r.replicated, Login: r.users.Harness,
+		Target: r.selection(), Brokers: r.brokers, Proxies: r.proxies, Replicated: r.replicated, Login: r.users.Harness,
 	}
 }
 

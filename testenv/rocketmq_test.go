@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -39,10 +40,11 @@ func TestRocketMQVersions(t *testing.T) {
 }
 
 func TestNothingIsAskedOfBrokersThatAreDown(t *testing.T) {
-	r := &RocketMQ{Broker: fakeBroker(nil, "rocketmq", plan{}), brokers: 2, users: rocketmq.NewUsers()}
-	r.state.markDown("broker")
+	b := fakeBroker(nil, "rocketmq", lease.Plan{}, idleNodes("broker", "broker-2")...)
+	r := &RocketMQ{Broker: b, brokers: 2, users: rocketmq.NewUsers()}
+	require.NoError(t, r.part("broker").nodes.Kill(t.Context()))
 	require.ErrorContains(t, r.ChangeSecret().Apply(t.Context()), "1 of 2 brokers run")
-	r.state.markDown("broker-2")
+	require.NoError(t, r.part("broker-2").nodes.Kill(t.Context()))
 	require.ErrorContains(t, r.CreateGroup(t.Context(), RocketMQGroup{Name: "billing"}), "no broker runs")
 	require.ErrorContains(t, r.CreateTopic(t.Context(), RocketMQTopic{Name: "orders"}), "no broker runs")
 }
@@ -110,7 +112,7 @@ func (r *RocketMQ) leadsToLinks(ctx context.Context, topic string, ids ...int) e
 		return fmt.Errorf("the route of %q leads to %v, not to %v", topic, got, want)
 	}
 	for _, address := range got {
-		if err := handshakeAt(ctx, address, rocketmq.RemotingHandshake); err != nil {
+		if err := lease.HandshakeAt(ctx, address, rocketmq.RemotingHandshake); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -69,8 +71,8 @@ func firstByte(ctx context.Context, address string) error {
 // addresses are those of the links, in a fixed order.
 func addresses(b *Broker) []string {
 	var all []string
-	for _, name := range slices.Sorted(maps.Keys(b.links)) {
-		all = append(all, b.links[name].Address())
+	for _, name := range slices.Sorted(maps.Keys(b.nodes.Links())) {
+		all = append(all, b.nodes.Links()[name].Address())
 	}
 	return all
 }
@@ -78,7 +80,7 @@ func addresses(b *Broker) []string {
 func readLogs(t *testing.T, b *Broker) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, n := range b.nodes {
+	for _, n := range b.nodes.Processes() {
 		text, err := os.ReadFile(n.LogFile())
 		require.NoError(t, err)
 		all[n.Name()] = string(text)
@@ -110,7 +112,7 @@ func requireLinesOnce(t *testing.T, earlier, later map[string]string) {
 func requireStarts(t *testing.T, b *Broker, text func(node string) string, want int) {
 	t.Helper()
 	var timeline strings.Builder
-	_, err := b.env.timeline.WriteTo(&timeline)
+	_, err := hooks.Of(b.nodes).Record.Timeline().WriteTo(&timeline)
 	require.NoError(t, err)
 	for node, log := range readLogs(t, b) {
 		all := want + strings.Count(timeline.String(), node+" gave up its start")
@@ -150,7 +152,7 @@ func places(t *testing.T) []string {
 		return []string{"process", "container"}
 	}
 	requireRuntime(t)
-	r, err := runtimeOf(t.Context(), s)
+	r, err := lease.RuntimeOf(t.Context(), s)
 	require.NoError(t, err)
 	return []string{r.Name()}
 }

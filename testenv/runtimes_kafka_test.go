@@ -13,17 +13,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
-func startKafkaSubject(e *Env) subject {
+func startKafkaSubject(e *Env) runningBroker {
 	s := kafkaSubject(e, KafkaSpec{}, "Kafka Server started")
 	s.change = Change{Config: map[string]string{"log.retention.hours": "77"}}
-	if dist.Before(e.version, 4, 4) && !dist.Before(e.version, 3, 9) {
+	if dist.Before(e.leases.Version(), 4, 4) && !dist.Before(e.leases.Version(), 3, 9) {
 		s.change.Version = "4.4.0"
 	}
 	return s
 }
 
 // startOldKafkaSubject starts the oldest of all.
-func startOldKafkaSubject(e *Env) subject {
+func startOldKafkaSubject(e *Env) runningBroker {
 	s := kafkaSubject(e, KafkaSpec{Version: "0.8.2.1"}, "KafkaServer - [Kafka Server 1], started")
 	s.asClients = true
 	s.further = []step{
@@ -47,7 +47,7 @@ func startOldKafkaSubject(e *Env) subject {
 }
 
 // kafkaSubject stores the name of a topic, which a broker creates when it is asked for it.
-func kafkaSubject(e *Env, spec KafkaSpec, started string) subject {
+func kafkaSubject(e *Env, spec KafkaSpec, started string) runningBroker {
 	const topic = "conformance"
 	spec.Config = map[string]string{"auto.create.topics.enable": "true"}
 	k := e.StartKafka(spec)
@@ -56,7 +56,7 @@ func kafkaSubject(e *Env, spec KafkaSpec, started string) subject {
 		r.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(topic)}}
 		return kafka.RoundTrip(ctx, k.Addresses()[0], r)
 	}
-	return subject{
+	return runningBroker{
 		broker: k.Broker,
 		put: func(ctx context.Context) error {
 			answer, err := asksFor(ctx, topic)

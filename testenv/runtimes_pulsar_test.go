@@ -8,18 +8,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
-func startPulsarSubject(e *Env) subject {
+func startPulsarSubject(e *Env) runningBroker {
 	s := pulsarSubject(e, PulsarSpec{})
-	if dist.Before(e.version, 4, 2) && !dist.Before(e.version, 3) {
+	if dist.Before(e.leases.Version(), 4, 2) && !dist.Before(e.leases.Version(), 3) {
 		s.change.Version = "4.2.4"
 	}
 	return s
 }
 
-func pulsarSubject(e *Env, spec PulsarSpec) subject {
+func pulsarSubject(e *Env, spec PulsarSpec) runningBroker {
 	p := e.StartPulsar(spec)
 	const topic = "persistent://public/default/conformance"
-	return subject{
+	return runningBroker{
 		broker: p.Broker,
 		change: Change{Config: map[string]string{"backlogQuotaCheckIntervalInSeconds": "77"}},
 		put:    func(ctx context.Context) error { return p.CreateSubscription(ctx, topic, "reader") },

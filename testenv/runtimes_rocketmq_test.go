@@ -13,14 +13,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
-func startRocketMQSubject(e *Env) subject {
+func startRocketMQSubject(e *Env) runningBroker {
 	s, r := rocketMQSubject(e, RocketMQSpec{})
 	s.further = []step{
 		{"goes on with another version of the broker alone", func(t *testing.T) {
 			other := "5.5.0"
-			if e.version == other {
+			if e.leases.Version() == other {
 				other = "5.5.1"
 			}
 			e.Inject(r.BrokerNode().RestartWith(Change{Version: other}))
@@ -29,7 +30,7 @@ func startRocketMQSubject(e *Env) subject {
 			requireStarts(t, r.Proxy(), s.started, 3)
 		}},
 		{"has its proxy started again that gave up", func(t *testing.T) {
-			outlivesSlowNameServer(t, r)
+			outlivesSlowNameServer(t, e, r)
 			requireStarts(t, r.Proxy(), s.started, 4)
 			e.Recovers("what was stored is there", 30*time.Second, s.kept)
 		}},
@@ -37,13 +38,13 @@ func startRocketMQSubject(e *Env) subject {
 	return s
 }
 
-func rocketMQSubject(e *Env, spec RocketMQSpec) (subject, *RocketMQ) {
+func rocketMQSubject(e *Env, spec RocketMQSpec) (runningBroker, *RocketMQ) {
 	spec.Config = map[string]string{"timerFlushIntervalMs": "600000"}
 	r := e.StartRocketMQ(spec)
 	const topic = "conformance"
 	var wide []string
-	for _, n := range r.nodes {
-		for _, port := range r.ports(n.Name()) {
+	for _, n := range r.nodes.Processes() {
+		for _, port := range r.nodes.Plan().Node(n.Name()).Ports {
 			if !port.Everywhere {
 				continue
 			}
@@ -54,7 +55,7 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (subject, *RocketMQ) {
 			wide = append(wide, address)
 		}
 	}
-	return subject{
+	return runningBroker{
 		broker: r.Broker,
 		change: Change{Config: map[string]string{"fileReservedTime": "77"}},
 		put:    func(ctx context.Context) error { return r.CreateTopic(ctx, RocketMQTopic{Name: topic}) },
@@ -75,21 +76,21 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (subject, *RocketMQ) {
 }
 
 // outlivesSlowNameServer has the proxy start while the name server hangs, until it gives up.
-func outlivesSlowNameServer(t *testing.T, r *RocketMQ) {
+func outlivesSlowNameServer(t *testing.T, e *Env, r *RocketMQ) {
 	t.Helper()
-	e, proxy := r.env, r.Proxy()
-	gives := proxy.plan.node(rocketmq.Proxy).GivesUp
+	proxy := r.Proxy()
+	gives := proxy.nodes.Plan().Node(rocketmq.Proxy).GivesUp
 	// Else it is not started before the name server answers.
-	proxy.plan.before = nil
+	proxy.nodes.Plan().Before = nil
 	killed := e.Inject(proxy.Kill())
-	names := r.part(rocketmq.NameServer).nodes[0]
+	names := r.part(rocketmq.NameServer).nodes.Processes()[0]
 	require.NoError(t, names.Pause(e.Context()))
-	log := proxy.nodes[0].LogFile()
-	from := size(log)
+	log := proxy.nodes.Processes()[0].LogFile()
+	from := logfile.Size(log)
 	gaveUp := make(chan error, 1)
 	go func() {
 		_, err := poll.Until(e.Context(), poll.Options{Budget: time.Minute}, func(context.Context) error {
-			text, err := readFrom(log, from)
+			text, err := logfile.ReadFrom(log, from)
 			if err == nil && !strings.Contains(text, gives) {
 				err = errors.New("the proxy has not given up")
 			}

@@ -15,11 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// subject is a running broker with what the suite has to know of its kind.
-type subject struct {
+// runningBroker is a running broker with what the suite has to know of its kind.
+type runningBroker struct {
 	broker *Broker
 	// change is what it is restarted with; none is a plain restart.
 	change Change
@@ -46,12 +48,12 @@ type step struct {
 }
 
 // handshake returns a client's first round trip at every link.
-func (s subject) handshake(ctx context.Context) error {
-	return errors.Join(s.broker.handshakes(ctx)...)
+func (s runningBroker) handshake(ctx context.Context) error {
+	return errors.Join(s.broker.nodes.Handshakes(ctx)...)
 }
 
 // kinds are the brokers there are.
-var kinds = map[string]func(e *Env) subject{
+var kinds = map[string]func(e *Env) runningBroker{
 	"pulsar":               startPulsarSubject,
 	"kafka":                startKafkaSubject,
 	"kafka with zookeeper": startOldKafkaSubject,
@@ -117,7 +119,7 @@ func requirePlace(t *testing.T, place string) {
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
 	s.Runtime = cmp.Or(place, s.Runtime)
-	if _, err := runtimeOf(t.Context(), s); err != nil {
+	if _, err := lease.RuntimeOf(t.Context(), s); err != nil {
 		if s.Require {
 			t.Fatalf("BROKERFAULT_REQUIRE=1, but: %v", err)
 		}
@@ -127,7 +129,7 @@ func requirePlace(t *testing.T, place string) {
 
 // conforms returns the suite. Its steps share one broker and stand in an order, so
 // the first that fails ends it.
-func conforms(t *testing.T, place string, start func(*Env) subject) {
+func conforms(t *testing.T, place string, start func(*Env) runningBroker) {
 	e := New(t, Case{Name: "testenv/conformance", Claim: "a runtime does what scenarios rely on"})
 	s := start(e)
 	b := s.broker
@@ -196,17 +198,17 @@ func conforms(t *testing.T, place string, start func(*Env) subject) {
 				e.Inject(linkFaults[name](b)).Heal()
 				e.Recovers("a handshake succeeds", 5*time.Second, s.handshake)
 			}
-			at, err := b.linkPorts()
+			at, err := b.nodes.LinkPorts()
 			require.NoError(t, err)
 			for _, tt := range []struct {
 				fault func(*Broker) Fault
 				seen  func(net.Conn) error
 			}{
-				{(*Broker).ResetConnections, wasReset},
-				{(*Broker).CloseConnections, wasClosed},
-				{(*Broker).SilenceConnections, func(conn net.Conn) error { return at[0].swallowsAll(conn, 100*time.Millisecond) }},
+				{(*Broker).ResetConnections, lease.WasReset},
+				{(*Broker).CloseConnections, lease.WasClosed},
+				{(*Broker).SilenceConnections, func(conn net.Conn) error { return at[0].DropsAll(conn, 100*time.Millisecond) }},
 			} {
-				conn, err := at[0].connect(t.Context())
+				conn, err := at[0].Connect(t.Context())
 				require.NoError(t, err)
 				defer conn.Close()
 				hit := e.Inject(tt.fault(b))
@@ -216,8 +218,8 @@ func conforms(t *testing.T, place string, start func(*Env) subject) {
 			}
 		}},
 		{"tells its threads", func(t *testing.T) {
-			for _, n := range b.nodes {
-				text, err := dumpThreads(t.Context(), n)
+			for _, n := range b.nodes.Processes() {
+				text, err := record.DumpThreads(t.Context(), n)
 				require.NoError(t, err)
 				require.True(t, strings.HasPrefix(text, "Full thread dump"), text)
 			}

@@ -153,7 +153,7 @@ func measureStart(b *testing.B, start func(e *Env) *Broker, relaunch func(name s
 	go func() {
 		defer close(up) // also where it does not start
 		e := New(quiet, Case{Name: "testenv/start", Claim: "a broker starts"})
-		e.relaunch = relaunch
+		e.leases.Relaunch(relaunch)
 		began := time.Now()
 		start(e)
 		s.took = time.Since(began)

@@ -1,14 +1,8 @@
 package testenv
 
 import (
-	"context"
-	"errors"
-	"os"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/ledger"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 // Symptom is how a check failed. It is derived from the type of the probe's error: see
@@ -37,55 +31,4 @@ const (
 
 // WithSymptom marks a probe's error with a symptom, which replaces the derived one. It returns nil
 // if err is nil.
-func WithSymptom(s Symptom, err error) error {
-	if err == nil {
-		return nil
-	}
-	return &symptomError{err, s}
-}
-
-type symptomError struct {
-	error
-	symptom Symptom
-}
-
-func (e *symptomError) Unwrap() error { return e.error }
-
-// symptomsOf returns the symptoms of a failed wait, the worst first. There is at least one.
-// behind says that the reader which the wait examines is known to have stalled.
-func symptomsOf(err error, behind bool) []Symptom {
-	var marked *symptomError
-	var records *ledger.Error
-	expired := errors.As(err, new(*poll.NotWithin))
-	switch {
-	case errors.As(err, new(*panicking.Client)), errors.As(err, new(*poll.Panicked)):
-		return []Symptom{Panic}
-	case errors.As(err, &marked):
-		return []Symptom{marked.symptom}
-	case errors.As(err, &records):
-		return ledgerSymptoms(records, expired || behind)
-	case expired, errors.Is(err, poll.ErrHung), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return []Symptom{Stall}
-	}
-	return []Symptom{Violation}
-}
-
-// ledgerSymptoms counts unread records as a stall if the reader may be behind. Otherwise it is at
-// the end, so they are lost.
-func ledgerSymptoms(e *ledger.Error, behind bool) []Symptom {
-	counts := map[Symptom]int{Loss: len(e.Lost), Duplicates: len(e.Repeated), Order: len(e.Late), Phantom: len(e.NeverSent)}
-	if behind {
-		counts[Loss] -= e.Unread
-		counts[Stall] = e.Unread
-	}
-	var found []Symptom
-	for _, s := range evidence.Symptoms {
-		if counts[s] > 0 {
-			found = append(found, s)
-		}
-	}
-	if len(found) == 0 {
-		return []Symptom{Violation}
-	}
-	return found
-}
+func WithSymptom(s Symptom, err error) error { return judge.WithSymptom(s, err) }

@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
 )
 
 func TestTimelineForProgramsTellsEachWaitWithBudgetAndTime(t *testing.T) {
@@ -17,7 +19,7 @@ func TestTimelineForProgramsTellsEachWaitWithBudgetAndTime(t *testing.T) {
 	scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{Name: "cases/one"})
 		e.CloseAtEnd("the evidence", func() {
-			e.addTimeline(&evidence.Bundle{Dir: dir, Limit: time.Minute})
+			record.AddTimeline(&evidence.Bundle{Dir: dir, Limit: time.Minute}, e.record.Timeline())
 		})
 		e.Within("it sends before", 2*time.Second, succeeds)
 		e.Inject(harmless).Heal()
@@ -38,7 +40,7 @@ func TestTimelineForProgramsTellsEachWaitWithBudgetAndTime(t *testing.T) {
 			ended[e.Kind+" "+e.Wait.Name] = *e.Wait.TookMS
 		}
 	}
-	require.EqualValues(t, beforeFault*2000, begun["within it sends before"])
+	require.EqualValues(t, judge.BeforeFault*2000, begun["within it sends before"])
 	require.Equal(t, short.Milliseconds(), begun["recovers it sends"])
 	require.Contains(t, ended, "holds it sends before")
 	require.Contains(t, ended, "fault "+harmless.Name)

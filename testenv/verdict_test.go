@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 var errTimeout = errors.New("message send timeout")
@@ -138,7 +140,7 @@ func TestTimeBeforeTheWaitCounts(t *testing.T) {
 	})
 	require.True(t, d.Failed())
 	d.requireVerdict(t, "environment")
-	require.Contains(t, d.attrs["reason"], "the scenario spent the budget of 200ms")
+	require.Contains(t, d.attrs["reason"], "the budget of 200ms had expired")
 }
 
 // Until the fault nobody is judged, and a broker that has just started is slow on a busy machine.
@@ -310,7 +312,7 @@ func TestBrokerThatRunsOutOfMemoryIsTheEnvironmentsFaultAndSaysSo(t *testing.T) 
 		e.Inject(harmless).Heal()
 		e.Recovers("it sends", 5*time.Second, func(ctx context.Context) error {
 			require.NoError(t, n.say("INFO fine\nTerminating due to java.lang.OutOfMemoryError: Java heap space\n"))
-			e.brokers[0].exited("kafka-1", errors.New("exit status 3"))
+			e.leases.All()[0].NoteExit("kafka-1", errors.New("exit status 3"))
 			<-ctx.Done()
 			return ctx.Err()
 		})
@@ -398,7 +400,7 @@ func TestVersionIsThatOfAnyFunctionOrTypeOfTheClient(t *testing.T) {
 	require.Equal(t, want, Client{Symbol: require.Assertions{}}.Version())
 	require.Equal(t, want, Client{Symbol: new(require.Assertions)}.Version())
 	for _, none := range []any{nil, 7, struct{}{}} {
-		require.Equal(t, unversioned, Client{Symbol: none}.Version())
+		require.Equal(t, subject.Unversioned, Client{Symbol: none}.Version())
 	}
 }
 

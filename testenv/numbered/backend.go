@@ -111,8 +111,8 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 	}
 	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position.
 	_, open := r.Proxy().ConnectionCounts()
-	connected := hooks.OfBroker(r.Proxy()).ClientConnections()
-	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientConnections() > connected }
+	connected := hooks.OfBroker(r.Proxy()).ClientCounts().Connected
+	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected }
 	return backend{
 		store: store.RocketMQ{
 			Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form, Keys: keys,

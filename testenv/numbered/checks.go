@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -46,7 +47,7 @@ func (t *Topic) RequireStored() {
 	acknowledged := check.Query(topic, func(v *check.View) int {
 		return len(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Record(id).Caller != history.Reference }))
 	})
-	if acknowledged == 0 && !hooks.Of(t.env).HasFailures() {
+	if acknowledged == 0 && !hooks.Of(t.env).Judge.HasFailures() {
 		hooks.Of(t.env).Reject("no message of %q was acknowledged, so there is nothing to check: send with Send or Next", t.Name)
 	}
 	t.env.RecordCount("acknowledged", acknowledged)
@@ -82,7 +83,7 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 	}
 	latest := first
 	isMissing := func(v check.Violation) bool { return latest.Copies(v.ID) == 0 }
-	deadline := time.Now().Add(hooks.Of(t.env).Scaled(lingerLimit))
+	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(lingerLimit))
 	for slices.ContainsFunc(missing, isMissing) && time.Now().Before(deadline) {
 		workload.Sleep(t.env.Context(), time.Second)
 		latest = cmp.Or(t.readBack(t.messages.Peek), latest)
@@ -100,16 +101,17 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.T.Helper()
 	t.checked = true
-	private := hooks.Of(t.env)
+	owners := hooks.Of(t.env)
 	if budget <= 0 {
-		private.Reject("RequireHandled(%v): the budget must be positive", budget)
+		owners.Reject("RequireHandled(%v): the budget must be positive", budget)
 	}
-	private.AwaitMeeting()
+	owners.Judge.AwaitMeeting()
 	met := time.Now()
 	topic := t.readForConsumer()
 	took, complete := t.awaitHandled(topic, budget)
 	if complete {
-		private.RecordRecovery(hooks.Recovery{Claim: check.ConsumerComplete.Text, At: time.Now(), Reading: took, Limit: private.Scaled(budget)})
+		limit := owners.Settings.Scaled(budget)
+		owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: time.Now(), Counted: took, Limit: limit})
 	}
 	if complete && !t.isReadOnly() {
 		t.awaitCommits(handledUpTo(topic))
@@ -125,15 +127,15 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 	if !t.deliversInAnyOrder() {
 		t.report.Judge(topic, withHint(check.ConsumerOrder, "if the consumer is a worker pool, set Keys or AnyOrder in the topic's Spec"))
 	}
-	t.requireCommits(met, private.Scaled(budget))
+	t.requireCommits(met, owners.Settings.Scaled(budget))
 }
 
 // readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
 // the messages from before that fault.
 func (t *Topic) readForConsumer() *check.Topic {
 	t.report.T.Helper()
-	private := hooks.Of(t.env)
-	faults := private.Faults().All()
+	owners := hooks.Of(t.env)
+	faults := owners.Faults.All()
 	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
 	if t.preventsWrites = nil; i < 0 {
 		return t.readBack(t.messages.Read)
@@ -142,7 +144,8 @@ func (t *Topic) readForConsumer() *check.Topic {
 	if t.backend.failsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
 		limit = check.ConsumerLimit
 	}
-	_, err := poll.Until(t.env.Context(), poll.Options{Budget: private.Scaled(limit), Every: time.Second}, func(ctx context.Context) error {
+	wait := poll.Options{Budget: owners.Settings.Scaled(limit), Every: time.Second}
+	_, err := poll.Until(t.env.Context(), wait, func(ctx context.Context) error {
 		_, err := t.messages.AppendToAll(ctx, 1)
 		return err
 	})
@@ -151,7 +154,7 @@ func (t *Topic) readForConsumer() *check.Topic {
 	}
 	t.preventsWrites = faults[i]
 	if t.backlog == nil {
-		private.Reject("the active fault %q prevents writes to %q, and the consumer had no backlog: "+
+		owners.Reject("the active fault %q prevents writes to %q, and the consumer had no backlog: "+
 			"heal the fault before RequireHandled, or call Append before the fault; %v", faults[i].Name, t.Name, err)
 	}
 	t.env.Note("%s: that prevents writes, so only the messages from before the fault are required", faults[i].Name)
@@ -188,7 +191,7 @@ func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took tim
 	if topic == nil {
 		return 0, false
 	}
-	limit, began := hooks.Of(t.env).Scaled(budget), time.Now()
+	limit, began := hooks.Of(t.env).Settings.Scaled(budget), time.Now()
 	t.await(limit, func() bool { return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 })
 	took = min(limit, time.Since(began))
 	c, result := check.ConsumerComplete, topic.Evaluate(check.ConsumerComplete)
@@ -207,7 +210,7 @@ func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took tim
 	case t.backend.hidesDelivered != nil && t.backend.hidesDelivered() && (skipped || t.spec.FIFO):
 		// The reference client cannot show whether the broker has offered these messages again, so it is no witness.
 		c.Hint = "RocketMQ hides a message whose delivery was lost for its invisible time, which the proxy renews for a push consumer; give the check a longer budget"
-		defer hooks.Of(t.env).WithWitness("", nil)()
+		defer hooks.Of(t.env).Judge.WithWitness("", nil)()
 		return took, t.report.ConcludeAt(c, &result, err)
 	case skipped && (keepsPartitionOrder || t.group.Reaches(handledUpTo(topic))):
 		c.Symptom, err = evidence.Loss, fmt.Errorf("%w, although later messages were", err)
@@ -260,12 +263,12 @@ func (t *Topic) prepareForFault() {
 
 // noteFault runs before each fault.
 func (t *Topic) noteFault() {
-	private := hooks.Of(t.env)
+	owners := hooks.Of(t.env)
 	if history.Query(t.history, hasDeliveries) {
-		private.ClaimGroup(t.Group)
+		owners.Judge.ClaimGroup(t.Group)
 		t.countMembers(t.env.Context())
 	}
-	if t.appended && !private.FaultIsActive() {
+	if t.appended && !owners.Faults.AnyActive() {
 		t.backlog = nil
 		if topic, err := t.readWithoutAppending(lookLimit); err == nil && len(check.Query(topic, check.Unhandled)) > 0 {
 			t.backlog = topic
@@ -317,7 +320,7 @@ func handledUpTo(topic *check.Topic) []int64 {
 // awaitCommits gives the consumer time to commit up to these offsets. It need not do so.
 func (t *Topic) awaitCommits(offsets []int64) {
 	workload.Sleep(t.env.Context(), settleFor)
-	t.await(hooks.Of(t.env).Scaled(commitLimit)-settleFor, func() bool { return t.group.Reaches(offsets) })
+	t.await(hooks.Of(t.env).Settings.Scaled(commitLimit)-settleFor, func() bool { return t.group.Reaches(offsets) })
 }
 
 // await returns when a condition holds or the limit has passed. The caller judges the state.
@@ -346,7 +349,7 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
 	partitions := make([][]history.Stored, t.messages.Partitions())
 	for p := range partitions {
-		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(limit))
+		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(limit))
 		records, err := t.backend.store.Read(ctx, p, "")
 		cancel()
 		if err != nil {
@@ -362,9 +365,9 @@ func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) 
 // withReference repeats a step of the reference client until it succeeds. Its failure says nothing about the client.
 func (t *Topic) withReference(step func(context.Context) error) {
 	t.report.T.Helper()
-	limit := poll.Options{Budget: hooks.Of(t.env).Scaled(check.ConsumerLimit), Every: workload.PollInterval}
+	limit := poll.Options{Budget: hooks.Of(t.env).Settings.Scaled(check.ConsumerLimit), Every: workload.PollInterval}
 	if _, err := poll.Until(t.env.Context(), limit, step); err != nil {
-		defer hooks.Of(t.env).WithWitness("", nil)()
+		defer hooks.Of(t.env).Judge.WithWitness("", nil)()
 		t.report.Conclude(check.ReferenceWorks, evidence.OfHarness(err))
 	}
 }
@@ -372,9 +375,9 @@ func (t *Topic) withReference(step func(context.Context) error) {
 // takeWitness makes the reference client the witness, until restore is called.
 func (t *Topic) takeWitness() (restore func()) {
 	if t.isReadOnly() {
-		return hooks.Of(t.env).WithWitness("", nil)
+		return hooks.Of(t.env).Judge.WithWitness("", nil)
 	}
-	return hooks.Of(t.env).WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
+	return hooks.Of(t.env).Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
 		topic, err := t.messages.Peek(ctx)
 		if err != nil {
 			return err

@@ -112,7 +112,7 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 // judgeAtEnd applies the rules of the group to what no RequireHandled has covered.
 func (t *Topic) judgeAtEnd() {
 	t.report.T.Helper()
-	g, private := &t.group, hooks.Of(t.env)
+	g, owners := &t.group, hooks.Of(t.env)
 	hasNewFaults := len(g.Faults()) > g.judgedFaults
 	hasNewRepeats := len(g.Faults()) > 0 && g.repeats.Load() > g.judgedRepeats
 	if (hasNewFaults || hasNewRepeats) && history.Query(t.history, hasDeliveries) {
@@ -126,8 +126,8 @@ func (t *Topic) judgeAtEnd() {
 			t.judgeDuplicates(topic)
 		}
 	}
-	if t.used.Load() && !t.checked && !private.HasFailures() {
-		private.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
+	if t.used.Load() && !t.checked && !owners.Judge.HasFailures() {
+		owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
 	}
 }
 
@@ -135,17 +135,17 @@ func (t *Topic) judgeAtEnd() {
 // which it committed before the fault.
 func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	t.report.T.Helper()
-	g, private := &t.group, hooks.Of(t.env)
+	g, owners := &t.group, hooks.Of(t.env)
 	g.judgedFaults = len(g.Faults())
 	canCommit := g.Position() != nil && commits.ArePossible(g.Of) && !t.isReadOnly()
-	if g.judgedFaults == 0 || private.HasFailures() || !canCommit {
+	if g.judgedFaults == 0 || owners.Judge.HasFailures() || !canCommit {
 		return
 	}
 	c := withHint(check.ConsumerCommits.Saying(commits.Claim), commits.Hint)
 	c.Symptom = evidence.Stall
 	ctx, stopFeeding := context.WithCancel(t.env.Context())
 	defer stopFeeding()
-	began, usual, feeding := time.Now(), private.Scaled(commitLimit), t.feeding
+	began, usual, feeding := time.Now(), owners.Settings.Scaled(commitLimit), t.feeding
 	for ; ctx.Err() == nil; workload.Sleep(ctx, time.Second) {
 		debts := t.debts(since)
 		overdue := slices.IndexFunc(debts, func(d commits.Debt) bool { return d.IsOverdue(since.Add(max(budget, usual))) })
@@ -177,7 +177,7 @@ func (t *Topic) debts(since time.Time) []commits.Debt {
 	if topic == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Scaled(check.UsualLimit))
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()
 	read := t.backend.store.Committed
 	if t.backend.acknowledged != nil && !t.hasReconnected() {
@@ -223,7 +223,7 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	t.report.T.Helper()
 	o := t.observe(topic)
 	setbacks := o.Setbacks()
-	mayHaveForgotten := !t.backend.keepsCommits && hooks.Of(t.env).HitBrokers()
+	mayHaveForgotten := !t.backend.keepsCommits && hooks.Of(t.env).Faults.HitBrokers()
 	if mayHaveForgotten || slices.ContainsFunc(setbacks, func(s commits.Setback) bool { return s.ByFault }) {
 		t.env.Note("the fault may have undone commits, so the group's position is not checked")
 		return true

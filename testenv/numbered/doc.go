@@ -15,6 +15,6 @@
 //	orders.RequireStored()
 //
 // The harness's reference client feeds and reads the topic. It bypasses the links, and is independent of the client
-// libraries except for the message definitions of franz-go (kmsg), so these checks need no witness. They are the checks
-// of the conformance suites, with the same IDs.
+// libraries except for the message definitions of franz-go (kmsg), so these checks need no witness. They have the IDs of
+// the conformance suites' checks. The checks of messages also share their rules, but the checks of commits have their own.
 package numbered

@@ -60,7 +60,7 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 // awaitConsumer waits until the consumer reads every partition, and has caught up with what was fed before its start.
 func (t *Topic) awaitConsumer() {
 	t.report.T.Helper()
-	limit := hooks.Of(t.env).Scaled(check.ConsumerLimit)
+	limit := hooks.Of(t.env).Settings.Scaled(check.ConsumerLimit)
 	hasUnknown := func() bool { return history.Query(t.history, hasUnknownValues) }
 	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
 		if hasUnknown() {

@@ -101,8 +101,8 @@ func isInBackground() bool {
 // prepareProducer waits for the first result of a busy producer, whose calls may succeed before it has even connected.
 // A case that has queued some messages itself wants the fault to hit those.
 func (t *Topic) prepareProducer() {
-	if private := hooks.Of(t.env); private.HasBusyClient() && t.sends.read().queued > 0 {
-		t.await(private.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
+	if owners := hooks.Of(t.env); len(owners.Busy.All()) > 0 && t.sends.read().queued > 0 {
+		t.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
 	}
 	t.sends.update(func(s *sends) { s.failsAnyway = s.err != nil })
 }
@@ -110,11 +110,11 @@ func (t *Topic) prepareProducer() {
 // requireNewAcknowledgement finds a producer that hangs, that has given up, or whose messages keep failing.
 func (t *Topic) requireNewAcknowledgement() {
 	t.report.T.Helper()
-	private := hooks.Of(t.env)
-	before, since := t.sends.read().queued, private.Faults().Clock.Start
+	owners := hooks.Of(t.env)
+	before, since := t.sends.read().queued, owners.Faults.Clock.Start
 	// A case sees the failures of Send itself, and may have listed them under another check.
-	isReported := private.HasFailures() && t.callers.wereUsed()
-	if before == 0 || isReported || !commits.ArePossible(private.Faults()) {
+	isReported := owners.Judge.HasFailures() && t.callers.wereUsed()
+	if before == 0 || isReported || !commits.ArePossible(owners.Faults) {
 		return
 	}
 	isAtWork := func() bool { return t.sends.read().queued > before }
@@ -123,8 +123,8 @@ func (t *Topic) requireNewAcknowledgement() {
 		if !s.hasGivenUp(since) {
 			return
 		}
-		if t.await(private.Scaled(check.ProducerLimit), isAtWork); !isAtWork() { // It may be in a long back-off.
-			private.Reject("the producer's loop has sent nothing since it failed with: %v; either it has given up, or the case has "+
+		if t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork); !isAtWork() { // It may be in a long back-off.
+			owners.Reject("the producer's loop has sent nothing since it failed with: %v; either it has given up, or the case has "+
 				"stopped it before its recovery: keep it running, or call it with Busy", s.err)
 		}
 	}

@@ -92,37 +92,37 @@ type Topic struct {
 // NewTopic creates a topic, and on RocketMQ its group. From then on, the client has to meet each fault, as in a
 // [testenv.Incident]. The case has to end with [Topic.RequireHandled] or [Topic.RequireStored].
 func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
-	private := hooks.Of(env)
-	test := private.Test()
+	owners := hooks.Of(env)
+	test := owners.Test
 	test.Helper()
 	spec.Name, spec.Group = cmp.Or(spec.Name, env.UniqueName("orders")), cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: traffic.Form{Encode: spec.Encode, Decode: spec.Decode}}
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
-		private.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
+		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
 	case spec.Keys < 0:
-		private.Reject("Spec.Keys is %d: it cannot be negative", spec.Keys)
+		owners.Reject("Spec.Keys is %d: it cannot be negative", spec.Keys)
 	case spec.Repeats && spec.ExactlyOnce:
-		private.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
+		owners.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
 	case t.form.Value(t.form.Stored("17")) != "17":
-		private.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
+		owners.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
 	}
 	t.form.Decode = t.decode
 	var err error
 	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
-		private.Reject("create the numbered topic: %v", err)
+		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.history = history.New(history.Promises{Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0})
 	t.pace = newPace(t.backend.partitions)
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history}
-	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: private.Faults()}, began: time.Now()}
-	private.KeepHistory(t.history)
-	private.RequireMeeting()
-	private.BeforeFault(t.prepareForFault)
-	private.BeforeEachFault(t.noteFault)
-	private.AtEnd(t.judgeAtEnd)
+	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: owners.Faults}, began: time.Now()}
+	owners.Record.KeepHistory(t.history)
+	owners.Faults.Strict = true
+	owners.Judge.BeforeFault(t.prepareForFault)
+	owners.Judge.BeforeEachFault(t.noteFault)
+	owners.Judge.AtEnd(t.judgeAtEnd)
 	env.Go(t.watchPosition)
 	return t
 }

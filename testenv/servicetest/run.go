@@ -91,7 +91,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	}
 	// Whole IDs can be searched for in logs and in the output.
 	r.report = report.Reporter{T: t, Env: env, History: r.history, RecordName: func(id history.ID) string { return r.prefix.id(int(id)) }}
-	hooks.Of(env).KeepHistory(r.history)
+	hooks.Of(env).Record.KeepHistory(r.history)
 	r.chooseNames()
 	r.startBroker(c)
 	r.require("the topics are created", func(ctx context.Context) error { return r.broker.prepare(ctx, r.names) })

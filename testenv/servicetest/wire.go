@@ -27,7 +27,7 @@ func (r *run) tapRequests() (report func()) {
 	return func() {
 		stop()
 		for _, t := range wire.Traits() {
-			hooks.Of(r.env).ReportTrait(t)
+			hooks.Of(r.env).Record.ReportTrait(t)
 		}
 	}
 }

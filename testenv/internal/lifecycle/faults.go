@@ -91,6 +91,9 @@ func (fs *Faults) Unprepared() bool { return fs.unprepared }
 // AnyActive reports whether a fault is active, even a lasting one.
 func (fs *Faults) AnyActive() bool { return fs.Any((*Injection).IsActive) }
 
+// HitBrokers reports whether a fault so far has hit the processes or the disks of brokers.
+func (fs *Faults) HitBrokers() bool { return fs.Any(func(i *Injection) bool { return i.OfBroker }) }
+
 // AwaitsHealing reports whether a fault is active that has to be healed before the client is judged.
 func (fs *Faults) AwaitsHealing() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && !i.Lasting })

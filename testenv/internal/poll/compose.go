@@ -1,6 +1,14 @@
 package poll
 
-import "context"
+import (
+	"context"
+	"errors"
+)
+
+// NoRetry makes the first failure of a probe final.
+func NoRetry(p Probe) Probe {
+	return func(ctx context.Context) error { return Stop(p(ctx)) }
+}
 
 // InOrder returns a function that runs the steps until one fails.
 func InOrder(steps ...func(context.Context) error) func(context.Context) error {
@@ -13,3 +21,6 @@ func InOrder(steps ...func(context.Context) error) func(context.Context) error {
 		return nil
 	}
 }
+
+// IsPanic reports whether a probe has panicked.
+func IsPanic(err error) bool { return errors.As(err, new(*Panicked)) }

@@ -64,6 +64,9 @@ func (s Settings) Brokers() []BrokerVersion {
 	return []BrokerVersion{{"kafka", s.Kafka}, {"pulsar", s.Pulsar}, {"rocketmq", s.RocketMQ}}
 }
 
+// Scaled applies BROKERFAULT_SCALE to a duration.
+func (s Settings) Scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * s.Scale) }
+
 // Setting is one setting, as the documentation shows it.
 type Setting struct {
 	Name    string

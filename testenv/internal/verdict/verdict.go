@@ -1,4 +1,4 @@
-// Package verdict decides a test from what has happened in it. Its functions are pure: package testenv collects
+// Package verdict decides a test from what has happened in it. Its functions are pure: package judge collects
 // the facts, asks the witness, and reports the result.
 package verdict
 

@@ -76,7 +76,7 @@ func (r *Run) RecordEndings(play func(ctx context.Context, scale float64) ([]evi
 // Report records traits of the client.
 func (r *Run) Report(traits ...evidence.Trait) {
 	for _, t := range traits {
-		hooks.Of(r.env).ReportTrait(t)
+		hooks.Of(r.env).Record.ReportTrait(t)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 // Resume checks that all callers and all partitions make progress.
@@ -88,7 +89,7 @@ func (r *Run) recover(waits ...*wait) {
 			failed = true
 		case !slices.Contains(r.faults.recovered, w.check.ID):
 			r.faults.recovered = append(r.faults.recovered, w.check.ID)
-			hooks.Of(r.env).RecordRecovery(hooks.Recovery{Claim: w.check.Text, At: w.reachedAt, Reading: w.reading, Limit: w.limit})
+			hooks.Of(r.env).Judge.RecordRecovery(judge.Reading{Claim: w.check.Text, At: w.reachedAt, Counted: w.reading, Limit: w.limit})
 		}
 	}
 }

@@ -69,7 +69,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client, transaction
 		t.Fatal(err)
 	}
 	r := &Run{t: t, env: env, driver: d, instruments: instrumentsOf(d), client: client, scale: s.Scale, history: history.New(client.ofRecords(transactional))}
-	hooks.Of(env).KeepHistory(r.history)
+	hooks.Of(env).Record.KeepHistory(r.history)
 	r.topic = &workload.Topic{Store: d, History: r.history, Key: client.Key}
 	r.shared = &workload.Shared{Env: env, Topic: r.topic, Owner: monitor.NewOwner()}
 	r.group = &workload.Group{Shared: r.shared, Commits: workload.NewCommits(r.history, r.committed), Consume: client.Consume, OneMember: client.OneMember}

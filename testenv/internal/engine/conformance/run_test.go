@@ -50,7 +50,7 @@ func simulate(t *testing.T, c testenv.Case, scenario func(testing.TB, *testenv.E
 		b := memory.New()
 		onGoroutine(func() {
 			env := claims.NewEnv(o, c)
-			defer func() { o.history = hooks.Of(env).History() }()
+			defer func() { o.history = hooks.Of(env).Record.History() }()
 			scenario(o, env, b)
 		})
 		for _, cleanup := range slices.Backward(o.cleanups) {

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -53,7 +54,7 @@ func (r *Run) Limit(c check.Check) time.Duration {
 	if t, ok := r.t.(interface{ Shortens(check string) bool }); ok && t.Shortens(c.ID) {
 		return d / 8
 	}
-	if hooks.Of(r.env).IsListed(c.ID, r.text(c)) {
+	if hooks.Of(r.env).Judge.IsListed(c.ID, r.text(c)) {
 		return d
 	}
 	return r.Scaled(d)
@@ -161,7 +162,7 @@ func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
 		}
 		return w.look(ctx)
 	}
-	reached := r.reporter().Within(r.forClient(w.check), hooks.SuiteWaitLimit, w.ruling, func(ctx context.Context) error {
+	reached := r.reporter().Within(r.forClient(w.check), judge.SuiteWaitLimit, w.ruling, func(ctx context.Context) error {
 		if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
 			return nil
 		} else if fatal != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -53,7 +54,7 @@ func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
 	of.History = r.keep(o)
 	// The hints name fields of a suite's Client, which an API does not have. No other check has used this client.
 	as.Symptom, as.Hint, as.Needs = f.symptom, "", nil
-	of.ConcludeAt(as, f.result, hooks.SeparateError{Err: errors.New(observed)})
+	of.ConcludeAt(as, f.result, judge.SeparateError{Err: errors.New(observed)})
 }
 
 func (r reporter) keep(o *outcome) *history.History {
@@ -63,7 +64,7 @@ func (r reporter) keep(o *outcome) *history.History {
 		_, _ = fmt.Fprint(r.Env.Log("client"), heading, o.log)
 		_, _ = fmt.Fprint(r.Env.Log("episode-goroutines"), heading, o.goroutines)
 		r.kept[o] = o.history.Clone()
-		hooks.Of(r.Env).KeepHistory(r.kept[o])
+		hooks.Of(r.Env).Record.KeepHistory(r.kept[o])
 	}
 	return r.kept[o]
 }

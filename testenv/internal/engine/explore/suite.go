@@ -182,7 +182,7 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 	go crashOnBusyLoop(s.ctx)
 	s.work.Go(func() {
 		for sleep(s.ctx, time.Second) {
-			hooks.Of(env).TrimLogs()
+			hooks.Of(env).Leases.TrimLogs()
 		}
 	})
 	return s

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 // Reporter reports checks on the test's goroutine. Each method reports whether its check has passed. A failure
@@ -48,9 +49,8 @@ func (r Reporter) Conclude(c check.Check, err error) bool {
 func (r Reporter) ConcludeAt(c check.Check, result *check.Result, err error) bool {
 	r.T.Helper()
 	r.record(c, result, err)
-	return hooks.Of(r.Env).Conclude(hooks.Result{
-		Check: c.ID, Needs: c.Needs, Claim: r.claim(c), Advisory: r.warns(c), Err: explain(c, r.traced(result, err)),
-	})
+	as := judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
+	return hooks.Of(r.Env).Conclude(as, r.claim(c), explain(c, r.traced(result, err)))
 }
 
 // Judge checks that no record of a read topic violates the check's rule.

@@ -18,14 +18,14 @@ import (
 // TokenLife outlasts any test.
 const TokenLife = 24 * time.Hour
 
-// PulsarClient returns a reference client that is disconnected when the test ends.
-func PulsarClient(env *testenv.Env, p *testenv.Pulsar) *reference.Client {
+// PulsarClient returns a reference client that is disconnected when its holder, such as a *testenv.Env, ends.
+func PulsarClient(holder interface{ CloseAtEnd(string, func()) }, p *testenv.Pulsar) *reference.Client {
 	_, hosts, _ := strings.Cut(p.ServiceURL(), "://")
 	client := &reference.Client{
 		Brokers: strings.Split(hosts, ","), Resolve: p.Bypass,
 		Credentials: func() (*tls.Config, string) { return p.TLSConfig(), p.Token(TokenLife) },
 	}
-	env.CloseAtEnd("the reference client", client.Disconnect)
+	holder.CloseAtEnd("the reference client", client.Disconnect)
 	return client
 }
 

@@ -128,18 +128,27 @@ func (s Status) Faults() []Description {
 	return slices.DeleteFunc(all, func(d Description) bool { return !Request{Fault: d.Name}.row().worksAttached() })
 }
 
-func attachCluster(env *testenv.Env, s Spec) (c cluster) {
+func attachCluster(h holder, s Spec) (cluster, error) {
 	switch s.Broker {
 	case "kafka":
-		c = kafkaCluster(env.AttachKafka(*s.attached))
+		k, err := h.AttachKafka(*s.attached)
+		if err != nil {
+			return cluster{}, err
+		}
+		return kafkaCluster(k), nil
 	case "pulsar":
-		c = pulsarCluster(env.AttachPulsar(*s.attached), s.attached.Admin)
-	default:
-		r := env.AttachRocketMQ(*s.attached)
-		c = cluster{rocketMQ: r, version: r.Version()}
-		c.values = func() map[string]string { return map[string]string{"brokers": r.Endpoints()} }
+		p, err := h.AttachPulsar(*s.attached)
+		if err != nil {
+			return cluster{}, err
+		}
+		return pulsarCluster(p, s.attached.Admin), nil
 	}
-	return c
+	r, err := h.AttachRocketMQ(*s.attached)
+	if err != nil {
+		return cluster{}, err
+	}
+	values := func() map[string]string { return map[string]string{"brokers": r.Endpoints()} }
+	return cluster{rocketMQ: r, version: r.Version(), values: values}, nil
 }
 
 // nodes returns the parts of the cluster that a fault can select, by name. An attached cluster may gain nodes at any time.
@@ -158,7 +167,7 @@ func (b *Broker) nodes() (names []string, parts map[string]*testenv.Broker) {
 	default:
 		parts[""], node = c.rocketMQ.Broker, c.rocketMQ.ProxyNode
 	}
-	for _, id := range b.held.AttachedIDs() {
+	for _, id := range b.whole().Attached().IDs() {
 		name := strconv.Itoa(id)
 		if c.rocketMQ != nil {
 			name = b.spec.proxies()[id-1]
@@ -182,7 +191,7 @@ func (b *Broker) checkAttached(ctx context.Context) error {
 	if !b.spec.IsAttached() {
 		return nil
 	}
-	if err := b.held.Ready(ctx); err != nil && ctx.Err() == nil {
+	if err := b.leases.Ready(ctx); err != nil && ctx.Err() == nil {
 		return failure(Unavailable, "the attached broker does not respond, which no fault explains: %v", err)
 	}
 	return nil

@@ -14,11 +14,15 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/registry"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // trimLogsEvery bounds the disk space of a broker that stays up for days.
@@ -26,11 +30,13 @@ const trimLogsEvery = 10 * time.Minute
 
 // Broker is a running broker with its API. Any goroutine may call its methods.
 type Broker struct {
-	spec    Spec
-	owner   *owner
-	env     *testenv.Env
-	held    hooks.Held[testenv.Fault]
-	cluster cluster
+	spec     Spec
+	progress func(line string)
+	timeline *evidence.Timeline
+	scope    *scope.Scope
+	holder   holder
+	leases   *lease.Set
+	cluster  cluster
 	// dir has the token and the files of placeholders. The supervisor removes it even after a kill.
 	dir      string
 	token    string
@@ -71,27 +77,34 @@ type Status struct {
 }
 
 // Start starts a broker of a checked spec, and returns once it is ready. The end of ctx interrupts the start only.
-func Start(ctx context.Context, s Spec, progress func(line string)) (_ *Broker, err error) {
+func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, error) {
 	if err := s.checkPortsAreFree(ctx); err != nil {
 		return nil, err
 	}
-	b := &Broker{spec: s, owner: &owner{progress: progress}, turn: make(chan struct{}, 1), closeAPI: func() {}}
-	ended := b.owner.run(func() { err = b.start(ctx) })
-	if ended != nil && b.held != nil {
-		ended = errors.New(cmp.Or(b.held.Ending(), ended.Error())) // The rest is about go test.
+	given, err := settings.FromEnvironment()
+	if err != nil {
+		return nil, fmt.Errorf("read the settings: %w", err)
 	}
-	if err = cmp.Or(ended, err); err != nil {
-		b.Close()
+	if err := supervisor.Supported(); err != nil {
 		return nil, err
 	}
-	return b, nil
+	b := &Broker{spec: s, progress: progress, timeline: evidence.NewTimeline(), turn: make(chan struct{}, 1), closeAPI: func() {}}
+	b.hold(given)
+	mistaken := try(func() { err = b.start(ctx) })
+	if err = cmp.Or(mistaken, err); err == nil {
+		return b, nil
+	}
+	if errors.As(err, new(*evidence.UnprovenError)) {
+		_, reason := b.leases.Diagnose(err)
+		err = errors.New(reason)
+		b.timeline.Add("verdict", "environment: %v", err)
+	}
+	b.Close()
+	return nil, err
 }
 
 func (b *Broker) start(ctx context.Context) error {
-	b.env = testenv.New(b.owner, testenv.Case{Name: "up/" + b.spec.Broker, Broker: b.spec.Broker, Client: testenv.Program("your clients")})
-	b.held = hooks.Hold(b.env, b.spec.Runtime, b.spec.portsOfLinks())
-	b.held.AddJVMFlags(stockMemory[b.spec.Broker])
-	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Cause(ctx)) })()
+	defer context.AfterFunc(ctx, func() { b.scope.Cancel(context.Cause(ctx)) })()
 	session, err := supervisor.Current()
 	if err != nil {
 		return err
@@ -99,57 +112,57 @@ func (b *Broker) start(ctx context.Context) error {
 	if b.dir, err = os.MkdirTemp(session.Dir, dirPrefix); err != nil {
 		return err
 	}
-	if b.cluster, err = startCluster(b.env, b.held, b.spec); err != nil {
+	if b.cluster, err = startCluster(b.Context(), b.holder, b.spec); err != nil {
 		return err
 	}
 	schemas, err := registry.Listen(ctx, nil)
 	if err != nil {
 		return err
 	}
-	b.env.CloseAtEnd("the schema registry", schemas.Close)
+	b.scope.CloseAtEnd("the schema registry", schemas.Close)
 	b.registry = schemas.URL
 	if b.spec.Artifacts == "" {
-		b.env.Go(b.trimLogs)
+		b.scope.Go(b.trimLogs)
 	}
-	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, StartMS: b.held.StartTook().Milliseconds(), Logs: b.held.LogDir()}
+	b.status = Status{Broker: b.spec.Broker, Version: b.cluster.version, Logs: b.whole().LogDir()}
+	b.status.StartMS = b.leases.Spent().Starting.Milliseconds()
 	if err := b.readValues(); err != nil {
 		return err
 	}
 	return b.serve()
 }
 
-func (b *Broker) trimLogs(ctx context.Context) {
-	for ticks := time.Tick(trimLogsEvery); ; {
-		select {
-		case <-ticks:
-			hooks.Of(b.env).TrimLogs()
-		case <-ctx.Done():
-			return
-		}
+func (b *Broker) trimLogs() {
+	for b.scope.Pause(trimLogsEvery) {
+		b.leases.TrimLogs()
 	}
 }
 
 // log prints an event with its time, which the logs of the broker and the clients can be compared with.
 func (b *Broker) log(format string, args ...any) {
 	line := time.Now().Format("15:04:05.000Z07:00 ") + fmt.Sprintf(format, args...)
-	b.env.Note("%s", line)
-	b.owner.progress(line)
+	b.timeline.Add("note", "%s", line)
+	b.progress(line)
 }
 
 // keepEvidence gives each broker a new directory, so that no run overwrites another.
 func (b *Broker) keepEvidence() {
-	if b.spec.Artifacts == "" || b.held == nil {
+	if b.spec.Artifacts == "" {
 		return
 	}
 	dir, err := os.MkdirTemp(b.spec.Artifacts, dirPrefix+time.Now().Format("20060102-150405-"))
 	if err == nil {
-		err = b.held.KeepEvidence(dir)
+		// The logs of a broker that was up for hours take longer to copy than those of a case.
+		bundle := &evidence.Bundle{Dir: dir, Limit: time.Minute}
+		record.AddTimeline(bundle, b.timeline)
+		record.AddNodes(bundle, b.leases, nil)
+		err = bundle.Summarize("faultgate up: " + b.spec.Broker + " " + b.leases.Version() + "\n")
 	}
 	if err != nil {
-		b.owner.progress("keep the logs: " + err.Error())
+		b.progress("keep the logs: " + err.Error())
 		return
 	}
-	b.owner.progress("the logs are in " + dir)
+	b.progress("the logs are in " + dir)
 }
 
 // readValues updates the values of the placeholders, and their files.
@@ -185,17 +198,16 @@ func (b *Broker) Status() Status {
 }
 
 // Context ends if a node exits unexpectedly. Its cause has the end of that node's log.
-func (b *Broker) Context() context.Context { return b.env.Context() }
+func (b *Broker) Context() context.Context { return b.scope.Context() }
 
 // Close stops the broker and removes its files. Call it once.
 func (b *Broker) Close() {
 	b.closeAPI()
-	if b.held != nil {
-		b.held.Interrupt(errors.New("the broker is shutting down"))
-	}
+	b.scope.Cancel(errors.New("the broker is shutting down"))
 	b.working.Lock()
 	defer b.working.Unlock()
 	b.keepEvidence()
-	b.owner.end()
+	b.scope.End(nil)
+	b.leases.Stop(verdict.Result{})
 	_ = os.RemoveAll(b.dir)
 }

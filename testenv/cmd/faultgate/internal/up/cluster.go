@@ -34,25 +34,26 @@ type cluster struct {
 	createTopic func(ctx context.Context, name string, t Topic) error
 }
 
-func startCluster(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (c cluster, err error) {
+func startCluster(ctx context.Context, h holder, s Spec) (c cluster, err error) {
 	switch {
 	case s.IsAttached():
-		c = attachCluster(env, s)
+		c, err = attachCluster(h, s)
 	case s.Broker == "kafka":
-		c = startKafka(env, s)
+		c, err = startKafka(h, s)
 	case s.Broker == "rocketmq":
-		c = startRocketMQ(env, s)
+		c, err = startRocketMQ(h, s)
 	default:
-		if c, err = startPulsar(env, held, s); err != nil {
-			return c, err
-		}
+		c, err = startPulsar(h, s)
+	}
+	if err != nil {
+		return c, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Topics)) {
-		if err := c.createTopic(env.Context(), name, s.Topics[name]); err != nil {
+		if err := c.createTopic(ctx, name, s.Topics[name]); err != nil {
 			return c, fmt.Errorf("create the topic %q: %w", name, err)
 		}
 	}
-	return c, held.ListenOnIPv6()
+	return c, h.Leases().All()[0].Whole().ListenOnIPv6()
 }
 
 func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker) map[string]*testenv.Broker {
@@ -63,15 +64,18 @@ func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker)
 	return nodes
 }
 
-func startKafka(env *testenv.Env, s Spec) cluster {
-	k := env.StartKafka(testenv.KafkaSpec{
+func startKafka(h holder, s Spec) (cluster, error) {
+	k, err := h.StartKafka(testenv.KafkaSpec{
 		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.config(),
 		Security: placeholders.KafkaSecurity(s.TLS, s.Auth), Authorizer: s.ACLs, DataLimit: int64(s.DiskMiB) << 20,
 		DedicatedController: s.Nodes == 2, // Two controllers would lose their quorum with either node.
 	})
+	if err != nil {
+		return cluster{}, err
+	}
 	c := kafkaCluster(k)
 	c.nodes = s.numbered(k.Broker, k.Node)
-	return c
+	return c, nil
 }
 
 func kafkaCluster(k *testenv.Kafka) cluster {
@@ -88,12 +92,15 @@ func kafkaCluster(k *testenv.Kafka) cluster {
 	}
 }
 
-func startPulsar(env *testenv.Env, held hooks.Held[testenv.Fault], s Spec) (cluster, error) {
-	p := env.StartPulsar(testenv.PulsarSpec{
+func startPulsar(h holder, s Spec) (cluster, error) {
+	p, err := h.StartPulsar(testenv.PulsarSpec{
 		Version: s.Version, Image: s.Image, Brokers: s.pulsarTopology().Brokers, Config: s.config(),
 		Security: testenv.PulsarSecurity{TLS: s.TLS, Tokens: s.Auth != ""}, DataLimit: int64(s.DiskMiB) << 20,
 	})
-	admin, err := held.Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
+	if err != nil {
+		return cluster{}, err
+	}
+	admin, err := hooks.OfBroker(p).Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
 	c := pulsarCluster(p, "http://"+admin)
 	c.nodes = s.numbered(p.Broker, p.Node)
 	if s.Nodes > 1 {
@@ -117,11 +124,14 @@ func pulsarCluster(p *testenv.Pulsar, admin string) cluster {
 	}
 }
 
-func startRocketMQ(env *testenv.Env, s Spec) cluster {
-	r := env.StartRocketMQ(testenv.RocketMQSpec{
+func startRocketMQ(h holder, s Spec) (cluster, error) {
+	r, err := h.StartRocketMQ(testenv.RocketMQSpec{
 		Version: s.Version, Image: s.Image, Brokers: s.Nodes, Config: s.config(),
 		Proxies: s.Proxies, ACL: s.Auth != "", DataLimit: int64(s.DiskMiB) << 20,
 	})
+	if err != nil {
+		return cluster{}, err
+	}
 	c := cluster{
 		rocketMQ: r, version: r.Version(), nodes: s.numbered(r.Broker, r.Node),
 		values: func() map[string]string {
@@ -137,5 +147,5 @@ func startRocketMQ(env *testenv.Env, s Spec) cluster {
 	for i, name := range s.proxies() {
 		c.nodes[name] = r.ProxyNode(i + 1)
 	}
-	return c
+	return c, nil
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 )
 
-// scope is what a fault acts on. The zero value is the cluster as a whole.
-type scope int
+// faultScope is what a fault acts on. The zero value is the cluster as a whole.
+type faultScope int
 
 const (
 	// ofProcess and ofNetwork can be limited to one node.
-	ofProcess scope = iota + 1
+	ofProcess faultScope = iota + 1
 	ofNetwork
 	// ofFrames is proven only once a client has sent or been sent such a frame.
 	ofFrames
@@ -26,7 +26,7 @@ type row struct {
 	params []param
 	// brokers are those that have the fault. None are all.
 	brokers []string
-	scope   scope
+	scope   faultScope
 	// oneShot says that it needs no healing.
 	oneShot bool
 	// restarts says that it may stop or start processes, whatever its scope.

@@ -183,9 +183,9 @@ func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err
 	if err := b.CheckNode(f.Request); err != nil {
 		return result, err
 	}
-	if err := b.owner.run(func() {
+	if err := try(func() {
 		b.prepare(ctx, f.Request)
-		f.life = b.held.Begin(f.row().fault(target{b.cluster, f.Request, parts[string(f.Node)]}))
+		f.life = b.holder.Begin(f.row().fault(target{b.cluster, f.Request, parts[string(f.Node)]}))
 	}); err != nil {
 		return result, failure(Invalid, "inject %s: %v", f, err)
 	}
@@ -265,5 +265,5 @@ func (b *Broker) prepare(ctx context.Context, r Request) {
 	b.intercepts = true
 	b.cluster.rocketMQ.Intercept()
 	// Clients reconnect through the relay. An error means that none was connected.
-	_ = b.held.Begin(b.cluster.rocketMQ.Proxy().CloseConnections()).Inject(b.env.Context(), ctx)
+	_ = b.holder.Begin(b.cluster.rocketMQ.Proxy().CloseConnections()).Inject(b.Context(), ctx)
 }

@@ -25,15 +25,15 @@ type Schedule struct {
 func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code int, tallies []Tally, err error) {
 	for _, r := range s.Faults {
 		tallies = append(tallies, Tally{Fault: r})
-		if err := b.owner.run(func() { b.prepare(ctx, r) }); err != nil {
+		if err := try(func() { b.prepare(ctx, r) }); err != nil {
 			return 0, nil, err
 		}
 	}
 	// After an interrupt, nobody needs the broker any more, so a restart need not finish.
-	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Canceled) })()
+	defer context.AfterFunc(ctx, func() { b.scope.Cancel(context.Canceled) })()
 	running, end := context.WithCancel(ctx)
 	defer end()
-	connected := b.held.Connected()
+	connected := b.connections()
 	var unhealed error
 	var repeating sync.WaitGroup
 	repeating.Go(func() {
@@ -53,7 +53,7 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 		return code, tallies, nil
 	}
 	for i, t := range tallies {
-		if b.held.Connected() == connected {
+		if b.connections() == connected {
 			tallies[i].Missed = fmt.Errorf("%s: no client connected to the links; give the command the address {brokers}", t.Fault)
 		}
 	}
@@ -62,7 +62,7 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 
 // awaitClient returns once clients have made more than so many connections, or ctx has ended.
 func (b *Broker) awaitClient(ctx context.Context, before int64) {
-	for b.held.Connected() == before && ctx.Err() == nil {
+	for b.connections() == before && ctx.Err() == nil {
 		pause(ctx, time.Millisecond)
 	}
 }

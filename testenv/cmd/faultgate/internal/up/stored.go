@@ -48,7 +48,7 @@ func (s Stored) String() string {
 
 // Stored heals all faults, and counts the records past the links.
 func (b *Broker) Stored(ctx context.Context) Stored {
-	defer context.AfterFunc(ctx, func() { b.held.Interrupt(context.Canceled) })()
+	defer context.AfterFunc(ctx, func() { b.scope.Cancel(context.Canceled) })()
 	if _, err := b.Heal(ctx, Request{}); err != nil && !hasCode(err, NoEffect) {
 		return Stored{Err: err}
 	}
@@ -96,7 +96,7 @@ func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
 			stored.Remark = ", including the markers and aborted records of transactions"
 		}
 	}
-	if slices.Contains(b.env.Observed("acks"), "0") {
+	if slices.Contains(b.leases.Observed().Values("acks"), "0") {
 		stored.Remark += "; a client sent with acks=0, so it cannot notice a lost record"
 	}
 	return stored, nil
@@ -134,7 +134,7 @@ func (b *Broker) countOnPulsar(ctx context.Context) (stored Stored, err error) {
 		}
 		names = below
 	}
-	client := store.PulsarClient(b.env, b.cluster.pulsar)
+	client := store.PulsarClient(b.scope, b.cluster.pulsar)
 	for _, topic := range slices.DeleteFunc(names, func(topic string) bool { return strings.Contains(topic, "/__") }) {
 		messages, err := client.Read(ctx, topic)
 		if err != nil {

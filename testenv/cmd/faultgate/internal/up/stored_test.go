@@ -25,12 +25,12 @@ func started(t *testing.T, broker string, orders Topic) *Broker {
 
 func TestPulsarHasTopicPoliciesAndCountsOnlyTheUsersMessages(t *testing.T) {
 	b, ctx := started(t, "pulsar", Topic{Partitions: 2}), t.Context()
-	p, connected := b.cluster.pulsar, b.held.Connected()
+	p, connected := b.cluster.pulsar, b.connections()
 	require.NoError(t, p.Admin(ctx, http.MethodPost, "/admin/v2/persistent/public/default/orders/messageTTL?messageTTL=600", nil, nil))
-	assert.Equal(t, connected, b.held.Connected(), "the broker's own client of system topics has passed the links")
+	assert.Equal(t, connected, b.connections(), "the broker's own client of system topics has passed the links")
 	require.NoError(t, p.CreateSubscription(ctx, "orders", "billing"))
 	batch := wire.Entry{Payloads: [][]byte{{1}, {2}, {3}}}
-	require.NoError(t, store.PulsarClient(b.env, p).Append(ctx, wire.FullName("orders-partition-1"), batch))
+	require.NoError(t, store.PulsarClient(b.scope, p).Append(ctx, wire.FullName("orders-partition-1"), batch))
 	_, err := b.Inject(ctx, Request{Fault: "kill"})
 	require.NoError(t, err)
 	stored := b.Stored(ctx)

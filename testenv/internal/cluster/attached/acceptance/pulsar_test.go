@@ -25,7 +25,7 @@ func startPulsar(t *testing.T, firstNode string, spec testenv.PulsarSpec) (*test
 	tier.Harness(t)
 	owner := newOwner(t)
 	theirs := owner.StartPulsar(spec)
-	admin, err := hooks.Hold(owner, "", nil).Expose(firstNode, "http", 0)
+	admin, err := hooks.OfBroker(theirs).Expose(firstNode, "http", 0)
 	require.NoError(t, err)
 	first, _, _ := strings.Cut(theirs.ServiceURL(), ",")
 	a := testenv.Attached{Addresses: []string{first}, Admin: "http://" + admin, TLS: theirs.TLSConfig(), Token: theirs.Token(time.Hour)}

@@ -1,0 +1,68 @@
+package testenv
+
+import (
+	"fmt"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+)
+
+// holder is what the handles of brokers belong to: a test, or faultgate up. Its exported methods are those that up calls.
+type holder struct {
+	lease.Options
+
+	leases    *lease.Set
+	scheduler *scheduler.Scheduler
+	// end is called for a mistake in a call that has no error result, such as a fault that the broker cannot take. It
+	// does not return, and neither does skip.
+	end  func(reason error)
+	skip func(format string, args ...any)
+	// isVerbose reports whether the user sees the notes.
+	isVerbose func() bool
+}
+
+func init() {
+	hooks.NewHolder = func(o lease.Options, end func(error)) any { return newHolder(o, end) }
+}
+
+func newHolder(o lease.Options, end func(error)) *holder {
+	return &holder{
+		Options: o, leases: lease.NewSet(o), scheduler: processScheduler, end: end,
+		skip:      func(format string, args ...any) { end(fmt.Errorf(format, args...)) },
+		isVerbose: func() bool { return false },
+	}
+}
+
+// Leases returns the holder's clusters.
+func (h *holder) Leases() *lease.Set { return h.leases }
+
+// Begin returns the life of a fault, which is not applied yet.
+func (h *holder) Begin(f Fault) *lifecycle.Injection {
+	steps := h.stepsOf(f)
+	steps.Read = h.leases.Watch(f.hits.selection())
+	return lifecycle.Begin(steps)
+}
+
+func (h *holder) endIf(reason error) {
+	if reason != nil {
+		h.Helper()
+		h.end(reason)
+	}
+}
+
+func (h *holder) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
+	h.Helper()
+	h.end(evidence.Unproven(kind, format, args...))
+}
+
+// observe records the settings that requests reveal, unless the test writes those requests itself.
+func (h *holder) observe(watch func(*observed.Clients, *framing.Rules), rules *framing.Rules) {
+	if !h.Case.Client.IsNone {
+		watch(h.leases.Observed(), rules)
+	}
+}

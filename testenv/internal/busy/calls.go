@@ -1,0 +1,248 @@
+package busy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	// CallPause is the time between two calls of a busy client.
+	CallPause = 20 * time.Millisecond
+	// A client is steady once all its calls have succeeded for SteadyFor, and there were at least steadyCalls.
+	SteadyFor   = 2 * time.Second
+	steadyCalls = 3
+	// slowMargin is how much longer than twice the longest call before the fault a call takes that counts as slow.
+	slowMargin = 2 * time.Second
+)
+
+// Calls makes one call of a client after another, and keeps their outcomes. It is safe for concurrent use.
+type Calls struct {
+	mu sync.Mutex
+	// pending is when the call in progress began, or zero.
+	pending time.Time
+	// from is when the observation began. Calls that began earlier are no part of a streak.
+	from time.Time
+	// streak is the number of the latest calls that have succeeded. since is when the first of them returned, and
+	// latest when the last one did.
+	streak        int
+	since, latest time.Time
+	// succeeded is when the latest successful call began, and outcome is the result of the latest call.
+	succeeded time.Time
+	outcome   error
+	// err is the latest error, and fatal one after which no further call is made.
+	err, fatal error
+	// failed and slow count calls since the baseline. first is the first error since then.
+	failed, slow int
+	first        error
+	// longest is the longest call so far, and slowFrom the duration from which a call is slow. It is zero before the baseline.
+	longest, slowFrom time.Duration
+	paused            bool
+	// mayBeSlow says that an active fault explains slow calls.
+	mayBeSlow bool
+}
+
+// run returns when ctx has ended and the last call has returned.
+func (c *Calls) run(ctx context.Context, call poll.Probe) {
+	for ctx.Err() == nil {
+		if c.begin() {
+			err := callOnce(ctx, call)
+			if !c.finish(err, ctx.Err() != nil) {
+				return
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(CallPause):
+		}
+	}
+}
+
+// callOnce returns the call's own error, or a permanent one if it panics or ends its goroutine.
+func callOnce(ctx context.Context, call poll.Probe) (err error) {
+	_, broken := poll.Until(context.WithoutCancel(ctx), poll.Options{Budget: math.MaxInt64 / 4}, func(context.Context) error {
+		err = call(ctx)
+		return nil
+	})
+	if broken != nil {
+		return poll.Stop(broken)
+	}
+	return err
+}
+
+// begin reports whether a call is due, and notes its start.
+func (c *Calls) begin() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.paused {
+		c.pending = time.Now()
+	}
+	return !c.paused
+}
+
+// finish notes the end of a call, and reports whether further calls follow.
+func (c *Calls) finish(err error, canceled bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	began, now := c.pending, time.Now()
+	c.pending = time.Time{}
+	if canceled {
+		return false
+	}
+	c.outcome = err
+	if err == nil {
+		c.succeeded = began
+	}
+	c.longest = max(c.longest, now.Sub(began))
+	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
+		c.slow++
+		if !c.mayBeSlow && c.streak > 0 { // Otherwise this call alone would fill the time that a streak needs.
+			c.streak, c.err = 0, fmt.Errorf("a call took %v", now.Sub(began).Round(time.Millisecond))
+		}
+	}
+	switch {
+	case err != nil:
+		c.streak, c.err = 0, err
+		c.failed++
+		if c.first == nil {
+			c.first = err
+		}
+	case !began.Before(c.from):
+		c.streak, c.latest = c.streak+1, now
+		if c.streak == 1 {
+			c.since = now
+		}
+	}
+	if poll.IsStopped(err) {
+		c.fatal = err
+	}
+	return c.fatal == nil
+}
+
+// ObserveFromNow begins a new streak. A slow call begins another one, unless calls may be slow.
+func (c *Calls) ObserveFromNow(mayBeSlow bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.from, c.streak, c.err, c.mayBeSlow = time.Now(), 0, nil, mayBeSlow
+}
+
+// SetBaseline forgets the failures of the client's start.
+func (c *Calls) SetBaseline() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed, c.first, c.slowFrom = 0, nil, 2*c.longest+slowMargin
+}
+
+// forgetTroubles forgets the calls that have failed or were slow.
+func (c *Calls) forgetTroubles() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed, c.slow = 0, 0
+	c.first = nil
+}
+
+// SetPaused stops further calls, or resumes them.
+func (c *Calls) SetPaused(paused bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused = paused
+}
+
+// Returned is the probe that no call is in progress.
+func (c *Calls) Returned(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.pending.IsZero() {
+		return judge.ErrCallHangs
+	}
+	return nil
+}
+
+// Steady is the probe that the current streak is long enough.
+func (c *Calls) Steady(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch waiting := time.Since(c.pending); {
+	case c.fatal != nil:
+		return c.fatal
+	case c.streak >= steadyCalls && c.latest.Sub(c.since) >= SteadyFor:
+		return nil
+	case !c.pending.IsZero() && waiting > SteadyFor && c.streak == 0 && c.err != nil:
+		return fmt.Errorf("%w for %v; the one before it failed: %w", judge.ErrCallHangs, waiting.Round(time.Second), c.err)
+	case !c.pending.IsZero() && waiting > SteadyFor:
+		return fmt.Errorf("%w for %v", judge.ErrCallHangs, waiting.Round(time.Second))
+	case c.streak == 0 && c.err != nil:
+		return c.err
+	case c.err != nil:
+		return fmt.Errorf("calls succeed, but not for %v in a row; the latest failure: %w", SteadyFor, c.err)
+	}
+	return fmt.Errorf("fewer than %d calls in %v have succeeded so far", steadyCalls, SteadyFor)
+}
+
+// StreakBegan returns when the first call of the current streak returned.
+func (c *Calls) StreakBegan() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.since
+}
+
+// troubles returns how many calls have failed, and how many were slow, including one that is in progress.
+func (c *Calls) troubles() (failed, slow int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.slowFrom > 0 && !c.pending.IsZero() && time.Since(c.pending) > c.slowFrom {
+		return c.failed, c.slow + 1
+	}
+	return c.failed, c.slow
+}
+
+// NeverFailed is the probe that no call has failed since the baseline.
+func (c *Calls) NeverFailed(context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.first == nil {
+		return nil
+	}
+	err := fmt.Errorf("%s failed, the first with: %w", lifecycle.Plural(int64(c.failed), "call"), c.first)
+	return judge.WithSymptom(evidence.Violation, err)
+}
+
+// SucceededAfter reports whether a call that began after a time has succeeded.
+func (c *Calls) SucceededAfter(t time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.succeeded.After(t)
+}
+
+// latestError returns the result of the latest call that has returned.
+func (c *Calls) latestError() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.outcome
+}
+
+// Fails is the probe that the latest call has returned an error, and that the next one does not hang.
+func (c *Calls) Fails(context.Context) error {
+	if err := c.latestError(); err == nil || poll.IsPanic(err) {
+		return errors.New("the latest call has returned no error")
+	}
+	return c.Hanging()
+}
+
+// Hanging returns an error if the call in progress is slow.
+func (c *Calls) Hanging() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if waiting := time.Since(c.pending); !c.pending.IsZero() && waiting > c.slowFrom {
+		return fmt.Errorf("%w for %v", judge.ErrCallHangs, waiting.Round(time.Second))
+	}
+	return nil
+}

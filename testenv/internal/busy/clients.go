@@ -1,0 +1,246 @@
+// Package busy keeps clients in use for testenv.Env.Busy: it makes their calls, replaces a client with a fresh one as the
+// witness, and finds out what the links have to see of each client's recovery.
+package busy
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+)
+
+// lingerFor is how long a producer may keep a message before it sends it, if the links are to recognize it.
+const lingerFor = 500 * time.Millisecond
+
+// Open returns one call of a new client, and what closes that client.
+type Open = func() (call func(context.Context) error, client io.Closer, err error)
+
+// Set has the busy clients of a test.
+type Set struct {
+	scope   *scope.Scope
+	leases  *lease.Set
+	clients []*Client
+}
+
+// NewSet returns a set whose clients end with a scope, and use the links of some leases.
+func NewSet(life *scope.Scope, leases *lease.Set) *Set { return &Set{scope: life, leases: leases} }
+
+// All returns the clients in the order in which they were added.
+func (s *Set) All() []*Client { return s.clients }
+
+// Client is a client that is called again and again.
+type Client struct {
+	Calls
+
+	set    *Set
+	start  func() error
+	opened time.Time
+	// precedesMessages says that the links had seen no message when it was opened.
+	precedesMessages bool
+	// claim is what the links have to see of its recovery.
+	claim lifecycle.Claim
+	// recoveredFrom is the latest fault after which it has worked, or nil.
+	recoveredFrom *lifecycle.Injection
+	retire        func(ctx context.Context)
+	witness       judge.Witness
+}
+
+// Add returns a client that its probe [Client.Starts] opens.
+func (s *Set) Add(open Open) *Client {
+	c := &Client{set: s, opened: time.Now(), precedesMessages: s.published() == 0, retire: func(context.Context) {}}
+	c.claim.Busy = true
+	c.start = s.starter(open, &c.Calls, &c.retire)
+	c.SetWitness("a fresh client works steadily", open)
+	s.clients = append(s.clients, c)
+	return c
+}
+
+// Starts is the probe that the client is open, and works steadily.
+func (c *Client) Starts(ctx context.Context) error {
+	if err := c.start(); err != nil {
+		return err
+	}
+	return c.Steady(ctx)
+}
+
+// Retire stops the calls and closes the client, so that the witness can take its place.
+func (c *Client) Retire(ctx context.Context) { c.retire(ctx) }
+
+// starter returns a function that opens a client and starts its calls, unless it has succeeded before.
+func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) func() error {
+	started := false
+	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
+	return func() error {
+		lock.Lock()
+		defer lock.Unlock()
+		if started {
+			return nil
+		}
+		call, client, err := open()
+		if err != nil {
+			return fmt.Errorf("open the client: %w", err)
+		}
+		closeClient := sync.OnceFunc(func() {
+			if client != nil {
+				_ = client.Close() // The case is about the calls.
+			}
+		})
+		s.scope.CloseAtEnd("a busy client", closeClient)
+		if call == nil {
+			return poll.Stop(judge.ToDo("return a call from the function of Busy"))
+		}
+		ctx, stop := context.WithCancel(s.scope.Context())
+		*retire = func(ctx context.Context) {
+			stop()
+			// A client that is stuck may finish neither its call nor its Close.
+			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, calls.Returned)
+			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, func(context.Context) error { closeClient(); return nil })
+		}
+		calls.ObserveFromNow(true)
+		s.scope.Go(func() { calls.run(ctx, call) })
+		started = true
+		return nil
+	}
+}
+
+// Witness returns the fresh client that takes the place of this one after a failure.
+func (c *Client) Witness() *judge.Witness { return &c.witness }
+
+// SetWitness says how that client is opened. The client under test is closed first, because it may hold an exclusive
+// subscription or the partitions of its group.
+func (c *Client) SetWitness(claim string, open Open) {
+	calls := new(Calls)
+	start := c.set.starter(open, calls, new(func(context.Context)))
+	var retired sync.Once
+	c.witness.Claim = claim
+	c.witness.Probe = func(ctx context.Context) error {
+		retired.Do(func() { c.retire(ctx) })
+		if err := start(); err != nil {
+			return err
+		}
+		return calls.Steady(ctx)
+	}
+}
+
+// AddTo adds the clients and their failed and slow calls to a reading.
+func (s *Set) AddTo(r *lifecycle.Reading) {
+	r.BusyClients = int64(len(s.clients))
+	for _, c := range s.clients {
+		failed, slow := c.troubles()
+		r.FailedCalls += int64(failed)
+		r.SlowCalls += int64(slow)
+	}
+}
+
+// FindProducers notes before the first fault what the links see of each client. Its calls send messages if the links
+// see some while only that client is in use, and none while all calls pause. Heartbeats do not show that such a client
+// has recovered, and neither does the traffic of other clients.
+func (s *Set) FindProducers() {
+	for _, c := range s.clients {
+		c.claim.Unlinked = s.leases.Meter().Traffic().Exchanged.Before(c.opened)
+	}
+	if len(s.clients) == 0 || s.published() == 0 {
+		return
+	}
+	resume := pauseCalls(s.clients)
+	for n, c := range s.clients {
+		if !s.messagesCease() {
+			// A producer has a long queue. It is the client with which the messages began.
+			hasRival := slices.ContainsFunc(s.clients[n+1:], func(later *Client) bool { return later.precedesMessages })
+			c.claim.Publishes = c.precedesMessages && !hasRival
+			continue
+		}
+		c.SetPaused(false)
+		c.claim.Publishes = s.seesMessage(SteadyFor)
+		c.SetPaused(true)
+	}
+	resume()
+	s.scope.Pause(lingerFor) // The fault has to hit clients at work.
+	for _, c := range s.clients {
+		if len(s.clients) > 1 && !c.claim.Publishes { // A consumer may have had nothing to receive meanwhile.
+			c.forgetTroubles()
+		}
+	}
+}
+
+// Confirm waits until the links have seen the recovery from a fault that the calls have reported, and otherwise sets
+// r.Missing. A producer gets at least minLimit to send a message while the other clients pause.
+func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Injection, deadline time.Time, minLimit time.Duration) {
+	c.recoveredFrom = from
+	j.Confirm(r, deadline, c.claim)
+	// The closed client of an asynchronous probe looks like a stalled one, so one that the case has left needs only one message.
+	hasRival := slices.ContainsFunc(c.others(), func(other *Client) bool { return other.claim.Publishes })
+	mayBeClosed := r.Budget == 0 && (c.latestError() != nil || !hasRival)
+	// The first messages may have been retries, or those of another client.
+	if r.Missing == nil && c.claim.Publishes && !mayBeClosed && !c.publishesAlone(max(time.Until(deadline), minLimit)) {
+		r.Missing = lifecycle.ErrNoMessage
+	}
+}
+
+// HasRecoveredFrom reports whether a fault is the one of the latest Confirm. Before the first, that is nil.
+func (c *Client) HasRecoveredFrom(fault *lifecycle.Injection) bool { return c.recoveredFrom == fault }
+
+// WorkedAfter returns the probe that the client has worked after a time, for the end of a case. By then, a deferred call
+// may have closed the client, and a consumer may have nothing left to receive.
+func (c *Client) WorkedAfter(t time.Time) poll.Probe {
+	return func(ctx context.Context) error {
+		mayBeDone := c.Fails(ctx) == nil || (!c.claim.Publishes && c.Hanging() != nil)
+		if mayBeDone && c.SucceededAfter(t) {
+			return nil
+		}
+		return c.Steady(ctx)
+	}
+}
+
+// publishesAlone reports whether the links see a message within a limit, while the other busy clients pause.
+func (c *Client) publishesAlone(limit time.Duration) bool {
+	if others := c.others(); len(others) > 0 {
+		defer pauseCalls(others)()
+		c.set.messagesCease()
+	}
+	return c.set.seesMessage(limit)
+}
+
+func (c *Client) others() []*Client {
+	return slices.DeleteFunc(slices.Clone(c.set.clients), func(other *Client) bool { return other == c })
+}
+
+func pauseCalls(clients []*Client) (resume func()) {
+	setPaused := func(paused bool) {
+		for _, c := range clients {
+			c.SetPaused(paused)
+		}
+	}
+	setPaused(true)
+	return func() { setPaused(false) }
+}
+
+// messagesCease reports whether the producers that have paused send their last message within two seconds.
+func (s *Set) messagesCease() bool {
+	for began := time.Now(); time.Since(began) < SteadyFor; {
+		if !s.seesMessage(lingerFor) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Set) seesMessage(limit time.Duration) bool {
+	before := s.published()
+	for began := time.Now(); time.Since(began) < limit && s.scope.Pause(judge.ConfirmInterval); {
+		if s.published() > before {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Set) published() int64 { return s.leases.Meter().Published() }

@@ -1,0 +1,75 @@
+// Package hooks gives the workloads, and faultgate up, access to the parts of package testenv that are not public.
+package hooks
+
+import (
+	"context"
+	"testing"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/busy"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// Suite is a test that runs a claim, a trial, an episode or a claim about a service. testenv.New takes it in place of the test.
+//
+// Such a case changes no credentials or certificates, so if it is Concurrent, it shares even a cluster with TLS or
+// authentication. Its waits end within [judge.SuiteWaitLimit], and a wrapper's failure names the command that tests the
+// library alone. The open bugs of that library are known, and the settings on its links are its client's.
+type Suite struct{ testing.TB }
+
+// Owners are the parts of a *testenv.Env. They are for the test's goroutine, except where they say otherwise.
+type Owners struct {
+	Env
+
+	Test     testing.TB
+	Settings *settings.Settings
+	Leases   *lease.Set
+	Faults   *lifecycle.Faults
+	Busy     *busy.Set
+	Judge    *judge.Judge
+	Record   *record.Record
+}
+
+// Env has the steps that may end the test, which no owner can do.
+type Env interface {
+	// Conclude reports a check that needs no wait, and whether it has passed. A failure has the effects of a failed wait.
+	Conclude(c judge.Check, claim string, err error) bool
+	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
+	// unproven is not nil, they have not taken effect, and the test ends.
+	RecordFaults(name string, unproven error)
+	// Reject ends the test with the verdict environment, because the case has made a mistake.
+	Reject(format string, args ...any)
+}
+
+type ownersKey struct{}
+
+// With returns the context for a *testenv.Env, from which [Of] gets its owners.
+func With(ctx context.Context, o *Owners) context.Context {
+	return context.WithValue(ctx, ownersKey{}, o)
+}
+
+// Of returns the owners of a *testenv.Env.
+func Of(env interface{ Context() context.Context }) *Owners {
+	return env.Context().Value(ownersKey{}).(*Owners)
+}
+
+// PublicBroker is a *testenv.Broker, *testenv.Kafka, *testenv.Pulsar or *testenv.RocketMQ.
+type PublicBroker interface{ private() *lease.Selection }
+
+// Handle makes the struct that embeds it a [PublicBroker], and adds no exported name to it.
+type Handle struct{ nodes *lease.Selection }
+
+// NewHandle returns the handle of some nodes.
+func NewHandle(nodes *lease.Selection) Handle { return Handle{nodes} }
+
+func (h Handle) private() *lease.Selection { return h.nodes }
+
+// OfBroker returns the nodes that a broker selects.
+func OfBroker(b PublicBroker) *lease.Selection { return b.private() }
+
+// NewHolder returns what starts the brokers of package testenv without a test. That package sets it, and its type
+// holder has the methods. end is called for a mistake in a call that has no error result, and must not return.
+var NewHolder func(o lease.Options, end func(error)) any

@@ -1,0 +1,280 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
+func (j *Judge) blame(claim string, err error, obstacle string) (found verdict.Finding, reason string, end error) {
+	j.t.Helper()
+	reason = fmt.Sprintf("%s: %v", claim, err)
+	q := verdict.Inquiry{Suspect: j.suspect(), FaultActive: j.faults.AwaitsHealing(), Obstacle: obstacle}
+	switch {
+	case errors.As(err, new(*panicking.Client)):
+		q.Cause = verdict.ClientPanicked
+	case isIncompatibility(err):
+		q.Cause = verdict.Incompatible
+	case poll.IsPanic(err):
+		q.Cause = verdict.ProbePanicked
+		j.record.LogStack(err)
+	}
+	if q.Cause == verdict.ClientPanicked || q.Cause == verdict.Incompatible {
+		found = verdict.Blame(q)
+		return found, reason + found.Suffix, nil
+	}
+	if why := j.leases.Standstill(); why != "" {
+		reason += "; " + why
+	}
+	if q.Suspect != "" && obstacle == "" {
+		q.Hung = j.hungCall(err)
+		q.Witness = j.Ask(j.witnessFor(q))
+	}
+	if kind := j.Interrupted(nil); kind != "" && q.Witness.Outcome != verdict.NotAsked {
+		return found, "", evidence.Unproven(kind, "%s: %v", claim, context.Cause(j.scope.Context()))
+	}
+	found = verdict.Blame(q)
+	if found.AtFault != evidence.Broker && evidence.IsOfHarness(err) {
+		return found, "", evidence.Unproven(evidence.HarnessFailed, "%s: %v", claim, err)
+	}
+	reason += found.Suffix
+	for name, n := range j.record.Counters() {
+		reason += fmt.Sprintf("; %s: %d", name, n)
+	}
+	return found, reason, nil
+}
+
+// obstacle returns why even a correct client may have failed a wait, or "". ofRecovery says that it has waited for one.
+func (j *Judge) obstacle(s evidence.Symptom, ofRecovery bool) string {
+	bypassing := j.witness != nil && j.witness.bypasses
+	needsBroker := bypassing || (ofRecovery && j.faults.Strict)
+	switch {
+	case j.control.lockedOut:
+		return "the control keeps the client from its broker"
+	case !j.JudgesClient() || s != evidence.Stall || j.faults.AwaitsHealing():
+	case j.IsCutOff() && needsBroker:
+		return "the lasting fault leaves the client no broker to connect to; heal it before the wait, or give it a duration with For"
+	case j.faults.Obstructed() && bypassing:
+		return "the lasting fault may stop any client, and does not hit the reference client; give it a duration with For"
+	}
+	return ""
+}
+
+// suspect names the code under test, or is empty. A witness cannot distinguish a wrapper from its library.
+func (j *Judge) suspect() string {
+	switch {
+	case j.c.Client.IsNone:
+		return ""
+	case j.c.Client.IsProgram:
+		return "the service"
+	}
+	module, _ := j.c.Library()
+	namesLibrary := !j.c.OfSuite && (j.faults.Strict || packagename.IsUsers())
+	switch wrapper := j.c.Client.Built().Path; {
+	case namesLibrary && module != wrapper:
+		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))
+	case namesLibrary && module != "":
+		return fmt.Sprintf("the client, which is %s or the code that calls it", evidence.LibraryName(module))
+	case j.libraryCommand() == "":
+		return "the client"
+	}
+	return fmt.Sprintf("the wrapper or its library (%s)", evidence.LibraryName(module))
+}
+
+// Witness is what a fresh client does when the client under test has failed a wait.
+type Witness struct {
+	Claim string
+	Probe poll.Probe
+	// Closing says that the clients under test are closed before it is asked.
+	Closing bool
+	// UnderFault says that it is asked while a fault is active.
+	UnderFault bool
+
+	// bypasses says that it does not use the links.
+	bypasses bool
+	// isDefault says that the harness has made it, and the case has not registered it.
+	isDefault bool
+	// asked says that it was tried, and closed that the clients under test were closed for it.
+	asked, closed bool
+}
+
+// WasAsked reports whether the witness has been tried.
+func (w *Witness) WasAsked() bool { return w.asked }
+
+// SetWitness replaces the witness.
+func (j *Judge) SetWitness(w *Witness) { j.witness = w }
+
+// OfferWitness replaces the witness, unless the case has registered its own.
+func (j *Judge) OfferWitness(w *Witness) {
+	w.isDefault = true
+	if j.witness == nil || j.witness.isDefault {
+		j.witness = w
+	}
+}
+
+// WithWitness replaces the witness with an independent one until restore is called. While no fault is active,
+// the brokers have to pass their readiness probes too. A nil probe is no witness.
+func (j *Judge) WithWitness(claim string, probe poll.Probe) (restore func()) {
+	former := j.witness
+	switch {
+	case probe == nil:
+		j.witness = nil
+	case j.faults.AnyActive():
+		j.witness = &Witness{Claim: claim, bypasses: true, Probe: Independent(probe)}
+	default:
+		j.witness = &Witness{Claim: claim, bypasses: true, Probe: Independent(poll.InOrder(probe, j.leases.Ready))}
+	}
+	return func() { j.witness = former }
+}
+
+// Independent marks the probe of a witness that shares no code with the client under test.
+func Independent(witness poll.Probe) poll.Probe {
+	return func(ctx context.Context) error {
+		if err := witness(ctx); err != nil {
+			return independentError{err}
+		}
+		return nil
+	}
+}
+
+type independentError struct{ error }
+
+func (e independentError) Unwrap() error { return e.error }
+
+// witnessBudget is ample for a client that has just been made.
+const witnessBudget = 15 * time.Second
+
+// witnessFor returns the witness that can be asked about a failed wait, or nil.
+func (j *Judge) witnessFor(q verdict.Inquiry) *Witness {
+	if j.witness != nil && (j.witness.UnderFault || !q.FaultActive) {
+		return j.witness
+	}
+	// In these cases, a broker that works is enough to blame the client.
+	switch {
+	case len(j.leases.All()) == 0 || j.faults.AnyActive():
+	case q.Hung != "":
+		return j.readiness("the readiness probe passes while " + q.Hung + " hangs")
+	case j.c.NoFault && j.c.About.Client() && q.Cause != verdict.ProbePanicked:
+		return j.readiness("no fault was injected and the readiness probe passes")
+	}
+	return nil
+}
+
+// readiness returns the witness that all brokers are ready.
+func (j *Judge) readiness(claim string) *Witness {
+	return &Witness{Claim: claim, Probe: Independent(j.leases.Ready)}
+}
+
+// Ask tries a witness, which may be nil.
+func (j *Judge) Ask(w *Witness) verdict.Testimony {
+	j.t.Helper()
+	if w == nil {
+		return verdict.Testimony{}
+	}
+	w.asked = true
+	for _, l := range j.leases.Links() {
+		l.SetWitnessing(!w.bypasses)
+		defer l.SetWitnessing(false)
+	}
+	if w.Closing {
+		j.scope.CloseClients()
+		w.closed = true
+	}
+	wait := evidence.Begun(w.Claim, j.settings.Scaled(witnessBudget))
+	j.record.Trace(wait, "witness", "%s?", w.Claim)
+	r, err := poll.Until(j.scope.Context(), poll.Options{Budget: j.settings.Scaled(witnessBudget), Every: time.Second}, w.Probe)
+	j.record.LogStack(err)
+	said := verdict.Testimony{Claim: w.Claim, Err: err}
+	switch {
+	case poll.IsPanic(err) || r.Hung || errors.Is(err, poll.ErrGoexit):
+		said.Outcome = verdict.Unfinished
+	case errors.As(err, new(independentError)):
+		said.Outcome = verdict.FailedIndependently
+	case err != nil:
+		said.Outcome, said.Upgrade = verdict.FailedToo, j.afterUpgrade()
+	default:
+		said.Outcome = verdict.Succeeded
+		j.record.SayWait(wait.After(r.Took), "witness", "%s after %v", w.Claim, r.Took.Round(time.Millisecond))
+	}
+	return said
+}
+
+// probeFrame is in the stack of each probe of a wait, and callFrame in that of each call of a busy client, also if
+// their functions are inlined.
+const probeFrame, callFrame = ".(*Judge).observed.", ".callOnce."
+
+// ErrCallHangs is the error of a busy client whose call is still in progress.
+var ErrCallHangs = errors.New("a call has not returned")
+
+// hungCall returns the client's function in which the probe of a failed wait hangs, or "". A probe that began in the
+// second half of the wait does not count, because its call may be about to time out.
+func (j *Judge) hungCall(err error) string {
+	var budget time.Duration
+	if late, is := errors.AsType[*poll.NotWithin](err); is {
+		budget = late.Budget
+	} else if broken, is := errors.AsType[*poll.NotHeld](err); is {
+		budget = broken.Budget
+	}
+	began := j.probeBegan.Load()
+	if !errors.Is(err, poll.ErrHung) || began == nil || time.Since(*began) < budget/2 || j.c.Client.Module == "" {
+		return ""
+	}
+	return j.clientFunctionBelow(probeFrame)
+}
+
+// describeHungCall returns the clause that names the function in which the call of a busy client hangs, or "".
+func (j *Judge) describeHungCall(err error) string {
+	if !errors.Is(err, ErrCallHangs) || j.c.Client.Module == "" {
+		return ""
+	}
+	if function := j.clientFunctionBelow(callFrame); function != "" {
+		return "; it hangs in " + function
+	}
+	return ""
+}
+
+// clientFunctionBelow returns the client's function that a goroutine with a frame has called, or "".
+func (j *Judge) clientFunctionBelow(frame string) string {
+	library := j.c.Client.Module
+	if frame == callFrame { // The library's function says more than the wrapper's.
+		library, _ = j.c.Library()
+	}
+	for stack := range strings.SplitSeq(string(j.record.OwnGoroutines()), "\n\n") {
+		if function := cmp.Or(calledBy(frame, stack, library), calledBy(frame, stack, j.c.Client.Module)); function != "" {
+			return function
+		}
+	}
+	return ""
+}
+
+// calledBy returns the outermost function of a module in a stack that has a frame, or "". The stack is one of a
+// goroutine profile. Test code does not count, although it is part of the module if the client is a wrapper.
+func calledBy(frame, stack, module string) string {
+	if !strings.Contains(stack, frame) {
+		return ""
+	}
+	for _, line := range slices.Backward(strings.Split(stack, "\n")) {
+		fields := strings.Fields(line) // "#", the address, function+offset and file:line
+		if len(fields) < 4 || strings.Contains(line, "_test.go:") {
+			continue
+		}
+		// The linker escapes the dots in the last element of a package's path.
+		function, _, _ := strings.Cut(strings.ReplaceAll(fields[2], "%2e", "."), "+0x")
+		if strings.HasPrefix(function, module+"/") || strings.HasPrefix(function, module+".") {
+			return path.Base(function)
+		}
+	}
+	return ""
+}

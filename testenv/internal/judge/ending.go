@@ -1,0 +1,184 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"runtime/debug"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// ErrStop ends a test because of the checks that have failed.
+var ErrStop = errors.New("a check has failed")
+
+// End records that the test ends now, and returns its last message. The test is skipped unless it fails.
+// Any reason other than [ErrStop] means that nothing can be proven: the verdict is environment, unless a check has failed.
+func (j *Judge) End(why error) (message string, fails bool) {
+	j.t.Helper()
+	if why != ErrStop { //nolint:errorlint // An error that wraps it has another reason.
+		j.record.LogStack(why)
+		kind, reason := j.leases.Diagnose(why)
+		// The proof of a further fault often needs a client that works.
+		injecting := j.faults.IsInjecting() && j.Interrupted(nil) == ""
+		if failureDecides := j.Continues() && (injecting || j.Outcome().Fails); !failureDecides {
+			j.recordEnding(verdict.Unproven(kind, reason))
+			j.failures.stopped = true
+			j.record.Timeline().Add("verdict", "environment: %s", reason)
+			j.preserve()
+			return j.explanation(), true
+		}
+		j.failScenario(evidence.Violation, "the remaining checks did not run: "+reason)
+	}
+	j.failures.stopped = true
+	return j.explanation(), j.Outcome().Fails
+}
+
+// NotRun records that the test ends without having run.
+func (j *Judge) NotRun(reason string) { j.recordEnding(verdict.NotRun(reason)) }
+
+// recordEnding keeps the first reason for which the test has ended early.
+func (j *Judge) recordEnding(r verdict.Result) {
+	if j.ending.Verdict == "" && !j.failures.stopped {
+		j.ending = r
+	}
+}
+
+// judging reports whether a failed wait counts: after the first fault, and throughout a case without one.
+func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
+
+// unproven returns an error if a failed wait says nothing about client or broker.
+func (j *Judge) unproven(claim string, err error) (end error) {
+	const tooEarly = "; no fault had been injected yet"
+	kind, suffix := j.Interrupted(err), ""
+	switch {
+	case kind != "":
+	case errors.As(err, new(*panicking.Client)), isIncompatibility(err):
+		return nil
+	case errors.As(err, new(ToDo)):
+		kind = evidence.BadScenario
+	case j.leases.FullDisk() != nil:
+		kind = evidence.DiskFull
+	case j.faults.Proven() == 0 && evidence.IsOfHarness(err):
+		kind, suffix = evidence.HarnessFailed, tooEarly
+	case j.judging():
+		return nil
+	case errors.As(err, new(*poll.NotWithin)):
+		kind, suffix = evidence.BeforeFault, tooEarly+"; on a slow machine, set BROKERFAULT_SCALE=2"
+	default:
+		kind, suffix = evidence.BeforeFault, tooEarly
+	}
+	return evidence.Unproven(kind, "%s: %v%s", claim, err, suffix)
+}
+
+// ToDo is the error of a probe that is still to be written, which is nobody's fault.
+type ToDo string
+
+func (t ToDo) Error() string { return "to do: " + string(t) }
+
+// Interrupted returns the kind of what ended the whole test while something was awaited, or "" if
+// nothing did. err is the error of the wait.
+func (j *Judge) Interrupted(err error) evidence.ReasonKind {
+	var died *lease.ExitError
+	var late *scope.OutOfTime
+	switch cause := context.Cause(j.scope.Context()); {
+	case errors.As(err, &died), errors.As(cause, &died):
+		return evidence.BrokerExited
+	case errors.As(cause, &late):
+		return evidence.OutOfTime
+	}
+	return ""
+}
+
+// FaultFailed returns the reason to end a test after an error in a step of a fault, "inject" or "heal".
+func (j *Judge) FaultFailed(step, fault string, err error) (end error) {
+	if proof, is := errors.AsType[lifecycle.ProofError](err); is {
+		return j.NotProven(fault, proof.Err)
+	}
+	kind := evidence.FaultFailed
+	if errors.As(err, new(*scope.OutOfTime)) {
+		kind = evidence.OutOfTime
+	}
+	return evidence.Unproven(kind, "%s %q: %v", step, fault, err)
+}
+
+// NotProven returns the reason to end a test after a fault whose proof has not succeeded.
+func (j *Judge) NotProven(fault string, err error) (end error) {
+	if kind := j.Interrupted(err); kind != "" {
+		return evidence.Unproven(kind, "the fault %q: %v", fault, err)
+	}
+	if proofCouldNotRun(err) {
+		return evidence.Unproven(evidence.ProofFailed,
+			"the proof (Bites) of the fault %q returned an error of its own, so whether the fault took effect is unknown: %v", fault, err)
+	}
+	return evidence.Unproven(evidence.FaultFailed, "the fault %q did not take effect, so it proves nothing: %v", fault, err)
+}
+
+// proofCouldNotRun reports whether a proof has not returned, had no connection, or was rejected by the broker.
+func proofCouldNotRun(err error) bool {
+	if errors.Is(err, poll.ErrHung) || errors.Is(err, poll.ErrGoexit) || poll.IsPanic(err) {
+		return true
+	}
+	if errors.As(err, new(fault.Finding)) {
+		return false
+	}
+	wasRejected := errors.As(err, new(*pulsar.AdminError)) || errors.As(err, new(*rocketmq.Rejection)) || errors.As(err, new(*kerr.Error))
+	// The error of an expired context is a net.Error too.
+	return wasRejected || errors.As(err, new(net.Error)) || evidence.IsOfHarness(err) || errors.Is(err, context.Canceled)
+}
+
+// NotePanic fails the test if its goroutine is panicking. It reports whether the caller has to end that panic.
+func (j *Judge) NotePanic() (mustEnd bool) {
+	j.t.Helper()
+	where, is := panicking.Where()
+	if !is {
+		return false
+	}
+	j.t.Fail()
+	j.recordEnding(verdict.Unblamed(evidence.Panicked, "the test panicked at "+where))
+	if !j.Continues() {
+		return false
+	}
+	// The code may rely on the wait that failed, and its panic would take the package's other cases with it.
+	j.failScenario(evidence.Panic, "the test panicked at "+where)
+	j.t.Logf("%s", debug.Stack())
+	return true
+}
+
+// NoteCleanup records a step of the clean-up. A panic would have ended the program, so it fails the test.
+func (j *Judge) NoteCleanup(step string, took time.Duration, err error) {
+	j.t.Helper()
+	if err == nil {
+		j.record.Timeline().Add("cleanup", "%s: done in %v", step, took.Round(time.Millisecond))
+		return
+	}
+	j.record.Say("cleanup", "%s: %v", step, err)
+	if !poll.IsPanic(err) {
+		return
+	}
+	j.record.LogStack(err)
+	j.t.Fail()
+	r := verdict.Unblamed(evidence.Panicked, fmt.Sprintf("%s: %v", step, err))
+	if own, is := errors.AsType[*panicking.Client](err); is {
+		r.AtFault, r.Reason = evidence.Client, fmt.Sprintf("%s: %v: the client is at fault", step, own)
+	}
+	j.recordEnding(r)
+	if j.HasFailures() { // No known bug may hide it.
+		var f failure
+		f.Check, f.Symptom, f.Kind, f.AtFault, f.Reason = evidence.CheckID(step), evidence.Panic, r.Kind, r.AtFault, r.Reason
+		j.add(f)
+	}
+}

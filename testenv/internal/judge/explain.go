@@ -1,0 +1,126 @@
+package judge
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
+)
+
+// explanation returns the failure message of the test.
+func (j *Judge) explanation() string {
+	r := j.explainable()
+	r.Fault, r.Replay = j.record.Timeline().Details().FaultNames(), j.record.Replay()
+	j.failures.explained = true
+	return r.Explain().String()
+}
+
+func (j *Judge) explainable() evidence.Result {
+	o := j.Outcome()
+	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason, Checks: j.failures.checks()}
+	r.NoFault = j.c.NoFault
+	if o.Known != nil && o.Verdict == evidence.NotRecovered {
+		r.Known, r.FixedIn = *o.Known, j.fixedIn(*o.Known)
+	}
+	return r
+}
+
+// describe fills in the fault, the expectation and the observation of a failed wait.
+func (j *Judge) describe(f *evidence.FailedCheck, err error) {
+	f.Fault = j.record.Timeline().Details().FaultNames()
+	if j.faults.AnyActive() {
+		f.Fault += " (still active)"
+	}
+	f.Expected, f.Observed = f.Claim, err.Error()
+	switch wait := err.(type) { //nolint:errorlint // A wrapped error is that of a wait inside the probe.
+	case *poll.NotWithin:
+		f.Expected, f.Observed = fmt.Sprintf("%s, within %v", f.Claim, wait.Budget.Round(time.Millisecond)), fmt.Sprint(wait.Last)
+	case *poll.NotHeld:
+		f.Expected = fmt.Sprintf("%s, for %v", f.Claim, wait.Budget)
+		f.Observed = fmt.Sprintf("%v (after %v)", wait.Last, wait.Took.Round(time.Millisecond))
+	case *poll.Ended:
+		f.Observed = wait.Why.Error()
+	}
+	if records := new(ledger.Error); errors.As(err, &records) && f.Symptom == evidence.Stall {
+		f.Observed = strings.Replace(f.Observed, records.Error(), records.Behind(), 1)
+	}
+	if traced, ok := errors.AsType[*evidence.TracedError](err); ok {
+		f.Trace = traced.Trace()
+	}
+	f.Observed += j.describeHungCall(err)
+	if why := j.leases.Standstill(); why != "" {
+		f.Observed += "; " + why
+	}
+}
+
+// hint returns what to try next. Advice on settings would mislead for a known bug.
+func (j *Judge) hint(f failure) string {
+	if f.Listed || f.Symptom == evidence.Incompatible {
+		return ""
+	}
+	var hints []string
+	if j.c.OfSuite && f.AtFault != evidence.Broker {
+		module, version := j.c.Library()
+		hints = libraryFix(j.c.Name, module, cmp.Or(j.c.BaseRelease(), version), f.FailedCheck)
+	}
+	if !j.c.OfSuite && f.AtFault != evidence.Broker {
+		hints = j.recognizedBug(f)
+	}
+	if bad, found := j.listedElsewhere(f); found {
+		return strings.Join(append(hints, fmt.Sprintf("this check is known to fail with %v: %s", bad, bad.Evidence)), "; ")
+	}
+	if hinted := new(evidence.HintedError); errors.As(f.err, &hinted) {
+		hints = append(hints, hinted.Hint)
+	}
+	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
+	bug := f.Symptom == evidence.Panic || f.Symptom == evidence.Loss && f.component != "" && len(hints) == 0
+	alone := j.libraryCommand()
+	switch {
+	case f.AtFault == evidence.Broker:
+		hints = append(hints, "read the broker's log, which -artifacts keeps")
+	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && j.faults.Unprepared() && j.c.Help == "":
+		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
+	case f.AtFault != evidence.Client || j.c.Help == "":
+	case j.c.Client.IsProgram:
+		hints = append(hints, "usual causes: "+j.c.Help)
+	case alone != "":
+		hints = append(hints, "test the library alone; if it passes, the cause is in the wrapper or its settings: "+alone)
+	case bug:
+		hints = append(hints, "faultgate audit lists the known bugs of the client library")
+	default:
+		hints = append(hints, "workarounds: "+j.c.Help)
+	}
+	return strings.Join(hints, "; ")
+}
+
+// attribute names the observed setting that explains a failure. Its fix replaces the general hints. Only in
+// a suite are all requests on the links the client's: a case of an incident has further clients, such as its witness.
+func (j *Judge) attribute(f *failure) {
+	f.AdoptCause(f.err)
+	if !j.c.OfSuite {
+		return
+	}
+	// The remaining faults of a suite move leaders, but those of a program hit the program.
+	movesLeaders := func(i *lifecycle.Injection) bool { return i.OfBroker || (!i.OfLinks && !j.c.Client.IsProgram) }
+	failover := slices.ContainsFunc(j.leases.All(), hasFollowers) && j.faults.Any(movesLeaders)
+	cause := j.leases.Observed().Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover})
+	if cause.Setting != "" && !f.Listed {
+		f.Cause, f.Hint = cause.Setting, cause.Fix
+	}
+}
+
+// hasFollowers reports whether a cluster is a Kafka with several brokers. With one, acks=1 is as good as acks=all.
+func hasFollowers(l *lease.Lease) bool {
+	return slices.ContainsFunc(l.Whole().Processes(), func(n runtime.Node) bool { return n.Name() == kafka.NodeName(2) })
+}

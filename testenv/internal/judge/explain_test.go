@@ -1,0 +1,36 @@
+package judge
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+)
+
+type namedNode struct {
+	runtime.Node
+	name string
+}
+
+func (n namedNode) Name() string { return n.name }
+
+func TestAcksOfTheLeaderExplainALossOnlyWithFollowers(t *testing.T) {
+	first, second := namedNode{name: "kafka-1"}, namedNode{name: "kafka-2"}
+	for want, nodes := range map[string][]runtime.Node{"": {first}, "acks=1": {first, second}} {
+		j := &Judge{c: &subject.Case{OfSuite: true}, leases: lease.NewSet(lease.Options{}), faults: new(lifecycle.Faults)}
+		j.leases.Adopt("process", lease.Plan{}, nodes...)
+		j.faults.Begin(lifecycle.Fault{Traits: lifecycle.Traits{OfBroker: true}})
+		j.leases.Observed().Add(observed.Acks, "1")
+		f := failure{err: errors.New("lost")}
+		f.Check, f.Symptom = "output/no-loss", evidence.Loss
+		j.attribute(&f)
+		assert.Equal(t, want, f.Cause)
+	}
+}

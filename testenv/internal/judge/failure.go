@@ -1,0 +1,237 @@
+package judge
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// failure is one symptom of a failed check.
+type failure struct {
+	verdict.Failure
+	component string // empty unless the check is named
+	err       error
+	// explainsAll says that any later stall or violation counts as its consequence.
+	explainsAll bool
+}
+
+// byTextOnly reports whether the failure is listed with neither Check nor Symptom. Such an entry
+// describes a scenario up to its first failure and says nothing about the rest.
+func (f failure) byTextOnly() bool { return f.Listed && f.Entry.Check == "" && f.Entry.Symptom == "" }
+
+// failures are the failed checks of a test, in order.
+type failures struct {
+	all []failure
+	// stalled says that a check has stalled since the latest wait began.
+	stalled bool
+	// stopped says that the test has been ended with a message.
+	stopped bool
+	// explained is set once the failure message has been printed.
+	explained bool
+}
+
+// roots returns the failures that are not consequences of others.
+func (fs *failures) roots() []failure {
+	return slices.DeleteFunc(slices.Clone(fs.all), func(f failure) bool { return f.Follows != "" })
+}
+
+func (fs *failures) checks() (checks []evidence.FailedCheck) {
+	for _, f := range fs.all {
+		checks = append(checks, f.FailedCheck)
+	}
+	return checks
+}
+
+// HasFailures reports whether a check has failed, even if the case continues.
+func (j *Judge) HasFailures() bool { return len(j.failures.all) > 0 }
+
+// Continues reports whether the scenario is running, or ran to its end, after a failed check.
+func (j *Judge) Continues() bool { return j.HasFailures() && !j.failures.stopped }
+
+// TakeStall reports whether a check has stalled since the previous call.
+func (j *Judge) TakeStall() bool {
+	stalled := j.failures.stalled
+	j.failures.stalled = false
+	return stalled
+}
+
+func (j *Judge) add(f failure) {
+	j.failures.all = append(j.failures.all, f)
+	if len(j.failures.roots()) > 1 {
+		j.record.KeepGoingInReplay()
+	}
+}
+
+// MaxFailures ends a scenario that repeats a wait until it succeeds.
+const MaxFailures = 25
+
+// Fail records a failed wait. It returns nil if the scenario is to run its remaining checks. budget is that of a
+// recovery, or zero.
+func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (end error) {
+	j.t.Helper()
+	if warned, end := j.warn(c, claim, err); warned || end != nil {
+		return end
+	}
+	j.preserve() // The witness takes its time.
+	err = j.asIncompatibility(err)
+	if end := j.unproven(claim, err); end != nil {
+		return end
+	}
+	found, end := j.classify(c, claim, err)
+	if end != nil {
+		return end
+	}
+	continues := true
+	var blamed verdict.Finding
+	var reason string
+	for _, f := range found {
+		if f.Follows != "" {
+			j.record.Say("failed", "%v, a consequence of %s: %s", f.FailedCheck, f.Follows, f.Reason)
+			j.add(f)
+			continue
+		}
+		if blamed.AtFault == "" {
+			if blamed, reason, end = j.blame(claim, err, j.obstacle(f.Symptom, budget > 0)); end != nil {
+				return end
+			}
+		}
+		f.Kind, f.AtFault, f.Responsible = blamed.Kind, blamed.AtFault, blamed.Responsible
+		f.Reason, f.Budget, f.Hint = reason, budget, j.hint(f)
+		if end := j.addRoot(c, f); end != nil {
+			return end
+		}
+		continues = j.mayContinue(c, f) && continues
+	}
+	if !continues || !j.judging() || isIncompatibility(err) {
+		return ErrStop
+	}
+	if len(j.failures.all) >= MaxFailures {
+		j.failScenario(evidence.Violation, fmt.Sprintf("the remaining checks did not run after %d failures", MaxFailures))
+		return ErrStop
+	}
+	return nil
+}
+
+// addRoot completes and records a failure that no earlier one explains.
+func (j *Judge) addRoot(c Check, f failure) (end error) {
+	j.t.Helper()
+	j.attribute(&f)
+	if f.Hint != "" {
+		f.Reason += "; " + f.Hint
+	}
+	if end := j.watchOvertime(c, &f); end != nil {
+		return end
+	}
+	f.explainsAll = f.byTextOnly() && !record.KeepsGoing() || j.witness != nil && j.witness.closed
+	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
+	j.add(f)
+	j.failures.stalled = j.failures.stalled || f.Symptom == evidence.Stall
+	return nil
+}
+
+// mayContinue reports whether the scenario runs its remaining checks after a failure.
+func (j *Judge) mayContinue(c Check, f failure) bool {
+	j.t.Helper()
+	if record.KeepsGoing() {
+		return true
+	}
+	// The code after an unnamed wait may assert what the wait established, which would fail the test.
+	if f.byTextOnly() && c.ID == "" {
+		j.record.Note("to run the remaining checks, add Symptom: %q to the KnownBad entry", f.Symptom)
+		return false
+	}
+	return f.Listed
+}
+
+// classify returns a failure for each symptom of a wait's error.
+func (j *Judge) classify(c Check, claim string, err error) (found []failure, end error) {
+	behind := slices.ContainsFunc(j.failures.roots(), func(f failure) bool { return f.Symptom == evidence.Stall && c.dependsOn(f) })
+	for _, s := range symptomsOf(err, behind) {
+		if !slices.Contains(evidence.Symptoms, s) {
+			return nil, evidence.Unproven(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
+		}
+		f := failure{component: c.component(), err: err}
+		f.Check, f.Symptom, f.Follows = c.idFor(claim), s, j.cause(c, s, err)
+		f.Claim, f.Reason = claim, fmt.Sprintf("%s: %v", claim, err)
+		j.describe(&f.FailedCheck, err)
+		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
+		f.Sometimes = f.Entry.Sometimes
+		found = append(found, f)
+	}
+	return found, nil
+}
+
+// cause returns the ID of the earlier failure that explains a symptom of a check, or "".
+func (j *Judge) cause(c Check, s evidence.Symptom, err error) string {
+	if errors.As(err, new(SeparateError)) {
+		return ""
+	}
+	for _, f := range j.failures.roots() {
+		explains := c.dependsOn(f) && s == f.Symptom
+		if !s.Conclusive() {
+			explains = f.explainsAll || c.dependsOn(f) || c.mayDependOn(f) && (s == evidence.Stall || errors.Is(err, innermost(f.err)))
+		}
+		if explains {
+			return f.Check
+		}
+	}
+	return ""
+}
+
+func innermost(err error) error {
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err
+}
+
+// failScenario records that the code between the waits failed after a failed check.
+func (j *Judge) failScenario(s evidence.Symptom, reason string) {
+	var f failure
+	f.Check, f.Symptom, f.Reason, f.Follows = evidence.ScenarioCheck, s, reason, j.failures.all[0].Check
+	j.add(f)
+}
+
+// warn records a failed wait as a warning if it is one, and reports whether it was.
+func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) {
+	j.t.Helper()
+	if !c.Advisory || j.Interrupted(err) != "" || evidence.IsOfHarness(err) {
+		return false, nil
+	}
+	found, end := j.classify(c, claim, err)
+	staysFailure := func(f failure) bool { return f.Symptom == evidence.Panic || f.Listed && f.Entry.NamesCheck() }
+	if end != nil || slices.ContainsFunc(found, staysFailure) {
+		return false, end
+	}
+	j.faults.NoteWait()
+	j.record.PreserveGoroutines()
+	blamed := verdict.Finding{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
+	if j.witness == nil || !j.witness.Closing {
+		if blamed, _, end = j.blame(claim, err, ""); end != nil {
+			return false, end
+		}
+	}
+	for _, f := range found {
+		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
+		f.Hint = j.hint(f)
+		j.addWarning(f.FailedCheck)
+	}
+	return true, nil
+}
+
+func (j *Judge) addWarning(f evidence.FailedCheck) {
+	j.t.Helper()
+	text := explainWarning(f)
+	j.warnings = append(j.warnings, f)
+	j.record.Say("warning", "%v", text)
+	j.record.ShowWarning(text.String())
+}
+
+func explainWarning(f evidence.FailedCheck) evidence.Explanation {
+	return evidence.Result{Verdict: evidence.Recovered, Checks: []evidence.FailedCheck{f}}.Explain()
+}

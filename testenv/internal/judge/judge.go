@@ -1,0 +1,140 @@
+// Package judge decides a test: it runs the waits, keeps the failed checks, asks the witness, assigns blame, looks up
+// known bugs, and reports the verdict. Package verdict has the pure rules.
+//
+// A judge never ends a test. A method that finds that the test cannot continue returns an error, which is named end.
+// The caller passes it to [Judge.End], and ends the test with the result.
+package judge
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// Test is the part of [testing.TB] that a judge needs.
+type Test interface {
+	Name() string
+	Helper()
+	Logf(format string, args ...any)
+	Error(args ...any)
+	Fail()
+	Failed() bool
+	Skipped() bool
+}
+
+// Judge is that of one test. Its methods are for the test's goroutine, except where noted.
+type Judge struct {
+	t        Test
+	c        *subject.Case
+	settings *settings.Settings
+	scope    *scope.Scope
+	leases   *lease.Set
+	faults   *lifecycle.Faults
+	record   *record.Record
+
+	failures failures
+	warnings []evidence.FailedCheck
+	witness  *Witness
+	// ending is why the test has ended early, if no check is the reason.
+	ending verdict.Result
+	// result is zero until the clean-up.
+	result verdict.Result
+
+	// claimed has the recoveries that the links have yet to see.
+	claimed []*Recovery
+	control control
+	// beforeEachFault and atEnd have the checks that workloads have registered.
+	beforeEachFault, atEnd []func()
+	claimedGroups          sync.Map
+	// probeBegan is when the latest probe of a wait began.
+	probeBegan atomic.Pointer[time.Time]
+	// activity counts the probes and goroutines that the case has started.
+	activity atomic.Int64
+}
+
+// New returns a judge that reads the leases and faults of a test, and writes to its record.
+func New(t Test, c *subject.Case, s *settings.Settings, life *scope.Scope, leases *lease.Set,
+	faults *lifecycle.Faults, r *record.Record,
+) *Judge {
+	return &Judge{t: t, c: c, settings: s, scope: life, leases: leases, faults: faults, record: r}
+}
+
+// BeforeEachFault runs a step before every further fault.
+func (j *Judge) BeforeEachFault(step func()) { j.beforeEachFault = append(j.beforeEachFault, step) }
+
+// BeforeFault runs a step before the next fault.
+func (j *Judge) BeforeFault(step func()) {
+	done := false
+	j.BeforeEachFault(func() {
+		j.t.Helper()
+		if !done {
+			done = true
+			step()
+		}
+	})
+}
+
+// AtEnd runs a step after the test's function has returned, if the case has passed so far. The faults are not yet
+// healed then, and the clients of CloseAtEnd are still open. The step may wait, and may fail the case.
+func (j *Judge) AtEnd(step func()) { j.atEnd = append(j.atEnd, step) }
+
+// ClaimGroup says that the caller checks the commits of a group, so that nobody else does.
+func (j *Judge) ClaimGroup(name string) { j.claimedGroups.Store(name, true) }
+
+// IsClaimed reports whether a workload has claimed a group. Any goroutine may call it.
+func (j *Judge) IsClaimed(group string) bool {
+	_, is := j.claimedGroups.Load(group)
+	return is
+}
+
+// PrepareFault runs the checks that are due before a fault.
+func (j *Judge) PrepareFault() (end error) {
+	j.t.Helper()
+	if end := j.judgeRecoveries(); end != nil {
+		return end
+	}
+	for _, step := range j.beforeEachFault {
+		step()
+	}
+	return nil
+}
+
+// RunFinalChecks runs the checks that hold however a case ends, while its faults and clients are as it has left them.
+func (j *Judge) RunFinalChecks() (end error) {
+	j.t.Helper()
+	if _, panics := panicking.Where(); panics || !j.IsPassing() {
+		return nil
+	}
+	if end := j.judgeRecoveries(); end != nil {
+		return end
+	}
+	for _, step := range j.atEnd {
+		if j.IsPassing() {
+			step()
+		}
+	}
+	return nil
+}
+
+// Finish draws the conclusions that need the faults as the case has left them. It runs before the clean-up heals them.
+func (j *Judge) Finish() {
+	j.t.Helper()
+	if j.t.Failed() {
+		j.preserve()
+	}
+	j.judgeMeetings()
+	j.warnOfSilence()
+	j.endControl()
+}
+
+func (j *Judge) preserve() { j.record.Preserve(j.Outcome().AtFault == evidence.Broker) }

@@ -1,0 +1,176 @@
+package judge
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+)
+
+// knownBad returns the entries for the versions of this run: those that were tested with the
+// client's version, and those that only have it in their range. A wrapper without a version has the
+// entries of its library, all inferred, because it may work around a bug. A directory or a fork
+// inherits the open bugs of the release that it is based on.
+func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
+	own := j.c.Client.Version()
+	if len(j.c.KnownBad) == 0 {
+		return nil, nil
+	}
+	client := own
+	if own == subject.Unversioned {
+		_, client = j.c.Library()
+	}
+	base := j.c.BaseRelease()
+	goodAt := func(version string) bool {
+		return slices.ContainsFunc(j.c.KnownGood, func(c evidence.Combination) bool {
+			return c.Client == version && j.appliesToBroker(c)
+		})
+	}
+	for _, bad := range j.c.KnownBad {
+		switch {
+		case !j.appliesToBroker(bad):
+		case bad.Tested(own):
+			tested = append(tested, bad)
+		case bad.Covers(client) && !goodAt(client), bad.Open != "" && base != "" && bad.Covers(base) && !goodAt(base):
+			bad.Evidence += fmt.Sprintf(" (seen with %s, inferred for this build)", bad.Client)
+			inferred = append(inferred, bad)
+		}
+	}
+	return tested, inferred
+}
+
+// appliesToBroker reports whether an entry is about the broker version of this run, or about any.
+func (j *Judge) appliesToBroker(c evidence.Combination) bool {
+	return c.Broker == "" || c.Broker == j.leases.Version()
+}
+
+// fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or nothing.
+func (j *Judge) fixedIn(bug evidence.Combination) string {
+	onBroker := func(all []evidence.Combination) (some []evidence.Combination) {
+		for _, c := range all {
+			if j.appliesToBroker(c) {
+				some = append(some, c)
+			}
+		}
+		return some
+	}
+	return bug.FixedIn(j.c.Client.Version(), onBroker(j.c.KnownBad), onBroker(j.c.KnownGood))
+}
+
+// IsListed reports whether a check was seen to fail with the versions of this run. Its limit is not scaled.
+func (j *Judge) IsListed(check, claim string) bool {
+	tested, _ := j.knownBad()
+	return slices.ContainsFunc(tested, func(bad evidence.Combination) bool {
+		return bad.NamesCheck() && bad.Describes(evidence.FailedCheck{Check: check, Claim: claim, Symptom: bad.Symptom})
+	})
+}
+
+// entryFor returns the entry that lists a failure for the versions of this run.
+func (j *Judge) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
+	for _, bad := range slices.Concat(j.knownBad()) {
+		if bad.Describes(f) {
+			return bad, true
+		}
+	}
+	return j.libraryBug(f)
+}
+
+// listedElsewhere returns an entry that lists the failure, for any version.
+func (j *Judge) listedElsewhere(f failure) (evidence.Combination, bool) {
+	for _, bad := range j.c.KnownBad {
+		if bad.NamesCheck() && bad.Describes(f.FailedCheck) {
+			return bad, true
+		}
+	}
+	return evidence.Combination{}, false
+}
+
+// libraryBug returns the open bug of the client's library that explains a failure in a conformance
+// claim. Such a case has the name PACKAGE/CLAIM/CLIENT.
+func (j *Judge) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) {
+	if !j.c.OfSuite {
+		return evidence.Combination{}, false
+	}
+	module, version := j.c.Library()
+	for _, good := range j.c.KnownGood {
+		if good.Client == "" || good.Client == version {
+			return evidence.Combination{}, false // the wrapper has a workaround
+		}
+	}
+	claim, _ := subject.SplitName(j.c.Name)
+	return openbugs.Find(module, cmp.Or(j.c.BaseRelease(), version), j.leases.Version(), claim, f)
+}
+
+// libraryFix returns the hint that a later release of a library fixes a bug which matches a failure in a
+// conformance claim, or nothing.
+func libraryFix(caseName, module, version string, f evidence.FailedCheck) []string {
+	claim, _ := subject.SplitName(caseName)
+	if fix, found := openbugs.FixFor(module, version, claim, f); found {
+		return []string{fix.String()}
+	}
+	return nil
+}
+
+// recognizedBug returns the hint that names the known bug which matches the failure of a case, or nothing.
+func (j *Judge) recognizedBug(f failure) []string {
+	if j.c.Client.Module == "" || j.c.Client.IsProgram {
+		return nil
+	}
+	module, version := j.c.Library()
+	observed := f.Observed
+	if errors.Is(f.err, poll.ErrHung) {
+		observed += "; it hangs in " + j.clientFunctionBelow(probeFrame)
+	}
+	issue := j.c.Issue
+	if _, isListed := j.listedElsewhere(f); !isListed && slices.ContainsFunc(j.c.KnownBad, evidence.Combination.NamesCheck) {
+		issue = "" // The case says how its bug fails, and this failure is another one.
+	}
+	if bug, found := openbugs.Recognize(module, cmp.Or(j.c.BaseRelease(), version), issue, observed); found {
+		return []string{bug.String()}
+	}
+	return nil
+}
+
+// libraryAlone returns the command that runs a wrapper's claim or trial with the library's own adapter.
+// It is empty for that adapter itself, and for a library without one.
+func libraryAlone(caseName, module, version string) string {
+	claim, client := subject.SplitName(caseName)
+	command := "run -case /" + claim + "/"
+	if trial, err := sweep.Parse(claim); trial.IsEpisode() {
+		command = "explore" // a schedule has the wrapper's own settings
+	} else if err == nil {
+		command = "sweep -trial " + claim
+	}
+	pkg, _, _ := strings.Cut(caseName, "/")
+	l, supported := library.Of(module)
+	adapter := (pkg == l.Broker+"test" || pkg == l.Broker+"clients") && strings.HasPrefix(client, evidence.LibraryName(module))
+	switch {
+	case !supported || adapter:
+		return ""
+	case version == subject.Unversioned: // faultgate follows the service's replace directive.
+		return "faultgate " + command
+	}
+	return "faultgate " + command + " -client " + shellescape.Quote(module+"="+version)
+}
+
+// libraryCommand is [libraryAlone] for a suite's case, and empty for other cases.
+func (j *Judge) libraryCommand() string {
+	if !j.c.OfSuite {
+		return ""
+	}
+	module, version := j.c.Library()
+	if version == subject.Unversioned {
+		version = cmp.Or(evidence.ChosenClients()[module], version)
+	}
+	return libraryAlone(j.c.Name, module, version)
+}

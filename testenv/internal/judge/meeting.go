@@ -1,0 +1,125 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// JudgesClient reports whether the links have to show that the client meets each fault. A suite has its own rules.
+func (j *Judge) JudgesClient() bool {
+	return !j.c.OfSuite && !j.c.Client.IsNone && len(j.leases.All()) > 0
+}
+
+// IsCutOff reports whether an active fault leaves the client no broker to connect to.
+func (j *Judge) IsCutOff() bool { return j.faults.AnyActive() && j.leases.IsUnreachable() }
+
+// isBypassed reports whether the client seems to connect past the links: the test has asked for such addresses, all
+// faults were those of links, and no client has used the links.
+func (j *Judge) isBypassed() bool {
+	hitsMoreThanLinks := j.faults.Any(func(i *lifecycle.Injection) bool { return !i.OfLinks })
+	return !j.c.OfSuite && !j.c.Client.IsNone && !j.faults.AnyActive() && !hitsMoreThanLinks && j.leases.SeemsBypassed()
+}
+
+// MeetLimit is how long a client that is in use gets to notice a fault. It covers three heartbeats of a Kafka consumer.
+const MeetLimit = 10 * time.Second
+
+// ReportMeetings writes to the timeline what these faults have done to the client.
+func (j *Judge) ReportMeetings(settled []*lifecycle.Injection) {
+	j.t.Helper()
+	for _, i := range settled {
+		j.record.Say("client", "%s: %v", i.Name, i.Meeting())
+	}
+}
+
+// AwaitMeeting gives the client time to notice the latest fault, and reports whether that took any.
+func (j *Judge) AwaitMeeting() (waited bool) {
+	latest := j.faults.Latest()
+	if latest == nil || !latest.BeginAwaiting() {
+		return false
+	}
+	// The result does not matter here: judgeMeetings draws the conclusion.
+	limit := poll.Options{Budget: j.settings.Scaled(MeetLimit), Every: 50 * time.Millisecond}
+	r, _ := poll.Until(j.scope.Context(), limit, func(context.Context) error {
+		if len(latest.Meeting().Effects) == 0 {
+			return errors.New("the client has not met the fault")
+		}
+		return nil
+	})
+	return r.Probes > 1
+}
+
+// judgeMeetings keeps a case from passing silently if its client has not met a fault. It runs before the clean-up
+// heals anything.
+func (j *Judge) judgeMeetings() {
+	j.t.Helper()
+	j.ReportMeetings(j.faults.SettleAll())
+	if !j.IsPassing() {
+		return
+	}
+	for _, i := range j.faults.Unmet() {
+		switch m := i.Meeting(); lifecycle.ConsequenceOf(j.faults.Strict, m.Visible) {
+		case lifecycle.Unproven:
+			reason := fmt.Sprintf("the client did not meet the fault %q, so the case proves nothing: %s; %s", i.Name, noEffect, m.Advice)
+			j.recordEnding(verdict.Unproven(evidence.FaultNotMet, reason))
+		case lifecycle.Warns:
+			j.warnOfUnmetFault(i)
+		}
+	}
+}
+
+const noEffect = "it lost no connection, waited for nothing and got no error response"
+
+func (j *Judge) warnOfUnmetFault(i *lifecycle.Injection) {
+	j.t.Helper()
+	const claim = "the client meets the fault"
+	j.addWarning(evidence.FailedCheck{
+		Check: evidence.FaultMetCheck, Symptom: evidence.Violation, Warning: true, Claim: claim, Reason: claim + ": " + noEffect,
+		Fault: i.Name, Expected: claim, Observed: noEffect + ", so the case may prove nothing",
+		Responsible: "the case", Hint: i.Meeting().Advice,
+	})
+}
+
+// control is the state of the run in which the client never gets its broker back: see [evidence.LockOut].
+type control struct {
+	// faultsEnded counts the times that the client has had to recover.
+	faultsEnded int
+	lockedOut   bool
+}
+
+// NoteChanceToRecover is called before a fault is healed, and once a fault that needs no healing has taken effect.
+func (j *Judge) NoteChanceToRecover() {
+	j.t.Helper()
+	if !j.JudgesClient() {
+		return
+	}
+	j.control.faultsEnded++
+	if j.control.faultsEnded == evidence.LockOutsOf(os.Getenv(evidence.LockOut))[j.c.Name][j.t.Name()] {
+		j.record.Note("this run is a control: the client never gets its broker back, so the case has to fail")
+		j.setLockedOut(true)
+	}
+}
+
+// endControl lets the clients close in an orderly way, and the next test use the links.
+func (j *Judge) endControl() {
+	if j.faults.AwaitsHealing() || j.IsCutOff() {
+		j.control.faultsEnded = 0 // The case itself never gives the broker back.
+	}
+	if j.control.lockedOut {
+		j.setLockedOut(false)
+	}
+}
+
+func (j *Judge) setLockedOut(lockedOut bool) {
+	j.control.lockedOut = lockedOut
+	for _, l := range j.leases.Links() {
+		l.SetLockedOut(lockedOut)
+	}
+}

@@ -1,0 +1,241 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+)
+
+// ThenAdvice is for a case whose injection has waited for its client.
+const ThenAdvice = "the function of Then must not wait for the client: start its call with Env.Go"
+
+const awaitResponse = "let the probe wait for the broker's response, as a synchronous send or the receipt of a new message does"
+
+// ConfirmInterval is the time between two readings of the links.
+const ConfirmInterval = 20 * time.Millisecond
+
+// Recovery is a wait that has passed, and whose recovery the links may not have seen yet.
+type Recovery struct {
+	Claim string
+	// Start is that of the clock. A zero Budget reports no time.
+	Start  time.Time
+	Budget time.Duration
+	// Missing says what the links have not seen in time.
+	Missing error
+
+	took   time.Duration
+	probes int
+	// done is closed once the links have seen the recovery, or Missing is final.
+	done chan struct{}
+}
+
+// AwaitRecovery waits until a probe succeeds, on the clock of the latest fault. It returns nil after a failure.
+func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe poll.Probe) (_ *Recovery, end error) {
+	j.t.Helper()
+	clock := &j.faults.Clock
+	if clock.Start.IsZero() {
+		why := "no fault was injected"
+		if j.faults.AwaitsHealing() {
+			why = "no fault was healed"
+		}
+		return nil, evidence.Unproven(evidence.BadScenario, "%s: %s, so there is nothing to recover from", claim, why)
+	}
+	budget = j.budget(c, claim, budget)
+	if j.Continues() {
+		// The waits since the failure took time that the scenario did not plan for.
+		clock.Restart(time.Now(), "start of this wait")
+	}
+	left := budget - time.Since(clock.Start)
+	if left <= 0 {
+		return nil, evidence.Unproven(evidence.BadScenario,
+			"%s: the budget of %v had expired before the wait began: wait sooner after the %s, or raise the budget",
+			claim, budget, clock.Event)
+	}
+	defer j.record.Announce(claim)()
+	j.record.Trace(evidence.Begun(claim, budget), "recovers", "%s, budget %v, counted from the %s (%v ago)",
+		claim, budget, clock.Event, time.Since(clock.Start).Round(time.Millisecond))
+	c.probe, c.began = probe, clock.Start
+	left += c.SteadyFor
+	recovered := j.record.Time(record.Recovery)
+	r, err := j.until(c, left)
+	recovered()
+	took := time.Since(clock.Start)
+	if c.SteadySince != nil {
+		took = c.SteadySince().Sub(clock.Start)
+	}
+	switch {
+	case err != nil:
+		if late, is := errors.AsType[*poll.NotWithin](err); is && late.Budget == left {
+			late.Budget = budget // It counts from the healing, not from this call.
+		}
+		return nil, j.Fail(c, claim, budget, err)
+	case clock.Hidden > budget:
+		return nil, evidence.Unproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s",
+			claim, clock.Hidden.Round(time.Millisecond), ThenAdvice)
+	case j.isBypassed():
+		return nil, evidence.Unproven(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
+			"give the client under test Addresses, not AdminAddresses", claim)
+	}
+	j.faults.NoteWait()
+	clock.Hidden = 0
+	return &Recovery{Claim: claim, Start: clock.Start, Budget: budget, took: took, probes: r.Probes}, nil
+}
+
+// confirmation returns a function that reports what the links have not seen of a recovery from the latest fault. Any
+// goroutine may call it.
+func (j *Judge) confirmation(c lifecycle.Claim) func() error {
+	i := j.faults.Recovering()
+	if i == nil || i.Read == nil {
+		return func() error { return nil }
+	}
+	before, meter := i.Observe(), j.leases.Meter()
+	return func() error {
+		o := before
+		o.Now.Traffic, o.Now.Published = meter.Traffic(), meter.Published()
+		return o.Confirm(c)
+	}
+}
+
+// Confirm waits until the links have seen a recovery, at most until a deadline. Its time then counts up to that moment.
+func (j *Judge) Confirm(r *Recovery, deadline time.Time, c lifecycle.Claim) {
+	j.watch(r, deadline, j.confirmation(c))
+}
+
+func (j *Judge) watch(r *Recovery, deadline time.Time, confirm func() error) {
+	for r.Missing = confirm(); r.Missing != nil; r.Missing = confirm() {
+		if time.Now().After(deadline) || !j.scope.Pause(ConfirmInterval) {
+			return
+		}
+		r.took = min(r.Budget, time.Since(r.Start))
+	}
+}
+
+// ClaimRecovery reports a recovery once the links have seen it. It does not wait for that, because the next wait may be
+// the first that makes the client send something.
+func (j *Judge) ClaimRecovery(r *Recovery) {
+	j.t.Helper()
+	confirm := j.confirmation(lifecycle.Claim{})
+	if !j.faults.Strict || j.IsCutOff() || confirm() == nil {
+		j.reportRecovery(r)
+		return
+	}
+	j.record.Note("%s: the probe succeeds, but the links have not seen the client work with the broker yet", r.Claim)
+	r.done = make(chan struct{})
+	j.claimed = append(j.claimed, r)
+	j.scope.Go(func() {
+		defer close(r.done)
+		j.watch(r, r.Start.Add(r.Budget), confirm)
+	})
+}
+
+// judgeRecoveries returns an error if the links have not seen a recovery that the case has claimed. It runs before each
+// further fault, and at the end.
+func (j *Judge) judgeRecoveries() (end error) {
+	j.t.Helper()
+	claimed := j.claimed
+	j.claimed = nil
+	for _, r := range claimed {
+		<-r.done
+		if end := j.JudgeRecovery(r, "; if it only requires Close or an error, use Within in place of Recovers"); end != nil {
+			return end
+		}
+	}
+	return nil
+}
+
+// JudgeRecovery reports a recovery that the links have seen, and otherwise returns an error that ends with some advice.
+func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
+	j.t.Helper()
+	if r.Missing == nil {
+		j.reportRecovery(r)
+		return nil
+	}
+	if kind := j.Interrupted(nil); kind != "" {
+		return evidence.Unproven(kind, "%s: %v", r.Claim, context.Cause(j.scope.Context()))
+	}
+	if j.Continues() {
+		return nil // The failure explains the silence.
+	}
+	j.judgeMeetings() // A client that has not even met the fault needs other advice.
+	return evidence.Unproven(evidence.RecoveryNotSeen, "%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
+		r.Claim, r.Missing, awaitResponse+advice)
+}
+
+func (j *Judge) reportRecovery(r *Recovery) {
+	j.t.Helper()
+	if r.Budget == 0 {
+		return
+	}
+	wait := evidence.Begun(r.Claim, r.Budget).After(r.took)
+	j.record.SayWait(wait, "recovered", "%s: %v of %v (%d probes)", r.Claim, r.took.Round(time.Millisecond), r.Budget, r.probes)
+	if !j.Continues() {
+		j.faults.Clock.Record(r.Claim, r.took, r.Budget)
+	}
+}
+
+// Reading is a passed wait that has its own clock.
+type Reading struct {
+	Claim string
+	// At is when its goal was reached.
+	At time.Time
+	// Counted is the highest time that the wait held against its Limit.
+	Counted, Limit time.Duration
+}
+
+// RecordRecovery reports the time since the latest heal. If that exceeds the limit, the wait has passed because the
+// client kept making progress or the broker was slow, and the report has the time that the wait has counted.
+func (j *Judge) RecordRecovery(r Reading) {
+	j.t.Helper()
+	j.recordRecovery(r, true)
+}
+
+// RecordTime reports the time since the latest heal as it is, even if it exceeds the budget.
+func (j *Judge) RecordTime(claim string, budget time.Duration) {
+	j.t.Helper()
+	j.recordRecovery(Reading{Claim: claim, At: time.Now(), Limit: budget}, false)
+}
+
+func (j *Judge) recordRecovery(r Reading, hasOwnClock bool) {
+	j.t.Helper()
+	clock := &j.faults.Clock
+	if clock.Start.IsZero() || j.Continues() {
+		return
+	}
+	took := r.At.Sub(clock.Start)
+	text := fmt.Sprintf("%v after the %s", took.Round(time.Millisecond), clock.Event)
+	if hasOwnClock && took > r.Limit {
+		took = r.Counted
+		text += fmt.Sprintf(", of which %v count against the limit", took.Round(time.Millisecond))
+	}
+	j.record.SayWait(evidence.Begun(r.Claim, r.Limit).After(took), "recovered", "%s: %s", r.Claim, text)
+	clock.Record(r.Claim, took, r.Limit)
+}
+
+// warnOfSilence warns of a case that passes although its client has not used the broker since the last fault was over.
+func (j *Judge) warnOfSilence() {
+	j.t.Helper()
+	claimed := j.faults.Clock.Tightest.Budget > 0
+	neverOver := j.faults.AwaitsHealing() || (j.IsCutOff() && !claimed)
+	if !j.IsPassing() || neverOver || lifecycle.ConsequenceOf(j.faults.Strict, claimed) == lifecycle.Passes {
+		return
+	}
+	missing := j.confirmation(lifecycle.Claim{})()
+	missedFault := slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool { return w.Check == evidence.FaultMetCheck })
+	if missing == nil || missedFault {
+		return
+	}
+	const claim = "the client works with the broker again"
+	j.addWarning(evidence.FailedCheck{
+		Check: evidence.RecoverySeenCheck, Symptom: evidence.Violation, Warning: true, Claim: claim,
+		Reason: fmt.Sprintf("%s: %v", claim, missing),
+		Fault:  j.faults.Recovering().Name, Expected: claim, Observed: missing.Error() + ", so the case proves no recovery",
+		Responsible: "the case", Hint: "that is expected if the case only requires Close or an error; otherwise " + awaitResponse,
+	})
+}

@@ -1,0 +1,163 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
+)
+
+// WithSymptom marks an error with a symptom, which replaces the derived one. It returns nil if err is nil.
+func WithSymptom(s evidence.Symptom, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &symptomError{err, s}
+}
+
+type symptomError struct {
+	error
+	symptom evidence.Symptom
+}
+
+func (e *symptomError) Unwrap() error { return e.error }
+
+// SeparateError is the failure of a client that no other check of the test has used, so no earlier failure explains it.
+type SeparateError struct{ Err error }
+
+func (e SeparateError) Error() string { return e.Err.Error() }
+func (e SeparateError) Unwrap() error { return e.Err }
+
+// symptomsOf returns the symptoms of a failed wait, the worst first. There is at least one.
+// behind says that the reader which the wait examines is known to have stalled.
+func symptomsOf(err error, behind bool) []evidence.Symptom {
+	var marked *symptomError
+	var records *ledger.Error
+	expired := errors.As(err, new(*poll.NotWithin))
+	switch {
+	case errors.As(err, new(*panicking.Client)), errors.As(err, new(*poll.Panicked)):
+		return []evidence.Symptom{evidence.Panic}
+	case errors.As(err, &marked):
+		return []evidence.Symptom{marked.symptom}
+	case errors.As(err, &records):
+		return ledgerSymptoms(records, expired || behind)
+	case expired, errors.Is(err, poll.ErrHung), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
+		return []evidence.Symptom{evidence.Stall}
+	}
+	return []evidence.Symptom{evidence.Violation}
+}
+
+// ledgerSymptoms counts unread records as a stall if the reader may be behind. Otherwise it is at
+// the end, so they are lost.
+func ledgerSymptoms(e *ledger.Error, behind bool) []evidence.Symptom {
+	counts := map[evidence.Symptom]int{
+		evidence.Loss: len(e.Lost), evidence.Duplicates: len(e.Repeated), evidence.Order: len(e.Late), evidence.Phantom: len(e.NeverSent),
+	}
+	if behind {
+		counts[evidence.Loss] -= e.Unread
+		counts[evidence.Stall] = e.Unread
+	}
+	var found []evidence.Symptom
+	for _, s := range evidence.Symptoms {
+		if counts[s] > 0 {
+			found = append(found, s)
+		}
+	}
+	if len(found) == 0 {
+		return []evidence.Symptom{evidence.Violation}
+	}
+	return found
+}
+
+// incompatibility is the error of a wait that failed while the broker rejected the client's protocol.
+type incompatibility struct {
+	// pair says which client does not work with which broker, and rejection how that is known.
+	pair, rejection string
+	err             error
+}
+
+func (i *incompatibility) Error() string {
+	return fmt.Sprintf("%s: %s; %v", i.pair, i.rejection, i.err)
+}
+
+func (i *incompatibility) Unwrap() error { return i.err }
+
+func isIncompatibility(err error) bool { return errors.As(err, new(*incompatibility)) }
+
+// rejectionErrors match how clients print each protocol's error for a request that the broker does not implement.
+var rejectionErrors = map[string]*regexp.Regexp{
+	"kafka": regexp.MustCompile(`UNSUPPORTED_VERSION|\[35\] Unsupported Version|` +
+		`The version of API is not supported|Broker: API version not supported`),
+	"pulsar":   regexp.MustCompile(`UnsupportedVersionError`),
+	"rocketmq": regexp.MustCompile(`request type \d+ not supported|code = Unimplemented`),
+}
+
+// asIncompatibility returns the error of a failed wait, marked if a broker rejects the client's requests as unsupported.
+// Loss and its kind remain what they are.
+func (j *Judge) asIncompatibility(err error) error {
+	if j.c.Client.IsNone || j.Interrupted(err) != "" || slices.ContainsFunc(symptomsOf(err, true), evidence.Symptom.Conclusive) {
+		return err
+	}
+	for _, l := range j.leases.All() {
+		rejection := l.Rejection(j.scope.Context(), 1)
+		if pattern := rejectionErrors[l.Plan().Name]; rejection == "" && pattern != nil && pattern.MatchString(err.Error()) {
+			rejection = fmt.Sprintf("the broker responds with %q", pattern.FindString(err.Error()))
+		}
+		if rejection != "" {
+			return WithSymptom(evidence.Incompatible, &incompatibility{j.pair(l), rejection, err})
+		}
+	}
+	return err
+}
+
+func (j *Judge) pair(l *lease.Lease) string {
+	release := l.Upgraded().Release
+	if release == "" {
+		release = l.Plan().Release()
+	}
+	module, version := j.c.Library()
+	return fmt.Sprintf("%s %s does not work with %s %s", evidence.LibraryName(module), version, l.Plan().Name, release)
+}
+
+// A wait ends early once the client has repeated an unsupported request, and has had time to choose another version.
+const rejectionPatience = 10 * time.Second
+
+// untilRejected returns a probe whose failure is final once the client keeps sending an unsupported request.
+func (j *Judge) untilRejected(probe poll.Probe) poll.Probe {
+	next := time.Now().Add(rejectionPatience)
+	return func(ctx context.Context) error {
+		err := probe(ctx)
+		if err == nil || j.c.Client.IsNone || time.Now().Before(next) {
+			return err
+		}
+		next = time.Now().Add(rejectionPatience)
+		if slices.ContainsFunc(j.leases.All(), func(l *lease.Lease) bool { return l.Rejection(ctx, lease.RejectionRepeats) != "" }) {
+			return poll.Stop(err)
+		}
+		return err
+	}
+}
+
+// afterUpgrade returns that the library may not work with a broker that was upgraded and is healthy, or "".
+func (j *Judge) afterUpgrade() string {
+	for _, l := range j.leases.All() {
+		if l.Upgraded().Release != "" {
+			ctx, cancel := context.WithTimeout(j.scope.Context(), j.settings.Scaled(lease.ResponseLimit))
+			healthy := l.Plan().Ready(ctx) == nil
+			cancel()
+			if healthy {
+				return fmt.Sprintf("%s, which is healthy, after the upgrade from %s", j.pair(l), l.Plan().Release())
+			}
+		}
+	}
+	return ""
+}

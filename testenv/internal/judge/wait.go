@@ -1,0 +1,224 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+)
+
+const (
+	// SuiteWaitLimit is the longest wait of a suite. The extra time before the first fault does not extend it.
+	SuiteWaitLimit = 4 * time.Minute
+	// OnceLimit is ample for a probe that asks a client or a broker once.
+	OnceLimit = 30 * time.Second
+	// BeforeFault is how many times its budget a wait may take before the first fault. It judges nobody then, and a
+	// broker that has just started responds slowly on a busy machine.
+	BeforeFault = 3
+	// AfterFailure limits a wait that is expected to fail because an earlier one did.
+	AfterFailure = 10 * time.Second
+	// maxProbes bounds what one wait writes to the timeline.
+	maxProbes = 20
+)
+
+// Check is how a wait is identified and judged. The zero value is a wait without an ID.
+type Check struct {
+	// ID and Needs are the arguments of Env.Named.
+	ID    string
+	Needs []string
+	// Advisory makes a failure a warning.
+	Advisory bool
+	// Once says that the probe is not retried.
+	Once bool
+	// SteadySince is set for a probe that succeeds only after the client has worked for SteadyFor. It returns when that began.
+	SteadySince func() time.Time
+	SteadyFor   time.Duration
+
+	// probe and began are set while the check waits for a probe to succeed.
+	probe poll.Probe
+	began time.Time
+}
+
+var checkID = regexp.MustCompile(`^[a-z0-9-]+(/[a-z0-9-]+)?$`)
+
+// Validate returns an error if an ID has the wrong form.
+func (c Check) Validate() error {
+	for _, name := range append([]string{c.ID}, c.Needs...) {
+		if !checkID.MatchString(name) {
+			return evidence.Unproven(evidence.BadScenario,
+				"invalid check ID %q: use lower-case letters, digits and dashes, as in \"consumer/resumes\"", name)
+		}
+	}
+	return nil
+}
+
+func (c Check) idFor(claim string) string {
+	if c.ID == "" {
+		return evidence.CheckID(claim)
+	}
+	return c.ID
+}
+
+func (c Check) component() string {
+	name, _, _ := strings.Cut(c.ID, "/")
+	return name
+}
+
+// dependsOn reports whether the scenario declares that the check cannot pass after a failure.
+func (c Check) dependsOn(f failure) bool {
+	stalled := (f.Symptom == evidence.Stall || f.Symptom == evidence.Panic) && f.component != ""
+	return slices.Contains(c.Needs, f.Check) || stalled && (f.component == c.component() || slices.Contains(c.Needs, f.component))
+}
+
+// mayDependOn reports whether a failure is a stall whose relation to the check is not declared.
+func (c Check) mayDependOn(f failure) bool {
+	return f.Symptom == evidence.Stall && (c.ID == "" || f.component == "")
+}
+
+// Within waits until a probe succeeds.
+func (j *Judge) Within(c Check, claim string, budget time.Duration, probe poll.Probe) (passed bool, end error) {
+	j.t.Helper()
+	budget = j.budget(c, claim, budget)
+	wait := evidence.Begun(claim, budget)
+	defer j.record.Announce(claim)()
+	j.record.Trace(wait, "within", "%s, budget %v", claim, budget)
+	c.probe, c.began = probe, time.Now()
+	r, err := j.until(c, budget)
+	if err != nil {
+		return false, j.Fail(c, claim, 0, err)
+	}
+	j.faults.NoteWait()
+	log := j.record.SayWait
+	if c.ID != "" && r.Took < record.Noticeable { // A suite has dozens of these.
+		log = j.record.Trace
+	}
+	log(wait.After(r.Took), "holds", "%s: after %v (%d probes)", claim, r.Took.Round(time.Millisecond), r.Probes)
+	return true, nil
+}
+
+// Holds requires that a probe succeeds throughout a duration.
+func (j *Judge) Holds(c Check, claim string, duration time.Duration, probe poll.Probe) (passed bool, end error) {
+	j.t.Helper()
+	wait := evidence.Begun(claim, duration)
+	defer j.record.Announce(claim)()
+	j.record.Trace(wait, "holding", "%s, for %v", claim, duration)
+	r, err := poll.Holds(j.scope.Context(), poll.Options{Budget: duration}, j.observed(probe))
+	if err != nil {
+		return false, j.Fail(c, claim, 0, err)
+	}
+	j.faults.NoteWait()
+	j.record.SayWait(wait.After(r.Took), "holds", "%s: %d probes in %v", claim, r.Probes, r.Took.Round(time.Millisecond))
+	return true, nil
+}
+
+// Report records a check whose result is known already.
+func (j *Judge) Report(c Check, claim string, err error) (passed bool, end error) {
+	j.t.Helper()
+	wait := evidence.Begun(claim, 0)
+	j.record.Trace(wait, "within", "%s", claim)
+	if err == nil {
+		err = context.Cause(j.scope.Context()) // A result proves nothing once a broker has exited.
+	}
+	if err != nil {
+		c.Once = true
+		return false, j.Fail(c, claim, 0, err)
+	}
+	j.faults.NoteWait()
+	j.record.Trace(wait.After(0), "holds", "%s", claim)
+	return true, nil
+}
+
+// budget returns how long a wait may take. One that is listed to fail gets no more time on a slow machine, because
+// the bug may be over by then.
+func (j *Judge) budget(c Check, claim string, d time.Duration) time.Duration {
+	if j.IsListed(c.idFor(claim), claim) {
+		return d
+	}
+	switch {
+	case j.judging():
+	case j.c.OfSuite:
+		d = max(d, min(d*BeforeFault, SuiteWaitLimit))
+	default:
+		d *= BeforeFault
+	}
+	return j.settings.Scaled(d)
+}
+
+// until polls for the budget, or for less if an earlier failure would explain a stall.
+func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
+	probe, limit := j.untilRejected(c.probe), j.settings.Scaled(AfterFailure)
+	explainsStall := func(f failure) bool { return c.dependsOn(f) || c.mayDependOn(f) && !c.Once }
+	if limit < budget && slices.ContainsFunc(j.failures.roots(), explainsStall) {
+		r, err := poll.Until(j.scope.Context(), poll.Options{Budget: limit}, j.observed(probe))
+		// Missing records are lost only if they do not arrive within the whole budget.
+		if r.Hung || c.Once || !errors.As(err, new(*poll.NotWithin)) || j.cause(c, symptomsOf(err, true)[0], err) != "" {
+			return r, err
+		}
+		budget -= limit
+	}
+	return poll.Until(j.scope.Context(), poll.Options{Budget: budget}, j.observed(probe))
+}
+
+// digits are often the only difference between the errors of two connections.
+var digits = regexp.MustCompile(`\d+`)
+
+// observed returns a probe that writes its result to the timeline whenever that changes.
+func (j *Judge) observed(probe poll.Probe) poll.Probe {
+	last, noted := "", 0
+	return func(ctx context.Context) error {
+		j.probeBegan.Store(new(time.Now()))
+		j.activity.Add(1)
+		err := probe(ctx)
+		kind := "succeeds"
+		if err != nil {
+			kind = digits.ReplaceAllString(err.Error(), "#")
+		}
+		if kind == last || noted == maxProbes {
+			return err
+		}
+		last = kind
+		noted++
+		if err != nil {
+			j.record.Timeline().Add("probe", "fails: %v", evidence.OneLine(err.Error()))
+		} else {
+			j.record.Timeline().Add("probe", "succeeds")
+		}
+		return err
+	}
+}
+
+// NoteActivity counts a goroutine that the case has started. Any goroutine may call it.
+func (j *Judge) NoteActivity() { j.activity.Add(1) }
+
+// Activity returns how many probes and goroutines the case has started. Any goroutine may call it.
+func (j *Judge) Activity() int64 { return j.activity.Load() }
+
+// watchOvertime keeps probing after a stall if [evidence.Overtime] asks for it, and records the outcome in f.
+func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
+	setting := os.Getenv(evidence.Overtime)
+	if setting == "" || f.Symptom != evidence.Stall || c.probe == nil || c.Once || j.witness != nil && j.witness.closed {
+		return nil
+	}
+	limit, err := time.ParseDuration(setting)
+	if err != nil || limit <= 0 {
+		return evidence.Unproven(evidence.BadSettings, "invalid %s=%q: want a positive duration such as 2m", evidence.Overtime, setting)
+	}
+	if errors.Is(f.err, poll.ErrHung) {
+		return nil // The probe is still running, and need not be safe for concurrent use.
+	}
+	_, err = poll.Until(j.scope.Context(), poll.Options{Budget: limit, Every: 200 * time.Millisecond}, func(ctx context.Context) error {
+		if c.probe(ctx) != nil {
+			return errors.New("still stalled") // also after a Permanent error
+		}
+		return nil
+	})
+	f.WatchedMS, f.Late = time.Since(c.began).Milliseconds(), err == nil
+	return nil
+}

@@ -1,0 +1,121 @@
+package lease
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// CheckAttached returns the canonical form of a spec.
+func (s *Set) CheckAttached(name string, spec attached.Spec) (attached.Spec, error) {
+	s.version = attached.Version
+	s.Attr("broker", name)
+	s.Attr("broker_version", attached.Version)
+	s.Attr("runtime", attached.Version)
+	spec, err := spec.Checked(name)
+	if err != nil {
+		return spec, evidence.Unproven(evidence.BadScenario, "attach to %s: %v", name, err)
+	}
+	return spec, nil
+}
+
+// Attach is [Set.Start] for a broker that runs already. Its lease does not come from a scheduler.
+func (s *Set) Attach(spec attached.Spec, protocol attached.Protocol, p Plan) error {
+	s.o.Helper()
+	defer measure(&s.spent.Starting)()
+	// The names of the nodes are not known yet, so fixed ports are given by position.
+	var ports []int
+	for i := range len(s.o.Ports) {
+		ports = append(ports, s.o.Ports[strconv.Itoa(i)])
+	}
+	c, err := attached.Open(s.ctx(), spec, protocol, attached.Options{
+		Ports:  ports,
+		Limit:  s.o.Settings.Scaled(dial.Limit),
+		Report: func(format string, args ...any) { s.Say("broker", format, args...) },
+	})
+	if err != nil {
+		return evidence.Unproven(evidence.NotStarted, "attach to %s: %v", p.Name, err)
+	}
+	p.Version, p.Ready = attached.Version, c.Ready
+	p.Handshakes = map[string]Handshake{protocol.Port: protocol.Handshake}
+	whole := s.add(&Lease{plan: p, attached: c}).whole
+	*whole = *whole.current()
+	p.Bind(whole)
+	s.Say("broker", "%s at %s is attached: %s", whole.name, strings.Join(spec.Addresses, ","), strings.Join(whole.nodeNames(), ", "))
+	return nil
+}
+
+// IsAttached reports whether somebody else has started the broker.
+func (l *Lease) IsAttached() bool { return l.attached != nil }
+
+// Attached returns the broker that somebody else has started, or nil.
+func (l *Lease) Attached() *attached.Cluster { return l.attached }
+
+// current returns the selection as it is now. Only the whole of an attached cluster can gain nodes and links.
+func (s *Selection) current() *Selection {
+	if !s.IsAttached() || s != s.whole {
+		return s
+	}
+	now := *s
+	now.nodes, now.links = nil, map[string]*link.Link{}
+	for _, n := range s.attached.Nodes() {
+		now.nodes = append(now.nodes, n.Process())
+		now.links[n.Name()+"/"+s.attached.Protocol.Port] = n.Link
+	}
+	return &now
+}
+
+// isMissing reports whether a node is not a member of the cluster now.
+func (s *Selection) isMissing(node string) bool {
+	if !s.IsAttached() {
+		return s.state.isAbsent(node)
+	}
+	return slices.ContainsFunc(s.attached.Nodes(), func(n *attached.Node) bool { return n.Name() == node && n.HasLeft() })
+}
+
+// RefreshMembers asks an attached cluster which nodes it has, before a step that involves all of them.
+func (l *Lease) RefreshMembers(ctx context.Context) {
+	if l.IsAttached() {
+		_ = l.attached.Ready(ctx) // That step reports a node which does not respond.
+	}
+}
+
+// CheckOwn returns an error if the broker is attached. method names what needs another one.
+func (s *Selection) CheckOwn(method string) error {
+	if !s.IsAttached() {
+		return nil
+	}
+	return evidence.Unproven(evidence.BadScenario,
+		"%s needs a broker that the harness has started: %s is attached, so its settings, data and topology are left alone",
+		method, s.name)
+}
+
+// CheckControl returns an error unless the selected nodes can be paused or, with stops, also stopped.
+func (s *Selection) CheckControl(method string, stops bool) error {
+	if !s.IsAttached() {
+		return nil
+	}
+	if err := s.attached.CheckControl(s.Present().nodeNames(), stops); err != nil {
+		return evidence.Unproven(evidence.BadScenario, "%s: %v", method, err)
+	}
+	return nil
+}
+
+// deleteLimit is ample for the deletion of a test's topics.
+const deleteLimit = 2 * kafka.TopicLimit
+
+// detach leaves an attached broker as it was found.
+func (l *Lease) detach() {
+	o, name := l.set.o, l.whole.name
+	o.Helper()
+	defer l.attached.Close()
+	o.Scope.Step("leave "+name+" running", ReadyLimit, func(ctx context.Context) error { return l.attached.Restore(ctx, ReadyLimit) })
+	o.Scope.Step("delete what the test has created on "+name, l.Scaled(deleteLimit), l.attached.DeleteCreated)
+}

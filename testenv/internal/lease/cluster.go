@@ -1,0 +1,207 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// cluster is a set of placed nodes. It can outlive the test that started it.
+type cluster struct {
+	state   *state
+	specs   []broker.Node
+	members []runtime.Node // in the order of specs
+	// advertised are the links whose addresses the nodes advertise, by node/port.
+	advertised map[string]*link.Link
+	// fixedPorts has the port numbers that some of those links must have.
+	fixedPorts map[string]int
+	// secrets are those of the plan that the cluster was started from.
+	secrets any
+	logDir  string
+	// borrowed is nil if this process runs the nodes itself.
+	borrowed *hosted.Cluster
+	// relays means that the runtime has a relay in front of the nodes.
+	relays bool
+	kept   sync.Once
+	// upgrade is nil until a node is restarted with a version.
+	upgrade atomic.Pointer[Upgrade]
+	// load is measured for the scheduler, under its lock.
+	load *scheduler.Meter
+
+	linking sync.Mutex
+	parked  []*link.Link
+	// cohortLinks has the private links of each lease that process faults apply to.
+	cohortLinks map[*Lease]map[string]*link.Link
+}
+
+func newCluster(p Plan) *cluster {
+	return &cluster{
+		state: newState(), load: scheduler.NewMeter(), specs: p.Nodes, secrets: p.Secrets,
+		advertised: map[string]*link.Link{}, cohortLinks: map[*Lease]map[string]*link.Link{},
+	}
+}
+
+// place gives the nodes their ports, links and directories, and downloads what they need.
+func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
+	session, err := supervisor.Current()
+	if err != nil {
+		return err
+	}
+	if c.logDir, err = os.MkdirTemp(session.Dir, "log-"); err != nil {
+		return fmt.Errorf("make a directory for logs: %w", err)
+	}
+	c.relays = rt.Relays()
+	for _, n := range c.specs {
+		if n.Spare {
+			c.state.markDown(n.Name)
+		}
+		for _, port := range n.Ports {
+			if !port.Client {
+				continue
+			}
+			l, err := link.ListenAt(n.Name+"/"+port.Name, c.advertisedPort(n.Name, port.Name))
+			if err != nil {
+				return err
+			}
+			c.advertised[n.Name+"/"+port.Name] = l
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, PlaceLimit)
+	defer cancel()
+	place := rt.Place
+	if c.borrowed != nil {
+		place = c.borrowed.Place
+	}
+	c.members, err = place(ctx, runtime.Placement{
+		Nodes: c.specs, Advertised: c.advertisedAddress, LogDir: c.logDir, Died: c.NoteExit, Progress: c.state.progress,
+	})
+	if err != nil {
+		return err
+	}
+	for name, l := range c.advertised {
+		c.forward(l, name)
+	}
+	return nil
+}
+
+func (c *cluster) advertisedAddress(node, port string) string {
+	if l := c.advertised[node+"/"+port]; l != nil {
+		return l.Address()
+	}
+	return "" // The cluster is attached.
+}
+
+// advertisedPort returns the number that the link in front of a client port needs, or zero for any.
+func (c *cluster) advertisedPort(node, port string) int {
+	if c.borrowed == nil {
+		return c.fixedPorts[node+"/"+port]
+	}
+	return c.borrowed.Advertised(node, port)
+}
+
+// enterHost tells the host of a borrowed cluster that a test uses it.
+func (c *cluster) enterHost(ctx context.Context) error {
+	if c.borrowed == nil {
+		return nil
+	}
+	return c.borrowed.Enter(ctx)
+}
+
+// forward connects a link to a port, node/port.
+func (c *cluster) forward(l *link.Link, to string) {
+	if c.relays {
+		l.Relayed()
+	}
+	node, port, _ := strings.Cut(to, "/")
+	i := slices.IndexFunc(c.members, func(n runtime.Node) bool { return n.Name() == node })
+	l.Forward(func() (string, error) { return c.members[i].Address(port) })
+}
+
+// park cuts a link permanently, but keeps its port until the cluster stops. A client that still dials the
+// address thus cannot reach a later test's link.
+func (c *cluster) park(l *link.Link) {
+	l.Cut()
+	l.Inspect(nil)
+	c.linking.Lock()
+	defer c.linking.Unlock()
+	c.parked = append(c.parked, l)
+}
+
+// NoteExit is called by the runtime when a node exits unexpectedly.
+func (c *cluster) NoteExit(node string, err error) {
+	d := &ExitError{node: node, err: err}
+	for _, n := range c.members {
+		if n.Name() == node {
+			d.log = evidence.LogTail(n.LogFile(), lastLines)
+		}
+	}
+	d.gaveUp = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
+		return n.Name == node && n.GivesUp != "" && strings.Contains(d.log, n.GivesUp)
+	})
+	c.state.exited(d)
+}
+
+// pids returns the processes of the nodes that this machine sees.
+func (c *cluster) pids() (pids []int) {
+	for _, n := range c.members {
+		if pid := n.PID(); pid != 0 {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// keep saves, once, what speeds up later starts. The cluster must have been ready.
+func (c *cluster) keep(ctx context.Context) (errs error) {
+	c.kept.Do(func() {
+		for i, n := range c.members {
+			if !c.specs[i].Spare {
+				errs = errors.Join(errs, n.Keep(ctx))
+			}
+		}
+	})
+	return errs
+}
+
+// close closes the links. It then returns borrowed nodes, or kills its own, the last first.
+func (c *cluster) close(ctx context.Context) (errs error) {
+	for _, l := range c.advertised {
+		errs = errors.Join(errs, l.Close())
+	}
+	for _, l := range c.parked {
+		errs = errors.Join(errs, l.Close())
+	}
+	if c.borrowed != nil {
+		errs = errors.Join(errs, c.borrowed.Return(ctx))
+	} else {
+		for _, n := range slices.Backward(c.members) {
+			errs = errors.Join(errs, n.Close(ctx))
+		}
+	}
+	return errors.Join(errs, os.RemoveAll(c.logDir))
+}
+
+// scheduled implements scheduler.Cluster. On cluster itself, the methods would become part of the API of a Lease.
+type scheduled struct{ *cluster }
+
+func (s scheduled) Alive() bool { return s.state.alive() }
+
+func (s scheduled) Stop(ctx context.Context) error { return s.close(ctx) }
+
+func (s scheduled) Overloaded() bool {
+	demand, err := s.load.Measure(s.pids())
+	return err == nil && demand.Starved()
+}

@@ -1,0 +1,70 @@
+package lease
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// cohortLease returns the lease whose process faults the test shares with other tests, or nil.
+func (s *Set) cohortLease() *Lease {
+	if i := slices.IndexFunc(s.leases, func(l *Lease) bool { return l.inCohort && l.active }); i >= 0 {
+		return s.leases[i]
+	}
+	return nil
+}
+
+// Together injects or heals a fault. If the fault hits the other tests of a cohort, it waits for them,
+// and only one of them acts. It reports whether this one has.
+func (s *Set) Together(f *lifecycle.Injection, verb string, act func() error) (acted bool, err error) {
+	l := s.cohortLease()
+	if l == nil || !f.OfBroker {
+		return true, act()
+	}
+	arrived := time.Now()
+	err = l.grant.Together(s.ctx(), verb+": "+f.Name, func() error {
+		acted = true
+		if waited := time.Since(arrived); waited > time.Second {
+			s.Say("note", "%s: waited %v for the other tests on this cluster", f.Name, waited.Round(time.Second))
+		}
+		return act()
+	})
+	if err == nil && !acted {
+		s.trace("%s: another test on this cluster has done the step %q for all of them", f.Name, verb)
+	}
+	return acted, err
+}
+
+// enrolLinks exposes the lease's private links to the process faults of its cohort.
+func (l *Lease) enrolLinks() {
+	l.linking.Lock()
+	defer l.linking.Unlock()
+	if l.inCohort {
+		l.cohortLinks[l] = l.whole.links
+	}
+}
+
+func (l *Lease) withdrawLinks() {
+	l.linking.Lock()
+	defer l.linking.Unlock()
+	delete(l.cohortLinks, l)
+}
+
+// eachCohortLink applies a function to the other links in front of a port, node/port.
+func (l *Lease) eachCohortLink(name string, apply func(*link.Link) error) error {
+	if !l.inCohort {
+		return nil
+	}
+	l.linking.Lock()
+	defer l.linking.Unlock()
+	errs := apply(l.advertised[name]) // some nodes reach each other through it
+	for other, links := range l.cohortLinks {
+		if other != l {
+			errs = errors.Join(errs, apply(links[name]))
+		}
+	}
+	return errs
+}

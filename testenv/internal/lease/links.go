@@ -1,0 +1,146 @@
+package lease
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"syscall"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
+)
+
+// openLinks gives the lease its links: the advertised ones, or private ones if the cluster is shared.
+func (l *Lease) openLinks() error {
+	l.whole.links, l.clientsAtStart = map[string]*link.Link{}, map[string]link.Clients{}
+	for name, at := range l.advertised {
+		if l.shared {
+			var err error
+			if at, err = link.Listen(name); err != nil {
+				return err
+			}
+			l.forward(at, name)
+		}
+		l.whole.links[name], l.clientsAtStart[name] = at, at.Clients()
+	}
+	for name, at := range l.whole.links {
+		l.plan.Inspect(path.Base(name), at)
+		at.RecognizeNodes(l.nodeRecognizer())
+	}
+	l.enrolLinks()
+	return nil
+}
+
+// closeLinks ends the lease's use of its links. leftovers means that clients may still be running.
+func (l *Lease) closeLinks(leftovers bool) {
+	l.withdrawLinks()
+	for _, at := range l.whole.links {
+		switch {
+		case !l.shared:
+			at.Inspect(nil)
+		case leftovers:
+			l.park(at)
+		default:
+			_ = at.Close()
+		}
+	}
+}
+
+// Routes maps the advertised addresses to the lease's private links. It is empty if there are none.
+func (s *Selection) Routes() rewrite.Routes {
+	routes := rewrite.Routes{}
+	if s.shared {
+		for name, l := range s.whole.links {
+			routes[s.advertised[name].Address()] = l.Address()
+		}
+	}
+	return routes
+}
+
+// CopyLinks opens a link beside each one in front of these ports. It returns them by the address of that one,
+// and the routes from the advertised addresses to them.
+func (s *Selection) CopyLinks(ports ...string) (map[string]*link.Link, rewrite.Routes, error) {
+	copies, routes := map[string]*link.Link{}, rewrite.Routes{}
+	for name, original := range s.links {
+		if !slices.Contains(ports, path.Base(name)) {
+			continue
+		}
+		l, err := link.Listen(name)
+		if err != nil {
+			for opened := range maps.Values(copies) {
+				_ = opened.Close()
+			}
+			return nil, nil, err
+		}
+		s.forward(l, name)
+		copies[original.Address()], routes[s.advertised[name].Address()] = l, l.Address()
+	}
+	return copies, routes, nil
+}
+
+// NewLinks opens further links, by the client address that each stands for. A client that begins at them is led
+// to no others. faults inspects their connections, except those of gRPC. The caller closes them.
+func (l *Lease) NewLinks(faults link.Inspector) (map[string]*link.Link, error) {
+	return l.plan.NewLinks(faults)
+}
+
+// Frames returns the rules of the links. It returns nil for a Kafka whose links see only encrypted bytes.
+func (l *Lease) Frames() *framing.Rules { return l.plan.Frames() }
+
+// CacheLookups makes the links respond to repeated lookups themselves, until stop is called. It does nothing for
+// RocketMQ, and where the links see only encrypted bytes.
+func (l *Lease) CacheLookups() (stop func()) {
+	if l.plan.Cache == nil {
+		return func() {}
+	}
+	return l.plan.Cache.Use()
+}
+
+// Bypass returns the address behind a client address.
+func (s *Selection) Bypass(address string) (string, error) {
+	if s.IsAttached() {
+		for _, n := range s.attached.Nodes() {
+			if address == n.Link.Address() || address == n.Bypass.Address() {
+				return n.Bypass.Address(), nil
+			}
+		}
+	}
+	for name, l := range s.links {
+		if l.Address() == address || s.shared && s.advertised[name].Address() == address {
+			return l.Target()
+		}
+	}
+	return "", fmt.Errorf("%q is not a client address of %s", address, s.name)
+}
+
+// ListenOnIPv6 opens the client addresses on ::1 too.
+func (s *Selection) ListenOnIPv6() error {
+	for name, l := range s.links {
+		if err := listenOnIPv6(l, s.set.o.Ports[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listenOnIPv6 tolerates a busy port that the user has not chosen, since no client knows it by the name localhost.
+func listenOnIPv6(l *link.Link, chosen int) error {
+	if err := l.ListenOnIPv6(); chosen != 0 || !errors.Is(err, syscall.EADDRINUSE) {
+		return err
+	}
+	return nil
+}
+
+// Expose returns a stable address for a port that has no link. A zero number is any free port.
+func (s *Selection) Expose(node, port string, number int) (address string, err error) {
+	l, err := link.ListenAt(node+"/"+port, number)
+	if err != nil {
+		return "", err
+	}
+	s.set.o.Scope.CloseAtEnd("the address of "+port, func() { _ = l.Close() })
+	s.forward(l, node+"/"+port)
+	return l.Address(), listenOnIPv6(l, number)
+}

@@ -1,0 +1,498 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"os"
+	"path"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	// silentFor is how long a handshake waits before its peer counts as silent.
+	silentFor = time.Second
+	// MaxLatency and maxRate bound what can be proven. A higher latency needs a wait of minutes, and a busy machine
+	// may not reach a higher rate even without a throttle.
+	MaxLatency = time.Minute
+	maxRate    = 16 << 20
+)
+
+// Cut resets all connections, open and new.
+func (s *Selection) Cut() fault.Steps {
+	return s.onLinks(linkFault{
+		kind:  "cut",
+		apply: infallible((*link.Link).Cut),
+		undo:  infallible((*link.Link).Restore),
+		proof: func(ctx context.Context, at LinkPort) error {
+			return at.refuses(ctx, s.Scaled(silentFor))
+		},
+	})
+}
+
+// Unreachable makes dials time out, and open connections go silent.
+func (s *Selection) Unreachable() fault.Steps {
+	return s.onLinks(linkFault{
+		kind:  "unreachable",
+		apply: func(l *link.Link) error { return l.SetUnreachable(true) },
+		undo:  func(l *link.Link) error { return l.SetUnreachable(false) },
+		proof: func(ctx context.Context, at LinkPort) error {
+			switch err := tryDial(ctx, at.Link.Address(), silentFor); {
+			case err == nil:
+				return fmt.Errorf("%s still accepts connections", at.Name)
+			case !timedOut(err):
+				return fault.Found("a dial of %s did not time out: %w", at.Name, err)
+			}
+			// The caller's deadline proves nothing.
+			if end, bounded := ctx.Deadline(); bounded && !time.Now().Before(end) {
+				return fault.Found("a dial of %s was cut short: %w", at.Name, context.DeadlineExceeded)
+			}
+			return nil
+		},
+	})
+}
+
+func tryDial(ctx context.Context, address string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := dial.TCP(ctx, address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// CutOneWay drops what is sent in one direction. name is that of the fault.
+func (s *Selection) CutOneWay(d link.Direction, name string) fault.Steps {
+	dropped := func(l *link.Link) int64 {
+		if d == link.Up {
+			return l.Counts().SwallowedUp
+		}
+		return l.Counts().SwallowedDown
+	}
+	return s.onLinks(linkFault{
+		kind:  name,
+		apply: infallible(func(l *link.Link) { l.Swallow(d) }),
+		undo:  infallible(func(l *link.Link) { l.Deliver(d) }),
+		proof: func(ctx context.Context, at LinkPort) error {
+			before := dropped(at.Link)
+			ctx, cancel := context.WithTimeout(ctx, s.Scaled(silentFor))
+			defer cancel()
+			if err := wasUnanswered(at.Name, HandshakeAt(ctx, at.Link.Address(), at.Handshake)); err != nil {
+				return err
+			}
+			if dropped(at.Link) == before {
+				return fmt.Errorf("%s is silent, but its link dropped nothing in that direction", at.Name)
+			}
+			return nil
+		},
+	})
+}
+
+// Latency delays both directions.
+func (s *Selection) Latency(d time.Duration) fault.Steps {
+	return s.onLinks(linkFault{
+		kind: "latency",
+		check: func() error {
+			if d < time.Millisecond || d > MaxLatency {
+				return fmt.Errorf("a latency of %v: it can be 1ms to %v", d, MaxLatency)
+			}
+			return nil
+		},
+		apply: infallible(func(l *link.Link) { l.Delay(d) }),
+		undo:  infallible(func(l *link.Link) { l.Delay(0) }),
+		proof: func(ctx context.Context, at LinkPort) error {
+			conn, err := dial.Within(ctx, at.Link.Address(), 2*d+dial.Limit)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			began := time.Now()
+			if err := at.Handshake(conn); err != nil {
+				return fmt.Errorf("handshake with %s: %w", at.Name, err)
+			}
+			if took := time.Since(began); took < 2*d {
+				return fmt.Errorf("a round trip to %s took %v, not %v", at.Name, took.Round(time.Microsecond), 2*d)
+			}
+			if delay, _ := at.Link.Shape(); delay != d {
+				return at.onlySlow()
+			}
+			return nil
+		},
+	})
+}
+
+// Throttle limits the bandwidth of each connection.
+func (s *Selection) Throttle(bytesPerSecond int) fault.Steps {
+	rate := int64(bytesPerSecond)
+	return s.onLinks(linkFault{
+		kind: "throttle",
+		check: func() error {
+			if rate < 1 || rate > maxRate {
+				return fmt.Errorf("a throttle to %d bytes a second: it can be 1 to %d", rate, maxRate)
+			}
+			return nil
+		},
+		apply: infallible(func(l *link.Link) { l.Throttle(rate) }),
+		undo:  infallible(func(l *link.Link) { l.Throttle(0) }),
+		proof: func(ctx context.Context, at LinkPort) error {
+			// Few handshakes are long enough to be measured.
+			n := max(1, rate/4)
+			took, err := at.Link.Echo(ctx, n)
+			if err != nil {
+				return err
+			}
+			if least := time.Second * time.Duration(n) / time.Duration(rate); took < least*9/10 {
+				return fmt.Errorf("%d bytes took %v through the link to %s, not %v", n, took.Round(time.Microsecond), at.Name, least)
+			}
+			if _, limit := at.Link.Shape(); limit != rate {
+				return at.onlySlow()
+			}
+			return nil
+		},
+	})
+}
+
+// onlySlow is the error of a measurement that only the machine's load has slowed.
+func (at LinkPort) onlySlow() error {
+	return fmt.Errorf("the link to %s is slow, but not because of the fault", at.Name)
+}
+
+// ResetConnections resets the open connections.
+func (s *Selection) ResetConnections() fault.Steps {
+	return s.onOpenConnections((*link.Link).Reset, func(_ LinkPort, own net.Conn) error { return WasReset(own) })
+}
+
+// CloseConnections closes the open connections gracefully.
+func (s *Selection) CloseConnections() fault.Steps {
+	return s.onOpenConnections((*link.Link).End, func(_ LinkPort, own net.Conn) error { return WasClosed(own) })
+}
+
+// SilenceConnections drops all data on the open connections.
+func (s *Selection) SilenceConnections() fault.Steps {
+	f := s.onOpenConnections((*link.Link).Silence, func(at LinkPort, own net.Conn) error {
+		return at.DropsAll(own, s.Scaled(silentFor))
+	})
+	f.Heal = func(context.Context) error {
+		for _, l := range s.current().links {
+			l.ForgetSilent()
+		}
+		return nil
+	}
+	return f
+}
+
+// onOpenConnections returns a fault of the connections that are open now. act returns their number, and seen proves
+// that a connection of the harness was hit.
+func (s *Selection) onOpenConnections(act func(l *link.Link) int, seen func(at LinkPort, own net.Conn) error) fault.Steps {
+	clients := 0
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			s.RefreshMembers(ctx)
+			ports, err := s.LinkPorts()
+			if err != nil {
+				return err
+			}
+			clients = 0
+			for _, at := range ports {
+				own, err := at.Connect(ctx)
+				if err != nil {
+					return err
+				}
+				n := act(at.Link)
+				err = seen(at, own)
+				_ = own.Close()
+				if err != nil {
+					return fmt.Errorf("check a connection to %s: %w", at.Name, err)
+				}
+				clients += n - 1
+			}
+			return nil
+		},
+		Proof: func(ctx context.Context) error {
+			if clients <= 0 {
+				return poll.Stop(fmt.Errorf("no client was connected to %s", s.name))
+			}
+			return s.eachLink(ctx, func(ctx context.Context, at LinkPort) error {
+				return HandshakeAt(ctx, at.Link.Address(), at.Handshake)
+			})
+		},
+	}
+}
+
+// RefuseConnections resets new connections only.
+func (s *Selection) RefuseConnections() fault.Steps {
+	before := map[*link.Link]*opened{}
+	return s.onLinks(linkFault{
+		kind: "refusal",
+		prepare: func(ctx context.Context, at LinkPort) error {
+			conn, err := at.Connect(ctx)
+			if err == nil {
+				before[at.Link] = &opened{conn: conn}
+			}
+			return err
+		},
+		apply: infallible((*link.Link).Refuse),
+		undo: infallible(func(l *link.Link) {
+			l.Admit()
+			if o := before[l]; o != nil {
+				_ = o.conn.Close()
+			}
+		}),
+		proof: func(ctx context.Context, at LinkPort) error {
+			if err := at.refuses(ctx, s.Scaled(silentFor)); err != nil {
+				return err
+			}
+			return before[at.Link].stillWorks(at)
+		},
+	})
+}
+
+// opened is a connection that was opened before a fault.
+type opened struct {
+	conn    net.Conn
+	checked bool
+}
+
+// stillWorks makes a handshake on the connection, once.
+func (o *opened) stillWorks(at LinkPort) error {
+	if o == nil {
+		return fmt.Errorf("no connection to %s was open before", at.Name)
+	}
+	if o.checked {
+		return nil
+	}
+	defer o.conn.Close()
+	if err := at.Handshake(o.conn); err != nil {
+		return poll.Stop(fault.Found("a connection to %s that was open before the fault no longer works: %w", at.Name, err))
+	}
+	o.checked = true
+	return nil
+}
+
+// WasReset succeeds if a connection was reset by its other side.
+func WasReset(conn net.Conn) error {
+	if err := conn.SetReadDeadline(time.Now().Add(dial.Limit)); err != nil {
+		return err
+	}
+	// The broker may have spoken first.
+	_, err := io.Copy(io.Discard, conn)
+	if err == nil {
+		err = io.EOF
+	}
+	if !errors.Is(err, syscall.ECONNRESET) {
+		return fault.Found("the connection ended without a reset: %w", err)
+	}
+	return nil
+}
+
+// WasClosed succeeds if a connection was closed by its other side in an orderly way.
+func WasClosed(conn net.Conn) error {
+	if err := conn.SetReadDeadline(time.Now().Add(dial.Limit)); err != nil {
+		return err
+	}
+	if _, err := io.Copy(io.Discard, conn); err != nil {
+		return fault.Found("the connection was not closed in an orderly way: %w", err)
+	}
+	return nil
+}
+
+// DropsAll succeeds if the link drops what is sent on a connection, and the connection stays open for the limit.
+func (at LinkPort) DropsAll(conn net.Conn, limit time.Duration) error {
+	before := at.Link.Counts().SwallowedUp
+	if err := conn.SetDeadline(time.Now().Add(limit)); err != nil {
+		return err
+	}
+	// Data from before the fault may still arrive, and look like a response.
+	handshake := at.Handshake(conn)
+	if _, err := io.Copy(io.Discard, conn); !errors.Is(err, os.ErrDeadlineExceeded) {
+		return fault.Found("the connection is not silent, but has ended: %w", errors.Join(handshake, err))
+	}
+	if at.Link.Counts().SwallowedUp == before {
+		return errors.New("the connection is not silent: the link has passed on what was sent")
+	}
+	return nil
+}
+
+// linkFault is a fault that each link of a selection gets.
+type linkFault struct {
+	// kind names a fault that a link can have only once at a time, because healing the first would weaken the second.
+	kind string
+	// check rejects invalid arguments. It may be nil.
+	check func() error
+	// prepare runs at each link before the fault. It may be nil.
+	prepare func(ctx context.Context, at LinkPort) error
+	// apply injects the fault at a link, and undo removes it.
+	apply, undo func(l *link.Link) error
+	// proof runs at all links concurrently.
+	proof func(ctx context.Context, at LinkPort) error
+}
+
+func infallible(change func(*link.Link)) func(*link.Link) error {
+	return func(l *link.Link) error {
+		change(l)
+		return nil
+	}
+}
+
+// LinkPort is a link with the handshake of its port.
+type LinkPort struct {
+	Name      string
+	Link      *link.Link
+	Handshake Handshake
+}
+
+// linkFaults has the faults that are active on each link.
+type linkFaults struct {
+	lock   sync.Mutex
+	active map[activeFault]bool
+}
+
+type activeFault struct {
+	link *link.Link
+	kind string
+}
+
+// take reserves a kind of fault on all of these links, or on none.
+func (l *linkFaults) take(ports []LinkPort, kind string) error {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	for _, at := range ports {
+		if l.active[activeFault{at.Link, kind}] {
+			return fmt.Errorf("the link to %s has such a fault already (%s): heal that one first", at.Name, kind)
+		}
+	}
+	for _, at := range ports {
+		l.active[activeFault{at.Link, kind}] = true
+	}
+	return nil
+}
+
+func (l *linkFaults) release(ports []LinkPort, kind string) {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	for _, at := range ports {
+		delete(l.active, activeFault{at.Link, kind})
+	}
+}
+
+// onLinks returns a fault of all selected links.
+func (s *Selection) onLinks(f linkFault) fault.Steps {
+	var active []LinkPort
+	healLaterLinks := func() error { return nil }
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if f.check != nil {
+				if err := f.check(); err != nil {
+					return err
+				}
+			}
+			s.RefreshMembers(ctx)
+			ports, err := s.LinkPorts()
+			if err != nil {
+				return err
+			}
+			if err := s.set.linkFaults.take(ports, f.kind); err != nil {
+				return err
+			}
+			active = ports
+			for _, at := range ports {
+				if f.prepare == nil {
+					continue
+				}
+				if err := f.prepare(ctx, at); err != nil {
+					return err
+				}
+			}
+			if s.IsAttached() && s == s.whole {
+				healLaterLinks, err = s.attached.OnEveryLink(f.apply, f.undo)
+				return err
+			}
+			for _, at := range ports {
+				if err := f.apply(at.Link); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+		Proof: func(ctx context.Context) error { return s.eachLink(ctx, f.proof) },
+		Heal: func(context.Context) error {
+			for _, at := range active {
+				if err := f.undo(at.Link); err != nil {
+					return err
+				}
+			}
+			s.set.linkFaults.release(active, f.kind)
+			active = nil
+			return healLaterLinks()
+		},
+	}
+}
+
+// LinkPorts returns the links in a fixed order. It returns an error if a fault could not be proven at them.
+func (s *Selection) LinkPorts() ([]LinkPort, error) {
+	links := s.Present().links
+	if len(links) == 0 {
+		return nil, fmt.Errorf("%s has no port that clients use, so it has no link to inject a network fault at", s.name)
+	}
+	var all []LinkPort
+	for _, name := range slices.Sorted(maps.Keys(links)) {
+		shake := s.plan.Handshakes[path.Base(name)]
+		if shake == nil {
+			return nil, fmt.Errorf("%s has no port at which the fault could be proven: %s has no handshake", s.name, name)
+		}
+		all = append(all, LinkPort{name, links[name], shake})
+	}
+	return all, nil
+}
+
+// eachLink calls a function for all links concurrently.
+func (s *Selection) eachLink(ctx context.Context, act func(ctx context.Context, at LinkPort) error) error {
+	ports, err := s.LinkPorts()
+	if err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	for _, at := range ports {
+		group.Go(func() error { return act(ctx, at) })
+	}
+	return group.Wait()
+}
+
+// Connect opens a connection and returns once it leads through the link to the broker.
+func (at LinkPort) Connect(ctx context.Context) (net.Conn, error) {
+	conn, err := dial.Within(ctx, at.Link.Address(), time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	_, err = poll.Until(ctx, poll.Options{Budget: dial.Limit, Every: time.Millisecond}, func(context.Context) error {
+		if !at.Link.Carries(conn.LocalAddr().String()) {
+			return errors.New("the link has not connected it to the broker")
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("connect to %s: %w", at.Name, err), conn.Close())
+	}
+	return conn, nil
+}
+
+// refuses succeeds if a new connection is refused or reset, not merely silent.
+func (at LinkPort) refuses(ctx context.Context, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return wasRefused(at.Name, HandshakeAt(ctx, at.Link.Address(), at.Handshake))
+}

@@ -1,0 +1,151 @@
+package lease
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// Plan says how to start and probe a cluster. Each lease has its own. Every function except Bind, Ready and Inspect may be nil.
+type Plan struct {
+	Name, Version string
+	// Image is the one that the nodes run from, if the user has named one.
+	Image string
+	// Setting is the KEY=VALUE with which a test that names no version runs this one.
+	Setting string
+	Nodes   []broker.Node
+	// Spec is what the nodes were made from. Clusters with equal names, versions and specs are interchangeable.
+	Spec any
+	// Secrets are the credentials and certificates that the nodes are started with.
+	Secrets any
+	// Concurrent says that several tests can use the cluster at the same time.
+	Concurrent bool
+	// Secured means that clients use TLS or authentication. A Concurrent case may change the secrets, so it
+	// has such a cluster to itself, unless it is a suite's.
+	Secured bool
+	// Fits returns an error if the broker cannot run in a runtime.
+	Fits func(runtime string) error
+
+	// Bind connects the holder's handle, such as a *testenv.Kafka, to a cluster, before any function below is called.
+	// The cluster may be another test's, so the handle has to adopt its secrets.
+	Bind func(whole *Selection)
+	// Ready is the readiness probe.
+	Ready poll.Probe
+	// Warm must also succeed before a test gets the cluster, but not after a fault.
+	Warm poll.Probe
+	// Settled must also succeed before a later test reuses the cluster.
+	Settled poll.Probe
+	// Before returns the probe that must succeed before a node is started, or nil.
+	Before func(node string) func(context.Context) error
+	// Standstill returns what the cluster cannot do because too many of its nodes are down, or "".
+	Standstill func() string
+	// Rejection describes a request that the test's clients have sent at least so many times, up to three, and that
+	// the broker does not support. It returns "" if there is none.
+	Rejection func(ctx context.Context, times int) string
+
+	// With returns the plan of the same cluster after a change.
+	With func(c Change) (Plan, error)
+	// Step returns the settings that a node needs in order to change its version while the others keep theirs.
+	Step func() map[string]string
+	// VerifyChange returns an error unless the responses of some nodes, or their logs, show a change.
+	VerifyChange func(ctx context.Context, nodes []runtime.Node, c fault.Change) error
+
+	// Handshakes has the handshake of each port that has one, by the port's name.
+	Handshakes map[string]Handshake
+	// Inspect is called with each link and the name of its port, once all links of the lease are open.
+	Inspect func(port string, l *link.Link)
+	// Frames and NewLinks implement the methods of [Selection] with these names.
+	Frames   func() *framing.Rules
+	NewLinks func(faults link.Inspector) (map[string]*link.Link, error)
+	// CountErrors makes the links count the error responses that clients get from now on.
+	CountErrors func()
+	// Cache is the one that Inspect installs, or nil.
+	Cache *framing.Cache
+	// Gateways are the links, by node/port, of the nodes that forward the requests of clients to other nodes.
+	Gateways []string
+	// UsesLinks means that the nodes themselves keep connections to the client addresses.
+	UsesLinks bool
+}
+
+// Release returns the version, and the image that has it if the user has named one.
+func (p *Plan) Release() string { return releaseOf(p.Version, p.Image) }
+
+// releaseOf returns "3.9.2", or "3.9.2 (acme/kafka:7)" for that version in an image, whose results are not those of the release.
+func releaseOf(version, image string) string {
+	switch {
+	case image == "":
+		return version
+	case version == "":
+		return image
+	}
+	return fmt.Sprintf("%s (%s)", version, image)
+}
+
+// key is equal for plans whose clusters are interchangeable.
+func (p *Plan) key() string { return fmt.Sprintf("%s %s %+v", p.Name, p.Release(), p.Spec) }
+
+// Node returns the node with a name, or the zero value.
+func (p *Plan) Node(name string) broker.Node {
+	for _, n := range p.Nodes {
+		if n.Name == name {
+			return n
+		}
+	}
+	return broker.Node{}
+}
+
+func (p *Plan) nodeNames() (names []string) {
+	for _, n := range p.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// launchedWith returns a plan with its launches changed, also after a restart with another version.
+func launchedWith(p Plan, change func(*broker.Launch)) Plan {
+	if with := p.With; with != nil {
+		p.With = func(c Change) (Plan, error) {
+			next, err := with(c)
+			return launchedWith(next, change), err
+		}
+	}
+	p.Nodes = slices.Clone(p.Nodes)
+	for i, n := range p.Nodes {
+		p.Nodes[i].Launch = func(at broker.Site) broker.Launch {
+			l := n.Launch(at)
+			change(&l)
+			return l
+		}
+	}
+	return p
+}
+
+// LimitData limits the data of the nodes to so many bytes. It rejects the settings in moves, which would place the data
+// outside that limit.
+func LimitData(nodes []broker.Node, limit int64, config map[string]string, moves ...string) ([]broker.Node, error) {
+	if limit < 0 {
+		return nil, fmt.Errorf("a DataLimit of %d bytes: it cannot be negative", limit)
+	}
+	if limit == 0 {
+		return nodes, nil
+	}
+	for _, key := range moves {
+		if value, set := config[key]; set {
+			return nil, fmt.Errorf("DataLimit cannot limit the directory that %s=%s names: remove one of them", key, value)
+		}
+	}
+	nodes = slices.Clone(nodes)
+	for i := range nodes {
+		if nodes[i].Data != "" {
+			nodes[i].DataLimit = limit
+		}
+	}
+	return nodes, nil
+}

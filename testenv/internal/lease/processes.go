@@ -1,0 +1,299 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// StopGrace is how long a node may take to exit after SIGTERM. Those of RocketMQ take 14 s, nearly all of it in the
+// quiet periods of one Netty event loop after another.
+const StopGrace = 20 * time.Second
+
+// Kill sends SIGKILL to the nodes.
+func (s *Selection) Kill(ctx context.Context) error {
+	// The ports close first, because clients redial as soon as their connections end.
+	errs := s.setLinksDown(true)
+	for _, n := range slices.Backward(s.Present().nodes) {
+		s.state.markDown(n.Name())
+		errs = errors.Join(errs, n.Kill(ctx))
+		s.set.trace("%s is killed", n.Name()+s.suffix)
+	}
+	return errs
+}
+
+// Restart stops the nodes and starts them again.
+func (s *Selection) Restart() fault.Steps {
+	wasGone := false
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if err := s.ShutDown(ctx); err != nil {
+				return err
+			}
+			if err := s.RefusesConnections(ctx); err != nil {
+				return err
+			}
+			wasGone = true
+			return s.StartUp(ctx)
+		},
+		Proof: func(ctx context.Context) error {
+			if !wasGone {
+				return fmt.Errorf("%s was not seen to stop", s.name)
+			}
+			return s.plan.Ready(ctx)
+		},
+	}
+}
+
+// Pause freezes the nodes.
+func (s *Selection) Pause() fault.Steps {
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			var errs error
+			for _, n := range s.Present().nodes {
+				if !s.state.pause(n.Name()) { // Healing the first would end both.
+					return fmt.Errorf("%s is paused already: heal that fault first", n.Name())
+				}
+				s.state.markDown(n.Name())
+				errs = errors.Join(errs, n.Pause(ctx))
+			}
+			return errs
+		},
+		Proof: s.unresponsive,
+		Heal: func(ctx context.Context) error {
+			var errs error
+			for _, n := range s.Present().nodes {
+				err := n.Resume(ctx)
+				if errors.Is(err, runtime.ErrNotRunning) {
+					continue // A later fault has ended the node, and its healing starts it again.
+				}
+				errs = errors.Join(errs, err)
+				s.state.markUp(n.Name())
+			}
+			return errs
+		},
+	}
+}
+
+// ShutDown stops the nodes. Each link refuses connections once its node does.
+func (s *Selection) ShutDown(ctx context.Context) error {
+	return errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().stop(ctx), s.setLinksDown(true))
+}
+
+// StartUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
+func (s *Selection) StartUp(ctx context.Context) error {
+	if err := errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().start(ctx)); err != nil {
+		return s.explain(err)
+	}
+	return s.setLinksDown(false)
+}
+
+// StartAgain starts the nodes that are still down: the heal of another fault may have started them
+// already.
+func (s *Selection) StartAgain(ctx context.Context) error {
+	s = s.current()
+	down := *s
+	down.nodes = nil
+	for _, n := range s.nodes {
+		if s.state.isDown(n.Name()) {
+			down.nodes = append(down.nodes, n)
+		}
+	}
+	return down.StartUp(ctx)
+}
+
+func (s *Selection) setLinksDown(down bool) error {
+	return s.eachNodeLink(func(l *link.Link) error { return l.SetDown(down) })
+}
+
+// eachNodeLink applies a function to the links of the selected nodes.
+func (s *Selection) eachNodeLink(apply func(*link.Link) error) error {
+	s = s.current()
+	var errs error
+	for name, l := range s.Present().links {
+		if slices.ContainsFunc(s.nodes, func(n runtime.Node) bool { return n.Name() == path.Dir(name) }) {
+			errs = errors.Join(errs, apply(l), s.eachCohortLink(name, apply))
+		}
+	}
+	return errs
+}
+
+// start starts the nodes, concurrently where none needs another, and waits until the cluster is ready.
+func (s *Selection) start(ctx context.Context) error {
+	var starting errgroup.Group
+	for _, n := range s.nodes {
+		if needed := s.neededBy(n.Name()); needed != nil {
+			if err := starting.Wait(); err != nil {
+				return err
+			}
+			if _, err := poll.Until(ctx, poll.Options{Budget: s.Scaled(ReadyLimit)}, needed); err != nil {
+				return fmt.Errorf("wait until %s can start: %w", n.Name(), err)
+			}
+		}
+		starting.Go(func() error {
+			s.state.markStarting(n.Name())
+			s.state.markUp(n.Name())
+			if err := s.launch(ctx, n); err != nil {
+				return err
+			}
+			s.set.trace("%s is started", n.Name()+s.suffix)
+			return nil
+		})
+	}
+	if err := starting.Wait(); err != nil {
+		return err
+	}
+	if err := s.awaitReady(ctx); err != nil {
+		return fmt.Errorf("wait until it is ready: %w", err)
+	}
+	s.state.markReady()
+	return nil
+}
+
+// awaitReady waits until the broker is ready. A node that gave up its start because others were slow is
+// started again, and the wait begins anew.
+func (s *Selection) awaitReady(ctx context.Context) error {
+	var gaveUp runtime.Node
+	_, err := poll.Until(ctx, poll.Options{Budget: s.Scaled(ReadyLimit)}, func(probe context.Context) error {
+		for _, n := range s.nodes {
+			if s.state.takeRestart(n.Name()) {
+				gaveUp = n
+				return nil
+			}
+		}
+		return s.plan.Ready(probe)
+	})
+	if err != nil || gaveUp == nil {
+		return err
+	}
+	s.set.Say("broker", "%s gave up its start because other nodes responded slowly, and is started again", gaveUp.Name())
+	if err := s.launch(ctx, gaveUp); err != nil {
+		return err
+	}
+	return s.awaitReady(ctx)
+}
+
+func (s *Selection) launch(ctx context.Context, n runtime.Node) error {
+	s.state.launching.Add(1)
+	defer s.state.launching.Add(-1)
+	return n.Start(ctx)
+}
+
+// neededBy returns the probe that must succeed before a node starts, or nil.
+func (s *Selection) neededBy(node string) poll.Probe {
+	if s.plan.Before == nil {
+		return nil
+	}
+	return s.plan.Before(node)
+}
+
+// stop sends SIGTERM to the nodes concurrently, as a machine does that shuts down. If peers stopped one after another,
+// the last would lack the quorum that its shutdown needs.
+func (s *Selection) stop(ctx context.Context) error {
+	for _, last := range []bool{false, true} {
+		var stopping errgroup.Group
+		for _, n := range s.nodes {
+			if s.plan.Node(n.Name()).StopsLast == last {
+				stopping.Go(func() error { return s.stopNode(ctx, n) })
+			}
+		}
+		if err := stopping.Wait(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Selection) stopNode(ctx context.Context, n runtime.Node) error {
+	s.state.markDown(n.Name())
+	grace, cancel := context.WithTimeout(ctx, s.Scaled(StopGrace))
+	defer cancel()
+	if err := n.Stop(grace); err != nil {
+		return err
+	}
+	s.set.trace("%s is stopped", n.Name())
+	if grace.Err() != nil {
+		s.set.Say("broker", "%s did not end within %v after SIGTERM and was killed", n.Name(), s.Scaled(StopGrace))
+	}
+	return nil
+}
+
+// RefusesConnections succeeds if the nodes themselves are gone, and their links refuse dials.
+func (s *Selection) RefusesConnections(ctx context.Context) error {
+	if err := s.checkHandshakes(ctx, wasRefused); err != nil {
+		return err
+	}
+	return s.eachNodeLink(func(l *link.Link) error {
+		if l.Unreachable() || l.Redirected() {
+			return nil
+		}
+		return fault.DialIsRefused(ctx, l.Address())
+	})
+}
+
+// unresponsive succeeds if connections are accepted there but get no response.
+func (s *Selection) unresponsive(ctx context.Context) error {
+	return s.checkHandshakes(ctx, wasUnanswered)
+}
+
+// checkHandshakes makes a handshake at every port, and succeeds if each has the symptom.
+func (s *Selection) checkHandshakes(ctx context.Context, symptom func(name string, err error) error) error {
+	ctx, cancel := context.WithTimeout(ctx, s.Scaled(silentFor))
+	defer cancel()
+	all := s.Present().Handshakes(ctx)
+	if len(all) == 0 {
+		return fmt.Errorf("%s has no port at which the fault could be proven", s.name)
+	}
+	for _, err := range all {
+		if err := symptom(s.name, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// wasRefused succeeds if the handshake with name was refused or reset.
+func wasRefused(name string, err error) error {
+	switch {
+	case err == nil:
+		return fmt.Errorf("%s still answers", name)
+	case timedOut(err):
+		return fault.Found("%s is silent, not gone: %w", name, err)
+	case !slices.ContainsFunc(refusals, func(r error) bool { return errors.Is(err, r) }):
+		return fmt.Errorf("%s was not seen to be gone: %w", name, err)
+	}
+	return nil
+}
+
+// refusals are the errors of a connection to a port where nobody listens.
+var refusals = []error{
+	syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.EPIPE, io.EOF, io.ErrUnexpectedEOF, runtime.ErrNotRunning,
+}
+
+// wasUnanswered succeeds if the handshake with name found a connection and no response.
+func wasUnanswered(name string, err error) error {
+	switch {
+	case err == nil:
+		return fmt.Errorf("%s still answers", name)
+	case !timedOut(err):
+		return fault.Found("%s is gone, not silent: %w", name, err)
+	}
+	return nil
+}
+
+func timedOut(err error) bool {
+	return errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded)
+}

@@ -1,0 +1,225 @@
+// Package lease holds running clusters for a test, or for faultgate up: their start, nodes, links, sharing and stop.
+//
+// A [Set] has the clusters of one holder, a [Lease] is its use of one cluster, and a [Selection] is all or some nodes
+// of a lease. A [Plan] says how to start and probe a cluster. The package ends no test: it returns errors, which are
+// of type [evidence.UnprovenError] if no verdict is possible, and reports its progress through a callback.
+package lease
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+)
+
+// Event is a line of progress.
+type Event struct {
+	// Kind is that of an entry of the timeline, such as "broker" or "prepare".
+	Kind, Text string
+	// Wait is set if the event begins or ends a wait.
+	Wait *evidence.Wait
+	// Routine says that the event is only for the timeline.
+	Routine bool
+	// Attr is set in place of Kind if Text is the value of an attribute, such as "broker_version".
+	Attr string
+}
+
+// Options describe the holder of a [Set].
+type Options struct {
+	// Name is that of the test.
+	Name     string
+	Case     *subject.Case
+	Settings *settings.Settings
+	// Scope is cancelled with an [ExitError] if a node exits unexpectedly.
+	Scope *scope.Scope
+	// Progress may be called on any goroutine.
+	Progress func(Event)
+	// Helper is the Helper method of the test, so that its log shows the line that has caused an event.
+	Helper func()
+	// Ports has the numbers that some links must have: by node/port, or by "0", "1" and so on for an attached broker.
+	Ports map[string]int
+}
+
+// Set has the leases of one holder, in the order of their starts.
+type Set struct {
+	o      Options
+	leases []*Lease
+	// runtime and version are those of the latest cluster.
+	runtime, version string
+	// harmed says that a cluster no longer matches its spec, so that no other test may get it.
+	harmed bool
+	// offersBypass says that the holder has asked for addresses that lead past the links.
+	offersBypass atomic.Bool
+	relaunch     func(name string, l *broker.Launch)
+	clients      observed.Clients
+	linkFaults   linkFaults
+	spent        Spent
+}
+
+// Spent is the time that the starts have taken.
+type Spent struct {
+	// Preparing is for downloads, images and class archives, and Queueing is the wait for the starts of others.
+	Preparing, Queueing, Starting time.Duration
+}
+
+// NewSet returns a set without leases. The holder has to call [Set.Stop].
+func NewSet(o Options) *Set {
+	return &Set{o: o, linkFaults: linkFaults{active: map[activeFault]bool{}}}
+}
+
+// All returns the leases.
+func (s *Set) All() []*Lease { return s.leases }
+
+// Runtime returns the name of the runtime, or "" if no cluster was started.
+func (s *Set) Runtime() string { return s.runtime }
+
+// Version returns the release of the latest cluster, or "".
+func (s *Set) Version() string { return s.version }
+
+// Spent returns the time that the starts have taken.
+func (s *Set) Spent() Spent { return s.spent }
+
+// Observed returns what the links have seen of the clients' settings.
+func (s *Set) Observed() *observed.Clients { return &s.clients }
+
+// Relaunch changes how the nodes of later clusters are launched.
+func (s *Set) Relaunch(change func(name string, l *broker.Launch)) { s.relaunch = change }
+
+// MarkHarmed keeps the clusters from being reused.
+func (s *Set) MarkHarmed() { s.harmed = true }
+
+// Say reports an event that the holder shows.
+func (s *Set) Say(kind, format string, args ...any) {
+	s.o.Helper()
+	s.o.Progress(Event{Kind: kind, Text: fmt.Sprintf(format, args...)})
+}
+
+// Attr reports an attribute.
+func (s *Set) Attr(key, value string) { s.o.Progress(Event{Attr: key, Text: value}) }
+
+func (s *Set) trace(format string, args ...any) {
+	s.o.Progress(Event{Kind: "broker", Text: fmt.Sprintf(format, args...), Routine: true})
+}
+
+func (s *Set) prepares(format string, args ...any) { s.Say("prepare", format, args...) }
+
+func (s *Set) ctx() context.Context { return s.o.Scope.Context() }
+
+// measure adds the time until the call of the returned function to a total.
+func measure(total *time.Duration) (done func()) {
+	began := time.Now()
+	return func() { *total += time.Since(began) }
+}
+
+// Standstill returns what a cluster cannot do while a fault is active on some of its nodes, or "".
+func (s *Set) Standstill() string {
+	for _, l := range s.leases {
+		if l.plan.Standstill == nil {
+			continue
+		}
+		if why := l.plan.Standstill(); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// Ready is the probe that all clusters are ready.
+func (s *Set) Ready(ctx context.Context) error {
+	for _, l := range s.leases {
+		if err := l.plan.Ready(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Lease is one holder's use of a cluster.
+type Lease struct {
+	*cluster
+
+	set  *Set
+	plan Plan
+	// grant is nil unless the cluster comes from the scheduler.
+	grant *scheduler.Lease
+	// attached is nil unless somebody else has started the broker. The cluster then has only its state.
+	attached *attached.Cluster
+	// shared means that other tests use the cluster concurrently, so the test has private links.
+	shared bool
+	// inCohort means that those tests also meet the same process faults.
+	inCohort bool
+	// active means that the cluster has been ready. It is false for an attached one.
+	active bool
+	// whole selects all nodes.
+	whole *Selection
+	// logFrom is the offset at which the holder's part of each node's log begins.
+	logFrom map[string]int64
+	// clientsAtStart has the counts that earlier tests have left on each link.
+	clientsAtStart map[string]link.Clients
+	suffix         string
+}
+
+// add names a lease, and gives it a selection that has no nodes yet.
+func (s *Set) add(l *Lease) *Lease {
+	l.set, l.cluster = s, newCluster(l.plan)
+	if n := len(slices.DeleteFunc(slices.Clone(s.leases), func(other *Lease) bool { return other.plan.Name != l.plan.Name })); n > 0 {
+		l.suffix = fmt.Sprintf(" (cluster %d)", n+1)
+	}
+	l.whole = &Selection{Lease: l, name: l.plan.Name + l.suffix, links: map[string]*link.Link{}}
+	s.leases = append(s.leases, l)
+	return l
+}
+
+// Adopt adds running nodes that no scheduler knows, and closes them at the end. The harness's tests use it for their doubles.
+func (s *Set) Adopt(runtime string, p Plan, nodes ...runtime.Node) *Selection {
+	l := s.add(&Lease{plan: p, active: true})
+	s.runtime, l.members = runtime, nodes
+	l.whole.nodes, l.whole.links = nodes, l.advertised
+	l.state.join(s)
+	return l.whole
+}
+
+// Whole returns the selection of all nodes.
+func (l *Lease) Whole() *Selection { return l.whole }
+
+// Plan returns the plan that the cluster was first started from.
+func (l *Lease) Plan() *Plan { return &l.plan }
+
+// Suffix distinguishes the names of a holder's later clusters of a kind from those of its first, whose suffix is empty.
+func (l *Lease) Suffix() string { return l.suffix }
+
+// IsShared reports whether other tests use the cluster concurrently, so that the lease has private links.
+func (l *Lease) IsShared() bool { return l.shared }
+
+// Secrets returns those that the nodes run with. They may come from the plan of another test.
+func (l *Lease) Secrets() any { return l.secrets }
+
+// RejectionRepeats is how often a client sends an unsupported request before it counts as unable to choose another version.
+const RejectionRepeats = 3
+
+// Rejection describes a request that the broker does not support, and that clients have sent so many times. It returns
+// "" if there is none.
+func (l *Lease) Rejection(ctx context.Context, times int) string {
+	if l.plan.Rejection == nil || !l.active {
+		return ""
+	}
+	return l.plan.Rejection(ctx, times)
+}
+
+// Context ends with the holder.
+func (l *Lease) Context() context.Context { return l.set.ctx() }
+
+// Scaled applies BROKERFAULT_SCALE.
+func (l *Lease) Scaled(d time.Duration) time.Duration { return l.set.o.Settings.Scaled(d) }

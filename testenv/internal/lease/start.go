@@ -1,0 +1,398 @@
+package lease
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
+)
+
+const (
+	// PlaceLimit is ample for a download of all jars and the build of an image.
+	PlaceLimit = 20 * time.Minute
+	// ReadyLimit ends a start that hangs. On a machine that is short of CPUs, Pulsar takes more than a minute.
+	ReadyLimit = 3 * time.Minute
+	// ResponseLimit is how long a cluster that was ready before may take to respond.
+	ResponseLimit = 10 * time.Second
+	// HealLimit leaves time for a broker's start.
+	HealLimit = ReadyLimit + 30*time.Second
+	// askHostEvery is how often a test that waits for its turn to start a cluster asks for an idle one.
+	askHostEvery = 250 * time.Millisecond
+)
+
+// Start leases a ready cluster from a scheduler: one that other tests use or have used, or a new one.
+func (s *Set) Start(from *scheduler.Scheduler, p Plan) error {
+	s.o.Helper()
+	s.version = p.Release()
+	s.Attr("broker", p.Name)
+	s.Attr("broker_version", p.Release())
+	rt, err := RuntimeOf(s.ctx(), *s.o.Settings)
+	if err != nil {
+		return evidence.Unproven(evidence.NotStarted, "%v", err)
+	}
+	among, err := turnstile(rt.Name())
+	if err != nil {
+		return p.notStarted(err)
+	}
+	return s.StartIn(from, rt, among, p)
+}
+
+// StartIn is [Set.Start] with a given runtime and turnstile.
+func (s *Set) StartIn(from *scheduler.Scheduler, rt runtime.Runtime, among scheduler.Turnstile, p Plan) error {
+	s.o.Helper()
+	s.runtime = rt.Name()
+	s.Attr("runtime", rt.Name())
+	if p.Fits != nil {
+		if err := p.Fits(rt.Name()); err != nil {
+			return p.notStarted(err)
+		}
+	}
+	if s.relaunch != nil {
+		p = launchedWith(p, func(l *broker.Launch) { s.relaunch(p.Name, l) })
+	}
+	l, err := s.acquire(from, p)
+	for ready := false; !ready && err == nil; {
+		if running, ok := l.grant.Cluster().(scheduled); ok {
+			ready, err = l.reuse(running.cluster)
+		} else {
+			ready, err = l.create(rt, among)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	l.active = true
+	l.grant.Ready(scheduled{l.cluster})
+	return nil
+}
+
+func (p *Plan) notStarted(err error) error {
+	return evidence.Unproven(evidence.NotStarted, "start %s %s: %v", p.Name, p.Release(), err)
+}
+
+// acquire waits for a lease. The result has no nodes yet.
+func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
+	defer measure(&s.spent.Queueing)()
+	c := s.o.Case
+	r := scheduler.Request{Key: s.runtime + " " + p.key(), Nodes: len(p.Nodes), Test: s.o.Name}
+	switch private := p.Concurrent && (!p.Secured || c.OfSuite); {
+	case c.Concurrent && private:
+		r.Mode = scheduler.Shared
+	case c.Shares && private:
+		r.Mode, r.Cohort = scheduler.Exclusive, c.Cohort
+	case c.Concurrent || c.Shares:
+		r.Mode = scheduler.Exclusive
+	}
+	grant, err := from.Acquire(s.ctx(), r)
+	if err != nil {
+		return nil, evidence.Unproven(evidence.NotStarted, "wait for a cluster: %v", err)
+	}
+	inCohort := r.Cohort != ""
+	shared := r.Mode == scheduler.Shared || inCohort
+	return s.add(&Lease{plan: p, grant: grant, inCohort: inCohort, shared: shared, active: grant.Joined()}), nil
+}
+
+// bind connects the lease and the holder's handle to the nodes of the lease's cluster.
+func (l *Lease) bind() error {
+	l.whole.nodes, l.logFrom = l.members, map[string]int64{}
+	for _, n := range l.members {
+		l.logFrom[n.Name()] = logfile.Size(n.LogFile())
+	}
+	l.plan.Bind(l.whole)
+	if err := errors.Join(l.enterHost(l.set.ctx()), l.openLinks()); err != nil {
+		return l.plan.notStarted(err)
+	}
+	return nil
+}
+
+// reuse binds a running cluster, and reports whether it is usable. Joining other tests takes no request.
+func (l *Lease) reuse(c *cluster) (usable bool, err error) {
+	s, name, release := l.set, l.whole.name, l.plan.Release()
+	s.o.Helper()
+	defer measure(&s.spent.Starting)()
+	l.cluster = c
+	if err := l.bind(); err != nil {
+		return false, err
+	}
+	switch {
+	case l.grant.Joined():
+		if !c.state.join(s) {
+			return false, evidence.Unproven(evidence.BrokerExited, "the shared cluster of %s %s has exited", name, release)
+		}
+		s.Say("broker", "%s %s is shared with running tests", name, release)
+	case c.state.alive() && l.isHealthy() && c.state.join(s):
+		s.Say("broker", "%s %s is reused from an earlier test", name, release)
+	default:
+		l.discard()
+		l.grant.Discard()
+		return false, nil
+	}
+	return true, nil
+}
+
+// isHealthy reports whether a cluster has recovered from an earlier test's faults.
+func (l *Lease) isHealthy() bool {
+	// Until it has settled, a cluster may be ready for a moment only.
+	for _, probe := range []poll.Probe{l.plan.Settled, l.plan.Ready, l.plan.Warm} {
+		if probe == nil {
+			continue
+		}
+		if _, err := poll.Until(l.set.ctx(), poll.Options{Budget: l.Scaled(ResponseLimit)}, probe); err != nil {
+			l.set.Say("broker", "an idle cluster is unhealthy and is replaced: %v", err)
+			return false
+		}
+	}
+	return true
+}
+
+// create starts a new cluster, unless faultgate has an idle one. It reports false if that is unusable, or if another test
+// released a suitable one first.
+func (l *Lease) create(rt runtime.Runtime, among scheduler.Turnstile) (usable bool, err error) {
+	s, p := l.set, &l.plan
+	s.o.Helper()
+	borrowed := l.borrow(rt)
+	if borrowed != nil && borrowed.Running() {
+		return l.takeOver(rt, borrowed)
+	}
+	l.begin(borrowed)
+	title := l.whole.name + " " + p.Release()
+	wait := evidence.Begun(title+" starts", 0)
+	s.o.Progress(Event{Kind: "broker", Text: title + ", runtime " + rt.Name(), Wait: wait})
+	l.state.join(s)
+	prepared := measure(&s.spent.Preparing)
+	err = l.place(s.ctx(), rt)
+	prepared()
+	if err != nil {
+		return false, p.notStarted(err)
+	}
+	if err := l.bind(); err != nil {
+		return false, err
+	}
+	var leave func()
+	var idle *hosted.Cluster
+	l.grant.WhileNeeded(s.ctx(), func(ctx context.Context) {
+		idle = l.untilHostHasOne(ctx, func(ctx context.Context) { leave, err = l.awaitTurn(ctx, among) })
+	})
+	if l.grant.Cluster() != nil || idle != nil {
+		if err == nil {
+			leave()
+		}
+		l.discard()
+		if idle == nil {
+			return false, nil
+		}
+		return l.takeOver(rt, idle)
+	}
+	if err != nil {
+		return false, p.notStarted(err)
+	}
+	began := time.Now()
+	err = l.startFirst()
+	leave()
+	if err != nil {
+		return false, p.notStarted(l.whole.explain(err))
+	}
+	took := time.Since(began)
+	s.o.Progress(Event{Kind: "broker", Text: title + " is ready after " + took.Round(time.Millisecond).String(), Wait: wait.After(took)})
+	return true, nil
+}
+
+// begin gives the lease a cluster that is not placed yet. borrowed may be nil.
+func (l *Lease) begin(borrowed *hosted.Cluster) {
+	l.cluster, l.whole.nodes, l.whole.links = newCluster(l.plan), nil, nil
+	l.borrowed, l.fixedPorts = borrowed, l.set.o.Ports
+}
+
+// startFirst starts all nodes except the spares, and warms the cluster up.
+func (l *Lease) startFirst() error {
+	defer measure(&l.set.spent.Starting)()
+	err := l.whole.part(slices.DeleteFunc(l.plan.nodeNames(), l.state.isDown)).start(l.set.ctx())
+	if err == nil && l.plan.Warm != nil {
+		_, err = poll.Until(l.set.ctx(), poll.Options{Budget: l.Scaled(ReadyLimit)}, l.plan.Warm)
+	}
+	return err
+}
+
+// borrow returns a cluster of the faultgate that runs this test, or nil if the cluster has to be this process's own.
+// Secrets stay in the process that made them.
+func (l *Lease) borrow(rt runtime.Runtime) *hosted.Cluster {
+	if l.plan.Secured || !l.set.mayShare() {
+		return nil
+	}
+	choice := choiceOf(*l.set.o.Settings)
+	choice.Runtime = rt.Name()
+	return hosted.Borrow(l.set.ctx(), choice, l.plan.key(), l.plan.Nodes)
+}
+
+func (s *Set) mayShare() bool { return s.o.Case.Shares || s.o.Case.Concurrent }
+
+// untilHostHasOne calls wait with a context that ends when the host has a running cluster like the lease's, and returns that.
+func (l *Lease) untilHostHasOne(ctx context.Context, wait func(context.Context)) (idle *hosted.Cluster) {
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	if l.borrowed != nil {
+		asking.Go(func() {
+			defer cancel()
+			for ticks := time.Tick(askHostEvery); idle == nil; {
+				select {
+				case <-ticks:
+					idle = l.borrowed.BorrowIdle(l.set.ctx())
+				case <-ctx.Done():
+					return
+				}
+			}
+		})
+	}
+	wait(ctx)
+	cancel()
+	asking.Wait()
+	return idle
+}
+
+// takeOver binds a borrowed cluster that another test has started, and reports whether it is usable.
+func (l *Lease) takeOver(rt runtime.Runtime, idle *hosted.Cluster) (usable bool, err error) {
+	l.set.o.Helper()
+	l.begin(idle)
+	if l.grant.Cluster() != nil { // This process has released one too.
+		l.discard()
+		return false, nil
+	}
+	if err := l.place(l.set.ctx(), rt); err != nil {
+		l.set.Say("broker", "an idle cluster cannot be used and is replaced: %v", err)
+		l.discard()
+		return false, nil
+	}
+	return l.reuse(l.cluster)
+}
+
+// engineCPUs returns the CPUs of the container engine, which may run in a smaller virtual machine.
+var engineCPUs = sync.OnceValue(func() int {
+	cpus, _ := auto.Capacity(context.Background(), auto.Container)
+	return cpus
+})
+
+// turnstile returns the turnstile of all test processes of this user. It admits one start for every two CPUs.
+func turnstile(runtime string) (scheduler.Turnstile, error) {
+	session, err := supervisor.Current()
+	if err != nil {
+		return scheduler.Turnstile{}, err
+	}
+	cpus := cgroup.CPUs()
+	if runtime != auto.Process {
+		cpus = engineCPUs()
+	}
+	return scheduler.Turnstile{Dir: session.TurnsDir(), Places: max(1, cpus/2), Run: strconv.Itoa(runID())}, nil
+}
+
+// runID returns the process ID of the faultgate or go test that this test binary belongs to.
+func runID() int {
+	if pid, err := strconv.Atoi(os.Getenv(scheduler.RunVariable)); err == nil {
+		return pid
+	}
+	return os.Getppid()
+}
+
+// awaitTurn waits until the cluster may start. The returned function ends the turn.
+func (l *Lease) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leave func(), err error) {
+	s := l.set
+	s.o.Helper()
+	defer measure(&s.spent.Queueing)()
+	ctx, cancel := context.WithTimeout(ctx, PlaceLimit)
+	defer cancel()
+	meter := scheduler.NewMeter()
+	return among.Admit(ctx, scheduler.Start{
+		Who: fmt.Sprintf("%s: %s %s", cmp.Or(s.o.Case.Name, s.o.Name), l.whole.name, l.plan.Version),
+		Demand: func() (float64, bool) {
+			pids := l.pids()
+			demand, err := meter.Measure(pids)
+			return demand.CPUs(), err == nil && len(pids) > 0 && l.state.launching.Load() == 0
+		},
+		Blocked: func(other scheduler.Turn) {
+			s.o.Helper()
+			s.Attr("waits_for", "a cluster to start ("+other.Who+")")
+			since := time.Since(other.Since).Round(time.Second)
+			s.Say("broker", "waits for another test on this machine (%s, starting for %v)", other.Who, since)
+		},
+		Stalled: func() { s.trace("%s is slow to start, so other clusters may start", l.whole.name) },
+	})
+}
+
+var chosen = struct {
+	sync.Mutex
+	results map[auto.Choice]func() (runtime.Runtime, error)
+}{results: map[auto.Choice]func() (runtime.Runtime, error){}}
+
+func choiceOf(s settings.Settings) auto.Choice {
+	return auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
+}
+
+// RuntimeOf returns the process's one runtime for these settings, chosen at the first call.
+func RuntimeOf(ctx context.Context, s settings.Settings) (runtime.Runtime, error) {
+	key := choiceOf(s)
+	chosen.Lock()
+	result, ok := chosen.results[key]
+	if !ok {
+		result = sync.OnceValues(func() (runtime.Runtime, error) { return auto.New(ctx, key) })
+		chosen.results[key] = result
+	}
+	chosen.Unlock()
+	return result()
+}
+
+// Pick returns the version and the image of the broker to start: those that a test names, or else those of the
+// broker's setting. The version of an image is read from it.
+func (s *Set) Pick(broker, version, image, setting string) (pickedVersion, pickedImage string, err error) {
+	if version == "" && image == "" {
+		if !settings.IsImage(setting) {
+			return setting, "", nil
+		}
+		image = setting
+	}
+	if image == "" {
+		return version, "", nil
+	}
+	found, err := s.versionIn(s.ctx(), broker, image, version)
+	if err != nil {
+		s.Attr("broker", broker)
+		s.Attr("broker_version", releaseOf(version, image))
+		return "", "", evidence.Unproven(evidence.NotStarted, "start %s: %v", broker, err)
+	}
+	return found, image, nil
+}
+
+// versionIn returns the version of the broker in an image, which is pulled if the engine does not
+// have it. It returns an error if the image has another version than is wanted.
+func (s *Set) versionIn(ctx context.Context, broker, image, wanted string) (string, error) {
+	defer measure(&s.spent.Preparing)()
+	distribution, err := catalogue.InImage(broker, image)
+	if err != nil {
+		return "", err
+	}
+	distribution.Version = wanted
+	rt, err := RuntimeOf(ctx, *s.o.Settings)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, PlaceLimit)
+	defer cancel()
+	found, err := rt.Prepare(ctx, distribution, s.prepares)
+	return found.Version, err
+}

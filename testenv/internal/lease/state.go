@@ -1,0 +1,238 @@
+package lease
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// state is what the leases of a cluster have in common: the tests that use it now, which nodes are down or starting,
+// and whether a node has exited unexpectedly.
+type state struct {
+	mu     sync.Mutex
+	owners []*Set // none while the broker is idle
+	dead   bool
+	// full are the nodes whose disk a fault keeps full, and mayExit those whose disk was full
+	// since their latest start.
+	full, mayExit map[string]bool
+	// down are the nodes that a fault has stopped or frozen, and that no heal has brought back.
+	down map[string]bool
+	// absent are those of them that are not members of the cluster: spares, and removed nodes.
+	absent map[string]bool
+	// paused are those of them that a fault has frozen.
+	paused map[string]bool
+	// starting are the nodes whose latest start has not led to a ready broker yet.
+	starting map[string]*nodeStart
+	// launching counts the nodes whose process is about to run.
+	launching atomic.Int32
+}
+
+func newState() *state {
+	return &state{
+		full: map[string]bool{}, mayExit: map[string]bool{}, down: map[string]bool{}, absent: map[string]bool{},
+		paused: map[string]bool{}, starting: map[string]*nodeStart{},
+	}
+}
+
+// lastLines is how many lines of its log a message about a broken node has.
+const lastLines = 12
+
+// maxRestarts is how often a node that gives up its start is started again. A misconfigured node gives up each time.
+const maxRestarts = 3
+
+// nodeStart is the start of a node.
+type nodeStart struct {
+	gaveUp bool // and is to be started again
+	times  int  // how often it gave up
+}
+
+// markDown notes that a fault takes a node away, and markUp that the node runs again.
+func (s *state) markDown(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.down[node] = true
+}
+
+func (s *state) markUp(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.down, node)
+	delete(s.paused, node)
+}
+
+// pause notes that a fault freezes a node, and reports whether none has already.
+func (s *state) pause(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.paused[node] {
+		return false
+	}
+	s.paused[node] = true
+	return true
+}
+
+// anyDown reports whether a fault has taken a node away.
+func (s *state) anyDown() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.down) > len(s.absent)
+}
+
+func (s *state) setAbsent(node string, absent bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.absent, node)
+	if absent {
+		s.absent[node] = true
+	}
+}
+
+func (s *state) isAbsent(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.absent[node]
+}
+
+func (s *state) isDown(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.down[node]
+}
+
+// markStarting begins a new start of a node. If it starts on a disk that is still full, it has to
+// become ready before it may exit for that.
+func (s *state) markStarting(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.mayExit, node)
+	s.starting[node] = &nodeStart{}
+}
+
+// markReady notes that the broker is ready: from now on nodes whose disk is full may exit.
+func (s *state) markReady() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.starting)
+	for node := range s.full {
+		s.mayExit[node] = true
+	}
+}
+
+// takeRestart reports whether a node has given up its start since the last call.
+func (s *state) takeRestart(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	start := s.starting[node]
+	if start == nil || !start.gaveUp {
+		return false
+	}
+	start.gaveUp = false
+	return true
+}
+
+// fillDisk reserves the disk of a node for one fault at a time: if there were two, the first to
+// heal would end the other as well.
+func (s *state) fillDisk(node string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.full[node] {
+		return errors.New("the disk of " + node + " is full already: heal that fault first")
+	}
+	s.full[node], s.mayExit[node] = true, true
+	return nil
+}
+
+func (s *state) clearDisk(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.full, node)
+}
+
+// exited ends the tests that use the broker, unless the node gave up its start or its disk was
+// full.
+func (s *state) exited(d *ExitError) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if start := s.starting[d.node]; start != nil && d.gaveUp && start.times < maxRestarts {
+		start.gaveUp = true
+		start.times++
+		return
+	}
+	s.dead = true
+	for _, owner := range s.owners {
+		if s.mayExit[d.node] {
+			owner.trace("%s exited after its disk was full: %v", d.node, d.err)
+			continue
+		}
+		owner.trace("%s exited unexpectedly: %v", d.node, d.err)
+		owner.o.Scope.Cancel(d)
+	}
+}
+
+// alive reports whether no node has exited unexpectedly.
+func (s *state) alive() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.dead
+}
+
+// join adds a test to those that use the cluster. It reports false if the cluster is not alive.
+func (s *state) join(holder *Set) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.dead {
+		s.owners = append(s.owners, holder)
+	}
+	return !s.dead
+}
+
+func (s *state) leave(holder *Set) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.owners = slices.DeleteFunc(s.owners, func(owner *Set) bool { return owner == holder })
+}
+
+// progress reports a slow step of the runtime to the tests that use the cluster.
+func (s *state) progress(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, owner := range s.owners {
+		owner.prepares(format, args...)
+	}
+}
+
+// ExitError is the unexpected exit of a node. It ends every wait, which would otherwise blame the client for it.
+type ExitError struct {
+	node string
+	err  error
+	log  string
+	// gaveUp says that the log has the words with which the node gives up a start
+	// (broker.Node.GivesUp).
+	gaveUp bool
+}
+
+func (d *ExitError) Error() string {
+	why := evidence.ExitReason(d.err, d.log)
+	if why != "" {
+		why = ": " + why
+	}
+	return fmt.Sprintf("%s exited unexpectedly (%v)%s; its last lines:\n%s", d.node, d.err, why, d.log)
+}
+
+func (d *ExitError) Unwrap() error { return d.err }
+
+// explain adds the end of each node's log to an error that has none.
+func (s *Selection) explain(err error) error {
+	var exited *ExitError
+	if errors.As(err, &exited) || s.IsAttached() {
+		return err
+	}
+	for _, n := range s.nodes {
+		err = fmt.Errorf("%w\nlast lines of %s:\n%s", err, n.Name(), evidence.LogTail(n.LogFile(), lastLines))
+	}
+	return err
+}

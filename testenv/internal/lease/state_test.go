@@ -1,0 +1,38 @@
+package lease
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestNodeThatGivesUpItsStartIsStartedAgainThreeTimes(t *testing.T) {
+	h, gaveUp := newState(), &ExitError{node: "proxy", gaveUp: true}
+	h.markStarting("proxy")
+	require.False(t, h.takeRestart("proxy"), "it has not given up")
+	for range maxRestarts {
+		h.exited(gaveUp)
+		require.True(t, h.takeRestart("proxy"))
+		require.False(t, h.takeRestart("proxy"), "once for each time")
+	}
+	require.True(t, h.alive(), "it is alive so far")
+	h.exited(gaveUp)
+	require.False(t, h.takeRestart("proxy"))
+	require.False(t, h.alive(), "one that is configured wrong gives up each time")
+}
+
+func TestWhatWasReadyDoesNotGiveUpItsStart(t *testing.T) {
+	h := newState()
+	h.markStarting("proxy")
+	h.markReady()
+	h.exited(&ExitError{node: "proxy", gaveUp: true})
+	require.False(t, h.takeRestart("proxy"))
+	require.False(t, h.alive())
+}
+
+func TestIdleBrokerThatDiedIsNotLent(t *testing.T) {
+	h := newState()
+	require.True(t, h.alive())
+	h.exited(&ExitError{node: "kafka-1"})
+	require.False(t, h.alive())
+}

@@ -1,0 +1,123 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// HealAll heals the faults that are still active when a test ends, the latest first.
+func (s *Set) HealAll(faults *lifecycle.Faults) {
+	// Tests that remain in the cohort heal the faults that they share with this one.
+	cohort := s.cohortLease()
+	othersHeal := cohort != nil && !cohort.grant.Leave()
+	for _, f := range slices.Backward(faults.All()) {
+		if !f.IsActive() {
+			continue
+		}
+		faults.NoteHealed(f)
+		if f.OfBroker && othersHeal {
+			continue
+		}
+		limit := scope.StepLimit
+		if f.EndsUnhealed {
+			if !s.isWaitedFor() {
+				s.harmed = true
+				continue
+			}
+			limit = HealLimit
+		}
+		if !s.o.Scope.Step("heal "+f.Name, limit, f.Heal) {
+			s.harmed = true
+		}
+	}
+}
+
+// isWaitedFor reports whether another test waits for a multi-node cluster like one of these.
+// Restarting the nodes that are down is then cheaper than a new cluster.
+func (s *Set) isWaitedFor() bool {
+	return slices.ContainsFunc(s.leases, func(l *Lease) bool { return len(l.whole.nodes) > 1 && l.grant != nil && l.grant.Wanted() })
+}
+
+// Stop ends the leases, the last first, and stops the clusters that no later test can use. That depends on the
+// result of the test. A shared cluster is stopped by the last test that releases it, or by the scheduler once it is idle.
+func (s *Set) Stop(r verdict.Result) {
+	s.o.Helper()
+	for _, l := range slices.Backward(s.leases) {
+		l.state.leave(s)
+		switch {
+		case l.IsAttached():
+			l.detach()
+		case l.grant == nil:
+			l.discard()
+		case !l.active:
+			l.discard()
+			l.grant.Fail(errors.New(r.Reason))
+		default:
+			l.release(r)
+		}
+	}
+}
+
+// release returns the cluster to the scheduler.
+func (l *Lease) release(r verdict.Result) {
+	s, name := l.set, l.whole.name
+	s.o.Helper()
+	harmed := s.harmed || s.o.Scope.HasLeftovers()
+	brokerIsCleared := r.Verdict == evidence.Recovered || r.Verdict == evidence.NotRun || r.AtFault == evidence.Client
+	l.closeLinks(harmed || r.Verdict == evidence.NotRecovered)
+	s.o.Scope.Step("keep the head start of "+name, scope.StepLimit, l.keep)
+	// Whatever happened to a Concurrent case, it happened to its own topics and links.
+	reusable := l.shared && !l.inCohort || !harmed && brokerIsCleared && !l.keepsClients()
+	l.leaveHost(reusable && brokerIsCleared) // A repeat in another process must not inherit the cause of a failure.
+	for _, c := range l.grant.Release(reusable) {
+		s.o.Scope.Step("stop "+name, scope.StepLimit, c.Stop)
+	}
+}
+
+// discard stops a cluster that does not belong to the scheduler.
+func (l *Lease) discard() {
+	l.set.o.Helper()
+	l.closeLinks(false)
+	l.set.o.Scope.Step("stop "+l.whole.name, scope.StepLimit, l.close)
+}
+
+// keepsClients reports whether the test has left clients connected. They would absorb the faults of the next test
+// at the same addresses, and satisfy their proofs.
+func (l *Lease) keepsClients() bool {
+	if l.shared || l.plan.UsesLinks || !l.set.mayShare() {
+		return false
+	}
+	_, err := poll.Until(context.Background(), poll.Options{Budget: l.Scaled(2 * time.Second)}, func(context.Context) error {
+		if _, open := l.whole.ConnectionCounts(); open > 0 {
+			return fmt.Errorf("%d connections are still open", open)
+		}
+		return nil
+	})
+	if err != nil {
+		l.set.Say("cleanup", "%s is not reused, because a client was not closed: %v", l.whole.name, err)
+	}
+	return err != nil
+}
+
+// leaveHost tells the host whether another process may use the cluster after this test. The host cannot follow a link that has moved.
+func (l *Lease) leaveHost(reusable bool) {
+	l.set.o.Helper()
+	if l.borrowed == nil {
+		return
+	}
+	for name, at := range l.advertised {
+		node, port, _ := strings.Cut(name, "/")
+		reusable = reusable && at.Address() == fmt.Sprint("127.0.0.1:", l.advertisedPort(node, port))
+	}
+	l.set.o.Scope.Step("leave "+l.whole.name, scope.StepLimit, func(ctx context.Context) error { return l.borrowed.Leave(ctx, reusable) })
+}

@@ -1,0 +1,183 @@
+package lease
+
+import (
+	"bytes"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+)
+
+// Links returns the links of all leases.
+func (s *Set) Links() (all []*link.Link) {
+	for _, l := range s.leases {
+		all = slices.AppendSeq(all, maps.Values(l.whole.Links()))
+	}
+	return all
+}
+
+// Meter reads the traffic of some leases. Any goroutine may use it.
+type Meter struct{ leases []*Lease }
+
+// Meter returns the meter of the leases that the set has now.
+func (s *Set) Meter() Meter { return Meter{slices.Clone(s.leases)} }
+
+// Traffic returns when the links have last seen the clients at work.
+func (m Meter) Traffic() (latest link.Traffic) {
+	for _, l := range m.leases {
+		for _, at := range l.whole.Links() {
+			latest = latest.Plus(at.Traffic())
+		}
+	}
+	return latest
+}
+
+// Published counts the requests with messages, as far as the links can read them.
+func (m Meter) Published() (n int64) {
+	sendMessage, _, _ := rocketmqframes.Type("SEND_MESSAGE")
+	requests := map[string]int{"kafka": int(kmsg.Produce), "pulsar": wire.Send, "rocketmq": sendMessage}
+	for _, l := range m.leases {
+		if l.plan.Frames != nil && l.Frames() != nil {
+			n += l.Frames().Seen(requests[l.plan.Name], link.Up)
+		}
+	}
+	return n
+}
+
+// Watch returns the function that reads what a fault has done on the links. It must be called before the fault is
+// applied. hit selects the nodes that the fault is about, and may be nil.
+func (s *Set) Watch(hit *Selection) func() lifecycle.Reading {
+	for _, l := range s.leases {
+		if l.plan.CountErrors != nil {
+			l.plan.CountErrors()
+		}
+	}
+	return func() lifecycle.Reading {
+		r := lifecycle.Reading{All: s.ClientCounts(), Traffic: s.Meter().Traffic(), Published: s.Meter().Published(), At: time.Now()}
+		r.Hit = r.All
+		if hit != nil {
+			r.Hit, r.BehindOthers = hit.ClientCounts(), hit.isBehindOthers()
+			_, r.Open = hit.ConnectionCounts()
+		}
+		return r
+	}
+}
+
+// ClientCounts returns what clients have done on the links of all leases, without the harness's own connections.
+func (s *Set) ClientCounts() (sum link.Clients) {
+	for _, l := range s.leases {
+		sum = sum.Plus(l.whole.ClientCounts())
+	}
+	return sum
+}
+
+// ClientCounts returns what clients have done on the links, without the harness's own connections.
+func (s *Selection) ClientCounts() (sum link.Clients) {
+	for _, l := range s.current().links {
+		sum = sum.Plus(l.Clients())
+	}
+	return sum
+}
+
+// ConnectionCounts returns how many connections the links have accepted, those of proofs included, and how many are open.
+func (s *Selection) ConnectionCounts() (made, open int) {
+	for _, l := range s.current().links {
+		made += int(l.Counts().Accepted)
+		open += l.Open()
+	}
+	return made, open
+}
+
+// HeldSockets counts the sockets of this process that were connected to the links and are not closed, even if
+// their connection has ended. It returns zero except on Linux.
+func (s *Selection) HeldSockets() int { return link.Held(slices.Collect(maps.Values(s.links))...) }
+
+// OfferBypass notes that the holder has asked for addresses that lead past the links. Any goroutine may call it.
+func (s *Set) OfferBypass() { s.offersBypass.Store(true) }
+
+// SeemsBypassed reports whether the holder has such addresses, and no client has used the links.
+func (s *Set) SeemsBypassed() bool {
+	for _, l := range s.leases {
+		for name, at := range l.whole.Links() {
+			if at.Clients().Connected > l.clientsAtStart[name].Connected {
+				return false
+			}
+		}
+	}
+	return s.offersBypass.Load()
+}
+
+// IsUnreachable reports whether there are clusters, and clients can connect to none of them.
+func (s *Set) IsUnreachable() bool {
+	return len(s.leases) > 0 && !slices.ContainsFunc(s.leases, func(l *Lease) bool { return l.whole.isReachable() })
+}
+
+// isReachable reports whether a link accepts connections. Clients of gateways use no other links.
+func (s *Selection) isReachable() bool {
+	usesGateways := s.hasGatewayClients()
+	for name, l := range s.Present().links {
+		if !l.Blocked() && (!usesGateways || slices.Contains(s.plan.Gateways, name)) {
+			return true
+		}
+	}
+	return len(s.links) == 0
+}
+
+func (s *Selection) hasGatewayClients() bool {
+	for name, l := range s.whole.links {
+		if slices.Contains(s.plan.Gateways, name) && l.Clients().Sent > s.clientsAtStart[name].Sent {
+			return true
+		}
+	}
+	return false
+}
+
+// isBehindOthers reports whether clients reach these nodes only through other nodes, as they reach a bookie, or
+// a RocketMQ broker through its proxy.
+func (s *Selection) isBehindOthers() bool {
+	if len(s.links) == 0 {
+		return true
+	}
+	isGateway := func(name string) bool { return slices.Contains(s.plan.Gateways, name) }
+	for name := range s.links {
+		if isGateway(name) {
+			return false
+		}
+	}
+	return s.hasGatewayClients()
+}
+
+// nodeRecognizer returns a function that reports whether the first request of a connection is that of a node. Pulsar's
+// brokers reach each other and themselves through the advertised links, and so do Kafka's before 0.10.2.
+func (l *Lease) nodeRecognizer() func(first []byte) bool {
+	switch version := []byte(l.plan.Version); {
+	case l.shared:
+	case l.plan.Name == "kafka" && l.plan.UsesLinks:
+		return isRequestOfKafkaNode
+	case l.plan.Name == "pulsar" && len(version) > 0 && !l.set.o.Case.Client.IsProgram:
+		// The Java client in a broker names the broker's version. A program may use the same one.
+		return func(connect []byte) bool { return bytes.Contains(connect, version) }
+	}
+	return func([]byte) bool { return false }
+}
+
+// isRequestOfKafkaNode recognizes the requests of a controller, and those that name a replica.
+func isRequestOfKafkaNode(request []byte) bool {
+	const keyOffset, clientIDOffset = 4, 12
+	if len(request) < clientIDOffset+2 {
+		return false
+	}
+	key := kmsg.Key(binary.BigEndian.Uint16(request[keyOffset:]))
+	if key != kmsg.Fetch && key != kmsg.ListOffsets {
+		return kmsg.LeaderAndISR <= key && key <= kmsg.ControlledShutdown
+	}
+	body := clientIDOffset + 2 + max(0, int(int16(binary.BigEndian.Uint16(request[clientIDOffset:]))))
+	return body < len(request) && int8(request[body]) >= 0 // The replica ID of a consumer is -1.
+}

@@ -1,0 +1,264 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"regexp"
+	goruntime "runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// pieceLimit bounds the writing of one file of evidence.
+const pieceLimit = 5 * time.Second
+
+// wantsArtifacts reports whether go test has the flag -artifacts.
+func wantsArtifacts() bool {
+	f := flag.Lookup("test.artifacts")
+	return f != nil && f.Value.String() == "true"
+}
+
+// keeps reports whether a failure leaves artifacts.
+func (r *Record) keeps() bool { return wantsArtifacts() || r.settings.Keep }
+
+// Outcome is what the artifacts say about the end of the test.
+type Outcome struct {
+	Result verdict.Result
+	// Summary is the verdict in one line.
+	Summary string
+	// Warnings explains each warning.
+	Warnings []string
+	// HasFailures says that a check has failed, even if the test does not.
+	HasFailures bool
+}
+
+// Save writes the artifacts: always with -artifacts, and after a failure or a warning with BROKERFAULT_KEEP=1. An error
+// in this is logged, and does not fail the test.
+func (r *Record) Save(o Outcome) {
+	r.t.Helper()
+	if r.t.Failed() && !r.keeps() {
+		r.Note("to keep the logs and the full timeline, use go test -artifacts or BROKERFAULT_KEEP=1")
+	}
+	isClean := !r.t.Failed() && len(o.Warnings) == 0
+	if !wantsArtifacts() && (!r.settings.Keep || isClean) {
+		return
+	}
+	if r.c.IsTrial() && isClean && !o.HasFailures {
+		return // Each of hundreds of trials would copy the broker's log.
+	}
+	dir, err := r.bundleDir()
+	if err != nil {
+		r.t.Logf("keep the evidence: %v", err)
+		return
+	}
+	b := &evidence.Bundle{Dir: dir, Limit: r.scope.Cap(pieceLimit)}
+	AddTimeline(b, r.timeline)
+	r.addHistories(b, o.Result)
+	r.addSnapshot(b)
+	r.addClientLogs(b)
+	AddNodes(b, r.leases, r.logsAtFault)
+	if err := b.Summarize(r.bundleHead(o)); err != nil {
+		r.t.Logf("keep the evidence: %v", err)
+	}
+	r.Note("evidence: %s", dir)
+}
+
+func (r *Record) bundleDir() (string, error) {
+	if wantsArtifacts() {
+		return r.t.ArtifactDir(), nil
+	}
+	return os.MkdirTemp("", "brokerfault-evidence-")
+}
+
+// AddTimeline adds a timeline to a bundle, as text and as JSON.
+func AddTimeline(b *evidence.Bundle, timeline *evidence.Timeline) {
+	b.Add("timeline.txt", "what happened and when, on one clock: faults, waits, starts and ends of the broker",
+		func(_ context.Context, w io.Writer) error {
+			_, err := timeline.WriteTo(w)
+			return err
+		})
+	b.Add("timeline.json", "the same for programs", func(_ context.Context, w io.Writer) error { return timeline.WriteJSON(w) })
+}
+
+// addHistories numbers the later ones of a test with several workloads, such as the fault-free run of a sweep.
+func (r *Record) addHistories(b *evidence.Bundle, result verdict.Result) {
+	for i, h := range r.histories {
+		h.Append(history.Event{Kind: history.Concluded, Name: string(result.Verdict), Text: result.Reason})
+		name := history.FileName
+		if i > 0 {
+			name = strings.Replace(name, ".", fmt.Sprintf("-%d.", i+1), 1)
+		}
+		b.Add(name, "each send, delivery, commit, fault and check; faultgate judge reads it",
+			func(_ context.Context, w io.Writer) error { return h.Save(w) })
+	}
+}
+
+func (r *Record) addSnapshot(b *evidence.Bundle) {
+	if r.snapshot == nil {
+		return
+	}
+	b.Add("goroutines.txt", "the goroutines of the test and its clients at the moment of the failure or the first warning",
+		writes(r.snapshot.goroutines))
+	for _, t := range r.snapshot.threads {
+		file, description := "threads-"+t.node+".txt", "the threads of "+t.node+" at the moment of the failure"
+		if t.err != nil {
+			b.Miss(file, description, t.err)
+			continue
+		}
+		b.Add(file, description, writes([]byte(t.text)))
+	}
+}
+
+func (r *Record) addClientLogs(b *evidence.Bundle) {
+	logs := r.logTexts()
+	for _, name := range slices.Sorted(maps.Keys(logs)) {
+		b.Add(name+".log", "the log of "+name, writes([]byte(logs[name])))
+	}
+}
+
+// AddNodes adds the logs and settings of the nodes. logsAtFault has the lengths of the logs at the first fault, and may be nil.
+func AddNodes(b *evidence.Bundle, leases *lease.Set, logsAtFault map[string]int64) {
+	for _, l := range leases.All() {
+		if l.IsAttached() {
+			continue // Its logs and settings are its owner's.
+		}
+		for _, n := range l.Whole().Processes() {
+			if isUnusedSpare := l.IsAbsent(n.Name()) && logfile.Size(n.LogFile()) == 0; !isUnusedSpare {
+				addNode(b, l, n, logsAtFault)
+			}
+		}
+	}
+}
+
+// addNode adds the part of a node's logs that belongs to the test, a summary of their errors, and
+// the node's configuration.
+func addNode(b *evidence.Bundle, l *lease.Lease, n runtime.Node, logsAtFault map[string]int64) {
+	log := n.LogFile()
+	name := strings.NewReplacer(" (", "-", " ", "-", ")", "").Replace(n.Name() + l.Suffix())
+	from := l.LogStart(n)
+	at, hadFault := logsAtFault[log]
+	at = max(at, from)
+	b.Add("broker-"+name+".log", "the log of "+name+" during the test; for a trial, its end", copies(log, from))
+	since := "since the start"
+	if hadFault {
+		since = "since the first fault"
+		b.Add("broker-"+name+"-since-fault.log", "the same, "+since, copies(log, at))
+	}
+	b.Add("broker-"+name+"-errors.txt", "the errors of "+name+" "+since+", each kind once with its number",
+		func(_ context.Context, w io.Writer) error { return writeErrors(w, log, from, at) })
+	b.Add("config-"+name+".txt", "how "+name+" is started: JVM, flags, rendered files",
+		func(_ context.Context, w io.Writer) error { return writeLaunch(w, n) })
+}
+
+func writes(text []byte) func(context.Context, io.Writer) error {
+	return func(_ context.Context, w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	}
+}
+
+func copies(path string, from int64) func(context.Context, io.Writer) error {
+	return func(_ context.Context, w io.Writer) error { return logfile.CopyFrom(w, path, from) }
+}
+
+func writeErrors(w io.Writer, log string, from, faultAt int64) error {
+	f, err := os.Open(log)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	all, err := evidence.ErrorSummary(io.NewSectionReader(f, from, math.MaxInt64-from), faultAt-from)
+	if err != nil {
+		return err
+	}
+	if len(all) == 0 {
+		_, err := fmt.Fprintln(w, "none: no errors, and no warnings with an exception")
+		return err
+	}
+	for _, c := range all {
+		known := ""
+		if c.Before > 0 {
+			known = fmt.Sprintf(" (and %dx before the fault)", c.Before)
+		}
+		if _, err := fmt.Fprintf(w, "%dx%s:\n%s\n\n", c.Count, known, c.Text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// privateKey finds a key in PEM within a file, such as one in the settings of a broker.
+var privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----`)
+
+// writeLaunch leaves out the keys that were made for the test: scanners of published
+// artifacts take them for leaked ones.
+func writeLaunch(w io.Writer, n runtime.Node) error {
+	l := n.Launch()
+	words := slices.Concat(l.Env, []string{"java"}, l.JVM, []string{"-cp", "...", l.Main.Class}, l.Main.Args)
+	_, err := fmt.Fprintf(w, "runs on %s\n\n%s\n", n.Where(), strings.Join(words, " "))
+	for _, name := range slices.Sorted(maps.Keys(l.Files)) {
+		content := privateKey.ReplaceAllString(l.Files[name], "(a private key, left out)")
+		if strings.HasSuffix(name, ".key") || strings.HasSuffix(name, ".p12") {
+			content = "(a private key, left out)\n"
+		}
+		_, e := fmt.Fprintf(w, "\n---- %s\n%s", name, content)
+		err = errors.Join(err, e)
+	}
+	return err
+}
+
+// bundleHead returns the beginning of the bundle's summary.
+func (r *Record) bundleHead(o Outcome) string {
+	var s strings.Builder
+	line := func(what, format string, args ...any) {
+		if text := fmt.Sprintf(format, args...); text != "" {
+			fmt.Fprintf(&s, "%-9s %s\n", what, strings.ReplaceAll(text, "\n", "\n          "))
+		}
+	}
+	line("case", "%s", r.c.Name)
+	line("claim", "%s", r.c.Claim)
+	line("issue", "%s", r.c.Issue)
+	line("verdict", "%s", o.Summary)
+	line("reason", "%s", o.Result.Reason)
+	for _, w := range o.Warnings {
+		line("warning", "%s", w)
+	}
+	line("test", "%s in %s", r.t.Name(), r.testPackage())
+	line("client", "%s", strings.TrimSpace(r.c.Client.Module+" "+r.c.Client.Version()))
+	line("built on", "%s", r.c.BuiltOn())
+	chosen := r.c.ChosenClients()
+	for _, module := range slices.Sorted(maps.Keys(chosen)) {
+		if with := module + " " + chosen[module]; !strings.Contains(s.String(), with) {
+			line("with", "%s", with)
+		}
+	}
+	for _, l := range r.leases.All() {
+		line("broker", "%s %s", l.Plan().Name, l.Plan().Release())
+		var seen []string
+		for _, n := range l.Whole().Processes() {
+			if where := n.Where(); !slices.Contains(seen, where) {
+				seen = append(seen, where)
+				line("runs on", "%s: %s", cmp.Or(r.leases.Runtime(), attached.Version), where)
+			}
+		}
+	}
+	line("go", "%s %s/%s", goruntime.Version(), goruntime.GOOS, goruntime.GOARCH)
+	line("replay", "%s", r.Replay())
+	return s.String()
+}

@@ -1,0 +1,200 @@
+package record
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logkinds"
+)
+
+// terse reports whether a person reads the test's output. go test -json, and code that wraps the
+// test, get every attribute and every step.
+func (r *Record) terse() bool {
+	_, direct := r.t.(*testing.T)
+	v := flag.Lookup("test.v")
+	return direct && (v == nil || v.Value.String() != "test2json") && !r.settings.List
+}
+
+// terseAttrs are the attributes that plain go test -v prints.
+var terseAttrs = []string{"case", "verdict", "at_fault", "reason_kind", "reason"}
+
+// Attr records an attribute of the test, whatever its content and length.
+func (r *Record) Attr(key, value string) {
+	if !r.terse() || slices.Contains(terseAttrs, key) {
+		evidence.Attrs(r.t.Name(), key, value, r.t.Attr)
+	}
+}
+
+// AttrJSON records a value as an attribute.
+func (r *Record) AttrJSON(key string, value any) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		r.t.Errorf("record the attribute %s: %v", key, err)
+	}
+	r.Attr(key, string(text))
+}
+
+// AttrChecks records failed checks, with each text on one line.
+func (r *Record) AttrChecks(key string, checks []evidence.FailedCheck) {
+	for i := range checks {
+		f := &checks[i]
+		for _, text := range []*string{&f.Claim, &f.Reason, &f.Fault, &f.Expected, &f.Observed, &f.Responsible, &f.Hint} {
+			*text = evidence.OneLine(*text)
+		}
+	}
+	if len(checks) > 0 {
+		r.AttrJSON(key, checks)
+	}
+}
+
+// ReportCase records the attributes that identify the case.
+func (r *Record) ReportCase() {
+	r.Attr("case", r.c.Name)
+	r.Attr(evidence.KindAttr, string(evidence.PlainCase))
+	r.Attr("claim", r.c.Claim)
+	if r.c.Issue != "" {
+		r.Attr("issue", r.c.Issue)
+	}
+	r.Attr("client", r.c.Client.Module)
+	r.Attr("client_version", r.c.Client.Version())
+}
+
+// List records the further attributes that the catalogue needs.
+func (r *Record) List() {
+	if r.c.About != "" {
+		r.Attr("about", string(r.c.About))
+	}
+	r.AttrJSON("known_bad_at", r.c.KnownBad)
+	r.AttrJSON("known_good_at", r.c.KnownGood)
+}
+
+// ReportClient logs the client's version and records the libraries under it.
+func (r *Record) ReportClient() {
+	r.t.Helper()
+	suffix := ""
+	if on := r.c.BuiltOn(); on != "" {
+		r.Attr("built_on", on)
+		suffix = ", built on " + on
+	}
+	r.Say("client", "%s %s%s", r.c.Client.Module, r.c.Client.Version(), suffix)
+}
+
+// ReportTrait records a trait of the client.
+func (r *Record) ReportTrait(t evidence.Trait) { r.AttrJSON(evidence.TraitsAttr, t) }
+
+// Count records a count that the report shows.
+func (r *Record) Count(name string, n int) {
+	r.t.Helper()
+	r.counts[name] = n
+	r.Say("evidence", "%s: %d", name, n)
+}
+
+// CountLater registers a count that is taken when a check fails, and when the test ends.
+func (r *Record) CountLater(name string, count func() int) { r.counters[name] = count }
+
+// Counters returns the present values of those counts, sorted by name.
+func (r *Record) Counters() iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for _, name := range slices.Sorted(maps.Keys(r.counters)) {
+			if !yield(name, r.counters[name]()) {
+				return
+			}
+		}
+	}
+}
+
+// ReportEvidence records what explains the verdict. faultsEnded is how often the client has had to recover.
+func (r *Record) ReportEvidence(failed, warnings []evidence.FailedCheck, faultsEnded int) {
+	r.t.Helper()
+	for name, n := range r.Counters() {
+		r.Count(name, n)
+	}
+	for name, n := range r.counts {
+		r.Attr("evidence."+strings.ReplaceAll(name, " ", "_"), strconv.Itoa(n))
+	}
+	for _, l := range r.leases.All() {
+		if release := l.Upgraded().Release; release != "" {
+			r.Attr("broker_upgraded_to", release)
+		}
+	}
+	r.reportActivity()
+	r.AttrChecks("failed_checks", failed)
+	r.AttrChecks("warnings", warnings)
+	if d := r.timeline.Details(); d.Series != nil || len(d.Faults) > 0 {
+		if r.c.OfSuite { // The links of other cases also carry further clients.
+			d.Settings = r.leases.Observed().Settings()
+		}
+		d.FaultsEnded = faultsEnded
+		r.AttrJSON("details", d)
+	}
+}
+
+// KeepsGoing reports whether a case runs its remaining checks after a failure, as it does in a comparison.
+func KeepsGoing() bool { return os.Getenv(evidence.KeepGoing) == "1" }
+
+// maxLogKinds bounds a report. A client logs far fewer kinds of warnings.
+const maxLogKinds = 60
+
+// reportActivity records how often the client has sent each kind of request and logged each kind of line. Only a
+// comparison reads them. Episodes have costs of their own.
+func (r *Record) reportActivity() {
+	r.t.Helper()
+	if !KeepsGoing() || r.c.IsEpisode() {
+		return
+	}
+	report := func(family evidence.Family, name string, n int) {
+		r.ReportTrait(evidence.Trait{Name: name, Family: family, Count: n})
+	}
+	report(evidence.Duration, "duration in ms", int(time.Since(r.began).Milliseconds()))
+	requests := r.leases.Observed().Requests()
+	for _, name := range slices.Sorted(maps.Keys(requests)) {
+		report(evidence.Requests, name+" requests", requests[name])
+	}
+	kinds := logkinds.Count(slices.Collect(maps.Values(r.logTexts()))...)
+	for _, kind := range kinds[:min(len(kinds), maxLogKinds)] {
+		if kind.Warns {
+			report(evidence.LogWarnings, kind.Text, kind.Lines)
+		} else if kind.Lines >= evidence.MinLogLines {
+			report(evidence.LogLines, kind.Text, kind.Lines)
+		}
+	}
+}
+
+// Phase is a part of a test's time. The leases measure the phases of their starts, and all other time is the scenario.
+type Phase string
+
+// The phases that [Record.Time] measures.
+const (
+	Recovery Phase = "recovery"
+	Cleanup  Phase = "cleanup"
+)
+
+// Time adds the time until the call of the returned function to a phase.
+func (r *Record) Time(p Phase) (done func()) {
+	began := time.Now()
+	return func() { r.timings[p] += time.Since(began) }
+}
+
+// ReportTimings reports where the test's time went.
+func (r *Record) ReportTimings() {
+	spent, start := r.timings, r.leases.Spent()
+	spent["prepare"], spent["queue"], spent["start"] = start.Preparing, start.Queueing, start.Starting
+	rest := time.Since(r.began)
+	for _, d := range spent {
+		rest -= d
+	}
+	spent["scenario"] = max(0, rest)
+	for _, p := range []Phase{"prepare", "queue", "start", "scenario", Recovery, Cleanup} {
+		r.Attr("spent_ms."+string(p), fmt.Sprint(spent[p].Milliseconds()))
+	}
+}

@@ -1,0 +1,208 @@
+// Package record keeps what a test reports: its timeline, its attributes, the logs of its clients, its artifacts, and
+// the command that replays it. It decides nothing, and cannot end a test.
+package record
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
+)
+
+// Test is the part of [testing.TB] that a record writes to.
+type Test interface {
+	Name() string
+	Helper()
+	Log(args ...any)
+	Logf(format string, args ...any)
+	Errorf(format string, args ...any)
+	Attr(key, value string)
+	Failed() bool
+	ArtifactDir() string
+}
+
+// Record is that of one test. Any goroutine may write to its timeline and its logs.
+type Record struct {
+	t        Test
+	c        *subject.Case
+	settings *settings.Settings
+	scope    *scope.Scope
+	leases   *lease.Set
+	dir      string // of the test's package
+	began    time.Time
+
+	timeline  *evidence.Timeline
+	histories []*history.History
+	timings   map[Phase]time.Duration
+	counts    map[string]int
+	counters  map[string]func() int
+	logs      sync.Map // from names to fmt.Stringer
+	// logsAtFault is how long each node's log was at the first fault.
+	logsAtFault map[string]int64
+	snapshot    *snapshot
+	// leasesInReplay is how many clusters the reported replay command names.
+	leasesInReplay int
+	// replayKeepsGoing says that the replay must not end at the first failure.
+	replayKeepsGoing bool
+}
+
+// New starts the clock of the timeline.
+func New(t Test, c *subject.Case, s *settings.Settings, life *scope.Scope, leases *lease.Set) *Record {
+	r := &Record{
+		t: t, c: c, settings: s, scope: life, leases: leases, began: time.Now(), timeline: evidence.NewTimeline(),
+		timings: map[Phase]time.Duration{}, counts: map[string]int{}, counters: map[string]func() int{},
+	}
+	r.dir, _ = os.Getwd()
+	return r
+}
+
+// Timeline is for entries that the test's log does not show.
+func (r *Record) Timeline() *evidence.Timeline { return r.timeline }
+
+// Say writes a line to the timeline and to the test's log.
+func (r *Record) Say(kind, format string, args ...any) {
+	r.t.Helper()
+	r.SayWait(nil, kind, format, args...)
+}
+
+// Note is Say with the kind "note".
+func (r *Record) Note(format string, args ...any) {
+	r.t.Helper()
+	r.Say("note", format, args...)
+}
+
+// ShowWarning prints a warning unless go test shows the log, which it hides for a passing test without -v.
+func (r *Record) ShowWarning(text string) {
+	if !testing.Verbose() {
+		fmt.Fprintf(os.Stderr, "warning: %s: %s\n", r.t.Name(), text)
+	}
+}
+
+// SayWait is Say for the beginning or the end of a wait.
+func (r *Record) SayWait(w *evidence.Wait, kind, format string, args ...any) {
+	r.t.Helper()
+	r.t.Log(r.timeline.AddWait(w, kind, format, args...))
+}
+
+// Trace is SayWait for a routine step, which is logged only for programs.
+func (r *Record) Trace(w *evidence.Wait, kind, format string, args ...any) {
+	r.prepareForCrash(false)
+	if line := r.timeline.AddWait(w, kind, format, args...); !r.terse() {
+		r.t.Helper()
+		r.t.Log(line)
+	}
+}
+
+// Progress records an event of the test's leases.
+func (r *Record) Progress(e lease.Event) {
+	r.t.Helper()
+	switch {
+	case e.Attr != "":
+		r.Attr(e.Attr, e.Text)
+	case e.Routine:
+		r.timeline.Add(e.Kind, "%s", e.Text)
+	default:
+		r.SayWait(e.Wait, e.Kind, "%s", e.Text)
+	}
+}
+
+// BeginFault records that a fault is about to be applied, and where the brokers' logs are at the first one.
+func (r *Record) BeginFault(w *evidence.Wait, isFirst bool, how string) {
+	r.t.Helper()
+	r.prepareForCrash(isFirst)
+	if !r.terse() {
+		d := r.timeline.Details()
+		d.Faults = append(d.Faults, evidence.Span{Name: w.Name})
+		r.Attr("faults", d.FaultNames())
+	}
+	r.Trace(w, "fault", "%s: %s", w.Name, how)
+	if r.logsAtFault != nil {
+		return
+	}
+	r.logsAtFault = map[string]int64{}
+	for _, l := range r.leases.All() {
+		for _, n := range l.Whole().Processes() {
+			r.logsAtFault[n.LogFile()] = logfile.Size(n.LogFile())
+		}
+	}
+}
+
+// prepareForCrash reports the replay command before a step, because a panic on a client's goroutine ends the process
+// without the clean-up. Unless it is forced, it does so only if the test has started another cluster.
+func (r *Record) prepareForCrash(force bool) {
+	if leases := len(r.leases.All()); !r.terse() && (force || leases != r.leasesInReplay) {
+		r.leasesInReplay = leases
+		r.Attr("replay", r.Replay())
+	}
+}
+
+// Noticeable is the duration from which a wait is worth showing.
+const Noticeable = time.Second
+
+// Announce reports a wait to faultgate's progress display, unless done is called soon.
+func (r *Record) Announce(what string) (done func()) {
+	if _, direct := r.t.(*testing.T); !direct || r.terse() {
+		return func() {}
+	}
+	reported := make(chan struct{})
+	timer := time.AfterFunc(Noticeable, func() {
+		defer close(reported)
+		r.Attr("waits_for", what)
+	})
+	return func() {
+		if !timer.Stop() {
+			<-reported
+		}
+	}
+}
+
+// LogStack logs the stack of a panic that has ended a wait, if one has.
+func (r *Record) LogStack(err error) {
+	r.t.Helper()
+	if panicked, is := errors.AsType[*poll.Panicked](err); is {
+		r.t.Logf("panic: %v\n%s", panicked.Value, panicked.Stack)
+	}
+}
+
+// KeepHistory appends the faults to a history from now on, and saves it with the evidence.
+func (r *Record) KeepHistory(h *history.History) { r.histories = append(r.histories, h) }
+
+// History returns the latest history, or nil.
+func (r *Record) History() *history.History {
+	if len(r.histories) == 0 {
+		return nil
+	}
+	return r.histories[len(r.histories)-1]
+}
+
+// NoteInHistory appends an event about a fault to the latest history, if the test has one.
+func (r *Record) NoteInHistory(kind history.Kind, fault string) {
+	if h := r.History(); h != nil {
+		h.Append(history.Event{Kind: kind, Name: fault})
+	}
+}
+
+// Log returns the client's log with a name, which is kept with the evidence. If there is none yet, it is fresh.
+func (r *Record) Log(name string, fresh fmt.Stringer) fmt.Stringer {
+	log, _ := r.logs.LoadOrStore(name, fresh)
+	return log.(fmt.Stringer)
+}
+
+func (r *Record) logTexts() map[string]string {
+	texts := map[string]string{}
+	for name, log := range r.logs.Range {
+		texts[name.(string)] = log.(fmt.Stringer).String()
+	}
+	return texts
+}

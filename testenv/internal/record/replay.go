@@ -1,0 +1,104 @@
+package record
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+)
+
+// notReplayed are the settings that affect neither client nor broker.
+var notReplayed = []string{
+	"BROKERFAULT_BACKEND", "BROKERFAULT_REQUIRE", "BROKERFAULT_KEEP", "BROKERFAULT_CACHE", "BROKERFAULT_LIST",
+}
+
+// KeepGoingInReplay makes the replay command continue after the first failure.
+func (r *Record) KeepGoingInReplay() { r.replayKeepsGoing = true }
+
+// Replay returns the command that runs this case again with these versions.
+func (r *Record) Replay() string {
+	if command := evidence.ServiceReplay(r.c.Name); command != "" {
+		return command
+	}
+	replay := evidence.Replay{
+		Package: r.testPackage(), Test: r.t.Name(), Case: r.c.Name, Settings: r.replaySettings(),
+		Dependencies: evidence.ChosenDependencies(), Revision: os.Getenv(evidence.RevisionSetting),
+	}
+	clients := r.c.ChosenClients()
+	if tests, err := pins.Load(moduleRoot(r.dir)); err == nil {
+		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
+		replay.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
+		client := r.c.Client.Built()
+		source, selected := client.Source(), tests.Source(client.Path)
+		// The source of the build also replaces a query such as "latest".
+		if none := (pins.Source{}); source != none && selected != none && (replay.Installed || !source.Same(selected)) {
+			clients[client.Path] = source.String()
+		}
+	}
+	for _, module := range slices.Sorted(maps.Keys(clients)) {
+		replay.Clients = append(replay.Clients, module+"="+clients[module])
+	}
+	return replay.String()
+}
+
+// replaySettings returns the settings of the replay command, each as KEY=VALUE.
+func (r *Record) replaySettings() (all []string) {
+	var named []string
+	for _, l := range r.leases.All() {
+		p := l.Plan()
+		if r.settings.UpgradeStart(p.Name) != "" {
+			continue // The setting is the upgrade's target, which need not be the version that was started.
+		}
+		if name, _, _ := strings.Cut(p.Setting, "="); !l.IsAttached() && !slices.Contains(named, name) {
+			all, named = append(all, p.Setting), append(named, name)
+		}
+	}
+	if runtime := r.leases.Runtime(); runtime != "" {
+		all = append(all, "BROKERFAULT_BACKEND="+runtime)
+	}
+	for _, s := range settings.Table {
+		if value := os.Getenv(s.Name); value != "" && !slices.Contains(named, s.Name) && !slices.Contains(notReplayed, s.Name) {
+			all = append(all, s.Name+"="+value)
+		}
+	}
+	if KeepsGoing() && r.replayKeepsGoing {
+		all = append(all, evidence.KeepGoing+"=1")
+	}
+	return all
+}
+
+// clientsModule is the directory of brokerfault's nested module.
+const clientsModule = "/testenv/clients"
+
+// inCheckout reports whether one of brokerfault's modules is in a checkout. Only a checkout has both modules; an
+// installed faultgate keeps them apart, in caches.
+func inCheckout(dir string) bool {
+	root := strings.TrimSuffix(dir, clientsModule)
+	return moduleRoot(root+"/testenv") == root && moduleRoot(root+clientsModule) == root+clientsModule
+}
+
+// testPackage returns the package of the test, seen from its module's root.
+func (r *Record) testPackage() string {
+	rel, err := filepath.Rel(moduleRoot(r.dir), r.dir)
+	if err != nil || rel == "." {
+		return "."
+	}
+	return "./" + filepath.ToSlash(rel)
+}
+
+// moduleRoot returns the nearest directory at or above dir that has a go.mod, or dir if there is none.
+func moduleRoot(dir string) string {
+	for at := dir; ; at = filepath.Dir(at) {
+		if _, err := os.Stat(filepath.Join(at, "go.mod")); err == nil {
+			return at
+		}
+		if at == filepath.Dir(at) {
+			return dir
+		}
+	}
+}

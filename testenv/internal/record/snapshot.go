@@ -1,0 +1,124 @@
+package record
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/pprof"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
+)
+
+// snapshot has the stacks from the moment of a failure. The clean-up ends the very threads and goroutines that hang.
+type snapshot struct {
+	goroutines []byte
+	threads    []threads
+	// ofWarning says that a failure replaces it.
+	ofWarning bool
+}
+
+// threads are those of one node's JVM, or why there are none.
+type threads struct {
+	node, text string
+	err        error
+}
+
+// dumpLimit is ample for a JVM that is not paused: it writes its threads immediately.
+const dumpLimit = 3 * time.Second
+
+// dumpEnd is what a JVM writes after its last thread.
+const dumpEnd = "JNI global ref"
+
+// PreserveGoroutines is Preserve for a warning. The test continues, so it does not pause the brokers for their threads.
+func (r *Record) PreserveGoroutines() {
+	if r.keeps() && r.snapshot == nil {
+		r.snapshot = &snapshot{goroutines: r.dumpGoroutines(), ofWarning: true}
+	}
+}
+
+// Preserve takes the snapshot, once, if there will be artifacts. A dump of its threads pauses a JVM for all tests that
+// share it, so a Concurrent case takes one only if it blames the broker.
+func (r *Record) Preserve(blamesBroker bool) {
+	r.t.Helper()
+	if !r.keeps() {
+		return
+	}
+	if r.snapshot == nil || r.snapshot.ofWarning {
+		r.snapshot = &snapshot{goroutines: r.dumpGoroutines()}
+	}
+	if r.snapshot.threads != nil || r.c.Concurrent && !blamesBroker {
+		return
+	}
+	var nodes []runtime.Node
+	for _, l := range r.leases.All() {
+		nodes = append(nodes, l.Whole().Present().Processes()...)
+	}
+	r.snapshot.threads = make([]threads, len(nodes))
+	ctx, cancel := context.WithTimeout(context.Background(), r.scope.Cap(2*dumpLimit))
+	defer cancel()
+	var dumps sync.WaitGroup
+	for i, n := range nodes {
+		dumps.Go(func() {
+			text, err := DumpThreads(ctx, n)
+			r.snapshot.threads[i] = threads{n.Name(), text, err}
+		})
+	}
+	dumps.Wait()
+}
+
+// dumpGoroutines returns all stacks. For one of many trials it returns only those with the trial's label.
+func (r *Record) dumpGoroutines() []byte {
+	if r.c.IsTrial() {
+		return r.OwnGoroutines()
+	}
+	var dump bytes.Buffer
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 2) // A buffer never fails.
+	return dump.Bytes()
+}
+
+// OwnGoroutines returns the goroutine profile of the stacks with the test's label.
+func (r *Record) OwnGoroutines() []byte {
+	var dump bytes.Buffer
+	_ = pprof.Lookup("goroutine").WriteTo(&dump, 1) // A buffer never fails.
+	var own []byte
+	label := fmt.Appendf(nil, "%q:%q", panicking.TestLabel, r.t.Name())
+	for stack := range bytes.SplitAfterSeq(dump.Bytes(), []byte("\n\n")) {
+		if bytes.Contains(stack, label) {
+			own = append(own, stack...)
+		}
+	}
+	return own
+}
+
+// DumpThreads makes a JVM write its threads to its log, and returns them.
+func DumpThreads(ctx context.Context, n runtime.Node) (string, error) {
+	before := logfile.Size(n.LogFile())
+	var text string
+	_, err := poll.Until(ctx, poll.Options{Budget: dumpLimit}, poll.NoRetry(n.DumpThreads))
+	if err == nil {
+		_, err = poll.Until(ctx, poll.Options{Budget: dumpLimit}, func(context.Context) error {
+			whole, err := logfile.ReadFrom(n.LogFile(), before)
+			if err != nil {
+				return err
+			}
+			_, dump, begun := strings.Cut(whole, "Full thread dump")
+			if !begun || !strings.Contains(dump, dumpEnd) {
+				return fmt.Errorf("%s has not written a complete thread dump", n.Name())
+			}
+			text = "Full thread dump" + dump
+			return nil
+		})
+	}
+	var once *poll.Ended
+	if errors.As(err, &once) {
+		err = once.Why
+	}
+	return text, err
+}

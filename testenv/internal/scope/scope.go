@@ -1,0 +1,147 @@
+// Package scope is the lifetime of a test, or of faultgate up: its context, its goroutines, the clients that it has
+// to close, and the time limits of its clean-up.
+package scope
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	// StepLimit bounds each step of the clean-up.
+	StepLimit  = 20 * time.Second
+	closeLimit = 10 * time.Second
+	// maxGrace is ample for a clean-up in which nothing hangs.
+	maxGrace = 20 * time.Second
+)
+
+// Scope owns what has to end with a test. Any goroutine may call Context, Cancel, Go, Pause and CloseAtEnd.
+type Scope struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	helper func()
+	report func(step string, took time.Duration, err error)
+	work   sync.WaitGroup
+	// hasLeftovers says that a goroutine or the closing of a client has not returned.
+	hasLeftovers bool
+	// deadline is that of go test, or zero. alarm cancels the context shortly before it.
+	deadline time.Time
+	alarm    *time.Timer
+
+	mu      sync.Mutex
+	closers []closer
+	isOver  bool
+}
+
+type closer struct {
+	name  string
+	close func()
+}
+
+// New returns a scope that reports each step of its clean-up. helper is the Helper method of the test, if there is one.
+func New(parent context.Context, helper func(), report func(step string, took time.Duration, err error)) *Scope {
+	s := &Scope{helper: helper, report: report}
+	s.ctx, s.cancel = context.WithCancelCause(parent)
+	return s
+}
+
+// Context ends with the scope.
+func (s *Scope) Context() context.Context { return s.ctx }
+
+// Cancel ends the context.
+func (s *Scope) Cancel(cause error) { s.cancel(cause) }
+
+// Go runs a function on a goroutine that [Scope.End] waits for.
+func (s *Scope) Go(f func()) { s.work.Go(f) }
+
+// Pause waits for a duration, and reports false if the context ends first.
+func (s *Scope) Pause(d time.Duration) bool { return poll.Sleep(s.ctx, d) }
+
+// CloseAtEnd registers a client. If the scope has ended, as it may have for an abandoned probe, the client is closed immediately.
+func (s *Scope) CloseAtEnd(name string, closeClient func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isOver {
+		go closeClient()
+		return
+	}
+	s.closers = append(s.closers, closer{name, closeClient})
+}
+
+// CloseClients closes the registered clients, the last first, and forgets them.
+func (s *Scope) CloseClients() {
+	s.helper()
+	s.mu.Lock()
+	closers := s.closers
+	s.closers, s.isOver = nil, s.ctx.Err() != nil
+	s.mu.Unlock()
+	for _, c := range slices.Backward(closers) {
+		s.await("close "+c.name, c.close)
+	}
+}
+
+// End cancels the context, waits for the goroutines, and closes the clients.
+func (s *Scope) End(cause error) {
+	s.helper()
+	s.cancel(cause)
+	s.await("stop the scenario's goroutines", s.work.Wait)
+	s.CloseClients()
+}
+
+func (s *Scope) await(step string, f func()) {
+	s.helper()
+	returned := s.Step(step, closeLimit, func(context.Context) error {
+		f()
+		return nil
+	})
+	s.hasLeftovers = s.hasLeftovers || !returned
+}
+
+// HasLeftovers reports whether a goroutine or a client may still be using the brokers.
+func (s *Scope) HasLeftovers() bool { return s.hasLeftovers }
+
+// Step runs one step of the clean-up within a limit, and reports whether it has succeeded. It does not use the
+// scope's context, which may have ended.
+func (s *Scope) Step(name string, limit time.Duration, act poll.Probe) bool {
+	s.helper()
+	began := time.Now()
+	_, err := poll.Until(context.Background(), poll.Options{Budget: s.Cap(limit)}, poll.NoRetry(act))
+	s.report(name, time.Since(began), err)
+	return err == nil
+}
+
+// OutOfTime ends every wait shortly before go test's -timeout, which would end the process without any evidence.
+type OutOfTime struct{ left time.Duration }
+
+func (o *OutOfTime) Error() string {
+	return fmt.Sprintf("go test's -timeout expires in %v, so the test was stopped in time to keep its evidence: raise -timeout",
+		o.left.Round(time.Millisecond))
+}
+
+// SetDeadline cancels the context with [OutOfTime] when little time is left until the deadline of go test.
+func (s *Scope) SetDeadline(deadline time.Time) {
+	left := time.Until(deadline)
+	grace := min(maxGrace, left/10)
+	s.deadline = deadline
+	s.alarm = time.AfterFunc(left-grace, func() { s.cancel(&OutOfTime{grace}) })
+}
+
+// StopAlarm keeps the deadline from cancelling the context. It still shortens the steps of the clean-up.
+func (s *Scope) StopAlarm() {
+	if s.alarm != nil {
+		s.alarm.Stop()
+	}
+}
+
+// Cap shortens a limit of the clean-up, so that the later steps also have time before the deadline.
+func (s *Scope) Cap(limit time.Duration) time.Duration {
+	if s.deadline.IsZero() {
+		return limit
+	}
+	return max(min(limit, time.Until(s.deadline)/4), 100*time.Millisecond)
+}
