@@ -2,8 +2,19 @@ package testenv
 
 import (
 	"crypto/tls"
+	"errors"
+	"sync"
 
 	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
+	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
 // Attached describes a running broker that the harness has not started, for [Env.AttachKafka], [Env.AttachPulsar] and
@@ -29,4 +40,103 @@ type Attached struct {
 	// Admin is the URL of Pulsar's admin interface, such as http://localhost:8080. Without it, [Pulsar.Admin] and the
 	// methods that use it return an error.
 	Admin string
+}
+
+// AttachKafka puts links in front of a running broker that has the protocol of Kafka 1.0 or newer. [Kafka.Node] takes that
+// cluster's own IDs. If an address cannot be used, the test ends within seconds, with the verdict environment and the reason.
+func (e *Env) AttachKafka(a Attached) *Kafka {
+	e.t.Helper()
+	k, err := e.holder.AttachKafka(a)
+	e.endIf(err)
+	e.watchCommits(k)
+	return k
+}
+
+func (h *holder) AttachKafka(a Attached) (*Kafka, error) {
+	h.Helper()
+	spec, err := h.leases.CheckAttached("kafka", attached.Spec(a))
+	if err != nil {
+		return nil, err
+	}
+	k := newKafka(h)
+	k.control.TerminatesTLS = spec.TLS != nil
+	// A link that presents the user's certificate must not admit everybody.
+	isMutual := k.control.TerminatesTLS && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
+	k.control.Security.Require(k.control.TerminatesTLS, isMutual, "")
+	faults := func(l *link.Link) link.Inspector { return k.sent.at(l).Watch(k.control.Wire.Inspect) }
+	err = h.leases.Attach(spec, attached.Kafka(spec, k.control.Security, faults), lease.Plan{
+		Name:        "kafka",
+		Frames:      k.readableFrames,
+		Rejection:   k.rejection,
+		CountErrors: func() { k.control.Wire.CountErrors(kafkaframes.IsError) },
+		Bind:        k.bind,
+	})
+	if err != nil {
+		return nil, err
+	}
+	k.control.Target, k.control.Attached, k.control.Created = k.nodes, k.nodes.Attached(), &k.nodes.Attached().Created
+	k.control.Version = k.nodes.Attached().KafkaRelease()
+	k.openReference()
+	return k, nil
+}
+
+// AttachPulsar is [Env.AttachKafka] for Pulsar's brokers or its proxy. The IDs of [Pulsar.Node] count from 1: first the given
+// addresses, and then the brokers that lookups name.
+func (e *Env) AttachPulsar(a Attached) *Pulsar {
+	e.t.Helper()
+	p, err := e.holder.AttachPulsar(a)
+	e.endIf(err)
+	return p
+}
+
+func (h *holder) AttachPulsar(a Attached) (*Pulsar, error) {
+	h.Helper()
+	spec, err := h.leases.CheckAttached("pulsar", attached.Spec(a))
+	if err != nil {
+		return nil, err
+	}
+	p := newPulsar(h)
+	p.version = attached.Version
+	p.terminatesTLS = spec.TLS != nil
+	p.security = pulsar.NewSecurity(p.terminatesTLS, false)
+	p.security.GivenToken = spec.Token
+	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, p.wire.Inspect), lease.Plan{
+		Name:        "pulsar",
+		Frames:      func() *framing.Rules { return p.wire },
+		CountErrors: func() { p.wire.CountErrors(pulsarframes.IsError) },
+		Bind:        p.bind,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+var errOnlyProxy = errors.New("only the gRPC proxy of RocketMQ is attached, which has neither admin requests nor the remoting protocol")
+
+// AttachRocketMQ is [Env.AttachKafka] for RocketMQ's gRPC proxies. The address of a name server is rejected. A proxy
+// offers no administration, so the test needs existing topics and groups, and cannot use package numbered.
+func (e *Env) AttachRocketMQ(a Attached) *RocketMQ {
+	e.t.Helper()
+	r, err := e.holder.AttachRocketMQ(a)
+	e.endIf(err)
+	return r
+}
+
+func (h *holder) AttachRocketMQ(a Attached) (*RocketMQ, error) {
+	h.Helper()
+	spec, err := h.leases.CheckAttached("rocketmq", attached.Spec(a))
+	if err != nil {
+		return nil, err
+	}
+	r := &RocketMQ{
+		Broker: &Broker{holder: h},
+		topics: new(sync.Map), groups: new(sync.Map), wire: rocketmqframes.New(),
+	}
+	p := lease.Plan{Name: "rocketmq", Frames: func() *framing.Rules { return r.wire }, Bind: r.bind}
+	if err := h.leases.Attach(spec, attached.RocketMQ(), p); err != nil {
+		return nil, err
+	}
+	r.proxies = len(r.nodes.Processes())
+	return r, nil
 }

@@ -3,6 +3,8 @@ package testenv
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // Broker selects the nodes of a running cluster that a fault applies to: all of them, or some.
@@ -62,4 +64,41 @@ func (b *Broker) BytesFromClients() int64 {
 		n += l.Counts().BytesUp
 	}
 	return n
+}
+
+// Bypass returns the address behind one of the broker's client addresses (host:port). Network and
+// frame faults do not affect connections to it, so a reference client that uses it cannot absorb a
+// fault or satisfy its proof. The result may change when the broker restarts. Bypass also accepts the
+// addresses that brokers advertise on such connections.
+func (b *Broker) Bypass(address string) (string, error) { return b.nodes.Bypass(address) }
+
+// ConnectionCounts returns how many connections were made to the broker's client addresses, the proofs
+// of faults included, and how many are open now. Dials to a killed or unreachable broker are not seen.
+func (b *Broker) ConnectionCounts() (made, open int) { return b.nodes.ConnectionCounts() }
+
+// Observed returns the sorted values that the client's requests have shown for a property so far: "library",
+// "acks", "idempotence", "isolation level", "session timeout", "subscription type", "topic" or "group". It
+// counts all clients that the test connects to the broker's addresses. It returns nothing with [NoClient], and if the
+// links cannot read the requests.
+func (e *Env) Observed(property string) []string {
+	return e.leases.Observed().Values(observed.Property(property))
+}
+
+// Upgrade returns the upgrade of a broker ("kafka", "pulsar" or "rocketmq") that faultgate compare is testing, or that
+// BROKERFAULT_UPGRADE_FROM names, and reports whether there is one. Start the cluster with the Version and Image of
+// from, and pass to to [Broker.RestartWith]. On the base of a comparison, both are the same.
+func (e *Env) Upgrade(broker string) (from, to Change, ok bool) {
+	change := func(setting string) Change {
+		if settings.IsImage(setting) {
+			return Change{Image: setting}
+		}
+		return Change{Version: setting}
+	}
+	start := e.settings.UpgradeStart(broker)
+	for _, b := range e.settings.Brokers() {
+		if b.Broker == broker && start != "" {
+			return change(start), change(b.Version), true
+		}
+	}
+	return Change{}, Change{}, false
 }

@@ -181,7 +181,7 @@ func TestMistakesWithABusyClientHaveNoVerdict(t *testing.T) {
 		"open the client":    func(e *Env) { e.Busy(func() (Probe, io.Closer, error) { return nil, nil, errRejected }) },
 		"to do: the call":    func(e *Env) { e.Busy(func() (Probe, io.Closer, error) { return ToDo("the call"), nil, nil }) },
 		"needs a fault":      func(e *Env) { e.Busy(s.open).Survives(time.Second) },
-		"at least 1":          func(e *Env) { e.Busy(s.open).Rounds(0) },
+		"at least 1":         func(e *Env) { e.Busy(s.open).Rounds(0) },
 		"cannot be repeated": func(e *Env) { e.Busy(s.open).Rounds(2).Survives(time.Second, lasting.Lasting()) },
 		"nothing to recover": func(e *Env) { e.Busy(s.open).Recovers(time.Second) },
 	} {

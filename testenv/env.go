@@ -3,6 +3,7 @@ package testenv
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -191,22 +192,6 @@ func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	}
 }
 
-// Log returns the named client's log, an io.Writer to give to its logger. It is kept with the
-// evidence, and its lines can be counted.
-func (e *Env) Log(name string) *Log { return e.record.Log(name, new(Log)).(*Log) }
-
-// RecordCount records a count that the report shows.
-func (e *Env) RecordCount(name string, n int) {
-	e.t.Helper()
-	e.record.Count(name, n)
-}
-
-// Note writes to the timeline.
-func (e *Env) Note(format string, args ...any) {
-	e.t.Helper()
-	e.record.Note(format, args...)
-}
-
 // NotRun ends the test with the verdict "not run" and the reason. With
 // BROKERFAULT_REQUIRE=1 that is a failure.
 func (e *Env) NotRun(format string, args ...any) {
@@ -227,4 +212,23 @@ func (e *Env) Unsupported(format string, args ...any) {
 	reason := fmt.Sprintf(format, args...)
 	e.judge.NotRun(reason)
 	e.t.Skipf("not run: %s", reason)
+}
+
+// cleanup ends everything in order. It never uses the test's context, which may have ended.
+func (e *Env) cleanup() {
+	e.t.Helper()
+	defer e.record.ReportTimings()
+	defer e.record.Time(record.Cleanup)()
+	defer func() { // The brokers stop however the reporting ends.
+		e.t.Helper()
+		e.leases.Stop(e.judge.Result())
+	}()
+	e.scope.StopAlarm()
+	if e.judge.NotePanic() {
+		defer e.t.FailNow() // This ends the panic.
+	}
+	e.judge.Finish()
+	e.leases.HealAll(&e.faults)
+	e.scope.End(errors.New("the test has ended"))
+	e.endIf(e.judge.Conclude())
 }

@@ -3,10 +3,12 @@ package testenv
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -138,4 +140,26 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		}
 	}
 	return steps
+}
+
+// with returns the fault with the steps that a broker's package has for it.
+func (f Fault) with(s fault.Steps) Fault {
+	f.Apply, f.Bites, f.Heal, f.effect = s.Apply, s.Proof, s.Heal, s.Effect
+	return f
+}
+
+// frameName returns the name of a fault of frames, of which nth is one, or zero for all.
+func frameName(frames fmt.Stringer, nth int, become string) string {
+	if nth > 0 {
+		return frames.String() + " is " + become
+	}
+	return frames.String() + " are " + become
+}
+
+// failedWith says what becomes of requests or responses that fail with an error code.
+func failedWith(code string, responses bool) string {
+	if responses {
+		return "replaced with " + code
+	}
+	return "rejected with " + code
 }

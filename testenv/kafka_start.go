@@ -239,3 +239,16 @@ func (k *Kafka) loggedRejection(id, times int) string {
 	}
 	return ""
 }
+
+func (k *Kafka) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
+	links, routes, err := k.nodes.CopyLinks(kafka.ClientPort)
+	layers := rewrite.Responses(faults, rewrite.Kafka(routes))
+	if k.control.Protocol.TLS() {
+		asBroker, asClient := k.control.Security.LinkTLS()
+		layers = rewrite.TLS(layers, asBroker, asClient)
+	}
+	for _, l := range links {
+		l.Inspect(layers)
+	}
+	return links, err
+}

@@ -146,3 +146,16 @@ func (p *Pulsar) inspect(_ string, l *link.Link) {
 	l.Inspect(layers)
 	l.Settles(p.security.Settled)
 }
+
+func (p *Pulsar) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
+	links, routes, err := p.nodes.CopyLinks(pulsar.BinaryPort)
+	layers := rewrite.Responses(faults, rewrite.Pulsar(routes))
+	if p.security.TLS {
+		layers = rewrite.TLS(layers, p.security.ServerTLS(), p.security.TLSConfig())
+	}
+	for _, l := range links {
+		l.Inspect(layers)
+		l.Settles(p.security.Settled)
+	}
+	return links, err
+}

@@ -218,3 +218,20 @@ func (r *RocketMQ) control() rocketmq.Cluster {
 
 // roundTrip is the readiness probe.
 func (r *RocketMQ) roundTrip(ctx context.Context) error { return r.control().Ready(ctx) }
+
+func (r *RocketMQ) newLinks(faults link.Inspector) (map[string]*link.Link, error) {
+	links, _, err := r.nodes.CopyLinks(rocketmq.NamesPort, rocketmq.RemotingPort, rocketmq.GRPCPort)
+	if err != nil {
+		return nil, err
+	}
+	routes := rocketmq.Routes{}
+	for _, n := range r.nodes.Processes() {
+		if rocketmq.IsBroker(n.Name()) {
+			l := links[r.link(n.Name(), rocketmq.RemotingPort)]
+			l.Inspect(faults)
+			routes[rocketmq.Advertised(n.Launch())] = l.Address()
+		}
+	}
+	links[r.NameServerAddress()].Inspect(routes.Inspector(faults))
+	return links, nil
+}

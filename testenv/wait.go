@@ -150,3 +150,69 @@ func (e *Env) passed(passed bool, end error) bool {
 	e.endIf(end)
 	return passed
 }
+
+// RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does.
+// Call it after a wait that has its own rule for giving up. It checks nothing.
+func (e *Env) RecordRecovery(claim string, budget time.Duration) {
+	e.t.Helper()
+	if budget > 0 {
+		e.judge.RecordTime(claim, e.settings.Scaled(budget))
+	}
+}
+
+// NamedCheck has the waits of [Env] under a stable ID. Each reports whether it succeeded: a failed
+// wait returns if the scenario continues, as it does after a known failure.
+type NamedCheck struct {
+	env   *Env
+	check judge.Check
+}
+
+// Named gives a wait an ID for [Combination.Check] and for reports. The ID has the form
+// "component/check", such as "consumer/resumes". Without Named, the ID is the claim in lower case
+// with dashes, so it changes with the wording.
+//
+// After a component has stalled or panicked, a [Stall] or [Violation] in its other checks is a consequence, not
+// a new failure. needs lists further components whose stall has that effect, and IDs of checks
+// whose failure has it. A failure of such a check also explains the same symptom in this one.
+func (e *Env) Named(id string, needs ...string) NamedCheck {
+	e.t.Helper()
+	c := judge.Check{ID: id, Needs: needs}
+	e.endIf(c.Validate())
+	return NamedCheck{e, c}
+}
+
+// Advisory returns the check as one whose failure is a warning: the wait returns false, and the test
+// continues and can pass. faultgate shows warnings, and compare treats a new one as a regression. A
+// panic, and a failure that KnownBad lists, remain failures.
+func (c NamedCheck) Advisory() NamedCheck {
+	c.check.Advisory = true
+	return c
+}
+
+// Symptom is how a check failed. It is derived from the type of the probe's error: see
+// [WithSymptom] and the Error of package ledger.
+type Symptom = evidence.Symptom
+
+// The symptoms, the worst first.
+const (
+	// Loss means that acknowledged records are not stored, or that a consumer skipped them.
+	Loss Symptom = evidence.Loss
+	// Duplicates means that records arrived more often than the client promises.
+	Duplicates Symptom = evidence.Duplicates
+	// Order means that records arrived out of order.
+	Order Symptom = evidence.Order
+	// Phantom means that records are visible that were never sent, or were aborted.
+	Phantom Symptom = evidence.Phantom
+	// Panic means that the client or the probe panicked.
+	Panic Symptom = evidence.Panic
+	// Incompatible means that the broker rejects the client's requests as unsupported. It needs no fault.
+	Incompatible Symptom = evidence.Incompatible
+	// Stall means that a wait used up its budget, or that a call timed out.
+	Stall Symptom = evidence.Stall
+	// Violation is any other error, such as a failed send or an acknowledgement that came too early.
+	Violation Symptom = evidence.Violation
+)
+
+// WithSymptom marks a probe's error with a symptom, which replaces the derived one. It returns nil
+// if err is nil.
+func WithSymptom(s Symptom, err error) error { return judge.WithSymptom(s, err) }

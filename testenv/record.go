@@ -6,6 +6,29 @@ import (
 	"sync"
 )
 
+// Note writes to the timeline.
+func (e *Env) Note(format string, args ...any) {
+	e.t.Helper()
+	e.record.Note(format, args...)
+}
+
+// RecordCount records a count that the report shows.
+func (e *Env) RecordCount(name string, n int) {
+	e.t.Helper()
+	e.record.Count(name, n)
+}
+
+// CountAcknowledged records that n more messages have just been acknowledged. The HTML report plots
+// the total over time. It may be called from any goroutine.
+func (e *Env) CountAcknowledged(n int) { e.record.Timeline().Count(n, 0) }
+
+// CountConsumed is like [Env.CountAcknowledged] for messages that a consumer received for the first time.
+func (e *Env) CountConsumed(n int) { e.record.Timeline().Count(0, n) }
+
+// Log returns the named client's log, an io.Writer to give to its logger. It is kept with the
+// evidence, and its lines can be counted.
+func (e *Env) Log(name string) *Log { return e.record.Log(name, new(Log)).(*Log) }
+
 // Log keeps the lines of a client's log. It is an io.Writer that many goroutines can write
 // to. [Env.Log] returns one that is kept with the evidence.
 type Log struct {
