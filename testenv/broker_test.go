@@ -1,15 +1,23 @@
 package testenv
 
 import (
+	"archive/tar"
+	"bytes"
 	"context"
 	"errors"
+	"io"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
@@ -142,4 +150,145 @@ func privateScheduler(t *testing.T) *scheduler.Scheduler {
 		}
 	})
 	return s
+}
+
+// official are the steps that put the jars where the official image of a broker has them.
+var official = map[string]string{
+	"kafka":    "COPY --from=%s /opt/brokerfault/lib /opt/kafka/libs",
+	"pulsar":   "COPY --from=%s /opt/brokerfault/lib /pulsar/lib",
+	"rocketmq": "COPY --from=%s /opt/brokerfault/lib /home/rocketmq/rocketmq-5/lib",
+}
+
+// officialImage builds an image with the layout of a broker's official one, of the jars that tests use
+// anyway, and returns its name. Like that one it has a user without rights, and an entry point.
+func officialImage(t *testing.T, broker, version string) string {
+	t.Helper()
+	s, err := settings.FromEnvironment()
+	require.NoError(t, err)
+	rt, err := lease.RuntimeOf(t.Context(), s)
+	require.NoError(t, err)
+	bill, err := catalogue.Jars(broker, version)
+	require.NoError(t, err)
+	jars, err := rt.Prepare(t.Context(), bill, t.Logf)
+	require.NoError(t, err)
+	step := official[broker]
+	if broker == "kafka" && version == "4.4.0" {
+		step = strings.Replace(step, "/opt/kafka/libs", "/usr/share/java/kafka", 1) // Confluent's layout
+	}
+	return buildImage(t, broker+":"+version, "FROM "+s.BaseImage, strings.Replace(step, "%s", jars.Name, 1),
+		"USER 1000", `ENTRYPOINT ["/bin/false"]`)
+}
+
+// buildImage builds an image that goes with the test, and returns its name.
+func buildImage(t *testing.T, name string, steps ...string) string {
+	t.Helper()
+	engine, err := client.New(client.FromEnv)
+	require.NoError(t, err)
+	text := strings.Join(steps, "\n")
+	var files bytes.Buffer
+	w := tar.NewWriter(&files)
+	require.NoError(t, w.WriteHeader(&tar.Header{Name: "Dockerfile", Mode: 0o644, Size: int64(len(text))}))
+	_, err = w.Write([]byte(text))
+	require.NoError(t, err)
+	require.NoError(t, w.Close())
+	ref := "brokerfault-test/" + strings.ToLower((&Env{}).UniqueName(name))
+	built, err := engine.ImageBuild(t.Context(), &files, client.ImageBuildOptions{Tags: []string{ref}, Remove: true, ForceRemove: true})
+	require.NoError(t, err)
+	defer built.Body.Close()
+	said, err := io.ReadAll(built.Body)
+	require.NoError(t, err)
+	require.Contains(t, string(said), "Successfully tagged", "%s", said)
+	t.Cleanup(func() {
+		_, err := engine.ImageRemove(context.Background(), ref, client.ImageRemoveOptions{Force: true, PruneChildren: true})
+		require.NoError(t, err)
+		require.NoError(t, engine.Close())
+	})
+	return ref
+}
+
+// The settings of the other tests hold for these as well: BROKERFAULT_KAFKA=IMAGE runs them on one.
+func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
+	tier.Harness(t)
+	if places(t)[0] != "container" {
+		t.Skip("brokers run as processes here")
+	}
+	t.Parallel()
+	for broker, of := range map[string]struct {
+		versions []string
+		run      func(t *testing.T, e *Env, images []string)
+	}{
+		"kafka": {[]string{"3.9.2", "4.4.0"}, runsKafkaFromImages},
+		"pulsar": {[]string{"3.0.2"}, func(_ *testing.T, e *Env, images []string) {
+			pausesAndFlows(e, pulsarSubject(e, PulsarSpec{Image: images[0]}))
+		}},
+		"rocketmq": {[]string{"5.5.0"}, func(_ *testing.T, e *Env, images []string) {
+			s, _ := rocketMQSubject(e, RocketMQSpec{Image: images[0]})
+			pausesAndFlows(e, s)
+		}},
+	} {
+		t.Run(broker, func(t *testing.T) {
+			if broker != "kafka" {
+				fullProfile(t)
+			}
+			t.Parallel()
+			// Before New, so that they are removed after the containers.
+			images := make([]string, len(of.versions))
+			for i, version := range of.versions {
+				images[i] = officialImage(t, broker, version)
+			}
+			e := New(t, Case{Name: "testenv/image", Claim: "a broker runs from an image of the user's", Client: NoClient})
+			of.run(t, e, images)
+			require.Equal(t, of.versions[0]+" ("+images[0]+")", e.leases.Version())
+		})
+	}
+}
+
+// pausesAndFlows has a message sent and received, which is a part of what is kept.
+func pausesAndFlows(e *Env, s runningBroker) {
+	e.Within("something is stored", 30*time.Second, s.put)
+	e.Inject(s.broker.Pause()).Heal()
+	e.Recovers("messages flow", 30*time.Second, s.kept)
+}
+
+// runsKafkaFromImages also has the broker killed, and upgraded to the second image.
+func runsKafkaFromImages(t *testing.T, e *Env, images []string) {
+	t.Helper()
+	k := e.StartKafka(KafkaSpec{Image: images[0]})
+	require.Equal(t, "3.9.2", k.Version())
+	require.NoError(t, k.CreateTopic(e.Context(), "orders", 1))
+	client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.DefaultProduceTopic("orders"), kgo.ConsumeTopics("orders"))
+	require.NoError(t, err)
+	e.CloseAtEnd("the client", client.Close)
+	e.Within("an order is sent", 30*time.Second, func(ctx context.Context) error {
+		return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr()
+	})
+	e.Inject(k.Kill()).Heal()
+	e.Inject(k.RestartWith(Change{Image: images[1]}))
+	e.Recovers("the order is read", 30*time.Second, func(ctx context.Context) error {
+		read := client.PollRecords(ctx, 1)
+		if read.Err() == nil && read.NumRecords() == 0 {
+			return errors.New("there is none")
+		}
+		return read.Err()
+	})
+}
+
+func TestImageOfAnotherVersionIsRefused(t *testing.T) {
+	tier.Harness(t)
+	if places(t)[0] != "container" {
+		t.Skip("brokers run as processes here")
+	}
+	image := officialImage(t, "kafka", "3.9.2")
+	d, _ := scenario(t, func(tb testing.TB) {
+		New(tb, Case{Client: NoClient}).StartKafka(KafkaSpec{Image: image, Version: "4.4.0"})
+	})
+	d.requireVerdict(t, "environment")
+	require.Equal(t, "start kafka: use the image \""+image+"\": it has kafka 3.9.2, not 4.4.0: ask for that version, or for none", d.attrs["reason"])
+	require.Equal(t, "4.4.0 ("+image+")", d.attrs["broker_version"])
+}
+
+func TestImageIsRefusedWhereBrokersAreProcesses(t *testing.T) {
+	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_PULSAR=acme/pulsar:7", withJava(t))
+	require.Contains(t, out, `start pulsar: run pulsar from the image "acme/pulsar:7": an image needs containers: set BROKERFAULT_BACKEND=container`)
+	require.Contains(t, out, "broker_version acme/pulsar:7\n")
 }

@@ -65,3 +65,88 @@ func TestNothingToCloseOrToStartIsLeftOut(t *testing.T) {
 	d.requireVerdict(t, "recovered")
 	require.NotContains(t, d.text(), "panicked")
 }
+
+func TestInARowFailsAtTheFirstFailure(t *testing.T) {
+	calls := 0
+	flows := func(failing int) Probe {
+		calls = 0
+		return func(context.Context) error {
+			calls++
+			if calls == failing {
+				return Permanent(errors.New("refused"))
+			}
+			return nil
+		}
+	}
+	require.NoError(t, InARow(3, flows(0))(t.Context()))
+	require.Equal(t, 3, calls)
+	require.EqualError(t, InARow(3, flows(2))(t.Context()), "after 1 of 3 in a row: refused")
+	require.Equal(t, 2, calls)
+	require.Error(t, InARow(0, flows(1))(t.Context()), "it never counts as none")
+}
+
+// The skeleton of a new case has these phases. Each that is written uncovers the next.
+func TestEachPhaseThatIsToDoEndsTheTestAtOnce(t *testing.T) {
+	written := map[string]bool{}
+	probe := func(phase string) Probe {
+		if written[phase] {
+			return succeeds
+		}
+		return ToDo(phase)
+	}
+	skeleton := func(tb testing.TB) {
+		e := New(tb, Case{Name: "testenv/double"})
+		e.Within("all is well", time.Minute, probe("healthy"))
+		fault := e.Inject(Fault{Name: "it is broken", Apply: probe("fault"), Bites: probe("proof"), Heal: probe("heal")})
+		e.Holds("it is refused", 100*time.Millisecond, probe("observe"))
+		fault.Heal()
+		e.Recovers("it is back", time.Minute, probe("recover"))
+		e.Within("all is there", time.Minute, probe("read back"))
+	}
+	for _, phase := range []string{"healthy", "fault", "proof", "observe", "heal", "recover", "read back"} {
+		began := time.Now()
+		d, _ := scenario(t, skeleton)
+		require.True(t, d.Failed())
+		require.Contains(t, d.attrs["reason"], "to do: "+phase)
+		d.requireVerdict(t, "environment") // nobody is to blame for what is not written
+		require.Less(t, time.Since(began), 10*time.Second, phase)
+		written[phase] = true
+	}
+	d, _ := scenario(t, skeleton)
+	require.False(t, d.Failed(), d.text())
+}
+
+func TestAdvisoryCheckWarnsAndTheTestContinues(t *testing.T) {
+	held := true
+	d, failed := afterFault(t, Case{}, func(e *Env) {
+		held = e.Named("producer/closes").Advisory().Within("it closes", time.Minute, times)
+	})
+	require.False(t, held)
+	require.Empty(t, failed)
+	require.Equal(t, "recovered", d.attrs["verdict"])
+	require.Contains(t, d.attrs["warnings"], `"check":"producer/closes","symptom":"stall"`)
+}
+
+func TestPanicsAndListedFailuresAreNotWarnings(t *testing.T) {
+	for want, probe := range map[string]Probe{
+		"stall in consumer/resumes (known)": times,
+		"panic in consumer/resumes":         func(context.Context) error { panic("bug") },
+	} {
+		d, failed := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
+			e.Named("consumer/resumes").Advisory().Within("it reads", time.Minute, probe)
+		})
+		require.Equal(t, []string{want}, failed)
+		require.Empty(t, d.attrs["warnings"])
+	}
+}
+
+func TestLettingAFaultLastProvesNothing(t *testing.T) {
+	var took time.Duration
+	d, _ := afterFault(t, Case{}, func(e *Env) {
+		fault, began := e.Inject(harmless), time.Now()
+		fault.Last(time.Minute)
+		took = time.Since(began)
+	})
+	require.Equal(t, time.Minute, took)
+	require.Equal(t, "environment", d.attrs["verdict"])
+}

@@ -2,7 +2,9 @@ package testenv
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,7 +16,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
 )
 
 // fakeNode is a node without a JVM.
@@ -202,7 +207,7 @@ func TestPanicLeavesABundle(t *testing.T) {
 	require.Contains(t, printed, "panic: index out of range")
 	require.Contains(t, printed, "replay:      go test -run '^TestBundleScenario$' -count=1 ./testenv\n")
 	require.Contains(t, file(t, dir, "summary.txt"), "verdict   panic (at fault: unknown)")
-	require.Contains(t, file(t, dir, "goroutines.txt"), "artifacts_test.go")
+	require.Contains(t, file(t, dir, "goroutines.txt"), "record_test.go")
 }
 
 func TestTestIsGivenUpBeforeItsTimeoutAndLeavesABundle(t *testing.T) {
@@ -230,4 +235,52 @@ func TestFailedTrialLeavesASmallBundle(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(dir, "threads-kafka-1.txt"))
 	require.Contains(t, file(t, dir, "goroutines.txt"), t.Name())
 	require.NotContains(t, file(t, dir, "goroutines.txt"), "testing.(*M).Run")
+}
+
+func TestTimelineForProgramsTellsEachWaitWithBudgetAndTime(t *testing.T) {
+	dir := t.TempDir()
+	scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{Name: "cases/one"})
+		e.CloseAtEnd("the evidence", func() {
+			record.AddTimeline(&evidence.Bundle{Dir: dir, Limit: time.Minute}, e.record.Timeline())
+		})
+		e.Within("it sends before", 2*time.Second, succeeds)
+		e.Inject(harmless).Heal()
+		e.Recovers("it sends", short, times)
+	})
+	text, err := os.ReadFile(filepath.Join(dir, "timeline.json"))
+	require.NoError(t, err)
+	var was evidence.Record
+	require.NoError(t, json.Unmarshal(text, &was))
+	require.WithinDuration(t, time.Now(), was.Started, time.Minute)
+	begun, ended := map[string]int64{}, map[string]int64{}
+	for _, e := range was.Entries {
+		switch {
+		case e.Wait == nil:
+		case e.Wait.TookMS == nil:
+			begun[e.Kind+" "+e.Wait.Name] = e.Wait.BudgetMS
+		default:
+			ended[e.Kind+" "+e.Wait.Name] = *e.Wait.TookMS
+		}
+	}
+	require.EqualValues(t, judge.BeforeFault*2000, begun["within it sends before"])
+	require.Equal(t, short.Milliseconds(), begun["recovers it sends"])
+	require.Contains(t, ended, "holds it sends before")
+	require.Contains(t, ended, "fault "+harmless.Name)
+	require.Contains(t, ended, "heal "+harmless.Name)
+	require.NotContains(t, ended, "recovered it sends", "a wait that did not come true has no end")
+	require.FileExists(t, filepath.Join(dir, "timeline.txt"))
+}
+
+func TestOnlyAComparisonGetsTheCountsOfALog(t *testing.T) {
+	for keepGoing, want := range map[string]string{"": "", "1": `{"name":"the frame is invalid","family":"log-warnings","count":2}`} {
+		t.Setenv(evidence.KeepGoing, keepGoing)
+		d := timedScenario(t, func(tb testing.TB) {
+			env := New(tb, Case{Name: "p/logs", Claim: "it logs", Client: NoClient})
+			for _, log := range []string{"producer", "consumer"} {
+				_, _ = fmt.Fprintln(env.Log(log), "12:00:00 [WARN] the frame is invalid; of:", log)
+			}
+		})
+		require.Equal(t, want, d.attrs[evidence.TraitsAttr])
+	}
 }

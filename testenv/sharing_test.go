@@ -1,0 +1,496 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
+	shares, nothing := Case{Shares: true}, func(*Env, *Broker) {}
+	for name, test := range map[string]struct {
+		first  func(e *Env, b *Broker)
+		next   Case
+		spec   string
+		reused bool
+	}{
+		"unharmed":                       {nothing, shares, "", true},
+		"for a Concurrent case":          {nothing, Case{Concurrent: true}, "", true},
+		"for a case that does not share": {nothing, Case{}, "", false},
+		"for another spec":               {nothing, shares, "other", false},
+		"killed and healed":              {func(e *Env, b *Broker) { e.Inject(b.Kill()).Heal() }, shares, "", true},
+		"not run":                        {func(e *Env, _ *Broker) { e.Unsupported("no such feature") }, shares, "", true},
+		"left killed":                    {func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, shares, "", false},
+		"unresponsive":                   {func(e *Env, b *Broker) { _ = b.nodes.Processes()[0].Kill(e.Context()) }, shares, "", false},
+		"possibly at fault":              {func(e *Env, _ *Broker) { e.t.FailNow() }, shares, "", false},
+		"with a client left connected": {func(e *Env, b *Broker) {
+			for _, l := range b.nodes.Links() {
+				conn, err := new(net.Dialer).DialContext(e.Context(), "tcp", l.Address())
+				require.NoError(e.t, err)
+				t.Cleanup(func() { _ = conn.Close() })
+			}
+			e.Within("the link has accepted it", time.Minute, responds(b))
+		}, shares, "", false},
+		"reconfigured": {func(e *Env, b *Broker) {
+			f := b.RestartWith(Change{})
+			f.Apply, f.Bites = succeeds, succeeds
+			e.Inject(f)
+		}, shares, "", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rt := newEchoRuntime(t)
+			scenario(t, func(tb testing.TB) {
+				e := New(tb, shares)
+				b := rt.start(e, "")
+				e.Inject(b.Cut()).Heal()
+				test.first(e, b)
+				e.Recovers("the client recovers", time.Minute, succeeds)
+			})
+			d, _ := scenario(t, func(tb testing.TB) {
+				e := New(tb, test.next)
+				b := rt.start(e, test.spec)
+				e.Inject(b.Cut()).Heal()
+				e.Recovers("the broker responds", time.Minute, responds(b))
+			})
+			d.requireVerdict(t, "recovered")
+			require.Equal(t, test.reused, rt.placed.Load() == 1)
+		})
+	}
+}
+
+func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {
+	const cases = 60
+	rt := newEchoRuntime(t)
+	for round := 1; round <= 2; round++ {
+		var all, started sync.WaitGroup
+		started.Add(cases)
+		for range cases {
+			all.Go(func() {
+				d, _ := scenario(t, func(tb testing.TB) {
+					e := New(tb, Case{Concurrent: true})
+					b := rt.start(e, "")
+					started.Done()
+					started.Wait()
+					e.Check("the faults of others have no effect", responds(b))
+					e.Inject(b.Cut())
+					tb.FailNow()
+				})
+				assert.Equal(t, "not recovered", d.attrs["verdict"], d.text())
+			})
+		}
+		all.Wait()
+		require.EqualValues(t, 1, rt.placed.Load())
+		require.EqualValues(t, round, rt.probed.Load())
+	}
+}
+
+// stopIdleBrokers stops what earlier tests have left for later ones.
+func stopIdleBrokers(t *testing.T) {
+	t.Helper()
+	for _, c := range processScheduler.Drain() {
+		require.NoError(t, c.Stop(t.Context()))
+	}
+}
+
+// What is not closed would talk to the broker beside a later test.
+func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
+	t.Parallel()
+	for name, leave := range map[string]func(e *Env, until <-chan struct{}){
+		"nothing":     func(*Env, <-chan struct{}) {},
+		"a client":    func(e *Env, until <-chan struct{}) { e.CloseAtEnd("the client", func() { <-until }) },
+		"a goroutine": func(e *Env, until <-chan struct{}) { e.Go(func(context.Context) { <-until }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			release := make(chan struct{})
+			defer close(release)
+			var e *Env
+			d, _ := scenario(t, func(tb testing.TB) {
+				e = New(tb, Case{})
+				e.scope.SetDeadline(time.Now().Add(2 * time.Second)) // the clean-up waits for nothing for long
+				leave(e, release)
+				e.Inject(harmless).Heal()
+				e.Recovers("it sends", short, succeeds)
+			})
+			d.requireVerdict(t, "recovered")
+			require.Equal(t, name != "nothing", e.scope.HasLeftovers())
+		})
+	}
+}
+
+// roundTrips serializes RocketMQ's readiness probe, which has one topic.
+var roundTrips sync.Mutex
+
+// visitors start brokers for several tests at the same time. leads returns an error unless the
+// broker leads the test's clients to the test's own addresses.
+var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
+	"pulsar": func(e *Env) (*Broker, Probe) {
+		p := e.StartPulsar(PulsarSpec{})
+		return p.Broker, succeeds // it leads them to where they came from
+	},
+	"rocketmq": func(e *Env) (*Broker, Probe) {
+		r := e.StartRocketMQ(RocketMQSpec{})
+		return r.Broker, func(ctx context.Context) error {
+			roundTrips.Lock()
+			defer roundTrips.Unlock()
+			return r.roundTrip(ctx)
+		}
+	},
+	"kafka with TLS": func(e *Env) (*Broker, Probe) {
+		const mechanism = "SCRAM-SHA-256"
+		k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{ClientCertificate: true, SASL: mechanism}})
+		client, err := kgo.NewClient(append(logsIn(k, mechanism), kgo.SeedBrokers(k.Addresses()...))...)
+		require.NoError(e.t, err)
+		e.CloseAtEnd("the client", client.Close)
+		return k.Broker, func(ctx context.Context) error {
+			known, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
+			if err != nil {
+				return err
+			}
+			return leadsToOwnLinks(k, known)
+		}
+	},
+	"kafka": func(e *Env) (*Broker, Probe) {
+		k := e.StartKafka(KafkaSpec{Brokers: 3})
+		return k.Broker, func(ctx context.Context) error {
+			for _, address := range k.Addresses() {
+				known, err := kafka.Metadata(ctx, address)
+				if err != nil {
+					return err
+				}
+				if err := leadsToOwnLinks(k, known); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	},
+}
+
+func leadsToOwnLinks(k *Kafka, known *kmsg.MetadataResponse) error {
+	for _, b := range known.Brokers {
+		if at := net.JoinHostPort(b.Host, fmt.Sprint(b.Port)); at != k.Addresses()[b.NodeID-1] {
+			return Permanent(fmt.Errorf("broker %d is advertised at %s, not at one of %v", b.NodeID, at, k.Addresses()))
+		}
+	}
+	return nil
+}
+
+func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
+	tier.Harness(t)
+	requireRuntime(t)
+	t.Parallel()
+	for name, start := range visitors {
+		t.Run(name, func(t *testing.T) {
+			if !strings.HasPrefix(name, "kafka") {
+				fullProfile(t) // the Concurrent scenarios cover it
+			}
+			t.Parallel()
+			const tests = 3
+			private := privateScheduler(t)
+			start := func(e *Env) (*Broker, Probe) {
+				e.holder.scheduler, e.c.OfSuite = private, true
+				return start(e)
+			}
+			c := Case{Name: "testenv/concurrent", Claim: "a cut hits one test alone", Concurrent: true}
+			var all, started, cut sync.WaitGroup
+			started.Add(tests)
+			cut.Add(1)
+			brokers := make([]*Broker, tests)
+			for i := range tests {
+				all.Go(func() {
+					d, panicked := scenario(t, func(tb testing.TB) {
+						e := New(tb, c)
+						b, leads := start(e)
+						brokers[i] = b
+						started.Done()
+						started.Wait()
+						answers := func(ctx context.Context) error { return errors.Join(b.nodes.Handshakes(ctx)...) }
+						if i == 0 {
+							lies := e.Inject(b.Cut())
+							cut.Done()
+							e.Holds("nobody answers at its own addresses", time.Second, func(ctx context.Context) error {
+								return b.Cut().Bites(ctx)
+							})
+							lies.Heal()
+						} else {
+							cut.Wait()
+							e.Holds("all answer at the addresses of others", time.Second, answers)
+							e.Inject(b.Cut()).Heal()
+						}
+						e.Recovers("all answer", 10*time.Second, answers)
+						e.Within("the broker leads clients to the test's own addresses", 10*time.Second, leads)
+					})
+					require.Nil(t, panicked)
+					d.requireVerdict(t, "recovered")
+				})
+			}
+			all.Wait()
+			for _, b := range brokers[1:] {
+				require.Equal(t, brokers[0].nodes.Processes()[0].LogFile(), b.nodes.Processes()[0].LogFile(), "they have one broker")
+				require.NotEqual(t, addresses(brokers[0]), addresses(b))
+			}
+			later := addressesOf(t, Case{Name: "testenv/share", Claim: "a later test gets the broker", Shares: true}, start)
+			require.Equal(t, brokers[0].nodes.Processes()[0].LogFile(), later.nodes.Processes()[0].LogFile(), "it is left to a later test")
+		})
+	}
+}
+
+// addressesOf returns the broker that a test of its own gets.
+func addressesOf(t *testing.T, c Case, start func(e *Env) (*Broker, Probe)) (b *Broker) {
+	t.Helper()
+	d, panicked := scenario(t, func(tb testing.TB) {
+		e := New(tb, c)
+		var leads Probe
+		b, leads = start(e)
+		e.Inject(b.Cut()).Heal()
+		e.Recovers("the broker leads clients to the test's own addresses", 10*time.Second, leads)
+	})
+	require.Nil(t, panicked)
+	d.requireVerdict(t, "recovered")
+	return b
+}
+
+func TestConcurrentTestMustNotHarmTheBrokerOfOthers(t *testing.T) {
+	b := fakeBroker(nil, "kafka", lease.Plan{})
+	for name, fault := range map[string]Fault{"kill": b.Kill(), "stop": b.Stop(), "restart": b.Restart(), "pause": b.Pause(), "disk": b.FillDisk()} {
+		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Concurrent: true}).Inject(fault) })
+		d.requireVerdict(t, "environment")
+		require.Contains(t, d.attrs["reason"], "the case is Concurrent", name)
+	}
+}
+
+// hostClusters makes this process the host of its own clusters until the test ends.
+func hostClusters(t *testing.T, newRuntime hosted.NewRuntime) {
+	t.Helper()
+	host, err := hosted.Listen(t.Context(), newRuntime)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, host.Close()) })
+	t.Setenv(hosted.Variable, host.Socket())
+}
+
+// inOwnBinary runs a scenario with a scheduler of its own, and then gives up its clusters as the end of a test binary does.
+func inOwnBinary(t *testing.T, c Case, run func(e *Env, s *scheduler.Scheduler)) *double {
+	t.Helper()
+	s := privateScheduler(t)
+	d, panicked := scenario(t, func(tb testing.TB) {
+		e := New(tb, c)
+		e.holder.scheduler = s
+		run(e, s)
+	})
+	require.Nil(t, panicked)
+	for _, idle := range s.Drain() {
+		require.NoError(t, idle.Stop(t.Context()))
+	}
+	return d
+}
+
+func TestNextTestBinaryGetsAClusterThatNothingSpeaksAgainst(t *testing.T) {
+	shares, concurrent, nothing := Case{Shares: true}, Case{Concurrent: true}, func(*Env, *Broker) {}
+	for name, test := range map[string]struct {
+		first, next Case
+		do          func(e *Env, b *Broker)
+		starts      int32
+	}{
+		"unharmed":               {shares, concurrent, nothing, 1},
+		"killed and healed":      {shares, shares, func(e *Env, b *Broker) { e.Inject(b.Kill()).Heal() }, 1},
+		"first one dedicated":    {Case{}, shares, nothing, 2},
+		"second one dedicated":   {shares, Case{}, nothing, 2},
+		"left killed":            {shares, shares, func(e *Env, b *Broker) { e.Inject(b.Kill().Lasting()) }, 2},
+		"unresponsive":           {shares, shares, func(e *Env, b *Broker) { _ = b.nodes.Processes()[0].Kill(e.Context()) }, 2},
+		"shared, maybe at fault": {concurrent, concurrent, func(e *Env, _ *Broker) { e.t.FailNow() }, 2},
+		"at another address": {shares, shares, func(e *Env, b *Broker) {
+			killed := e.Inject(b.Kill())
+			for _, l := range b.nodes.Links() {
+				former, err := l.Move()
+				require.NoError(e.t, err)
+				require.NoError(e.t, former.Close())
+			}
+			killed.Heal()
+		}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rt := newEchoRuntime(t)
+			hostClusters(t, func(context.Context, auto.Choice) (runtime.Runtime, error) { return rt, nil })
+			play := func(c Case, do func(*Env, *Broker)) *double {
+				return inOwnBinary(t, c, func(e *Env, s *scheduler.Scheduler) {
+					rt.scheduler = s
+					b := rt.start(e, "")
+					e.Inject(b.Cut()).Heal()
+					do(e, b)
+					e.Recovers("the client recovers", time.Minute, succeeds)
+				})
+			}
+			play(test.first, test.do)
+			play(test.next, nothing).requireVerdict(t, "recovered")
+			require.Equal(t, test.starts, rt.placed.Load())
+		})
+	}
+}
+
+func TestTestThatWaitsToStartAClusterTakesOneThatAnotherBinaryReturns(t *testing.T) {
+	first := newEchoRuntime(t)
+	hostClusters(t, func(context.Context, auto.Choice) (runtime.Runtime, error) { return first, nil })
+	play := func(rt *echoRuntime) *double {
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := New(tb, Case{Shares: true})
+			b := rt.start(e, "")
+			e.Inject(b.Cut()).Heal()
+			e.Recovers("the broker responds", time.Minute, responds(b))
+		})
+		return d
+	}
+	play(first).requireVerdict(t, "recovered")
+
+	next := newEchoRuntime(t)
+	leave, err := next.turns.Enter(t.Context(), "a start that never ends", func(scheduler.Turn) {})
+	require.NoError(t, err)
+	defer leave()
+	result := make(chan *double)
+	go func() { result <- play(next) }()
+	require.Eventually(t, func() bool { return first.placed.Load() == 2 }, time.Minute, time.Millisecond)
+	require.NoError(t, first.scheduler.Drain()[0].Stop(t.Context()))
+	(<-result).requireVerdict(t, "recovered")
+}
+
+func TestEveryBrokerOutlivesItsTestBinary(t *testing.T) {
+	tier.Harness(t)
+	stopIdleBrokers(t)
+	wanted := maps.Clone(kinds)
+	delete(wanted, "kafka with zookeeper")
+	for _, place := range places(t) {
+		t.Run("in a "+place, func(t *testing.T) {
+			t.Setenv("BROKERFAULT_BACKEND", place)
+			requireRuntime(t)
+			t.Run("runs", func(t *testing.T) {
+				hostClusters(t, auto.New)
+				eachKind(t, place, wanted, outlivesItsTestBinary)
+			})
+			requireNothingLeft(t, place)
+		})
+	}
+}
+
+func outlivesItsTestBinary(t *testing.T, _ string, start func(*Env) runningBroker) {
+	inOwnBinary(t, Case{Shares: true}, func(e *Env, _ *scheduler.Scheduler) {
+		s := start(e)
+		e.Inject(s.broker.Cut()).Heal()
+		e.Recovers("something is stored", 30*time.Second, s.put)
+	}).requireVerdict(t, "recovered")
+	inOwnBinary(t, Case{Shares: true}, func(e *Env, _ *scheduler.Scheduler) {
+		s := start(e)
+		e.Inject(s.broker.Pause()).Heal()
+		e.Inject(s.broker.Kill()).Heal()
+		e.Recovers("what the other binary stored is there", 30*time.Second, s.kept)
+	}).requireVerdict(t, "recovered")
+}
+
+func TestOneKillServesACohortWhoseMembersHaveSeparateVerdicts(t *testing.T) {
+	rt := newEchoRuntime(t)
+	var kills, calls atomic.Int32
+	kill := func(e *Env, b *Broker) *Injected {
+		f := b.Kill()
+		f.Apply = poll.InOrder(f.Apply, func(context.Context) error { kills.Add(1); return nil })
+		killed := e.Inject(f.Then(func(context.Context) error { calls.Add(1); return nil }))
+		e.Check("its own address refuses dials", func(ctx context.Context) error {
+			return fault.DialIsRefused(ctx, b.nodes.Links()["kafka-1/client"].Address())
+		})
+		return killed
+	}
+	recovers := func(e *Env, b *Broker) {
+		kill(e, b).Heal()
+		e.Recovers("the broker responds", time.Minute, responds(b))
+	}
+	members := []struct {
+		verdict string
+		run     func(*Env, *Broker)
+	}{
+		{"recovered", recovers},
+		{"recovered", recovers},
+		{"not run", func(e *Env, _ *Broker) { e.Unsupported("no such feature") }},
+		{"not recovered", func(e *Env, b *Broker) { kill(e, b); e.t.FailNow() }},
+	}
+	var all, started sync.WaitGroup
+	started.Add(len(members))
+	for _, member := range members {
+		all.Go(func() {
+			d, _ := scenario(t, func(tb testing.TB) {
+				e := New(tb, Case{Shares: true, Cohort: "killed"})
+				b := rt.start(e, "")
+				started.Done()
+				started.Wait()
+				member.run(e, b)
+			})
+			assert.Equal(t, member.verdict, d.attrs["verdict"], d.text())
+		})
+	}
+	all.Wait()
+	require.EqualValues(t, 1, rt.placed.Load())
+	require.EqualValues(t, 1, kills.Load())
+	require.EqualValues(t, 3, calls.Load(), "each member that injects makes its own call")
+}
+
+// A Kafka that is stopped in the middle of its start has the turn until it is seen to hang.
+func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
+	fullProfile(t)
+	t.Setenv("BROKERFAULT_BACKEND", "process")
+	requireRuntime(t)
+	k := kafkaOn(new(Broker), &kafka.Cluster{Version: "3.9.2", Topology: kafka.Topology{Brokers: 1}})
+	p, err := k.plan(KafkaSpec{Version: "3.9.2", Brokers: 1})
+	require.NoError(t, err)
+	p.Inspect = func(string, *link.Link) {}
+	hangs, over := make(chan struct{}), make(chan struct{})
+	ended := make(chan *double, 1)
+	go func() {
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := New(tb, Case{Name: "testenv/hangs"})
+			k.holder = e.holder
+			e.settings.Scale = 10 // the other one may take long to start on a busy machine
+			p.Ready = func(context.Context) error {
+				if err := syscall.Kill(k.nodes.Processes()[0].PID(), syscall.SIGSTOP); err != nil {
+					return err
+				}
+				close(hangs)
+				<-over
+				return Stop(errors.New("it hangs"))
+			}
+			e.endIf(e.leases.Start(processScheduler, p))
+		})
+		ended <- d
+	}()
+	<-hangs
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{Name: "testenv/beside"})
+		e.StartKafka(KafkaSpec{})
+		require.Empty(tb, ended, "the other one hangs still")
+		close(over)
+		e.NotRun("it has no fault")
+	})
+	require.Contains(t, d.text(), "is ready after")
+	hanging := <-ended
+	hanging.requireVerdict(t, "environment")
+	require.Contains(t, hanging.attrs["reason"], "it hangs")
+}
