@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -85,8 +86,22 @@ func (r *Record) Note(format string, args ...any) {
 // ShowWarning prints a warning unless go test shows the log, which it hides for a passing test without -v.
 func (r *Record) ShowWarning(text string) {
 	if !testing.Verbose() {
-		fmt.Fprintf(os.Stderr, "warning: %s: %s\n", r.t.Name(), text)
+		printPastGoTest(fmt.Sprintf("warning: %s: %s\n", r.t.Name(), text))
 	}
+}
+
+// printPastGoTest prints to the standard error of the go command where /proc offers it, because that command discards
+// the output of a passing package if it has package arguments. In a regular file, it would overwrite the text.
+func printPastGoTest(text string) {
+	out, parent := os.Stderr, fmt.Sprintf("/proc/%d/", os.Getppid())
+	name, _ := os.ReadFile(parent + "comm")
+	if info, err := os.Stat(parent + "fd/2"); string(name) == "go\n" && err == nil && !info.Mode().IsRegular() {
+		if theirs, err := os.OpenFile(parent+"fd/2", os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
+			defer theirs.Close()
+			out = theirs
+		}
+	}
+	_, _ = out.WriteString(text)
 }
 
 // SayWait is Say for the beginning or the end of a wait.

@@ -72,7 +72,7 @@ func (base Baseline) Check(b Build, chosen []string) (warning string, err error)
 		reason = errors.New("the committed go.mod does not list its indirect requirements")
 	}
 	return fmt.Sprintf("the test is built with %s, and brokerfault's requirements may have raised what you ship (%v). "+
-		"A tests module keeps your versions; to create one, run this in your service's directory: %s",
+		"To test what you ship, undo the import of brokerfault, and move the case to a tests module, which this command creates: %s",
 		strings.Join(unknown, " and "), reason, newModule), nil
 }
 
