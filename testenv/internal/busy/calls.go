@@ -17,7 +17,7 @@ import (
 const (
 	// CallPause is the time between two calls of a busy client.
 	CallPause = 20 * time.Millisecond
-	// A client is steady once all its calls have succeeded for SteadyFor, and there were at least steadyCalls.
+	// SteadyFor is how long all calls of a steady client have succeeded, and steadyCalls how many there were at least.
 	SteadyFor   = 2 * time.Second
 	steadyCalls = 3
 	// slowMargin is how much longer than twice the longest call before the fault a call takes that counts as slow.
