@@ -125,6 +125,7 @@ func TestPagesThatReleasesNameAreThere(t *testing.T) {
 		"reference/clients.md", "reference/commands.md", "reference/error-codes.md", "reference/settings.md",
 		"reference/audit.md", "reference/brokers.md", "reference/ci.md", "reference/explore.md", "reference/findings.md",
 		"reference/performance.md", "reference/sweep.md", "reference/up.md", "reference/wrappers.md",
+		"conformance.md", "service.md", "writing-cases.md",
 	} {
 		page, anchor, _ := strings.Cut(link, "#")
 		if all := anchors(t, root+"docs/"+page); anchor != "" {

@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -145,6 +146,22 @@ func TestReleasedReportsOpenWhole(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestReleasedControlsKeepTheirFieldsAndOutcomes(t *testing.T) {
+	const name = "controls-c1e0bad6.json"
+	var controls results.Controls
+	require.NoError(t, json.Unmarshal([]byte(strings.Join(releasedLines(t, name), "\n")), &controls))
+	assertKeepsFile(t, name, controls)
+	for i, code := range []int{results.ExitOK, results.ExitOK, results.ExitFailed, results.ExitNothingRan} {
+		assert.Equal(t, code, controls[i:i+1].ExitCode(), controls[i].Outcome)
+	}
+}
+
+// An installed faultgate runs the control in tests that are built with another release.
+func TestReleasedVariableOfTheControlIsKept(t *testing.T) {
+	const value = `{"orders/killed":{"TestKilled":2}}`
+	assert.Equal(t, "FAULTGATE_LOCK_OUT="+value, evidence.LockOutsOf(value).Variable())
 }
 
 func TestReleasedTrackRecordOpensWhole(t *testing.T) {

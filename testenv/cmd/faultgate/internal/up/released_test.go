@@ -44,6 +44,26 @@ func TestReleasedAPIExists(t *testing.T) {
 	assert.Subset(t, present, strings.Split(strings.TrimSpace(string(released)), "\n"))
 }
 
+func TestReleasedVariablesOfAnAttachedBrokerAreRead(t *testing.T) {
+	for name, value := range map[string]string{"USER": "alice", "PASSWORD": "secret", "TOKEN": "token", "ADMIN": "http://127.0.0.1:8080"} {
+		t.Setenv("FAULTGATE_"+name, value)
+	}
+	addresses := []string{"127.0.0.1:29092"}
+	kafka, err := Spec{Broker: "kafka", Auth: "plain"}.Attach(addresses)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"alice", "secret"}, []string{kafka.attached.User, kafka.attached.Password})
+	pulsar, err := Spec{Broker: "pulsar", Auth: "token"}.Attach(addresses)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"token", "http://127.0.0.1:8080"}, []string{pulsar.attached.Token, pulsar.attached.Admin})
+	require.NoError(t, Command{Args: []string{"true", "{brokers}", "{admin}", "{dir}", "{registry}"}}.Check(pulsar))
+
+	for _, variable := range []string{"FAULTGATE_CLIENT_CERT", "FAULTGATE_CA"} {
+		t.Setenv(variable, "missing.pem")
+		_, err := Spec{Broker: "kafka", TLS: true}.Attach(addresses)
+		assert.ErrorContains(t, err, variable)
+	}
+}
+
 func TestReleasedCallsExist(t *testing.T) {
 	api := (&Broker{spec: Spec{Broker: "kafka", Nodes: 1}, token: "secret"}).handler()
 	for call, want := range map[string]string{
