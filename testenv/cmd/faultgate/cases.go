@@ -62,6 +62,9 @@ func (o *options) matching(ctx context.Context, s *suite.Suite) (results.Catalog
 	if some := all.Matching(o.named); len(some) > 0 {
 		return some, nil
 	}
+	if err := s.UnlistedError(); err != nil { // The case may be in such a package.
+		return nil, err
+	}
 	if s.Named == "" {
 		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", o.pattern, len(all), of, o.listing())}
 	}
@@ -86,6 +89,15 @@ func exitUnlisted(c *cobra.Command, err error) error {
 		return exitNothing(c, err)
 	}
 	return exitEnvironment(c, err)
+}
+
+// orUnlisted returns err, unless it is about missing cases, which may be in a package that does not compile.
+func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
+	var printed explained
+	if len(s.Unlisted()) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {
+		return err
+	}
+	return exitEnvironment(c, s.UnlistedError())
 }
 
 // covered refuses clients that no case is about.

@@ -112,7 +112,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	s.Env = append(s.Env, suite.Set{Brokers: shared}.Settings()...)
 	s.Env = append(s.Env, evidence.KeepGoing+"=1")
-	s.Episodes = &p.episodes
+	s.Episodes, s.SkipsUncompiled = &p.episodes, true
 	if s.Builds, err = suite.NewBuilds(); err != nil {
 		return exitEnvironment(c, err)
 	}
@@ -213,6 +213,9 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 		}, results.NewReport())
 	}
 	if sc.IsEmpty() {
+		if err := s.UnlistedError(); err != nil { // Those tests may be about a client that has changed.
+			return exitEnvironment(c, err)
+		}
 		return p.unchanged(c, sc, *at)
 	}
 	plan, err := sc.Plan(c.Context(), baseFiles, headFiles)

@@ -95,6 +95,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
+	s.SkipsUncompiled = true
 	if r.at != "" {
 		remove, err := comparison.MoveToRevision(c.Context(), s, sets, r.at)
 		if err != nil {
@@ -121,7 +122,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if picks || len(deployed) > 0 || s.NeedsListing() {
 		cases, err := r.selected(c, s, sets[0], deployed)
 		if err != nil {
-			return err
+			return orUnlisted(c, s, err)
 		}
 		for i := range sets {
 			sets[i] = withService(sets[i], deployed, cases)
@@ -137,6 +138,9 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	prepared := time.Since(began)
 	report := s.Grid(c.Context(), sets, r.parallel)
+	for _, f := range s.Unlisted() {
+		report.Environment = append(report.Environment, suite.NotTested(f, suite.Set{Clients: s.Pinned}))
+	}
 	report.BuildMS += prepared.Milliseconds()
 	if err := report.Refused(); err != nil {
 		return err

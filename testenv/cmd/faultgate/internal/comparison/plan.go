@@ -20,6 +20,8 @@ type Side struct {
 	Name string
 	// Forks has the changed clients that are forks or directories, by module, with the release that each replaces or "".
 	Forks map[string]string
+	// Unlisted are the packages that did not compile when the side's cases were listed.
+	Unlisted []results.Failure
 	// Cache has results of earlier runs with this set. Nil runs everything.
 	Cache *suite.Verdicts
 }
@@ -78,7 +80,6 @@ type Plan struct {
 // Run returns the decision and the results of both sides. The error is about invalid flags of go test.
 func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, error) {
 	r := p.newRunner(ctx)
-	r.raced = p.raceCases(ctx)
 	if p.Covers || p.comparesCosts() {
 		dir, remove, err := supervisor.TempDir("", "faultgate-")
 		if err != nil {
@@ -88,9 +89,13 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 			r.useScratch(ctx, dir)
 		}
 	}
-	if p.Within > 0 && !r.build(ctx) {
+	if p.Execute == nil && !r.build(ctx) {
 		result, both := r.conclude(r.results())
 		return result, both, both.Refused()
+	}
+	r.raced = p.raceCases(ctx)
+	if p.Within > 0 {
+		r.buildRaced(ctx)
 	}
 	result, both := r.compare(ctx)
 	return result, both, both.Refused()

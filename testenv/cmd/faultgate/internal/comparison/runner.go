@@ -72,24 +72,6 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	return r
 }
 
-// build builds the tests of both sides before the time starts. It reports whether the head can run.
-func (r *runner) build(ctx context.Context) bool {
-	head := r.Suite.Build(ctx, slices.Concat(r.Cases, r.Added), r.Head.Set)
-	if len(head.Environment) > 0 || head.Refused() != nil {
-		r.started = append(r.started, &job{side: &r.Head, report: head})
-		return false
-	}
-	// The runs of the base report what is wrong with it, if they are needed.
-	r.Suite.Build(ctx, r.Cases, r.Base.Set)
-	for _, side := range []*Side{&r.Head, &r.Base} {
-		if report := r.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
-			r.note("the race detector did not run: the tests do not build with it for %s", side.Name)
-			r.raced = nil
-		}
-	}
-	return true
-}
-
 // compare runs the loop, and returns the decision with the results of both sides.
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
 	r.planned = r.groups()

@@ -16,6 +16,7 @@ import (
 func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Export) (*Plan, error) {
 	s := sc.Suite
 	t := &Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
+	t.Head.Unlisted = s.Unlisted()
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
 	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set, baseFiles, headFiles); err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 		t.Head.Code, onBase = sc.Head.Label(), nil
 		if !sc.Base.IsNew {
 			var err error
-			if onBase, err = sc.listBase(ctx, &t.Base.Set, baseFiles); err != nil {
+			if onBase, err = sc.listBase(ctx, &t.Base, baseFiles); err != nil {
 				return nil, err
 			}
 		}
@@ -70,7 +71,7 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 }
 
 // listBase has the base run its own source, and returns the cases that it has.
-func (sc *Scope) listBase(ctx context.Context, base *suite.Set, files *buildlist.Export) (results.Catalogue, error) {
+func (sc *Scope) listBase(ctx context.Context, base *Side, files *buildlist.Export) (cases results.Catalogue, err error) {
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err
@@ -81,7 +82,8 @@ func (sc *Scope) listBase(ctx context.Context, base *suite.Set, files *buildlist
 		return nil, err
 	}
 	base.Dir, base.Code = dir, sc.Base.Label()
-	return sc.Suite.ListIn(ctx, *base)
+	cases, base.Unlisted, err = sc.Suite.ListIn(ctx, base.Set)
+	return cases, err
 }
 
 // sideClients returns a build with its directories as one side has them.

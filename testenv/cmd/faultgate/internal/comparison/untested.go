@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
@@ -33,6 +34,11 @@ func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 				if h.Reason != "" {
 					reason = cmp.Or(reason, ": "+h.Reason)
 				}
+			}
+		}
+		for _, u := range result.Uncompiled {
+			if u.Head != "" && slices.ContainsFunc(cases, func(e results.Entry) bool { return e.Package == u.Package }) {
+				reason = cmp.Or(reason, ": "+u.Reason())
 			}
 		}
 		if !judged {

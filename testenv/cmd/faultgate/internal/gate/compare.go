@@ -75,6 +75,8 @@ type Change struct {
 	listedForBoth bool
 	// forked is [Policy.Forked].
 	forked bool
+	// uncompiledOnBase reports whether the package of the case does not compile on base.
+	uncompiledOnBase bool
 }
 
 // Comparison is what a change of versions does to the cases.
@@ -88,6 +90,8 @@ type Comparison struct {
 	Other []results.Failure `json:"other"`
 	// Untested are the changed clients without a verdict. With any, the comparison does not allow.
 	Untested []Untested `json:"untested,omitempty"`
+	// Uncompiled are the packages whose cases have not run on one side, or on both.
+	Uncompiled []Uncompiled `json:"not_compiled,omitempty"`
 	// FailingOnBoth counts the changes with FailsOnBoth.
 	FailingOnBoth int `json:"failing_on_both,omitempty"`
 	// Stopped reports whether the comparison ended at its first regression.
@@ -138,6 +142,7 @@ func (ch *Change) kindWithoutBase() Kind {
 // compare pairs the runs of both sides, and judges each pair.
 func compare(b, h *results.Report, p Policy) *Comparison {
 	c := &Comparison{Base: p.Base, Head: p.Head, Subject: p.Subject, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
+	c.Uncompiled = p.Uncompiled
 	type key struct{ pkg, name string }
 	at := map[key]*Change{}
 	var order []*Change
@@ -168,6 +173,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		}
 		ch.showsKnownBug = !p.Forked && slices.Contains(p.AddedBugs, ch.Case)
 		ch.listedForBoth, ch.forked = p.ListedForBoth[ch.Case], p.Forked
+		ch.uncompiledOnBase = slices.ContainsFunc(p.Uncompiled, func(u Uncompiled) bool { return u.Package == ch.cell().Package })
 		switch {
 		case ch.Trial() != "":
 			ch.judgeTrial()
@@ -215,7 +221,7 @@ func (ch *Change) kind() Kind {
 		return Fixed
 	case base.IsLeftOut() && head.Holds():
 		return Holds
-	case base.IsLeftOut() && head.Fails() && (ch.showsKnownBug || ch.headFailsAsListed()):
+	case base.IsLeftOut() && head.Fails() && ch.needsNoBase():
 		return KnownFailure
 	case ch.heaviest().weight() > tolerated:
 		return ch.kindOfNewFailure()
@@ -333,7 +339,7 @@ func (c *Comparison) ExitCode() int {
 	case c.Blocks():
 		return results.ExitFailed
 	case len(c.Other) > 0, len(c.Untested) > 0, c.NothingPassed(), c.noFaultMet(), c.Limit.Missed(),
-		slices.ContainsFunc(c.Changes, Change.Undecided):
+		slices.ContainsFunc(c.Changes, Change.Undecided), slices.ContainsFunc(c.Uncompiled, func(u Uncompiled) bool { return u.Required }):
 		return results.ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return results.ExitNothingRan

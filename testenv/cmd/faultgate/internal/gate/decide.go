@@ -46,6 +46,8 @@ type Policy struct {
 	NamedBrokers []string
 	// Untested returns the changed clients and brokers for which the changes have no verdict. It may be nil.
 	Untested func(*Comparison) []Untested
+	// Uncompiled is that of the [Comparison].
+	Uncompiled []Uncompiled
 	// Limit is nil without a time limit.
 	Limit *Limit
 }

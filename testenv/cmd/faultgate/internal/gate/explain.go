@@ -17,7 +17,7 @@ func (c *Comparison) Title() string {
 }
 
 // Remarks returns a line for what a time limit left out, for the changed functions that were run, for each untested
-// client and case, and for the libraries under each wrapper.
+// client, package and case, and for the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
 	if c.Limit != nil {
@@ -28,6 +28,9 @@ func (c *Comparison) Remarks() []string {
 	}
 	for _, u := range c.Untested {
 		lines = append(lines, fmt.Sprintf("not tested: %v: %s", u, u.Reason))
+	}
+	for _, u := range c.Uncompiled {
+		lines = append(lines, u.Summary()+": "+u.Reason())
 	}
 	for _, ch := range c.Changes {
 		if ch.Kind == NotTested {
@@ -110,7 +113,7 @@ const (
 	noFaultMet    = "the client met the fault of no case, so its recovery was not tested"
 )
 
-// Closing counts the changes and names the untested clients, in a line.
+// Closing counts the changes and names the untested clients and packages, in a line.
 func (c *Comparison) Closing() string {
 	var counts []string
 	for _, label := range labels {
@@ -121,6 +124,9 @@ func (c *Comparison) Closing() string {
 	parts := []string{cmp.Or(strings.Join(counts, ", "), "no case was run")}
 	for _, u := range c.Untested {
 		parts = append(parts, "not tested: "+u.String())
+	}
+	for _, u := range c.Uncompiled {
+		parts = append(parts, u.Summary())
 	}
 	if c.NothingPassed() {
 		parts = append(parts, nothingPassed)

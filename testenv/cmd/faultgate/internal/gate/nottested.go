@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
@@ -69,4 +70,43 @@ func (c *Comparison) noFaultMet() bool {
 		meets := func(other Change) bool { return other.metFault() && other.Head.Client == ch.Head.Client }
 		return isUnmet && !slices.ContainsFunc(c.Changes, meets)
 	})
+}
+
+// Uncompiled is a package of tests that does not compile on one side, or on both.
+type Uncompiled struct {
+	Package string `json:"package"`
+	// Base and Head have the compiler's errors on that side. They are empty if there are none.
+	Base string `json:"base,omitempty"`
+	Head string `json:"head,omitempty"`
+	// Required means that the comparison cannot allow without the package.
+	Required bool `json:"required,omitempty"`
+}
+
+// Summary says in a few words what has become of the package.
+func (u Uncompiled) Summary() string {
+	if u.Head == "" {
+		return "not tested on the base: " + u.Package
+	}
+	return "not tested: " + u.Package
+}
+
+// Reason names the sides and the first error.
+func (u Uncompiled) Reason() string {
+	sides := "either side"
+	switch {
+	case u.Base == "":
+		sides = "the head"
+	case u.Head == "":
+		sides = "the base"
+	}
+	return "it does not compile on " + sides + ": " + results.FirstLine(cmp.Or(u.Head, u.Base))
+}
+
+// needsNoBase reports whether head's failure is a known bug that is no regression, since base lacks the case or the feature.
+// A base that merely cannot compile the case may work, so then the bug must be open, and not be new with head.
+func (ch *Change) needsNoBase() bool {
+	if ch.uncompiledOnBase {
+		return ch.Head.Accepted() && !ch.showsKnownBug && !ch.forked && ch.headFailsAsListed()
+	}
+	return ch.showsKnownBug || ch.headFailsAsListed()
 }

@@ -1,6 +1,7 @@
 package junitxml
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -57,6 +58,16 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	for _, u := range c.Untested {
 		t := other(results.Failure{Test: u.Module})
 		t.Error = &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
+		others.AddTestcase(t)
+	}
+	for _, u := range c.Uncompiled {
+		t := other(results.Failure{Package: u.Package})
+		result := &junit.Result{Message: legal(u.Summary() + ": " + u.Reason()), Type: "untested", Data: legal(cmp.Or(u.Head, u.Base))}
+		if u.Required {
+			t.Error = result
+		} else {
+			t.Skipped = result
+		}
 		others.AddTestcase(t)
 	}
 	if c.NothingPassed() || c.Limit.Missed() {

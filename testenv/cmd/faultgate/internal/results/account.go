@@ -111,12 +111,12 @@ func (r *Report) whyMissing(pkg, test string) string {
 	all := slices.Concat(r.Environment, r.Failures, r.unlisted)
 	for _, f := range all {
 		if f.Package == pkg && f.Test == test {
-			return "the test ended before it named its case: " + firstLine(f.Output)
+			return "the test ended before it named its case: " + FirstLine(f.Output)
 		}
 	}
 	for _, f := range all {
 		if f.Package == pkg && f.Test == "" {
-			return "the test did not run: " + firstLine(f.Output)
+			return "the test did not run: " + FirstLine(f.Output)
 		}
 	}
 	if r.Interrupted {
@@ -125,9 +125,9 @@ func (r *Report) whyMissing(pkg, test string) string {
 	return "the test named no case, though it did when the cases were listed"
 }
 
-// firstLine returns the first line that says something: the go command puts a line with the
+// FirstLine returns the first line that says something: the go command puts a line with the
 // package, "# example.com/orders", before the errors of its compiler.
-func firstLine(text string) string {
+func FirstLine(text string) string {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "# ") {
 			return line

@@ -265,8 +265,3 @@ func (t *test) tail() string {
 	}
 	return strings.TrimSpace(strings.Join(t.race.before(lines), "\n"))
 }
-
-// BuildFailed reports whether a package did not compile.
-func (c *Collector) BuildFailed() bool {
-	return slices.ContainsFunc(c.order, func(t *test) bool { return t.failedBuild != "" })
-}

@@ -146,8 +146,8 @@ func TestUnreadableNumberIsTold(t *testing.T) {
 }
 
 func TestFirstLineOfABuildFailureIsTheCompilersError(t *testing.T) {
-	require.Equal(t, "orders_test.go:7:2: undefined: x", firstLine("# example.com/orders\norders_test.go:7:2: undefined: x\nFAIL\n"))
-	require.Equal(t, "its package failed", firstLine("# example.com/orders\n\n"))
+	require.Equal(t, "orders_test.go:7:2: undefined: x", FirstLine("# example.com/orders\norders_test.go:7:2: undefined: x\nFAIL\n"))
+	require.Equal(t, "its package failed", FirstLine("# example.com/orders\n\n"))
 }
 
 func TestAttributesSayWhereACellsTimeWent(t *testing.T) {

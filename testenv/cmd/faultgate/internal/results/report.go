@@ -1,6 +1,7 @@
 package results
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -158,6 +159,7 @@ type Report struct {
 	flagsRefused FlagsRefused
 	unlisted     []Failure
 	cutShort     []Failure
+	uncompiled   []Failure
 }
 
 // Origin is a command that ran cases, and when and where it did.
@@ -178,6 +180,14 @@ func (r *Report) Unlisted() []Failure { return r.unlisted }
 
 // CutShort are the packages whose process ended before their tests did, with what it printed.
 func (r *Report) CutShort() []Failure { return r.cutShort }
+
+// Uncompiled returns the packages that do not compile, with the compiler's errors. Environment has them too.
+func (r *Report) Uncompiled() []Failure { return r.uncompiled }
+
+// IsUncompiled reports whether a failure is that of a package that does not compile.
+func (r *Report) IsUncompiled(f Failure) bool {
+	return slices.ContainsFunc(r.uncompiled, func(u Failure) bool { return u.Package == f.Package })
+}
 
 // NewReport is a report of nothing yet, whose lists are written as empty in JSON.
 func NewReport() *Report {

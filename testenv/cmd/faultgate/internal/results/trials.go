@@ -42,5 +42,5 @@ func (r *Report) Rejection() string {
 	if len(r.Failures) == 0 || !seq.All(r.Cells, func(c Cell) bool { return c.Result == cutOff }) {
 		return ""
 	}
-	return firstLine(logged.ReplaceAllString(" "+r.Failures[0].Output, ""))
+	return FirstLine(logged.ReplaceAllString(" "+r.Failures[0].Output, ""))
 }

@@ -59,7 +59,8 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 	switch {
 	case p.failedBuild != "":
 		words := strings.Join(c.builds[p.failedBuild], "\n")
-		r.Environment = append(r.Environment, Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())})
+		f := Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())}
+		r.Environment, r.uncompiled = append(r.Environment, f), append(r.uncompiled, f)
 	// Where a test ends the process with exit code 0, go test gives the package's result to it.
 	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
 		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: "its test binary ended before the end of its tests: " + c.lastWords(p)})

@@ -23,41 +23,58 @@ var ErrNoCase = errors.New("there is no case")
 // error says that a case may be missing in it.
 func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	var all results.Catalogue
+	s.unlisted = nil
 	if err := s.eachModule(ctx, func(one *Suite, embedded string) error {
 		one.ListWith = slices.DeleteFunc(slices.Clone(s.ListWith), func(c Client) bool {
 			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
 		})
-		some, err := one.listModule(ctx, embedded)
-		all = append(all, some...)
+		some, uncompiled, err := one.listModule(ctx, embedded)
+		all, s.unlisted = append(all, some...), append(s.unlisted, uncompiled...)
 		return err
 	}); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b results.Entry) int { return strings.Compare(a.Case, b.Case) })
 	s.listed = all
+	if err := s.UnlistedError(); err != nil && (len(all) == 0 || !s.SkipsUncompiled) {
+		return nil, err
+	}
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%w in %s: a case is a test that begins with testenv.New", ErrNoCase, strings.Join(s.Packages, " "))
 	}
 	return all, nil
 }
 
-// ListIn returns the cases of another copy of the suite's source, which may lack some packages.
-func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, error) {
+// Unlisted returns the packages that List could not compile, with the compiler's errors. Their cases are unknown.
+func (s *Suite) Unlisted() []results.Failure { return s.unlisted }
+
+// UnlistedError returns an error that names the packages of [Suite.Unlisted], or nil if there are none.
+func (s *Suite) UnlistedError() error {
+	var errs []error
+	for _, f := range s.unlisted {
+		errs = append(errs, fmt.Errorf("list the cases: %s does not compile:\n%s", f.Package, f.Output))
+	}
+	return errors.Join(errs...)
+}
+
+// ListIn returns the cases of another copy of the suite's source, which may lack some packages, and the packages that do
+// not compile there.
+func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, []results.Failure, error) {
 	other := s.in(set)
 	other.Pin(set.Clients)
 	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
 		return (&Suite{Dir: set.Dir, Packages: []string{p}}).CheckPackages() != nil
 	})
 	if len(other.Packages) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
-	cases, err := other.listModule(ctx, set.Code)
+	cases, uncompiled, err := other.listModule(ctx, set.Code)
 	s.listed = slices.Concat(s.listed, cases)
-	return cases, err
+	return cases, uncompiled, err
 }
 
-// listModule lists the cases of one module. A label names them in place of their packages.
-func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue, error) {
+// listModule lists the cases of one module, and the packages that do not compile. A label names them in place of their packages.
+func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue, []results.Failure, error) {
 	src, err := s.read(ctx)
 	if err != nil {
 		src = nil // the run reports what is wrong
@@ -72,7 +89,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	_, _ = fmt.Fprintln(s.Stderr, "build the tests and list the cases of", cmp.Or(label, strings.Join(packages, " ")))
 	r, err := s.listing(ctx, src, packages, "-short")
 	if err != nil {
-		return nil, fmt.Errorf("list the cases: %w", err)
+		return nil, nil, fmt.Errorf("list the cases: %w", err)
 	}
 	// With -short a test may end before it comes to its cases, or to all of them.
 	later, tests := src.shortened()
@@ -86,13 +103,13 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 		slices.Sort(later)
 		rest, err := s.listing(ctx, src, slices.Compact(later), "-run", "^("+strings.Join(tests, "|")+")$")
 		if err != nil {
-			return nil, fmt.Errorf("list the cases: %w", err)
+			return nil, nil, fmt.Errorf("list the cases: %w", err)
 		}
 		r.AddNew(rest)
 	}
 	c, err := results.NewCatalogue(r)
 	if err != nil {
-		return nil, fmt.Errorf("list the cases: %w", err)
+		return nil, nil, fmt.Errorf("list the cases: %w", err)
 	}
 	if src != nil {
 		below := map[string][]string{}
@@ -103,10 +120,10 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 			c[i].BuiltOn = below[c[i].Client]
 		}
 	}
-	return c, nil
+	return c, r.Uncompiled(), nil
 }
 
-// listing runs tests that only name their cases, and refuses a report that may lack one.
+// listing runs tests that only name their cases, and rejects a report that may lack a case of a package that compiles.
 func (s *Suite) listing(ctx context.Context, src *source, packages []string, flags ...string) (*results.Report, error) {
 	one := *s
 	one.Env = append(slices.Clone(s.Env), "BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
@@ -120,7 +137,8 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 		}
 	}
 	r, err := one.run(ctx, Set{Clients: s.withPinned(s.ListWith)})
-	if err != nil && len(s.ListWith) > 0 && ctx.Err() == nil { // Their own runs report what is wrong with those versions.
+	// Their own runs report what is wrong with those versions.
+	if (err != nil || len(r.Uncompiled()) > 0) && len(s.ListWith) > 0 && ctx.Err() == nil {
 		r, err = one.run(ctx, Set{Clients: s.Pinned})
 	}
 	if ctx.Err() != nil {
@@ -136,7 +154,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 		errs = append(errs, fmt.Errorf("the tests of %s ended before each could name its case:\n%s", f.Package, f.Output))
 	}
 	for _, f := range r.Environment {
-		if !cut[f.Package] {
+		if !cut[f.Package] && !r.IsUncompiled(f) {
 			errs = append(errs, errors.New(f.Output))
 		}
 	}

@@ -50,6 +50,8 @@ type Suite struct {
 	SuitesOnly bool
 	// ListWith are versions that will be built anyway, so that List takes them in place of those of go.mod.
 	ListWith []Client
+	// SkipsUncompiled lets List leave out the packages that do not compile. The caller reports [Suite.Unlisted].
+	SkipsUncompiled bool
 	// Builds, if it is not nil, keeps builds between runs.
 	Builds *Builds
 	// Grace is how long tests have to end after an interrupt. Zero is 20 s.
@@ -68,6 +70,8 @@ type Suite struct {
 
 	// listed are the cases that List found.
 	listed results.Catalogue
+	// unlisted are the packages that List could not compile.
+	unlisted []results.Failure
 	// only are the cases whose cells a report keeps; nil keeps all.
 	only results.Catalogue
 	// partial reports whether cases of only may be left out.
@@ -209,6 +213,11 @@ func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 		report = results.NewReport()
 		report.Interrupted = ctx.Err() != nil
 	}
+	for i, f := range report.Environment {
+		if report.IsUncompiled(f) {
+			report.Environment[i] = NotTested(f, set)
+		}
+	}
 	if err != nil {
 		report.Environment = append(report.Environment, results.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
 	}
@@ -225,6 +234,12 @@ func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 		}
 	}
 	return report
+}
+
+// NotTested explains the failure of a package that does not compile.
+func NotTested(f results.Failure, set Set) results.Failure {
+	f.Output = fmt.Sprintf("not tested: the package does not compile with %s\n%s", set, f.Output)
+	return f
 }
 
 // announce says what is built and run next.
@@ -296,9 +311,6 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 	}
 	if err == nil && failed && out.Silent() {
 		err = errors.New("go test failed before it came to a package, for the reason that it gives above")
-	}
-	if err == nil && len(set.Clients) > 0 && out.BuildFailed() && ctx.Err() == nil {
-		err = errors.New("the cases do not compile with these versions, which are too old for them, have another API, or have a compile error")
 	}
 	return out.Report(ctx.Err() != nil), err
 }

@@ -1,0 +1,76 @@
+package comparison
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+)
+
+// build builds the tests before any runs, and sets aside the packages that do not compile. It reports whether the head can run.
+func (r *runner) build(ctx context.Context) bool {
+	head, base := r.Suite.Build(ctx, slices.Concat(r.Cases, r.Added), r.Head.Set), results.NewReport()
+	// Without a time limit, the runs report the other failures, which may be those of only one client.
+	isBroken := r.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
+	if isBroken || head.Interrupted || head.Refused() != nil {
+		r.started = append(r.started, &job{side: &r.Head, report: head})
+		return false
+	}
+	mayRunBase := r.Within > 0 || !r.Quick && r.Base.Cache == nil
+	if mayRunBase || len(head.Uncompiled()) > 0 {
+		// The runs of the base report its other failures, if they are needed.
+		base = r.Suite.Build(ctx, r.Cases, r.Base.Set)
+	}
+	r.setAside(slices.Concat(r.Base.Unlisted, base.Uncompiled()), slices.Concat(r.Head.Unlisted, head.Uncompiled()))
+	return len(r.Cases)+len(r.Added) > 0
+}
+
+// setAside drops the cases of the packages that do not compile on the head, and runs on the head only those that do not
+// compile on the base.
+func (r *runner) setAside(onBase, onHead []results.Failure) {
+	errorsOf := func(side []results.Failure, pkg string) string {
+		if i := slices.IndexFunc(side, func(f results.Failure) bool { return f.Package == pkg }); i >= 0 {
+			return side[i].Output
+		}
+		return ""
+	}
+	var packages []string
+	for _, f := range slices.Concat(onBase, onHead) {
+		packages = append(packages, f.Package)
+	}
+	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
+		isIn := func(e results.Entry) bool { return e.Package == pkg }
+		u := gate.Uncompiled{Package: pkg, Base: errorsOf(onBase, pkg), Head: errorsOf(onHead, pkg)}
+		cases := seq.Filter(slices.Concat(r.Cases, r.Added), isIn)
+		u.Required = r.requires(u, cases)
+		r.policy.Uncompiled = append(r.policy.Uncompiled, u)
+		r.Cases, r.Added = slices.DeleteFunc(slices.Clone(r.Cases), isIn), slices.DeleteFunc(slices.Clone(r.Added), isIn)
+		if u.Head == "" {
+			r.Added = append(r.Added, cases...)
+		}
+	}
+}
+
+// requires reports whether a package that does not compile keeps the comparison from allowing.
+func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
+	switch {
+	case slices.ContainsFunc(cases, func(e results.Entry) bool { return e.ClaimID != "" || e.IsSweep() }):
+		return true // A suite has most of a client's tests, and compares the sides even where both pass.
+	case u.Head == "":
+		return false // Its cases have to pass on the head.
+	}
+	// An incident of brokerfault that neither version can compile is about a feature that neither has.
+	return p.Own || u.Base == ""
+}
+
+// buildRaced builds the cases of the race detector, so that the time limit does not pay for it.
+func (r *runner) buildRaced(ctx context.Context) {
+	for _, side := range []*Side{&r.Head, &r.Base} {
+		if report := r.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
+			r.note("the race detector did not run: the tests do not build with it for %s", side.Name)
+			r.raced = nil
+		}
+	}
+}
