@@ -74,15 +74,16 @@ func gateFigures(t *testing.T) []string {
 	pairs := readRows(t, "regressions.tsv")
 	unseen, seen, clean := where(pairs, "set", "unseen"), where(pairs, "set", "seen", "tuned"), where(pairs, "set", "clean")
 	count := func(rows []map[string]string, column, value string) int { return len(where(rows, column, value)) }
-	require.Equal(t, where(unseen, "decision", "block"), where(unseen, "first_try", "blocks", "lists a change"), "the first sentence lacks a figure")
 	tuned := func(rows []map[string]string) string {
 		return fmt.Sprintf("it blocks %d, lists %d as a change, and misses %d.",
 			count(rows, "after_tuning", "blocks"), count(rows, "after_tuning", "lists a change"), count(rows, "after_tuning", "missed"))
 	}
 	return []string{
 		fmt.Sprintf("The gate was run with `-within 5m` on %d real regressions that were unknown when its tests were written. "+
-			"It blocked %d of those upgrades, allowed %d, and could not decide %d.",
-			len(unseen), count(unseen, "decision", "block"), count(unseen, "decision", "allow"), count(unseen, "decision", "undecided")),
+			"It blocked %d of those upgrades, allowed %d, and could not decide %d. "+
+			"It blocked %d for the regression itself, and listed %d more as a change.",
+			len(unseen), count(unseen, "decision", "block"), count(unseen, "decision", "allow"), count(unseen, "decision", "undecided"),
+			count(unseen, "first_try", "blocks"), count(unseen, "first_try", "lists a change")),
 		fmt.Sprintf("Of %d other regressions, with which its tests were written or tuned, %s", len(seen), tuned(seen)),
 		fmt.Sprintf("It allows %d of %d harmless upgrades.", count(clean, "after_tuning", "clean"), len(clean)),
 	}

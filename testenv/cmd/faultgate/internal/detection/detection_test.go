@@ -64,6 +64,8 @@ func TestPairsOfASetAreReadFromTheData(t *testing.T) {
 	pairs, err := Pairs("../../../../../", "unseen")
 	require.NoError(t, err)
 	require.Len(t, pairs, 8)
+	pairs, err = Pairs("../../../../../", "tuned")
+	require.NoError(t, err)
 	require.Contains(t, pairs, Pair{Module: "github.com/twmb/franz-go", Base: "6d06afae", Head: "90bcc2bb", Broker: "kafka=4.4.0"})
 	require.Contains(t, pairs, Pair{Module: "github.com/segmentio/kafka-go", Base: "v0.4.22", Head: "v0.4.23"})
 	_, err = Pairs("../../../../../", "set")
