@@ -2,6 +2,7 @@ package export
 
 import (
 	"go/format"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -59,10 +60,15 @@ func TestEachExportDescribesTheClientAndHowToTryAFix(t *testing.T) {
 // A replace directive would make go get ineffective.
 func TestClientIsPinnedOnlyIfBrokerfaultRequiresANewerOne(t *testing.T) {
 	_, db := load(t)
-	for id, pinned := range map[string]bool{"pulsarquota/self-heal": true, "kafkaclients/leaderless-group": false} {
-		folder, err := OfFinding(db.Finding(id))
-		require.NoError(t, err)
-		assert.Equal(t, pinned, strings.Contains(folder.goMod(clone), "replace "+folder.client.Path), id)
+	folder, err := OfFinding(db.Finding("pulsarquota/self-heal"))
+	require.NoError(t, err)
+	for required, pinned := range map[string]bool{
+		folder.client.Path + " v0.99.0": true, folder.client.Path + " " + folder.client.Version: false,
+		folder.client.Path + " v0.1.0": false, "example.com/other v1.99.0": false,
+	} {
+		origin := Origin{Dir: t.TempDir()}
+		require.NoError(t, os.WriteFile(filepath.Join(origin.Dir, "go.mod"), []byte("module "+Module+"\nrequire "+required+"\n"), 0o600))
+		assert.Equal(t, pinned, strings.Contains(folder.goMod(origin), "replace "+folder.client.Path), required)
 	}
 }
 

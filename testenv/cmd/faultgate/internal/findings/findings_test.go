@@ -10,6 +10,7 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -50,7 +51,9 @@ func TestRecommendingAVersionWithAFixedBugIsRejected(t *testing.T) {
 	}
 }
 
+// This is a rule for releases. Plain go test leaves it out, so that anybody can try an old client in go.mod.
 func TestOwnPinsAreNotOlderThanTheRecommendedVersions(t *testing.T) {
+	tier.Harness(t)
 	db, pinned := load(t), map[string]bool{}
 	for _, file := range []string{"../../../../../go.mod", "../../../../clients/go.mod"} {
 		text, err := os.ReadFile(file)
