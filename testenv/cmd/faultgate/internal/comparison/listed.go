@@ -35,11 +35,8 @@ func alwaysFails(e results.Entry, set suite.Set) bool {
 // isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which
 // an intermittent failure is worth only if the first regression is all that counts.
 func (p *Plan) isSuspect(e results.Entry) bool {
-	switch {
-	case e.IsSweep():
+	if e.IsSweep() || p.Base.Cache != nil {
 		return false
-	case p.Suspects != nil, p.Base.Cache != nil:
-		return slices.Contains(p.Suspects, e.ClaimID)
 	}
 	head := p.Head.asReleases()
 	mayFail := alwaysFails(e, head) || (p.FailFast && listedAsBad(e, head))

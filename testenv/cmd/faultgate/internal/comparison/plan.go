@@ -69,8 +69,6 @@ type Plan struct {
 	Untested    func(*gate.Comparison) []gate.Untested
 	// Execute runs some cases once on a side, in place of go test. It may be nil.
 	Execute func(context.Context, *Side, results.Catalogue) *results.Report
-	// Suspects are the IDs of the claims to run first. The default is the cases listed as bad only for the head.
-	Suspects []string
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
 	// Note is called with what a reader of the result has to know about the run. It may be nil.

@@ -1,7 +1,7 @@
-// Package findings is the one list of known client and broker bugs, which faultgate audit, the findings pages and
-// the detection benchmark read. findings.yaml has the bugs that were reproduced, and reported.yaml those that only
-// the clients' histories report. cases.json is generated from the cases and has the tested versions. All three are
-// embedded, so reading them needs neither a build nor the network.
+// Package findings is the one list of known client and broker bugs, which faultgate audit, the gate and the findings
+// pages read. findings.yaml has the bugs that were reproduced, and reported.yaml those that only the clients'
+// histories report. cases.json is generated from the cases and has the tested versions. All three are embedded, so
+// reading them needs neither a build nor the network.
 package findings
 
 import (
@@ -82,8 +82,6 @@ type Finding struct {
 	// Signature is a regular expression for the error, or the name of the function that hangs, by which the failure of a
 	// user's case is recognized as this bug. Without it, only a case whose issue is one of Reports is.
 	Signature string
-	// Benchmark makes the bug an entry of the detection benchmark.
-	Benchmark *Pair
 
 	product *Product
 	cases   []Case
@@ -125,14 +123,6 @@ type Sighting struct {
 
 // Claim returns the ID of the case's claim.
 func (s *Sighting) Claim() string { return path.Base(path.Dir(s.Case)) }
-
-// Pair is two releases that the detection benchmark compares. Add a pair before you run it, and never remove a
-// miss. Two bugs cannot share a pair, because a comparison cannot tell them apart.
-type Pair struct {
-	ID, Bad, Fixed string
-	// Module is the library's former module path, if the releases have it.
-	Module string
-}
 
 // Client returns the library that has or had a module path, or nil.
 func (db Database) Client(module string) *Product {

@@ -23,7 +23,6 @@
         - pulsartest/quota-topic-moves/pulsar-client-go
       impact: stall
       seen: {case: pulsartest/quota-exception/pulsar-client-go, with: v0.18.0, check: producer/resumes, symptom: stall}
-      benchmark: {id: pulsar-quota, bad: v0.18.0, fixed: v0.19.0}
       description: >-
         The namespace's backlog quota has the policy `producer_exception`, and the backlog is full. The client logs `stop
         reconnecting` once and gives up. Every later `Send` of this producer times out, even after the backlog is cleared. A
@@ -43,7 +42,6 @@
       impact: stall
       introduced: v0.1.1
       seen: {case: pulsartest/partition-not-ready/pulsar-client-go, with: v0.17.0, check: producer/closes, symptom: panic}
-      benchmark: {id: pulsar-partition-added, bad: v0.17.0, fixed: v0.18.0}
       description: >-
         A partition is added to a topic, and the request to create its producer times out. The client then closes the
         producers of the other partitions too, and all sends fail with `ProducerClosed`.
@@ -122,7 +120,6 @@
       impact: delay
       feature: v0.4.0
       seen: {case: pulsartest/sends-time-out/pulsar-client-go, with: v0.16.0, check: send/times-out, symptom: stall}
-      benchmark: {id: pulsar-send-timeout, bad: v0.16.0, fixed: v0.17.0}
       description: >-
         After the broker is killed, `Send` blocks past its `SendTimeout` until the broker is back.
       workaround: >-
@@ -169,7 +166,6 @@
       impact: stall
       feature: v0.10.0
       seen: {case: pulsartest/window-redelivered/pulsar-client-go-cumulative, with: v0.12.0, check: consumer/resumes, symptom: stall}
-      benchmark: {id: pulsar-acks-lost, bad: v0.12.0, fixed: v0.13.0}
       description: >-
         The broker is killed before it persists a cumulative acknowledgement, and redelivers the messages after its restart.
         The client drops them as duplicates and never requests more, so `Receive` blocks forever without an error. A new
@@ -231,7 +227,6 @@
       impact: stall
       feature: v0.10.0
       seen: {case: pulsartest/creation-times-out/pulsar-client-go, with: v0.11.0, check: broker/no-producer, symptom: stall}
-      benchmark: {id: pulsar-creation-timeout, bad: v0.11.0, fixed: v0.11.1}
       description: >-
         `CreateProducer` requests exclusive access and times out, although the broker has registered the producer. A retry
         by the same client is rejected with `ProducerFenced`, because its first producer holds the topic.
@@ -583,7 +578,6 @@
       impact: stall
       feature: v1.13.2
       seen: {case: kafkatest/long-rebalance/franz-go, with: v1.16.0, check: consumer/closes, symptom: stall}
-      benchmark: {id: franz-commit-canceled, bad: v1.16.0, fixed: v1.16.1}
       description: >-
         A synchronous commit waits for a rebalance, and its context ends meanwhile. The call deadlocks, and does not return
         after the rebalance either.
@@ -596,7 +590,6 @@
       cases: [kafkatest/endless-rebalance/franz-go]
       impact: delay
       seen: {case: kafkatest/endless-rebalance/franz-go, with: v1.22.2, check: consumer/closes, symptom: stall}
-      benchmark: {id: franz-close-hangs, bad: v1.22.2, fixed: v1.22.3}
       fixed: v1.22.3
       description: >-
         Other members start each rebalance before the previous one has finished, as in a rolling deployment. A closing
@@ -610,7 +603,6 @@
       cases: [kafkatxn/commit-killed-after]
       impact: duplicates
       seen: {case: kafkatest/commit-unconfirmed/franz-go, with: v1.22.3, check: topic/abort-holds, symptom: phantom}
-      benchmark: {id: franz-abort-committed, bad: v1.22.3, fixed: v1.22.4}
       description: >-
         The coordinator accepts a commit and dies before it responds. `EndTransaction` with `TryCommit` returns an error
         after 2.7 s. The `TryAbort` that the client's documentation prescribes then succeeds, although the records are
@@ -648,7 +640,6 @@
       cases: [kafkatxn/aborted-while-moved]
       impact: loss
       seen: {case: kafkatest/handler-fails-in-move/franz-go-transact-session, with: v1.21.3, check: consumer/no-early-commit, symptom: loss}
-      benchmark: {id: franz-aborted-skipped, bad: v1.21.3, fixed: v1.21.4}
       description: >-
         A partition's leader changes, and a `GroupTransactSession` aborts before the new leader responds to the client's
         `OffsetForLeaderEpoch` request. The session then silently skips that transaction's input records instead of
@@ -661,7 +652,6 @@
       impact: stall
       feature: v1.15.0
       seen: {case: kafkatest/large-records/franz-go-keyed, with: v1.17.0, check: producer/returns, symptom: stall}
-      benchmark: {id: franz-bytes-full, bad: v1.17.0, fixed: v1.17.1}
       description: >-
         A producer with `MaxBufferedBytes` fills its buffer while a broker hangs, and further sends block. When the broker
         recovers, the acknowledgement of a large record unblocks only one smaller send instead of all that fit. The others
@@ -673,7 +663,6 @@
       cases: [kafkaproducer/canceled-while-full]
       impact: stall
       seen: {case: kafkatest/buffers-full/franz-go, with: v1.17.1, check: producer/resumes, symptom: stall}
-      benchmark: {id: franz-canceled-while-full, bad: v1.17.1, fixed: v1.18.0}
       description: >-
         The producer's buffer is full while a broker hangs. A blocked send is canceled, for example by a request timeout,
         just as the broker recovers. No later send of this client returns, even when its context ends.
@@ -714,7 +703,6 @@
       cases: [kafkaproducer/leaderless]
       impact: errors
       seen: {case: kafkatest/leaders-missing/franz-go, with: v1.21.2, check: producer/waits, symptom: violation}
-      benchmark: {id: franz-leaderless, bad: v1.21.2, fixed: v1.21.3}
       description: >-
         All replicas of a topic are briefly down. Records fail immediately with `unable to partition record due to no usable
         partitions`. Other releases buffer them until a leader is elected.
@@ -725,7 +713,6 @@
       cases: [kafkatest/callers-give-up/franz-go]
       impact: loss
       seen: {case: kafkatest/callers-give-up/franz-go, with: v1.20.6, check: topic/no-loss, symptom: loss}
-      benchmark: {id: franz-sends-canceled, bad: v1.20.6, fixed: v1.20.7}
       description: >-
         A follower hangs, and the contexts of `ProduceSync` calls end before their records are acknowledged. When the
         follower recovers, the producer reuses their sequence numbers. The broker treats the next records as duplicates and
@@ -739,7 +726,6 @@
       cases: [kafkaproducer/given-up]
       impact: loss
       seen: {case: kafkatest/retries-rejected/franz-go, with: v1.22.1, check: topic/no-loss, symptom: loss}
-      benchmark: {id: franz-leader-change-loss, bad: v1.22.1, fixed: v1.22.2}
       description: >-
         A leader stores a record and is killed before it responds. The new leader rejects the retry until enough replicas
         are in sync, and meanwhile the record's context ends. The producer reuses the sequence number, so the broker treats
@@ -868,7 +854,6 @@
       impact: loss
       introduced: v1.15.3
       seen: {case: kafkatest/records-expire/franz-go, with: v1.21.6, check: consumer/reads-retained, symptom: stall}
-      benchmark: {id: franz-retention, bad: v1.21.6, fixed: v1.21.7}
       description: >-
         A consumer is disconnected until retention deletes the records at its position. It then resets to the timestamp of
         the last record that it consumed, and silently skips records with older timestamps, such as those of a producer with
@@ -899,7 +884,6 @@
       cases: [kafkaconsumer/coordinator-moved]
       impact: stall
       seen: {case: kafkatest/coordinator-lookup-slow/franz-go, with: v1.15.3, check: consumer/resumes, symptom: stall}
-      benchmark: {id: franz-coordinator-moved, bad: v1.15.3, fixed: v1.15.4}
       description: >-
         The group coordinator moves, and discovering the new one takes seconds. Meanwhile the service calls `CommitOffsets`
         for each record. The client then stops managing its group: it neither consumes nor rejoins.
@@ -929,7 +913,6 @@
     - title: A consumer stalls silently after its topic is recreated
       cases: [kafkametadata/recreated-topic-consumer]
       impact: stall
-      benchmark: {id: franz-topic-recreated, bad: v1.21.5, fixed: v1.22.3}
       description: >-
         A topic is deleted and recreated. A running group consumer receives neither the new records nor an error.
       workaround: >-
@@ -1003,7 +986,6 @@
       impact: loss
       feature: v1.20.0
       seen: {case: kafkaclients/repeated-outages/sarama, with: v1.46.3, check: topic/no-loss, symptom: loss, sometimes: true}
-      benchmark: {id: sarama-idempotent-loss, bad: v1.46.3, fixed: v1.48.0}
       description: >-
         When a connection breaks while several goroutines send, the producer retries their records in different batches. The
         broker rejects these as out of sequence, and the producer starts a new epoch while queued records keep their old
@@ -1037,7 +1019,6 @@
       cases: [kafkaclients/stalled-idempotent-batch, kafkaclients/stalled-batch]
       impact: stall
       seen: {case: kafkaclients/idle-disconnects/sarama, with: v1.60.0, check: producer/returns, symptom: stall}
-      benchmark: {id: sarama-stalled-batch, bad: v1.60.0, fixed: v1.60.1}
       signature: 'it hangs in sarama\.\(\*syncProducer\)\.SendMessages'
       reports:
         - https://github.com/IBM/sarama/issues/3689
@@ -1099,7 +1080,6 @@
       feature: v1.19.0
       fixed: v1.41.0
       seen: {case: kafkaclients/grown-in-rebalance/sarama, with: v1.40.1, check: metadata/discovers, symptom: stall}
-      benchmark: {id: sarama-partitions-added, bad: v1.40.1, fixed: v1.41.0}
       description: >-
         Each member counts the partitions only after the rebalance. Partitions that were added after the assignment was
         computed stay unassigned until the next rebalance.
@@ -1176,7 +1156,6 @@
     - title: RefreshMetadata returns no error for a partition without a leader
       cases: [kafkaclients/leaderless-refresh]
       impact: diagnostics
-      benchmark: {id: sarama-leaderless-refresh, bad: v1.48.0, fixed: v1.48.1}
       description: >-
         Every broker reports `LEADER_NOT_AVAILABLE` for a partition, but `Client.RefreshMetadata` returns nil.
       workaround: >-
@@ -1487,7 +1466,6 @@
       introduced: v2.1.0
       fixed: v2.3.0
       seen: {case: kafkaclients/leaders-move-again/confluent-kafka-go, with: v2.2.0, check: consumer/resumes, symptom: stall}
-      benchmark: {id: confluent-epoch-loop, bad: v2.2.0, fixed: v2.3.0}
       description: >-
         A partition's leader changes again while the consumer retries `OffsetForLeaderEpoch`. The consumer keeps sending
         the old epoch, which the broker rejects, and does not read the partition.
@@ -1665,7 +1643,6 @@
       impact: loss
       introduced: v5.1.3
       seen: {case: rocketmqtest/dead-letter/rocketmq-clients-fifo, with: v5.1.3, check: consumer/dead-letter, symptom: stall}
-      benchmark: {id: rocketmq-dead-letter, bad: v5.1.3, fixed: v5.1.4}
       description: >-
         A push consumer exhausts a message's retries, and the call that forwards it to the dead-letter queue fails once. The
         client then acknowledges the message instead of forwarding it, so it ends up in no queue.
@@ -1756,7 +1733,6 @@
     - title: A consumer stops consuming from a broker that was down for a minute
       cases: [rocketmqclients/one-broker-away]
       impact: stall
-      benchmark: {id: remoting-broker-away, bad: v2.1.1, fixed: v2.1.2}
       description: >-
         One of a topic's brokers is down for a minute. Meanwhile the service sends its first message to the topic, which it
         also consumes. After the broker returns, its messages reach new consumers but not the service's consumer.

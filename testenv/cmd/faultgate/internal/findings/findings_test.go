@@ -115,17 +115,12 @@ func TestDeclaredRangesEndAtTheFix(t *testing.T) {
 	}
 }
 
-func TestDataCoversTheRecommendedReleaseAndTheBenchmark(t *testing.T) {
+func TestDataCoversTheRecommendedRelease(t *testing.T) {
 	for _, p := range load(t) {
 		if p.Module == "" {
 			continue
 		}
 		assert.Equal(t, p.Reviewed(), p.Recommended, "test the newest release that the data covers")
-		for _, f := range p.Findings {
-			if pair := f.Benchmark; pair != nil {
-				assert.True(t, f.Affects(pair.Bad).Known() && f.FixedBy(pair.Fixed), pair.ID)
-			}
-		}
 	}
 }
 

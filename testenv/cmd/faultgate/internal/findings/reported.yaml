@@ -485,7 +485,6 @@ sarama:
       impact: stall
       introduced: v1.31.0
       fixed: v1.32.0
-      benchmark: {id: sarama-producer-deadlock, module: github.com/Shopify/sarama, bad: v1.31.1, fixed: v1.33.0}
       reports: [https://github.com/IBM/sarama/commit/06513c1bde]
     - id: sarama/restart-hang
       title: The producer hangs after a broker restart with several records in flight
@@ -493,7 +492,6 @@ sarama:
       feature: v1.31.0
       since: v1.32.0
       fixed: v1.33.0
-      benchmark: {id: sarama-restart-hang, module: github.com/Shopify/sarama, bad: v1.32.0, fixed: v1.33.0}
       reports: [https://github.com/IBM/sarama/commit/d5f076b9e2]
     - id: sarama/default-version
       title: The default `Version` of 2.1 does not work with Event Hubs
@@ -506,7 +504,6 @@ sarama:
       impact: errors
       since: v1.37.0
       fixed: v1.41.2
-      benchmark: {id: sarama-seed-reused, bad: v1.41.1, fixed: v1.41.2}
       reports: [https://github.com/IBM/sarama/commit/98ec384372]
     - id: sarama/empty-metadata
       title: The client forgets all brokers when a starting broker sends empty metadata
@@ -574,7 +571,6 @@ sarama:
       impact: errors
       introduced: v1.26.2
       fixed: v1.46.3
-      benchmark: {id: sarama-sequence-errors, bad: v1.46.2, fixed: v1.46.3}
       reports: [https://github.com/IBM/sarama/commit/35ecd4887f]
     - id: sarama/close-during-refresh
       title: Closing a client during a metadata refresh can panic
@@ -778,7 +774,6 @@ kafka-go:
       impact: stall
       introduced: v0.3.6
       fixed: v0.3.7
-      benchmark: {id: kafkago-writer-stuck, bad: v0.3.6, fixed: v0.3.8}
       reports: [https://github.com/segmentio/kafka-go/commit/20f17fc758]
     - id: kafka-go/idle-reader-eof
       title: An idle reader reports an unexpected EOF and reconnects
@@ -1098,7 +1093,6 @@ pulsar-client-go:
       impact: stall
       since: v0.3.0
       fixed: v0.12.0
-      benchmark: {id: pulsar-topic-terminated, bad: v0.11.1, fixed: v0.12.0}
       reports: [https://github.com/apache/pulsar-client-go/commit/ec846ff012]
     - id: pulsar-client-go/second-close
       title: Closing a client twice panics
@@ -1165,7 +1159,6 @@ pulsar-client-go:
       impact: stall
       since: v0.13.0
       fixed: v0.14.0
-      benchmark: {id: pulsar-pool-deadlock, bad: v0.13.1, fixed: v0.14.0}
       reports: [https://github.com/apache/pulsar-client-go/commit/98dc8d42ab]
     - id: pulsar-client-go/unaligned-counter
       title: A producer crashes on 32-bit ARM
