@@ -1,56 +1,183 @@
 package main
 
 import (
-	"cmp"
+	"bytes"
 	"context"
-	"flag"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"math"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
-	"regexp"
-	"strconv"
+	"strings"
+	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/detection"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/shirou/gopsutil/v4/cpu"
+	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 )
 
-// runPairs runs the whole gate for each selected pair of a set, and prints what it made of it.
-func runPairs(ctx context.Context, root string, only *regexp.Regexp) error {
-	all, err := detection.Pairs(root, *pairs)
+const pairsFile = "testenv/testdata/regressions.tsv"
+
+// pair is an upgrade of a client from one release or commit to another.
+type pair struct {
+	Module, Base, Head string
+	// Broker is the value of compare's flag -broker, or empty.
+	Broker string
+	// Clones is a directory with clones of the clients' repositories, under their own names. Empty fetches them.
+	Clones string
+}
+
+func (p pair) String() string { return p.Module + " " + p.Base + " to " + p.Head }
+
+// readPairs returns those of a set in the checkout's data: "unseen", "tuned", "seen" or "clean".
+func readPairs(root, set string) (pairs []pair, err error) {
+	text, err := os.ReadFile(filepath.Join(root, pairsFile))
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("read the pairs: %w", err)
 	}
-	selected := seq.Filter(all, func(p detection.Pair) bool { return only.MatchString(p.String()) })
-	if len(selected) == 0 {
-		return fmt.Errorf("-only %q matches none of %v", only, all)
+	for line := range strings.Lines(string(text)) {
+		if row := strings.Split(line, "\t"); len(row) > 4 && row[0] == set && row[1] != "module" {
+			pairs = append(pairs, pair{Module: row[1], Base: row[2], Head: row[3], Broker: strings.TrimPrefix(row[4], "-")})
+		}
 	}
-	dir, err := os.MkdirTemp("", "gate-benchmark-")
-	if err != nil {
-		return err
+	if len(pairs) == 0 {
+		return nil, fmt.Errorf("%s has no set %q: the sets are unseen, tuned, seen and clean", pairsFile, set)
 	}
-	faultgate := filepath.Join(dir, "faultgate")
-	defer func() { _ = os.Remove(faultgate) }()
-	build := exec.CommandContext(ctx, "go", "build", "-o", faultgate, "./testenv/cmd/faultgate")
-	build.Dir, build.Stderr = root, os.Stderr
-	if err := build.Run(); err != nil {
-		return fmt.Errorf("build faultgate: %w", err)
+	return pairs, nil
+}
+
+// Gated is what the gate made of a pair.
+type Gated struct {
+	Decision string
+	gate.Comparison
+	// Took is the time from the start of the limit to the exit, and Idle the share of it that the CPUs were idle.
+	Took time.Duration `json:"-"`
+	Idle float64       `json:"-"`
+}
+
+// String has a line with the decision, and one for each result that a reader has to compare with the regression.
+func (g Gated) String() string {
+	lines := []string{fmt.Sprintf("%s in %.0f s, CPUs %.0f %% idle, %d changes", g.Decision, g.Took.Seconds(), 100*g.Idle, len(g.Differences))}
+	lines = append(lines, g.Remarks()...)
+	for _, d := range g.Differences {
+		lines = append(lines, "change: "+d.String())
 	}
-	decisions := map[string]int{}
-	for i, p := range selected {
-		if *clones != "" {
-			if p.Clones, err = filepath.Abs(*clones); err != nil {
-				return err
+	for _, ch := range g.Changes {
+		if ch.Urgent() && ch.Head != nil {
+			reason := ch.Head.Reason
+			if warnings := ch.Head.Checks(); reason == "" && len(warnings) > 0 {
+				reason = warnings[0].Reason
 			}
+			lines = append(lines, fmt.Sprintf("%s: %s: %s", ch.Kind, ch.Case, evidence.OneLine(reason)))
 		}
-		gated, err := p.Gate(ctx, faultgate, filepath.Join(dir, strconv.Itoa(i+1)), *within, flag.Args())
-		if err := cmp.Or(ctx.Err(), err); err != nil {
-			return fmt.Errorf("%v: %w", p, err)
-		}
-		fmt.Printf("%d. %v: %v\n", i+1, p, gated)
-		decisions[gated.Decision]++
 	}
-	fmt.Printf("Of %d pairs: %d blocked, %d allowed, %d undecided. The comparisons are in %s.\n",
-		len(selected), decisions["block"], decisions["allow"], decisions["undecided"], dir)
-	return nil
+	return strings.Join(lines, "\n  ")
+}
+
+// Gate runs the command faultgate for the pair, as a service would. It keeps the modules of both sides and the
+// comparison, result.json, in dir.
+func (p pair) Gate(ctx context.Context, faultgate, dir string, within time.Duration, flags []string) (Gated, error) {
+	for side, version := range map[string]string{"base": p.Base, "head": p.Head} {
+		if err := p.writeService(ctx, filepath.Join(dir, side), version); err != nil {
+			return Gated{}, err
+		}
+	}
+	if p.Broker != "" {
+		flags = append([]string{"-broker", p.Broker}, flags...)
+	}
+	var stdout bytes.Buffer
+	clock := new(limitClock)
+	cmd := exec.CommandContext(ctx, faultgate, append([]string{"compare", "-json", "-within", within.String(), "-base", "../base/go.mod"}, flags...)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(dir, "head"), &stdout, io.MultiWriter(os.Stderr, clock)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	errRun := cmd.Run() // Each decision but "allow" has an exit code.
+	var g Gated
+	g.Took, g.Idle = clock.read()
+	if err := json.Unmarshal(stdout.Bytes(), &g); err != nil {
+		return g, fmt.Errorf("read the comparison: %w", errors.Join(errRun, err))
+	}
+	return g, os.WriteFile(filepath.Join(dir, "result.json"), stdout.Bytes(), 0o600)
+}
+
+// writeService makes a module that requires a version of the client. A commit replaces the release before it by a
+// directory, as a team's fork does.
+func (p pair) writeService(ctx context.Context, dir, version string) (err error) {
+	err = os.MkdirAll(dir, 0o700)
+	run := func(name string, args ...string) {
+		if err != nil {
+			return
+		}
+		cmd := exec.CommandContext(ctx, name, args...)
+		cmd.Dir = dir
+		if out, failure := cmd.CombinedOutput(); failure != nil {
+			err = fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), failure, out)
+		}
+	}
+	run("go", "mod", "init", "example.com/service")
+	if !semver.IsValid(version) {
+		fork := dir + "-client"
+		run("git", "clone", "--no-checkout", p.repository(), fork)
+		run("git", "-C", fork, "checkout", "--detach", version)
+		run("go", "mod", "edit", "-replace", p.Module+"="+fork)
+		version = built.ReplacedRelease("latest", fork)
+	}
+	run("go", "get", p.Module+"@"+version)
+	return err
+}
+
+// repository returns where the commits of the client come from.
+func (p pair) repository() string {
+	name, _, _ := module.SplitPathVersion(p.Module)
+	if p.Clones != "" {
+		return filepath.Join(p.Clones, path.Base(name))
+	}
+	return "https://" + name
+}
+
+// limitClock reads the progress of a comparison, and notes the machine's CPU times when the time limit starts.
+type limitClock struct {
+	text  bytes.Buffer
+	began time.Time
+	idle  float64
+}
+
+func (c *limitClock) Write(p []byte) (int, error) {
+	if c.began.IsZero() {
+		c.text.Write(p)
+		if strings.Contains(c.text.String(), comparison.LimitStarts) {
+			c.began, c.idle = time.Now(), idleSeconds()
+		}
+	}
+	return len(p), nil
+}
+
+// read returns the time since the limit started, and the idle share of the CPUs. Both are zero if it never did.
+func (c *limitClock) read() (took time.Duration, idle float64) {
+	if c.began.IsZero() {
+		return 0, 0
+	}
+	took = time.Since(c.began)
+	return took, (idleSeconds() - c.idle) / took.Seconds()
+}
+
+// idleSeconds returns for how long the machine's CPUs have been idle on average, or NaN if that is unknown.
+func idleSeconds() float64 {
+	each, err := cpu.Times(true)
+	if err != nil {
+		return math.NaN()
+	}
+	sum := 0.0
+	for _, t := range each {
+		sum += t.Idle + t.Iowait
+	}
+	return sum / float64(len(each))
 }
