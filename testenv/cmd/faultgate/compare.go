@@ -124,8 +124,9 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	sc := &comparison.Scope{Options: comparison.Options{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
-		List: func(preferred []string) (results.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
-		Note: func(text string) { at.note(c, text) },
+		List:     func(preferred []string) (results.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
+		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
+		Note:     func(text string) { at.note(c, text) },
 	}}
 	for _, b := range shared {
 		p.namedBrokers = append(p.namedBrokers, b.Name)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -15,7 +14,7 @@ import (
 // retractionLimit bounds the wait for the module proxy.
 const retractionLimit = 30 * time.Second
 
-// findKnown sets and prints what is known about the upgrade, which takes no build.
+// findKnown sets and announces what is known about the upgrade, which takes no build.
 func (sc *Scope) findKnown(ctx context.Context) error {
 	if len(sc.changed)+len(sc.Brokers) == 0 {
 		return nil
@@ -40,7 +39,9 @@ func (sc *Scope) findKnown(ctx context.Context) error {
 			sc.addKnownBugs(db.Broker(u.Broker), u.From, u.To)
 		}
 	}
-	_, _ = fmt.Fprint(sc.Suite.Stderr, render.KnownText(sc.Known))
+	if sc.Announce != nil {
+		sc.Announce(sc.Known)
+	}
 	return nil
 }
 

@@ -34,6 +34,8 @@ type Options struct {
 	// List returns the selected cases, preferably those of some clients. SelectsCases says that a pattern selects them.
 	List         func(preferred []string) (results.Catalogue, error)
 	SelectsCases bool
+	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.
+	Announce func(gate.Known)
 	// Note is that of the [Plan].
 	Note func(string)
 }
