@@ -3,6 +3,7 @@ package results
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,78 +12,91 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Account adds a cell with the verdict environment for each test of these cases that ran less often
-// than it should have: nothing that was asked for is left out. Where the name of a subtest changes
-// from run to run, as many as were listed are enough. With a broker of its own choice (chosen) a
-// test has one subtest instead of one for each version, so any subtest of it is enough.
-func (r *Report) Account(c Catalogue, runs int, chosen bool) {
-	for _, e := range c {
+// AddMissingTests adds a cell with the verdict environment for each listed test that has fewer than runs results, so that
+// a report never silently omits a test that was selected.
+//
+// brokerChosen means that the run named a broker version. A test that was listed with one subtest for each version then
+// has only one subtest.
+func (r *Report) AddMissingTests(listed Catalogue, runs int, brokerChosen bool) {
+	for _, e := range listed {
 		if e.IsSweep() && slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.SweepCase() == e.Case }) {
 			continue // Trials that are selected by name need no fault-free run.
 		}
-		if chosen {
-			e.Tests = r.ran(e)
+		counts := r.countRuns(e.Case, runs)
+		if brokerChosen {
+			e.Tests = testsOnOneBroker(e.Tests, counts)
 		}
-		seen := map[string]int{}
-		for _, cell := range r.Cells {
-			if cell.Case == e.Case {
-				seen[cell.Test]++
-				if cell.crashed {
-					seen[cell.Test] = runs // It is not run again.
-				}
-			}
-		}
-		missing := len(e.Tests) - len(seen)
-		for _, name := range e.Tests {
-			switch n := seen[name]; {
-			case n == 0 && missing > 0:
-				missing--
-				r.Cells = append(r.Cells, e.without(name, r.whyMissing(e.Package, name)))
-			case n > 0 && n < runs:
-				r.Cells = append(r.Cells, e.without(name, fmt.Sprintf("the test ran %d times instead of %d", n, runs)))
-			}
-		}
+		r.Cells = append(r.Cells, r.missingCells(e, counts, runs)...)
 	}
 	slices.SortStableFunc(r.Cells, func(a, b Cell) int { return cmp.Compare(a.Case, b.Case) })
 }
 
-// AccountTrials adds a cell with the verdict environment for each named trial that a sweep did not report.
-func (r *Report) AccountTrials(c Catalogue, selectors []string) {
-	for _, e := range c.Sweeps() {
-		for _, trial := range selectors {
-			name, parent := e.Case+"/"+trial, path.Dir(e.Tests[0])
-			if !sweep.IsPattern(trial) && !slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.Case == name }) {
-				cell := e.without(parent+"/"+trial, r.whyMissing(e.Package, parent))
-				cell.Case, cell.Kind = name, evidence.TrialCase
-				r.Cells = append(r.Cells, cell)
-			}
+// countRuns returns how often each test of a case ran. A test that crashed its process is not repeated, so it counts as
+// having all its runs.
+func (r *Report) countRuns(name string, runs int) map[string]int {
+	counts := map[string]int{}
+	for _, cell := range r.Cells {
+		switch {
+		case cell.Case != name:
+		case cell.crashed:
+			counts[cell.Test] = runs
+		default:
+			counts[cell.Test]++
 		}
 	}
+	return counts
 }
 
-// ran returns the case's tests of the report, and those listed of which there is no subtest.
-func (r *Report) ran(e Entry) []string {
-	top := func(test string) string {
+// testsOnOneBroker returns the tests that ran, and the listed tests whose top-level test has no result at all.
+func testsOnOneBroker(listed []string, counts map[string]int) []string {
+	topLevel := func(test string) string {
 		name, _, _ := strings.Cut(test, "/")
 		return name
 	}
-	var all []string
-	for _, cell := range r.Cells {
-		if cell.Case == e.Case {
-			all = append(all, cell.Test)
+	tests := slices.Collect(maps.Keys(counts))
+	for _, name := range listed {
+		if !slices.ContainsFunc(tests, func(test string) bool { return topLevel(test) == topLevel(name) }) {
+			tests = append(tests, name)
 		}
 	}
-	for _, name := range e.Tests {
-		if !slices.ContainsFunc(all, func(test string) bool { return top(test) == top(name) }) {
-			all = append(all, name)
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(tests)
+	return tests
 }
 
-// without returns the cell of a test that has no verdict.
-func (e Entry) without(test, reason string) Cell {
+// missingCells returns a cell for each test of a case that has too few runs. The name of a subtest may change from run to
+// run, so listed names are missing only as far as fewer tests ran than were listed.
+func (r *Report) missingCells(e Entry, counts map[string]int, runs int) (cells []Cell) {
+	missing := len(e.Tests) - len(counts)
+	for _, test := range e.Tests {
+		switch n := counts[test]; {
+		case n == 0 && missing > 0:
+			missing--
+			cells = append(cells, e.cellWithoutVerdict(test, r.whyMissing(e.Package, test)))
+		case n > 0 && n < runs:
+			cells = append(cells, e.cellWithoutVerdict(test, fmt.Sprintf("the test ran %d times instead of %d", n, runs)))
+		}
+	}
+	return cells
+}
+
+// AddMissingTrials adds a cell with the verdict environment for each trial that was selected by name and has no result.
+func (r *Report) AddMissingTrials(listed Catalogue, selectors []string) {
+	for _, e := range listed.Sweeps() {
+		for _, trial := range selectors {
+			name := e.Case + "/" + trial
+			if sweep.IsPattern(trial) || slices.ContainsFunc(r.Cells, func(cell Cell) bool { return cell.Case == name }) {
+				continue
+			}
+			parent := path.Dir(e.Tests[0])
+			cell := e.cellWithoutVerdict(parent+"/"+trial, r.whyMissing(e.Package, parent))
+			cell.Case, cell.Kind = name, evidence.TrialCase
+			r.Cells = append(r.Cells, cell)
+		}
+	}
+}
+
+// cellWithoutVerdict returns the cell for a test of the case that has no result.
+func (e Entry) cellWithoutVerdict(test, reason string) Cell {
 	return Cell{
 		Case: e.Case, Claim: e.Claim, Issue: e.Issue, Package: e.Package, Test: test, Client: e.Client, Broker: e.Broker,
 		Kind: e.Kind, ClaimID: e.ClaimID, Subject: e.Subject,
@@ -91,30 +105,32 @@ func (e Entry) without(test, reason string) Cell {
 	}
 }
 
-// Expect notes each case that the tests named and the catalogue lacks: elsewhere it would be left
-// out without a word.
-func (r *Report) Expect(c Catalogue) {
-	if len(c) == 0 {
-		return // nobody listed them
+// RequireListed adds a failure of the environment for each case that ran although the listing lacks it. Commands select
+// their cases from the listing, so they would silently omit such a case. An empty catalogue means that there was no listing.
+func (r *Report) RequireListed(listed Catalogue) {
+	if len(listed) == 0 {
+		return
 	}
-	seen := map[string]bool{}
+	reported := map[string]bool{}
 	for _, cell := range r.Cells {
-		if !c.Named(cell.SweepCase()) && !seen[cell.Case] {
-			seen[cell.Case] = true
-			r.Environment = append(r.Environment, Failure{cell.Package, cell.Test, fmt.Sprintf("the case %s was not named when the cases were listed: let its test name it in any case", cell.Case)})
+		if listed.Named(cell.SweepCase()) || reported[cell.Case] {
+			continue
 		}
+		reported[cell.Case] = true
+		text := fmt.Sprintf("the case %s was not named when the cases were listed; its test must name it in every run", cell.Case)
+		r.Environment = append(r.Environment, Failure{cell.Package, cell.Test, text})
 	}
 }
 
-// whyMissing says why a test named no case, as far as the report shows.
+// whyMissing returns the reason why a test has no cell: its own failure, that of its package, or an interrupt.
 func (r *Report) whyMissing(pkg, test string) string {
-	all := slices.Concat(r.Environment, r.Failures, r.unlisted)
-	for _, f := range all {
+	failures := slices.Concat(r.Environment, r.Failures, r.unlisted)
+	for _, f := range failures {
 		if f.Package == pkg && f.Test == test {
 			return "the test ended before it named its case: " + FirstLine(f.Output)
 		}
 	}
-	for _, f := range all {
+	for _, f := range failures {
 		if f.Package == pkg && f.Test == "" {
 			return "the test did not run: " + FirstLine(f.Output)
 		}
@@ -125,10 +141,10 @@ func (r *Report) whyMissing(pkg, test string) string {
 	return "the test named no case, though it did when the cases were listed"
 }
 
-// FirstLine returns the first line that says something: the go command puts a line with the
-// package, "# example.com/orders", before the errors of its compiler.
-func FirstLine(text string) string {
-	for line := range strings.Lines(text) {
+// FirstLine returns the first line of a failure's output. It skips empty lines, and the heading that the go command prints
+// before a compiler's errors, such as "# example.com/orders".
+func FirstLine(output string) string {
+	for line := range strings.Lines(output) {
 		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "# ") {
 			return line
 		}

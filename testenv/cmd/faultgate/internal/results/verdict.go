@@ -183,7 +183,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	switch cell.Verdict {
 	case evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun:
 	case "":
-		c.without(&cell, t)
+		c.inferVerdict(&cell, t)
 	default:
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
 		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
@@ -231,8 +231,8 @@ func assertion(output []string) string {
 	return strings.TrimSpace(strings.Join(own, "\n"))
 }
 
-// without gives a verdict to a case that recorded none.
-func (c *Collector) without(cell *Cell, t *test) {
+// inferVerdict gives a verdict to a case that recorded none.
+func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	cell.ReasonKind = evidence.NoVerdict
 	switch {
 	case t.result == skipped:

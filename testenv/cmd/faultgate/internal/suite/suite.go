@@ -205,9 +205,9 @@ func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 	s.announce(set)
 	report, err := s.run(ctx, set)
 	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
-		report.AccountTrials(s.only, s.sweep.Trials)
-		report.Account(s.only, s.Runs(), len(set.Brokers) > 0)
-		report.Expect(s.listed)
+		report.AddMissingTrials(s.only, s.sweep.Trials)
+		report.AddMissingTests(s.only, s.Runs(), len(set.Brokers) > 0)
+		report.RequireListed(s.listed)
 	}
 	if report == nil {
 		report = results.NewReport()
