@@ -21,5 +21,5 @@ func TestCompareJudgesOnTheBrokerThatIsNamed(t *testing.T) {
 	out, _ = says(t, results.ExitFailed, append(downgrade, "-broker", "kafka=4.4.0")...)
 	require.Contains(t, out, "1 regressed")
 	_, words := says(t, exitUsage, append(downgrade, "-broker", "kafka=3.9.2,4.4.0")...)
-	require.Contains(t, words, "--broker: a comparison takes one version of each broker; run it once for each of several")
+	require.Contains(t, words, "--broker: a comparison takes one version of each broker; run one comparison for each version")
 }

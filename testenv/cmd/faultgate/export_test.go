@@ -57,7 +57,7 @@ func TestExportRejectsWhatItCannotWrite(t *testing.T) {
 		"has no failure":       {passed},
 		"these 2 failures":     {failed},
 		"matches none":         {"-case", "other", failed},
-		"no release":           {writeFailures(t, evidence.NotRecovered, "v1.22.3\nreplace x => /y")},
+		"not a release":        {writeFailures(t, evidence.NotRecovered, "v1.22.3\nreplace x => /y")},
 	} {
 		_, stderr := says(t, exitUsage, append([]string{"export"}, args...)...)
 		assert.Contains(t, stderr, want)

@@ -72,15 +72,15 @@ func TestWrongCommandLineIsRefusedBeforeTheCasesAreListed(t *testing.T) {
 		{[]string{"controls", "-artifacts", "go.mod"}, "--artifacts: mkdir go.mod"},
 		{[]string{"controls", "--", "-run=TestCase"}, "-run behind -- does not go with controls"},
 		{append(bisect, "-good", "v1.0.0", "-bad", "v1.1.0", "--", "-run=TestCase"), "-run behind -- does not go with bisect"},
-		{[]string{"run", "-case", "one", "--", "-timeout=soon"}, `the flags of go test behind --: invalid value "soon" for flag -timeout: parse error; go help testflag`},
+		{[]string{"run", "-case", "one", "--", "-timeout=soon"}, `the flags of go test after --: invalid value "soon" for flag -timeout: parse error; go help testflag`},
 		{[]string{"list", "-case", "("}, `--case "(": error parsing regexp`},
 		{[]string{"run", "-case", "("}, `--case "(": error parsing regexp`},
 		{[]string{"run", "-packages", "-x"}, `--packages "-x": that is a flag and no package`},
 		{[]string{"run", "-packages", "./orders"}, `--packages "./orders": there are no Go files in that directory`},
 		{[]string{"run", "-packages", "./nowhere"}, `--packages "./nowhere": there is no such directory in `},
 		{[]string{"list", "-packages", "./nowhere/..."}, `--packages "./nowhere/...": there is no such directory in `},
-		{[]string{"run", "--", "-run", "("}, `-run "(" behind --: error parsing regexp`},
-		{[]string{"list", "--", "-skip=(", "-v"}, `-skip "(" behind --: error parsing regexp`},
+		{[]string{"run", "--", "-run", "("}, `-run "(" after --: error parsing regexp`},
+		{[]string{"list", "--", "-skip=(", "-v"}, `-skip "(" after --: error parsing regexp`},
 	} {
 		var out, words bytes.Buffer
 		assert.Equal(t, exitUsage, Main(tt.args, &out, &words), tt.args)
@@ -116,7 +116,7 @@ func TestFlagThatTheTestsDoNotHaveIsAWrongCommandLine(t *testing.T) {
 		{"bisect", "-case", "one", "-client", clientModule, "-good", "v1.2.0", "-bad", "v1.1.0"},
 	} {
 		out, words := says(t, exitUsage, append(args, "--", "-nonsense")...)
-		assert.Contains(t, words, "faultgate: the flags of go test behind --: flag provided but not defined: -nonsense;", args)
+		assert.Contains(t, words, "faultgate: the flags of go test after --: flag provided but not defined: -nonsense;", args)
 		assert.Empty(t, out, args)
 	}
 	// Where the tests of another package have it and ran, the report is printed.
@@ -138,7 +138,7 @@ func TestPackageBehindTheDashesIsRefusedBeforeAnythingRuns(t *testing.T) {
 		{"./other"}, {"-v", "./other"}, {"-run", "TestCase", "./other"}, {"-count", "2", "-unknown=1", "./other", "-v"}, {"-unknown", "value", "./other"},
 	} {
 		_, words := says(t, exitUsage, append([]string{"run", "--"}, flags...)...)
-		assert.Contains(t, words, `faultgate: "./other" behind -- is neither a flag of go test nor the value of one; packages go into --packages`, flags)
+		assert.Contains(t, words, `faultgate: "./other" after -- is neither a flag of go test nor the value of one; pass packages with --packages`, flags)
 		assert.NoFileExists(t, ran, flags)
 	}
 	s := suite.Suite{Stderr: io.Discard}

@@ -127,6 +127,6 @@ func TestReleaseThatLacksAPackageIsNotRunAsANewerOne(t *testing.T) {
 
 	var out, progress bytes.Buffer
 	require.Equal(t, results.ExitEnvironment, Main([]string{"run", "-client", clientModule + "=v1.0.0"}, &out, &progress), out.String())
-	assert.Contains(t, progress.String()+out.String(), "v1.0.0 was asked for, but v1.1.0 is what the go command took")
+	assert.Contains(t, progress.String()+out.String(), "v1.0.0 was requested, but the go command selected v1.1.0")
 	assert.NotContains(t, out.String(), "recovered")
 }

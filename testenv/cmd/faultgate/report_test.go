@@ -78,7 +78,7 @@ func TestGoModThatDoesNotParseIsTheEnvironmentsFault(t *testing.T) {
 	require.NoError(t, os.WriteFile("go.mod", []byte("modul x\n"), 0o600))
 	out, words := says(t, results.ExitEnvironment, "run")
 	require.Contains(t, words, "go.mod:1")
-	require.Contains(t, out, "go test failed before it came to a package")
+	require.Contains(t, out, "go test failed before it tested any package")
 }
 
 func TestMarkdownPageOfARecordedRunSaysWhichClientSurvivesWhat(t *testing.T) {

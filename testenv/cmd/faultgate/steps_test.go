@@ -174,7 +174,7 @@ func TestFlagsOfGoTestCannotHideARegression(t *testing.T) {
 	cases(t)
 	compare := []string{"compare", "-base", "go.mod", "-head", "old.mod"}
 	out, _ := says(t, results.ExitEnvironment, append(compare, "--", "-modfile=go.mod")...)
-	require.Contains(t, out, "not with v1.1.0, which was asked for")
+	require.Contains(t, out, "not with the requested v1.1.0")
 	t.Setenv("GOFLAGS", "-modcacherw -run=None -skip=TestCase")
 	says(t, results.ExitFailed, compare...)
 	_, words := says(t, exitUsage, append(compare, "-markdown", "go.mod")...)

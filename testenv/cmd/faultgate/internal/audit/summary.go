@@ -108,7 +108,7 @@ func (c *Client) notes() (notes []string) {
 	case c.Coverage == Newer:
 		notes = append(notes, fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
 	case c.isBroker() && !slices.Contains(c.product.Tested(), c.Version):
-		notes = append(notes, "not tested, and not checked to be a release; tested are "+strings.Join(c.product.Tested(), ", "))
+		notes = append(notes, "not tested, and not known to be a release; the tested versions are "+strings.Join(c.product.Tested(), ", "))
 	}
 	if !c.product.CompilesWith(c.Version) {
 		notes = append(notes, "not all cases compile with this version, so some bugs have no command that reproduces them")

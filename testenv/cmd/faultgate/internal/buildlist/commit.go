@@ -130,10 +130,10 @@ func find(all map[string]entry, rel string) (at string, e entry) {
 func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]byte, error) {
 	dir := filepath.Join(c.top, filepath.FromSlash(at))
 	if top, err := git(ctx, dir, "rev-parse", "--show-toplevel"); err != nil || top != dir {
-		return nil, fmt.Errorf("read %s: the submodule %s is not checked out; git submodule update --init does so", path, at)
+		return nil, fmt.Errorf("read %s: the submodule %s is not checked out; run git submodule update --init", path, at)
 	}
 	if _, err := commitOf(ctx, dir, hash); err != nil {
-		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; git -C %s fetch origin %s gets it", path, at, hash, at, hash)
+		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; run git -C %s fetch origin %s", path, at, hash, at, hash)
 	}
 	sub, err := openCommit(ctx, dir, hash)
 	if err != nil {

@@ -70,7 +70,7 @@ func (c *Checkout) resolve(ctx context.Context, revision string) (string, error)
 			continue
 		}
 		if notFetched != nil {
-			c.warn(fmt.Errorf("%s is taken as the checkout has it: %w", branch, notFetched))
+			c.warn(fmt.Errorf("using the checkout's copy of %s: %w", branch, notFetched))
 		}
 		return c.branchPoint(ctx, tip)
 	}

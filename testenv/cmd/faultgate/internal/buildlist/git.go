@@ -43,7 +43,7 @@ func isBranch(ctx context.Context, dir, revision string) (bool, error) {
 		return false, err
 	}
 	if all := strings.Fields(refs); len(all) > 1 {
-		return false, fmt.Errorf("%s can be %s; name one of them", revision, strings.Join(all, " or "))
+		return false, fmt.Errorf("%s is ambiguous; name %s", revision, strings.Join(all, " or "))
 	}
 	ref, err := git(ctx, dir, "rev-parse", "--verify", "--symbolic-full-name", "--end-of-options", revision)
 	return strings.HasPrefix(ref, "refs/heads/") || strings.HasPrefix(ref, "refs/remotes/"), err
@@ -92,12 +92,12 @@ func notFetched(ctx context.Context, dir, revision string) string {
 		return ": " + err.Error()
 	}
 	if there := ofRemotes(ctx, dir, revision); there != "" {
-		return "; there is " + there
+		return "; did you mean " + there + "?"
 	}
 	remotes, _ := git(ctx, dir, "remote")
 	remote, branch, _ := strings.Cut(revision, "/")
 	if branch != "" && slices.Contains(strings.Fields(remotes), remote) {
-		return fmt.Sprintf("; a branch that was not fetched comes with git fetch %s %s:refs/remotes/%s, or with fetch-depth: 0 for actions/checkout", remote, branch, revision)
+		return fmt.Sprintf("; to fetch the branch, run git fetch %s %s:refs/remotes/%s, or set fetch-depth: 0 for actions/checkout", remote, branch, revision)
 	}
 	if shallow, _ := git(ctx, dir, "rev-parse", "--is-shallow-repository"); shallow == "true" {
 		return "; this clone is shallow: " + fetchAll

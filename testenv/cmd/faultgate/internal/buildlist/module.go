@@ -141,11 +141,11 @@ func isPath(name string) bool {
 // find decides whether the name is a file or a revision.
 func (m *Module) find(ctx context.Context, place string) error {
 	if strings.TrimSpace(m.Name) == "" {
-		return errors.New("it is empty; was a variable without a value meant to name the go.mod or the git revision?")
+		return errors.New("the value is empty, perhaps because a shell variable is unset; name a go.mod or a git revision")
 	}
 	file, is := fileOf(m.Name)
 	if strings.HasSuffix(m.Name, "/") && !is {
-		return fmt.Errorf("%q names no branch; was a variable without a value meant to do so?", m.Name)
+		return fmt.Errorf("%q names no branch, perhaps because a shell variable is unset", m.Name)
 	}
 	var err error
 	if !isPath(m.Name) {
@@ -202,7 +202,7 @@ func (m *Module) read(ctx context.Context) error {
 		return fmt.Errorf("%s has no go.mod: %w", m.Name, err)
 	}
 	if conflict.Match(m.text) {
-		return fmt.Errorf("read %s: it has the marks of a merge conflict; resolve that first", m.Name)
+		return fmt.Errorf("read %s: it has the markers of a merge conflict; resolve the conflict first", m.Name)
 	}
 	// Lax, because a newer go command may support more directives.
 	m.gomod, err = modfile.ParseLax(m.Name, m.text, nil)
@@ -213,7 +213,7 @@ func (m *Module) read(ctx context.Context) error {
 		return fmt.Errorf("read %s: %w", m.Name, err)
 	}
 	if m.gomod.Module == nil {
-		return fmt.Errorf("read %s: it names no module, so it is no go.mod", m.Name)
+		return fmt.Errorf("read %s: it has no module directive, so it is not a go.mod", m.Name)
 	}
 	if m.work, err = workspace.Of(filepath.Dir(m.file), m.readFile(ctx)); err != nil {
 		return unresolved("find the workspace of %s: %w", m.Name, err)
@@ -239,7 +239,7 @@ func (m *Module) checkApart(other *Module) error {
 	if work == "" || !apart {
 		return nil
 	}
-	return unresolved("%s is apart from the workspace %s, whose other modules choose versions as well; "+
+	return unresolved("%s is outside the workspace %s, whose other modules also select versions; "+
 		"name a git revision in its place, or set GOWORK=off to compare without the workspace", m.Name, work)
 }
 

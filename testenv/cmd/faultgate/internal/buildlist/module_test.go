@@ -49,7 +49,7 @@ func TestBranchAndTagOfOneNameAreNotTakenForEachOther(t *testing.T) {
 	r := newRepository(t)
 	r.commit(map[string]string{"go.mod": gomod("svc", "v1.0.0")})
 	r.git("tag", "main")
-	require.ErrorContains(t, refusal(t.Context(), "main", "go.mod"), "--base: main can be refs/heads/main or refs/tags/main; name one of them")
+	require.ErrorContains(t, refusal(t.Context(), "main", "go.mod"), "--base: main is ambiguous; name refs/heads/main or refs/tags/main")
 	require.NoError(t, refusal(t.Context(), "refs/heads/main", "go.mod"))
 
 	// A tag or a branch with the name of a remote's branch would hide it.
@@ -65,10 +65,10 @@ func TestNameThatMeansNothingIsRefusedWithWhatHelps(t *testing.T) {
 	r.git("remote", "add", "origin", "none")
 	r.git("update-ref", "refs/remotes/origin/dev", "main")
 	for base, want := range map[string]string{
-		"": "--base: it is empty", " ": "--base: it is empty",
-		"origin/":          `--base: "origin/" names no branch; was a variable without a value meant to do so?`,
-		"origin/main":      "git fetch origin main:refs/remotes/origin/main, or with fetch-depth: 0 for actions/checkout",
-		"dev":              "there is origin/dev",
+		"": "--base: the value is empty", " ": "--base: the value is empty",
+		"origin/":          `--base: "origin/" names no branch, perhaps because a shell variable is unset`,
+		"origin/main":      "git fetch origin main:refs/remotes/origin/main, or set fetch-depth: 0 for actions/checkout",
+		"dev":              "did you mean origin/dev?",
 		"none.mod":         `"none.mod" is neither a file nor a git revision`,
 		"docs":             `the directory "docs" has no go.mod`,
 		"./main":           `"./main" is neither a file nor a git revision`,
@@ -175,7 +175,7 @@ func TestModuleIsFoundWhereItWasBefore(t *testing.T) {
 func TestMergeConflictIsNamed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	put(t, ".", map[string]string{"go.mod": gomod("svc", "v1.0.0"), "new.mod": "module example.com/svc\n\n<<<<<<< HEAD\nrequire " + client + " v1.0.0\n=======\nrequire " + client + " v1.1.0\n>>>>>>> bump\n"})
-	require.ErrorContains(t, refusal(t.Context(), "go.mod", "new.mod"), "read new.mod: it has the marks of a merge conflict")
+	require.ErrorContains(t, refusal(t.Context(), "go.mod", "new.mod"), "read new.mod: it has the markers of a merge conflict")
 }
 
 func TestReasonOfGitIsTold(t *testing.T) {

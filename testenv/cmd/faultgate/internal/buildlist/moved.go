@@ -34,5 +34,5 @@ func (m *Module) follow(ctx context.Context, head *Module) error {
 		m.Moved = path.Dir(found[0])
 		return m.read(ctx)
 	}
-	return fmt.Errorf("%s has several modules %s, and none of them is where it is now: %s", m.Name, head.Path(), strings.Join(found, ", "))
+	return fmt.Errorf("%s has several modules named %s, and none is in the module's current directory: %s", m.Name, head.Path(), strings.Join(found, ", "))
 }

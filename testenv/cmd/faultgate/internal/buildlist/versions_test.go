@@ -118,7 +118,7 @@ func TestDirectoryInASubmoduleIsThatOfItsCommit(t *testing.T) {
 	b, _, err := Open(t.Context(), "main", "svc/go.mod")
 	require.NoError(t, err)
 	_, err = b.Versions(t.Context(), []string{client})
-	require.ErrorContains(t, err, "the submodule lib is not checked out; git submodule update --init")
+	require.ErrorContains(t, err, "the submodule lib is not checked out; run git submodule update --init")
 }
 
 func TestCopyOfAGoModIsComparedWhereItTellsTheVersion(t *testing.T) {
@@ -154,7 +154,7 @@ func TestCopyOfAGoModIsNotComparedWithAWorkspace(t *testing.T) {
 			}
 			err := refusal(t.Context(), pair[0], pair[1])
 			require.ErrorAs(t, err, &cause, pair)
-			require.ErrorContains(t, err, base+" is apart from the workspace "+filepath.Join(r.dir, "go.work"))
+			require.ErrorContains(t, err, base+" is outside the workspace "+filepath.Join(r.dir, "go.work"))
 		}
 	}
 	t.Setenv("GOWORK", "off")

@@ -27,7 +27,7 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 		builtin := library.All[slices.IndexFunc(library.All, func(l library.Library) bool { return l.Broker == u.Broker && l.Package == "" })].Module
 		if len(used) == 0 {
 			used = []string{builtin}
-			sc.Note(fmt.Sprintf("no client of %s that has cases was found in a go.mod, so brokerfault's version of %s is tested", u.Broker, builtin))
+			sc.Note(fmt.Sprintf("no go.mod has a supported client of %s, so brokerfault's version of %s is tested", u.Broker, builtin))
 		}
 		sc.brokerClients = append(sc.brokerClients, used...)
 		libraries = append(append(libraries, used...), builtin)

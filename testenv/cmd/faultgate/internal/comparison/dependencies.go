@@ -164,7 +164,7 @@ func (sc *Scope) keepBuildableImports(ctx context.Context, headFiles *buildlist.
 	if sc.compile(ctx, sc.imports, baseFiles, headFiles) == nil {
 		return nil
 	}
-	_, _ = fmt.Fprintln(sc.Suite.Stderr, "that has failed, so add those modules one at a time")
+	_, _ = fmt.Fprintln(sc.Suite.Stderr, "the tests do not compile, so try those modules one at a time")
 	var kept []importChange
 	for _, ch := range sc.imports {
 		if err := sc.compile(ctx, append(slices.Clone(kept), ch), baseFiles, headFiles); err == nil {

@@ -81,7 +81,7 @@ func (m *machine) judgeGo(r *Report) {
 
 // judgeRuntime reports where brokers would run, and why.
 func (m *machine) judgeRuntime(r *Report) {
-	const remedy = "make the engine usable as its row says, or install Java 17 or newer and Maven (Debian: openjdk-17-jre-headless, maven)"
+	const remedy = "fix the container engine as its row describes, or install Java 17 or newer and Maven (Debian: openjdk-17-jre-headless, maven)"
 	set := m.settings.Runtime
 	if set != auto.Auto {
 		r.Runtime = set
@@ -102,7 +102,7 @@ func (m *machine) ofAuto() string {
 	chosen, err := m.choose()
 	switch {
 	case err != nil:
-		return "auto finds nowhere to run a broker: no engine, and no Java 17"
+		return "auto cannot run a broker: there is no container engine, and no Java 17"
 	case chosen == auto.Container:
 		return "auto uses containers: an engine responds"
 	case m.noEngine == nil:
@@ -195,7 +195,7 @@ func (m *machine) judgeImages(r *Report) {
 	base := m.settings.BaseImage
 	status, finding := OK, base+" is there"
 	if !m.engine.Base {
-		status, finding = Warn, base+" is not there; the first run pulls it"
+		status, finding = Warn, base+" is missing; the first run pulls it"
 	}
 	r.add("base image", status, finding, "")
 	built := "no broker image is built yet"

@@ -68,7 +68,7 @@ func judgePorts(ctx context.Context, r *Report) {
 		r.add("ports", Missing, err.Error(), "let programs listen on 127.0.0.1 here: a sandbox or a security policy forbids it")
 		return
 	}
-	r.add("ports", OK, "a port of 127.0.0.1 can be held, listened on and connected to", "")
+	r.add("ports", OK, "a program can reserve a port of 127.0.0.1, listen on it and connect to it", "")
 }
 
 func (m *machine) judgeSessions(ctx context.Context, r *Report) {

@@ -27,7 +27,7 @@ type File struct {
 }
 
 // ErrCut is the error of a truncated document.
-var ErrCut = errors.New("it ends in the middle")
+var ErrCut = errors.New("it is truncated")
 
 // find returns each document, and treats the lines between them as text. After a broken document
 // of faultgate it stops, because the rest may belong to that document.

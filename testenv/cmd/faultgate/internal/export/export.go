@@ -158,7 +158,7 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 			"if the library fails without it, export that failure", f.Case)
 	}
 	if module.Check(f.Client, f.ClientVersion) != nil {
-		return nil, fmt.Errorf("%s ran with %q, which is no release that a maintainer can download", f.Case, f.ClientVersion)
+		return nil, fmt.Errorf("%s ran with %q, which is not a release that a maintainer can download", f.Case, f.ClientVersion)
 	}
 	first := evidence.FailedCheck{Reason: f.Reason}
 	if len(f.FailedChecks) > 0 {

@@ -204,7 +204,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	}
 	if b.Interrupted || h.Interrupted {
 		c.interrupted = true
-		c.Other = append(c.Other, results.Failure{Output: "the comparison was interrupted, so this is not all"})
+		c.Other = append(c.Other, results.Failure{Output: "the comparison was interrupted, so the results are incomplete"})
 	}
 	return c
 }

@@ -85,9 +85,9 @@ func (ch Change) Reason() string {
 	case ch.Label() == failingWithoutBase:
 		return fmt.Sprintf("it must pass, because there is nothing to compare it with (%s): %s", ch.Base.Reason, ch.Head.Reason)
 	case ch.Kind == Environment && n.weight() == suspected && n.Head < n.HeadRuns:
-		return "only head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
+		return "only the head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
 	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():
-		return fmt.Sprintf("it fails with both, but not in the same wait of the client: %s; and with base: %s", ch.Head.Reason, ch.Base.Reason)
+		return fmt.Sprintf("both sides fail, but in different waits; the head: %s; the base: %s", ch.Head.Reason, ch.Base.Reason)
 	case ch.FailsOnBoth && ch.Head.EndedEarly():
 		return "the remaining checks did not run: " + ch.Head.Reason
 	case ch.Flaky && len(ch.Checks) == 0:
@@ -109,8 +109,8 @@ func (ch Change) Reason() string {
 }
 
 const (
-	nothingPassed = "no case passed with head, so the comparison shows nothing"
-	noFaultMet    = "the client met the fault of no case, so its recovery was not tested"
+	nothingPassed = "no case passed on the head, so the comparison shows nothing"
+	noFaultMet    = "the client missed the fault in every case, so its recovery was not tested"
 )
 
 // Closing counts the changes and names the untested clients and packages, in a line.
@@ -154,7 +154,7 @@ func (c *Comparison) Closing() string {
 		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.Holds() || ch.Head.Holds()) }) {
-		parts = append(parts, "one version failed before any fault, where the other recovers: to see whether it works with this broker, compare that case again with -- -count=3")
+		parts = append(parts, "one version failed before any fault, and the other recovered: to see whether it works with this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")
 }

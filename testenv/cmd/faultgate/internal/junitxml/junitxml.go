@@ -64,7 +64,7 @@ func suites(r *results.Report) *junit.Testsuites {
 	others := beside(r.Failures, r.Environment)
 	if r.Interrupted {
 		t := other(results.Failure{})
-		t.Error = &junit.Result{Message: "the run was interrupted, so this is not all"}
+		t.Error = &junit.Result{Message: "the run was interrupted, so the results are incomplete"}
 		others.AddTestcase(t)
 	}
 	return together(total, append(all, others)...)

@@ -26,7 +26,7 @@ func Target(path string) (string, error) {
 		}
 		path = next
 	}
-	return "", fmt.Errorf("open %s: it is a circle of symbolic links", path)
+	return "", fmt.Errorf("open %s: its symbolic links form a loop", path)
 }
 
 // Check returns an error if the file cannot be written, and does not change it. It does not open

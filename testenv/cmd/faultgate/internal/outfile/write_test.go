@@ -67,7 +67,7 @@ func TestPermissionsAndSymbolicLinksStay(t *testing.T) {
 
 	circle := filepath.Join(dir, "circle")
 	require.NoError(t, os.Symlink("circle", circle))
-	require.ErrorContains(t, Check(circle), "circle of symbolic links")
+	require.ErrorContains(t, Check(circle), "symbolic links form a loop")
 }
 
 func TestCheckLeavesNothingBehind(t *testing.T) {

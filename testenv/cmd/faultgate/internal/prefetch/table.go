@@ -29,9 +29,9 @@ func (r Result) Text() string {
 		took := (time.Duration(i.TookMS) * time.Millisecond).Round(100 * time.Millisecond)
 		t.Rows = append(t.Rows, []string{state, i.What, i.Of, size, took.String(), i.Where})
 	}
-	end := fmt.Sprintf("%d of %d are there; the brokers take %d MB", there, len(r.Items), bytes/mega)
+	end := fmt.Sprintf("%d of %d are ready; the brokers take %d MB", there, len(r.Items), bytes/mega)
 	if r.Interrupted {
-		end += "; interrupted, so this is not all"
+		end += "; interrupted, so the list is incomplete"
 	}
 	return t.Text() + errors + end + "\n"
 }

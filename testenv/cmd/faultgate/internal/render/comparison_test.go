@@ -37,7 +37,7 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 		require.Contains(t, text, "orders/one: environment: the test did not end\n")
 		require.NotContains(t, text, "silent")
 		require.NotContains(t, text, "no verdict:", "the interrupt is of no single test")
-		require.Contains(t, text, "the comparison was interrupted, so this is not all")
+		require.Contains(t, text, "the comparison was interrupted, so the results are incomplete")
 	}
 }
 

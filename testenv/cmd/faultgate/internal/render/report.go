@@ -131,7 +131,7 @@ func summary(r *results.Report) string {
 		s += fmt.Sprintf("; %d other failures", n)
 	}
 	if r.Interrupted {
-		s += "; interrupted, so this is not all"
+		s += "; interrupted, so the results are incomplete"
 	}
 	return s
 }

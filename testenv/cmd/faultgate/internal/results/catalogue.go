@@ -62,7 +62,7 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 			}
 		}
 		if e.Package != cell.Package {
-			return nil, fmt.Errorf("the case %s is in %s and in %s: a name stands for one", cell.Case, e.Package, cell.Package)
+			return nil, fmt.Errorf("the case %s is in %s and in %s: each case needs a unique name", cell.Case, e.Package, cell.Package)
 		}
 		e.Tests = append(e.Tests, cell.Test)
 	}

@@ -9,7 +9,7 @@ import (
 type FlagsRefused string
 
 func (r FlagsRefused) Error() string {
-	return fmt.Sprintf("the flags of go test behind --: %s; go help testflag lists those that there are", string(r))
+	return fmt.Sprintf("the flags of go test after --: %s; go help testflag lists the valid flags", string(r))
 }
 
 // Refused is of type FlagsRefused if a package's tests ended over their flags and none of

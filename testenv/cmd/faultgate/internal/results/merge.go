@@ -73,7 +73,7 @@ func join(sources []source) (*Report, error) {
 		all.Add(r.Report)
 	}
 	if len(errs) > 0 {
-		return nil, fmt.Errorf("%w; give each shard's report of one plan once", errors.Join(errs...))
+		return nil, fmt.Errorf("%w; pass the report of each shard once, all from the same plan", errors.Join(errs...))
 	}
 	all.Environment = append(all.Environment, missingShards(sources)...)
 	slices.SortStableFunc(all.Cells, func(a, b Cell) int {
@@ -88,7 +88,7 @@ func ParseShard(text string) (number, of int, err error) {
 	number, errNumber := strconv.Atoi(first)
 	of, errOf := strconv.Atoi(last)
 	if errNumber != nil || errOf != nil || number < 1 || number > of {
-		return 0, 0, fmt.Errorf("%q is not a shard; a shard is its number and how many there are, such as 2/4", text)
+		return 0, 0, fmt.Errorf("%q is not a shard; want NUMBER/TOTAL, such as 2/4", text)
 	}
 	return number, of, nil
 }

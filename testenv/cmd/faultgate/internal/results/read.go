@@ -50,13 +50,13 @@ func Read(path string) (*Report, error) {
 		return nil, fmt.Errorf("look for reports: %w", err)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("no report is in %s: it takes the .json files that faultgate run -json prints", path)
+		return nil, fmt.Errorf("%s has no report: want .json files with the output of faultgate run -json", path)
 	}
 	return join(all)
 }
 
 // errNoReport is of a file that holds something else.
-var errNoReport = errors.New("give what faultgate run -json has printed")
+var errNoReport = errors.New("pass the output of faultgate run -json")
 
 // readFile reads the reports of a file: several, where their output was appended to it.
 func readFile(path string, q *quota) ([]source, error) {
@@ -68,7 +68,7 @@ func readFile(path string, q *quota) ([]source, error) {
 	var reports []source
 	switch {
 	case errors.Is(err, document.ErrEmpty):
-		err = fmt.Errorf("%w; was the run stopped before it printed? Run it again", err)
+		err = fmt.Errorf("%w, perhaps because the run was stopped early; run it again", err)
 	case err == nil:
 		reports, err = reportsOf(f, q)
 	}
@@ -102,9 +102,9 @@ func reportsOf(f document.File, q *quota) ([]source, error) {
 	for _, d := range f.Documents {
 		switch {
 		case errors.Is(d.Err, document.ErrCut):
-			return nil, fmt.Errorf("%w, after line %d; was the run stopped while it wrote, or the disk full? Copy it again, or run it again", d.Err, d.Line+bytes.Count(bytes.TrimSpace(d.JSON), []byte("\n")))
+			return nil, fmt.Errorf("%w, after line %d, perhaps because the run was stopped or the disk was full; copy the file again, or repeat the run", d.Err, d.Line+bytes.Count(bytes.TrimSpace(d.JSON), []byte("\n")))
 		case d.Err != nil:
-			return nil, fmt.Errorf("%w; copy it again as run has printed it, in UTF-8", d.Err)
+			return nil, fmt.Errorf("%w; save the unchanged output of run as UTF-8", d.Err)
 		case d.Kind == document.Report:
 			r, err := parse(d.JSON, q)
 			if err != nil {
@@ -117,7 +117,7 @@ func reportsOf(f document.File, q *quota) ([]source, error) {
 	}
 	switch {
 	case other != nil && other.Kind != "" && other.Kind != document.Stream && len(reports) > 0:
-		return nil, fmt.Errorf("%s is in it as well, in line %d; put them into separate files", other.Kind, other.Line)
+		return nil, fmt.Errorf("it also has %s, in line %d; put them into separate files", other.Kind, other.Line)
 	case len(reports) > 0:
 		return reports, nil
 	case other == nil:

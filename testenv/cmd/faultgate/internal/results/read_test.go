@@ -49,23 +49,23 @@ func TestWhatIsNoReportIsRefusedWithTheReason(t *testing.T) {
 	require.NoError(t, err)
 	const whole = `{"cells":[{"case":"a","verdict":"recovered"}]}`
 	for text, want := range map[string]string{
-		"":                                    "it is empty; was the run stopped before it printed? Run it again",
+		"":                                    "it is empty, perhaps because the run was stopped early; run it again",
 		" \r\n":                               "it is empty",
-		"case | client":                       "there is no JSON in it; run prints a table without -json; give what faultgate run -json has printed",
-		"[]":                                  "its JSON has no cells; give what",
+		"case | client":                       "there is no JSON in it; run prints a table without -json; pass the output of faultgate run -json",
+		"[]":                                  "its JSON has no cells; pass the output",
 		"null":                                "there is no JSON in it",
 		`{"cells":null}`:                      "its JSON has no cells",
-		string(comparison):                    "it is a comparison of faultgate compare -json; give what",
-		string(catalogue):                     "it is the catalogue of faultgate list -json; give what",
-		string(controls):                      "it is the outcome of faultgate controls -json; give what",
-		`[{"case":"a","date":"x"}]`:           "it is a track record of faultgate controls -record; give what",
-		`{"Action":"start"}`:                  "it is the stream of go test -json; give what",
-		"{":                                   "it ends in the middle, after line 1; was the run stopped",
-		"noise\n{\"cells\":[{":                "it ends in the middle, after line 2",
-		"{\"cells\":[\n{\"case\":\n\n":        "it ends in the middle, after line 2",
-		whole + "\n{\"cells\":[":              "it ends in the middle, after line 2",
+		string(comparison):                    "it is a comparison of faultgate compare -json; pass the output",
+		string(catalogue):                     "it is the catalogue of faultgate list -json; pass the output",
+		string(controls):                      "it is the outcome of faultgate controls -json; pass the output",
+		`[{"case":"a","date":"x"}]`:           "it is a track record of faultgate controls -record; pass the output",
+		`{"Action":"start"}`:                  "it is the stream of go test -json; pass the output",
+		"{":                                   "it is truncated, after line 1, perhaps because the run was stopped",
+		"noise\n{\"cells\":[{":                "it is truncated, after line 2",
+		"{\"cells\":[\n{\"case\":\n\n":        "it is truncated, after line 2",
+		whole + "\n{\"cells\":[":              "it is truncated, after line 2",
 		"{\"cells\":[\nfaultgate: x\n]}":      "line 2: invalid character",
-		whole + string(comparison):            "a comparison of faultgate compare -json is in it as well, in line 1; put them",
+		whole + string(comparison):            "it also has a comparison of faultgate compare -json, in line 1; put them",
 		`{"cells":[{"case":"a"}]}`:            `cell 1, "a", has the verdict ""`,
 		`{"cells":[{"verdict":"x"}]}`:         `cell 1, "", has the verdict "x", which this version does not know`,
 		"{\"cells\":[\n{\"case\":\"\xe4\"}]}": "line 2 is neither UTF-8 nor UTF-16",
@@ -112,7 +112,7 @@ func TestDirectoryOfReportsIsReadAsOne(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, r.Cells, 2)
 	_, err = Read(t.TempDir())
-	require.ErrorContains(t, err, "no report is in")
+	require.ErrorContains(t, err, "has no report")
 }
 
 func TestArtifactsAreFoundWhereTheyWereDownloaded(t *testing.T) {
@@ -148,7 +148,7 @@ func TestShardsWithTheSameCellAreRefused(t *testing.T) {
 	dir := t.TempDir()
 	one, two := write(t, filepath.Join(dir, "1.json"), on("3.9.2")), write(t, filepath.Join(dir, "2.json"), on("3.9.2"))
 	_, err := Merge([]string{one, two})
-	require.EqualError(t, err, one+" and "+two+" both have the cell kafkatxn/one (example.com/kafkatxn TestOne, broker 3.9.2, runtime process); give each shard's report of one plan once")
+	require.EqualError(t, err, one+" and "+two+" both have the cell kafkatxn/one (example.com/kafkatxn TestOne, broker 3.9.2, runtime process); pass the report of each shard once, all from the same plan")
 	_, err = Merge([]string{one, one})
 	require.ErrorContains(t, err, "both have the cell")
 }

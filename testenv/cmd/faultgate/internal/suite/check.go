@@ -35,7 +35,9 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 	}
 	for line := range strings.Lines(text) {
 		if module, words, _ := strings.Cut(line, "\t"); strings.Contains(words, "not a known dependency") {
-			return fmt.Errorf("no case here is about %s, for the tests are built without it; a client is named by its module path, as in github.com/twmb/franz-go=v1.22.3, and those of the cases are in what faultgate list -json prints, with --own if you gave it", module)
+			return fmt.Errorf("no case here is about %s, because the tests do not import it; "+
+				"name a client by its module path, as in github.com/twmb/franz-go=v1.22.3; "+
+				"faultgate list -json prints the clients of the cases, and with --own those of yours", module)
 		}
 	}
 	return nil
@@ -50,7 +52,7 @@ func CheckReleases(good, bad string, among []string) error {
 		}
 	}
 	if semver.Compare(good, bad) == 0 {
-		return fmt.Errorf("--good %s and --bad %s are the same release: what changed is looked for between two", good, bad)
+		return fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
 	}
 	for _, v := range among {
 		if semver.Compare(v, good)*semver.Compare(v, bad) > 0 {
@@ -95,7 +97,7 @@ func checkPattern(flags []string) error {
 			value = flags[i+1]
 		}
 		if _, err := regexp.Compile(value); err != nil {
-			return fmt.Errorf("-%s %q behind --: %w", name, value, err)
+			return fmt.Errorf("-%s %q after --: %w", name, value, err)
 		}
 	}
 	return nil
@@ -117,7 +119,8 @@ func (s *Suite) CheckFlags(ctx context.Context) error {
 		if ends {
 			return checkPattern(s.Flags[:i]) // what follows is the tests' own
 		}
-		return fmt.Errorf("%q behind -- is neither a flag of go test nor the value of one; packages go into --packages, arguments of the tests behind -args", arg)
+		return fmt.Errorf("%q after -- is neither a flag of go test nor the value of one; "+
+			"pass packages with --packages, and arguments of the tests after -args", arg)
 	}
 	return checkPattern(s.Flags)
 }

@@ -19,7 +19,7 @@ import (
 func (s *Suite) Here(ctx context.Context) error {
 	at, err := s.goCommand(ctx, "env", "GOMOD")
 	if err == nil && (at == "" || at == os.DevNull) {
-		err = errors.New("there is no go.mod here or above: --own is about the cases of the module that it is called in")
+		err = errors.New("there is no go.mod here or above: --own runs the cases of the module in the current directory")
 	}
 	return err
 }

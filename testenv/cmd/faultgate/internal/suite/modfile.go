@@ -88,7 +88,8 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if _, err := s.goCommand(ctx, load...); err != nil {
 		return nil, err
 	}
-	if err := s.hasVersions(ctx, copied, required, "is what the go command took, for a package that the tests import and that release does not have: it is too old for the cases"); err != nil {
+	const tooOld = "because the requested release lacks a package that the tests import, and so is too old for the cases"
+	if err := s.hasVersions(ctx, copied, required, tooOld); err != nil {
 		return nil, err
 	}
 	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), inWorkspace("")}, nil
@@ -158,7 +159,7 @@ func (s *Suite) require(ctx context.Context, gomod string, clients []Client) err
 	if _, err := s.goCommand(ctx, get...); err != nil {
 		return err
 	}
-	return s.hasVersions(ctx, gomod, clients, "is what the other modules allow")
+	return s.hasVersions(ctx, gomod, clients, "because of the requirements of other modules")
 }
 
 // hasVersions reports whether a go.mod selects the versions that were asked for.
@@ -169,7 +170,7 @@ func (s *Suite) hasVersions(ctx context.Context, gomod string, clients []Client,
 			return err
 		}
 		if strings.HasPrefix(c.Version, "v") && got != c.Version {
-			return fmt.Errorf("%s %s was asked for, but %s %s", c.Module, c.Version, got, reason)
+			return fmt.Errorf("%s %s was requested, but the go command selected %s %s", c.Module, c.Version, got, reason)
 		}
 	}
 	return nil

@@ -51,10 +51,10 @@ func Sets(clients, brokers []string) ([]Set, error) {
 	for _, given := range clients {
 		module, versions, err := split(given)
 		if err != nil {
-			return nil, fmt.Errorf("--client %q: it takes a module path, = and versions with commas between", given)
+			return nil, fmt.Errorf("--client %q: want MODULE=VERSION[,VERSION...]", given)
 		}
 		if slices.Contains(seen, library.Current(module)) {
-			return nil, fmt.Errorf("--client names %s twice; give its versions with commas between", module)
+			return nil, fmt.Errorf("--client names %s twice; separate its versions with commas", module)
 		}
 		for i, v := range versions {
 			if versions[i], err = parseSource(module, v); err != nil {
@@ -67,10 +67,10 @@ func Sets(clients, brokers []string) ([]Set, error) {
 	for _, given := range brokers {
 		name, versions, err := split(given)
 		if err != nil || !slices.Contains(Brokers, name) {
-			return nil, fmt.Errorf("--broker %q: it takes one of %s, = and versions with commas between", given, strings.Join(Brokers, ", "))
+			return nil, fmt.Errorf("--broker %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", given, strings.Join(Brokers, ", "))
 		}
 		if slices.Contains(seen, name) {
-			return nil, fmt.Errorf("--broker names %s twice; give its versions with commas between", name)
+			return nil, fmt.Errorf("--broker names %s twice; separate its versions with commas", name)
 		}
 		for _, v := range versions {
 			if _, err := settings.Parse([]string{setting(Broker{name, v})}); err != nil {
@@ -177,7 +177,7 @@ func (s Set) verify(cell *results.Cell) {
 			continue
 		}
 		cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
-		cell.Reason = fmt.Sprintf("the test ran with %s %s, not with %s, which was asked for", c.Module, got, c.Version)
+		cell.Reason = fmt.Sprintf("the test ran with %s %s, not with the requested %s", c.Module, got, c.Version)
 	}
 }
 

@@ -310,7 +310,7 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 		})
 	}
 	if err == nil && failed && out.Silent() {
-		err = errors.New("go test failed before it came to a package, for the reason that it gives above")
+		err = errors.New("go test failed before it tested any package; its error is above")
 	}
 	return out.Report(ctx.Err() != nil), err
 }

@@ -34,7 +34,7 @@ var errUnnamed = errors.New("its source has changes that are not committed")
 func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *results.Report {
 	report, at, err := v.find(s, set)
 	if report != nil && err == nil {
-		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are those of %s (--reuse)\n", set, at.Format(time.DateTime))
+		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are from the run at %s (--reuse)\n", set, at.Format(time.DateTime))
 		return report
 	}
 	if report = s.Run(ctx, set); err == nil {

@@ -48,17 +48,17 @@ func recordOf(f document.File) (Record, error) {
 	case d.Err != nil:
 		return nil, fmt.Errorf("%w; restore the file", d.Err)
 	case f.Beside > 0:
-		return nil, fmt.Errorf("line %d is no part of it; take it out, or end the merge that left it", f.Beside)
+		return nil, fmt.Errorf("line %d is not part of the record; remove the line, or finish the merge that left it", f.Beside)
 	case len(f.Documents) > 1:
-		return nil, fmt.Errorf("a second list begins in line %d; make one of them", f.Documents[1].Line)
+		return nil, fmt.Errorf("a second list begins in line %d; merge the two lists", f.Documents[1].Line)
 	}
 	r := Record{}
 	if err := json.Unmarshal(d.JSON, &r); err != nil {
-		return nil, fmt.Errorf("it is no list of sightings: %w", err)
+		return nil, fmt.Errorf("it is not a list of observed failures: %w", err)
 	}
 	for _, s := range r {
 		if _, err := time.Parse(time.DateOnly, s.Date); err != nil || s.Case == "" {
-			return nil, fmt.Errorf("a sighting needs a case and a date like 2026-01-31, but one has %q and %q", s.Case, s.Date)
+			return nil, fmt.Errorf("each entry needs a case and a date like 2026-01-31, but one has %q and %q", s.Case, s.Date)
 		}
 	}
 	return r, nil

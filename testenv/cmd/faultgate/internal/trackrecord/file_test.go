@@ -41,16 +41,16 @@ func TestFileThatIsNoRecordIsNotOverwritten(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "it is empty; restore it, or remove it",
 		"no record":                             "there is no JSON in it",
-		"{}":                                    "it is no list of sightings",
-		`[{"case":"a/b","date":"yesterday"}]`:   "a sighting needs a case and a date like 2026-01-31",
-		`[{"date":"2026-03-01"}]`:               "a sighting needs a case",
-		`[{"sighted":1}]`:                       "a sighting needs a case",
+		"{}":                                    "it is not a list of observed failures",
+		`[{"case":"a/b","date":"yesterday"}]`:   "each entry needs a case and a date like 2026-01-31",
+		`[{"date":"2026-03-01"}]`:               "each entry needs a case",
+		`[{"sighted":1}]`:                       "each entry needs a case",
 		`{"cells":[]}`:                          "it is a report of faultgate run -json; name the file of an earlier --record",
 		`[{"case":"a/b","outcome":"x"}]`:        "it is the outcome of faultgate controls -json",
-		one[:len(one)-3]:                        "it ends in the middle; restore the file",
+		one[:len(one)-3]:                        "it is truncated; restore the file",
 		one + "\n" + one:                        "a second list begins in line 2",
-		"<<<<<<< HEAD\n" + one:                  "line 1 is no part of it",
-		"[\n<<<<<<< HEAD\n" + one[1:]:           "line 1 is no part of it; take it out, or end the merge",
+		"<<<<<<< HEAD\n" + one:                  "line 1 is not part of the record",
+		"[\n<<<<<<< HEAD\n" + one[1:]:           "line 1 is not part of the record; remove the line, or finish the merge",
 		one[:len(one)-1] + ",\n<<<<<<< HEAD\n]": "line 2: invalid character '<'",
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))

@@ -22,7 +22,7 @@ var latestPatches = map[string]string{
 // the given ones, or without any among those that were known when this version of brokerfault was released.
 func Releases(broker, good, bad string, given []string) ([]string, error) {
 	if latestPatches[broker] == "" {
-		return nil, fmt.Errorf("--broker %q: it takes kafka, pulsar or rocketmq", broker)
+		return nil, fmt.Errorf("--broker %q: want kafka, pulsar or rocketmq", broker)
 	}
 	for _, version := range append([]string{good, bad}, given...) {
 		if bill, err := catalogue.Jars(broker, version); err != nil {
@@ -32,7 +32,7 @@ func Releases(broker, good, bad string, given []string) ([]string, error) {
 		}
 	}
 	if results.ByVersion(good, bad) == 0 {
-		return nil, fmt.Errorf("--good %s and --bad %s are the same release: what changed is looked for between two", good, bad)
+		return nil, fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
 	}
 	outside := func(version string) bool { return results.ByVersion(version, good)*results.ByVersion(version, bad) > 0 }
 	if i := slices.IndexFunc(given, outside); i >= 0 {

@@ -67,7 +67,7 @@ func parseSide(flag string, values []string) ([]suite.Broker, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s%s", flag, strings.TrimPrefix(err.Error(), "--broker"))
 	case len(sets) > 1:
-		return nil, fmt.Errorf("%s: a comparison takes one version of each broker; run it once for each of several", flag)
+		return nil, fmt.Errorf("%s: a comparison takes one version of each broker; run one comparison for each version", flag)
 	}
 	return sets[0].Brokers, nil
 }
