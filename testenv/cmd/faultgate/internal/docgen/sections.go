@@ -2,12 +2,21 @@ package docgen
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Section is the generated text between two markers in a file of the repository.
@@ -65,4 +74,86 @@ func lastFunction(file string) (string, error) {
 		return "", fmt.Errorf("%s has no function", file)
 	}
 	return string(text[at+1:]), nil
+}
+
+// BrokerTitles has the brokers' names as prose spells them, in the order of the pages.
+var BrokerTitles = []string{"Kafka", "Pulsar", "RocketMQ"}
+
+// ClaimsSection returns the table of docs/reference/claims.md. A claim has one row, however many clients and
+// brokers it runs with, unless its text differs between the brokers.
+func ClaimsSection(cases results.Catalogue) Section {
+	type claim struct{ id, text string }
+	brokers := map[claim][]string{}
+	for _, title := range BrokerTitles {
+		for _, e := range cases {
+			c := claim{e.ClaimID, e.Claim}
+			if e.Broker == strings.ToLower(title) && c.id != "" && !sweep.IsKey(c.id) && !slices.Contains(brokers[c], title) {
+				brokers[c] = append(brokers[c], title)
+			}
+		}
+	}
+	rows := [][]string{{"claim", "brokers", "what must hold"}}
+	for _, c := range slices.SortedFunc(maps.Keys(brokers), func(a, b claim) int {
+		return cmp.Or(cmp.Compare(a.id, b.id), slices.Compare(brokers[a], brokers[b]), cmp.Compare(a.text, b.text))
+	}) {
+		rows = append(rows, []string{"`" + c.id + "`", strings.Join(brokers[c], ", "), c.text})
+	}
+	return Marked("docs/reference/claims.md", "claims", Table(rows))
+}
+
+// CommandsSection returns the help of every command, for docs/reference/commands.md.
+func CommandsSection(root *cobra.Command) Section {
+	index := [][]string{{"command", "does"}}
+	var b strings.Builder
+	for _, c := range root.Commands() {
+		if !c.IsAvailableCommand() {
+			continue
+		}
+		index = append(index, []string{fmt.Sprintf("[%s](#%[1]s)", c.Name()), c.Short})
+		fmt.Fprintf(&b, "\n## %s\n\n```text\n%s\n", c.Name(), c.UseLine())
+		for _, part := range []string{c.Long, c.Example, c.LocalFlags().FlagUsagesWrapped(130)} {
+			if part != "" {
+				fmt.Fprintf(&b, "\n%s\n", strings.TrimRight(part, "\n"))
+			}
+		}
+		b.WriteString("```\n")
+	}
+	return Marked("docs/reference/commands.md", "commands", Table(index)+b.String())
+}
+
+// UpFaultsSection returns the table of the faults that faultgate inject takes.
+func UpFaultsSection() Section {
+	rows := [][]string{{"fault", "does", "needs", "`-node`", "needs healing"}}
+	yes := map[bool]string{true: "yes"}
+	for _, d := range up.Describe("") {
+		var needs []string
+		if d.Brokers != nil {
+			needs = append(needs, strings.Join(d.Brokers, " or "))
+		}
+		if d.Needs != "" {
+			needs = append(needs, d.Needs)
+		}
+		rows = append(rows, []string{"`" + d.Usage + "`", d.Does, strings.Join(needs, ", "), yes[d.TakesNode], yes[!d.OneShot]})
+	}
+	return Marked("docs/reference/up.md", "faults", Table(rows))
+}
+
+// UpSettingsSection has the settings of up's brokers that differ from their built-in defaults.
+func UpSettingsSection() Section {
+	rows := [][]string{{"broker", "setting", "stock", "one node", "three nodes", "can fail a test because"}}
+	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
+		byName := map[string][]string{}
+		for column, nodes := range map[int]int{3: 1, 4: 3} {
+			for _, d := range (up.Spec{Broker: broker, Nodes: nodes}).Differences() {
+				if byName[d.Name] == nil {
+					byName[d.Name] = []string{broker, "`" + d.Name + "`", d.Stock, d.Stock, d.Stock, d.Risk}
+				}
+				byName[d.Name][column] = d.Value
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(byName)) {
+			rows = append(rows, byName[name])
+		}
+	}
+	return Marked("docs/reference/up.md", "settings", Table(rows))
 }

@@ -49,3 +49,133 @@ func (c *Comparison) lackingTrials() []Change {
 			slices.ContainsFunc(ch.HeadRuns.cells, (*results.Cell).Holds) && !slices.ContainsFunc(c.Changes, isTrial)
 	})
 }
+
+// A sweep has hundreds of trials, and a client with a race fails some of them at random. So a trial needs much
+// stronger evidence than a case, whatever its symptom.
+const (
+	// trialSignificance admits 9 failures of 9 against none, and 13 of 29.
+	trialSignificance = 3e-5
+	// decisiveRuns confirm a trial that always fails.
+	decisiveRuns = 9
+	maxTrialRuns = 29
+	// trialAttempts is how often a trial runs before a problem of the environment leaves it undecided.
+	trialAttempts = 3
+	// roundSize limits the runs of one round on a side. One bug may fail a hundred trials, and one of them decides.
+	roundSize = 24
+)
+
+// observed returns the runs that say something about a trial. A client that does not send the request does not
+// fail because of it, so such a run counts.
+func (r Runs) observed() []*results.Cell {
+	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() && !c.IsLeftOut() })
+}
+
+// judgeTrial sets the checks and the kind of a trial's change.
+func (ch *Change) judgeTrial() {
+	base, head := ch.BaseRuns.observed(), ch.HeadRuns.observed()
+	ch.Checks = countChecks(base, head)
+	ch.Base, ch.Head = cmp.Or(worstVerdict(base), ch.Base), cmp.Or(worstVerdict(head), ch.Head)
+	failures := slices.DeleteFunc(slices.Clone(ch.Checks), ch.isCost)
+	switch n := ch.strongest(); {
+	case len(head) == 0:
+		ch.Kind = Environment
+	case seq.All(head, (*results.Cell).IsLeftOut):
+		ch.Kind = NotRun
+	case seq.Count(head, (*results.Cell).NeedsBase) == 0:
+		ch.Kind = Holds
+	case len(base) == 0 && ch.BaseRuns.All >= trialAttempts:
+		ch.Kind = Environment
+	case len(base) == 0:
+		ch.Kind = Unconfirmed
+	case seq.All(base, (*results.Cell).IsLeftOut) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) && (ch.Head.Fails() || ch.Base.IsAbsent()):
+		ch.Kind = KnownFailure
+	case seq.All(base, (*results.Cell).EndedEarly) && !n.Symptom.Conclusive():
+		ch.Kind = Unchanged // The base did not get to that check.
+	case slices.ContainsFunc(failures, CheckCount.confirmsTrial):
+		ch.Kind = Regressed
+	case slices.ContainsFunc(ch.Checks, ch.confirmsCost) && !slices.ContainsFunc(failures, CheckCount.worthRepeating):
+		ch.Kind = Changed
+	case slices.ContainsFunc(ch.Checks, CheckCount.worthRepeating):
+		ch.Kind = Unconfirmed
+	case len(head) >= maxTrialRuns && 2*len(base) < len(head):
+		ch.Kind = Environment // Too few repeats of the base have a verdict.
+	case slices.ContainsFunc(failures, CheckCount.seenOnce):
+		ch.Kind = SeenOnce
+	default:
+		ch.Kind = Unchanged
+	}
+}
+
+func (n CheckCount) confirmsTrial() bool {
+	return n.Head > 0 && n.example.Follows == "" && n.chance() <= trialSignificance
+}
+
+// worstVerdict returns the worst run that reached its fault, else any run, else nil.
+func worstVerdict(cells []*results.Cell) *results.Cell {
+	runs := Runs{cells: cells}
+	if verdicts := runs.verdicts(); len(verdicts) > 0 {
+		runs.cells = verdicts
+	}
+	return runs.summarize()
+}
+
+// strongest returns the failure of head that is least likely to be chance, or a zero count.
+func (ch Change) strongest() CheckCount {
+	var found CheckCount
+	for _, n := range ch.Checks {
+		if ch.Kind == Regressed && ch.isCost(n) {
+			continue
+		}
+		if n.Head > 0 && n.example.Follows == "" && (found.Head == 0 || n.chance() < found.chance()) {
+			found = n
+		}
+	}
+	return found
+}
+
+// worthRepeating reports whether more runs of a trial are likely to confirm the failure as new.
+func (n CheckCount) worthRepeating() bool {
+	frequent := 3*n.Head >= n.HeadRuns || n.Head > 0 && n.Symptom.Conclusive() && n.HeadRuns < decisiveRuns
+	rareOnBase := 3*n.baseAsBad*n.HeadRuns <= n.Head*n.BaseRuns
+	return frequent && rareOnBase && n.example.Follows == "" && n.HeadRuns < maxTrialRuns
+}
+
+// trialRepeats returns the trials of a sweep that each side has to run next. A name occurs once for each run.
+// Both are empty as soon as one regression is certain.
+func (c *Comparison) trialRepeats(sweepCase string) (base, head []string) {
+	if c.interrupted || len(c.Confirmed()) > 0 {
+		return nil, nil
+	}
+	var suspects []Change
+	for _, ch := range c.Changes {
+		switch trial := ch.Trial(); {
+		case ch.cell().SweepCase() != sweepCase || trial == "":
+		case len(ch.HeadRuns.observed()) == 0 && ch.HeadRuns.All < trialAttempts:
+			head = append(head, trial)
+		case ch.Kind != Unconfirmed, ch.HeadRuns.All >= 2*maxTrialRuns:
+		case len(ch.BaseRuns.observed()) == 0:
+			base = append(base, trial)
+		default:
+			suspects = append(suspects, ch)
+		}
+	}
+	slices.SortStableFunc(suspects, func(a, b Change) int { return cmp.Compare(a.strongest().chance(), b.strongest().chance()) })
+	var both []string
+	for _, ch := range suspects {
+		both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)
+		if len(both) >= roundSize || ch.Head.Crashed() { // Each crash costs a restart of the broker.
+			break
+		}
+	}
+	return append(base, both...), append(head, both...)
+}
+
+// nextRuns returns how many runs to add. Concurrent runs share a machine's hiccups, so no single round confirms.
+func nextRuns(soFar int) int {
+	for _, total := range []int{4, decisiveRuns, 19} {
+		if soFar < total {
+			return total - soFar
+		}
+	}
+	return maxTrialRuns - soFar
+}

@@ -1,10 +1,16 @@
+// Package prefetch downloads in advance what runs would download: Go modules, including the
+// builds of the tests, and the jars or images of brokers. It downloads nothing again.
 package prefetch
 
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
@@ -110,3 +116,78 @@ func (r Result) Complete() bool {
 }
 
 func (i Item) String() string { return fmt.Sprintf("%s of %s", i.What, i.Of) }
+
+// Wanted lists the versions to download.
+type Wanted struct {
+	// Clients are sets of client versions; the empty set means the versions of go.mod.
+	Clients [][]suite.Client
+	Brokers []suite.Broker
+}
+
+// AddBroker adds a broker unless it is there already.
+func (w *Wanted) AddBroker(b suite.Broker) {
+	if !slices.Contains(w.Brokers, b) {
+		w.Brokers = append(w.Brokers, b)
+	}
+}
+
+// AddClients adds a set unless it is there already.
+func (w *Wanted) AddClients(set []suite.Client) {
+	if !slices.ContainsFunc(w.Clients, func(other []suite.Client) bool { return slices.Equal(other, set) }) {
+		w.Clients = append(w.Clients, set)
+	}
+}
+
+// AddListed adds the broker versions, the client versions, or both, that cases list.
+// Tests that name a broker version themselves list it.
+func (w *Wanted) AddListed(cases results.Catalogue, brokers, clients bool) {
+	for _, e := range cases {
+		for _, at := range slices.Concat(e.KnownBad, e.KnownGood) {
+			set := suite.SetOf(e, at)
+			if brokers {
+				for _, b := range set.Brokers {
+					w.AddBroker(b)
+				}
+			}
+			if clients {
+				w.AddClients(set.Clients)
+			}
+		}
+	}
+}
+
+// sorted returns the brokers in order, so that each run prints them in the same order.
+func (w *Wanted) sorted() []suite.Broker {
+	all := slices.Clone(w.Brokers)
+	slices.SortFunc(all, func(a, b suite.Broker) int { return strings.Compare(a.Name+" "+a.Version, b.Name+" "+b.Version) })
+	return all
+}
+
+const mega = 1 << 20
+
+// Text returns a table for a terminal, with the errors of missing items below it.
+func (r Result) Text() string {
+	t := render.Table{Head: []string{"state", "what", "of", "size", "time", "where"}}
+	var bytes int64
+	there, errors := 0, ""
+	for _, i := range r.Items {
+		state, size := "there", ""
+		if i.Bytes > 0 {
+			size = fmt.Sprintf("%d MB", i.Bytes/mega)
+		}
+		if i.Error != "" {
+			state = "not there"
+			errors += fmt.Sprintf("%s: %s\n", i, i.Error)
+		} else {
+			there++
+			bytes += i.Bytes
+		}
+		took := (time.Duration(i.TookMS) * time.Millisecond).Round(100 * time.Millisecond)
+		t.Rows = append(t.Rows, []string{state, i.What, i.Of, size, took.String(), i.Where})
+	}
+	end := fmt.Sprintf("%d of %d are ready; the brokers take %d MB", there, len(r.Items), bytes/mega)
+	if r.Interrupted {
+		end += "; interrupted, so the list is incomplete"
+	}
+	return t.Text() + errors + end + "\n"
+}

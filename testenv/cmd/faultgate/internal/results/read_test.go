@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -183,4 +184,31 @@ func TestElapsedTimeOfTheTestIsKept(t *testing.T) {
 	require.NoError(t, e.Encode(event{Action: "attr", Package: "p", Test: "T", Key: "case", Value: "x/y"}))
 	require.NoError(t, e.Encode(event{Action: passed, Package: "p", Test: "T", Elapsed: 1.29}))
 	require.EqualValues(t, 1290, c.Report(false).Cells[0].ElapsedMS)
+}
+
+func TestTooManyResultsAreRejected(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "run.json")
+	require.NoError(t, os.WriteFile(path, []byte(`{"cells":[],"failures":[{}`+strings.Repeat(",{}", 250_000-1)+"]}"), 0o600))
+	_, err := Read(path)
+	require.NoError(t, err)
+	_, err = Merge([]string{path, path})
+	require.ErrorContains(t, err, "limit of 250000")
+}
+
+func TestFileSizeLimitIsTheReleasedOne(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "run.json")
+	require.NoError(t, os.WriteFile(path, nil, 0o600))
+	require.NoError(t, os.Truncate(path, 256<<20+1))
+	_, err := Read(path)
+	require.ErrorContains(t, err, "more than 256 MB")
+}
+
+func TestTooManyNestedObjectsAreRejected(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "run.json")
+	require.NoError(t, os.WriteFile(path, []byte(`{"cells":[],"other":[{}`+strings.Repeat(",{}", 2_500_000)+"]}"), 0o600))
+	_, err := Read(path)
+	require.ErrorContains(t, err, "JSON objects")
+	require.NoError(t, os.WriteFile(path, []byte(`{"cells":[],"other":"\"`+strings.Repeat("{", 2_500_001)+`"}`), 0o600))
+	_, err = Read(path)
+	require.NoError(t, err)
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -113,4 +114,68 @@ func (r Run) run(ctx context.Context, events *converter) error {
 	}
 	events.end(cmd.Wait())
 	return nil
+}
+
+// Doubtful returns the claims of a report whose result the other claims may have caused, by taking the CPUs: those
+// with only stalls, and those without a verdict.
+func Doubtful(report *results.Report) (claims []string) {
+	if len(report.Cells) < 2 || report.Interrupted {
+		return nil
+	}
+	for _, c := range report.Cells {
+		isCertain := slices.ContainsFunc(c.FailedChecks, func(f evidence.FailedCheck) bool {
+			return f.Symptom != evidence.Stall && f.Follows == "" && !f.Listed
+		})
+		if c.Verdict == evidence.Environment || c.Outcome() == results.Failed && !isCertain {
+			claims = append(claims, c.ClaimID)
+		}
+	}
+	return claims
+}
+
+// RepeatAlone runs claims one at a time, and replaces their results in a report. It returns those that now hold.
+func (r Run) RepeatAlone(ctx context.Context, claims []string, report *results.Report) (held []string) {
+	r.Service.Claims, r.Parallel = claims, 1
+	return replace(report, r.Report(ctx))
+}
+
+func replace(report, repeated *results.Report) (held []string) {
+	report.Interrupted = repeated.Interrupted
+	report.Environment = append(report.Environment, repeated.Environment...)
+	for _, c := range repeated.Cells {
+		i := slices.IndexFunc(report.Cells, func(first results.Cell) bool { return first.Case == c.Case })
+		// A run without a verdict disproves no stall.
+		if i < 0 || c.Verdict != evidence.Recovered && c.Verdict != evidence.NotRecovered {
+			continue
+		}
+		report.Cells[i] = c
+		if c.Outcome() == results.Held {
+			held = append(held, c.ClaimID)
+		}
+	}
+	return held
+}
+
+// Untested returns a line for each thing that the claims of a report could not test.
+func Untested(report *results.Report) (lines []string) {
+	has := func(count string) bool {
+		return slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Evidence[count] > 0 })
+	}
+	if has(evidence.OnlyVerified) {
+		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; only -verify has decided")
+	}
+	if has(evidence.VerifyIgnoresLoss) {
+		lines = append(lines, "not tested: lost state, since -verify also passes for messages that were never sent; check its exit status")
+	}
+	for _, c := range report.Cells {
+		if c.Evidence[evidence.StillRetrying] == 0 {
+			continue
+		}
+		advice := "if its retries have a limit, set -outage above it"
+		if seconds := c.Evidence[evidence.OutageNeeded]; seconds > 0 {
+			advice = fmt.Sprintf("-outage %ds outlasts its library's default", seconds)
+		}
+		lines = append(lines, fmt.Sprintf("not tested: a dropped write, since the service was still retrying when %s ended; %s", c.ClaimID, advice))
+	}
+	return lines
 }

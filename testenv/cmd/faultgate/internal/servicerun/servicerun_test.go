@@ -25,3 +25,27 @@ func TestReportNamesTheOutageThatWouldTestADroppedWrite(t *testing.T) {
 	require.Len(t, Untested(report), 1)
 	assert.Contains(t, Untested(report)[0], "when writes-rejected ended; -outage 310s")
 }
+
+func cell(claim string, verdict evidence.Verdict, symptoms ...evidence.Symptom) results.Cell {
+	c := results.Cell{Case: claim, ClaimID: claim, Verdict: verdict}
+	for _, s := range symptoms {
+		c.FailedChecks = append(c.FailedChecks, evidence.FailedCheck{Symptom: s})
+	}
+	return c
+}
+
+func TestOnlyAVerdictAloneReplacesAStall(t *testing.T) {
+	stalled := func(claim string) results.Cell { return cell(claim, evidence.NotRecovered, evidence.Stall) }
+	report := &results.Report{Cells: []results.Cell{
+		cell("holds", evidence.Recovered), cell("loses", evidence.NotRecovered, evidence.Stall, evidence.Loss),
+		stalled("starved"), stalled("stuck"), stalled("interrupted"), cell("slow", evidence.Environment),
+	}}
+	assert.Equal(t, []string{"starved", "stuck", "interrupted", "slow"}, Doubtful(report))
+	assert.Empty(t, Doubtful(&results.Report{Cells: []results.Cell{stalled("alone")}}))
+
+	held := replace(report, &results.Report{Cells: []results.Cell{
+		cell("starved", evidence.Recovered), stalled("stuck"), cell("interrupted", evidence.Environment), cell("slow", evidence.Recovered),
+	}})
+	assert.Equal(t, []string{"starved", "slow"}, held)
+	assert.Equal(t, []results.Cell{stalled("stuck"), stalled("interrupted")}, report.Cells[3:5])
+}

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +19,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
@@ -274,4 +278,86 @@ func (src *source) mentions(pkg, test, name string) bool {
 		}
 	}
 	return false
+}
+
+// ClientsInSource returns the clients that the cases are about, as the source of the tests names and imports
+// them, and what they are built of, without building anything. It returns nothing where the source cannot be read.
+func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
+	if s.builtin {
+		return library.Paths(), nil
+	}
+	src, err := s.read(ctx)
+	if err != nil {
+		return nil, nil
+	}
+	imported := map[string]bool{}
+	for _, p := range src.imported {
+		if p.Module != nil && !p.Module.Main {
+			imported[p.Module.Path] = true
+		}
+	}
+	var clients []string
+	for _, pkg := range src.packages {
+		for _, mentions := range src.declared[pkg] {
+			for word := range mentions {
+				if path, err := strconv.Unquote(word); err == nil && imported[path] {
+					clients = append(append(clients, path), src.builtOn(path)...)
+				}
+			}
+		}
+	}
+	var ofIncidents []string
+	for _, path := range src.incidents {
+		switch p := src.imported[path]; {
+		case p.Module == nil || pins.IsBrokerfault(p.Module.Path):
+		case p.isLocal(): // It may be the service's wrapper.
+			ofIncidents = append(ofIncidents, src.builtOn(path)...)
+		case IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
+			ofIncidents = append(append(ofIncidents, p.Module.Path), src.builtOn(p.Module.Path)...)
+		}
+	}
+	clients = append(clients, withoutCompanions(ofIncidents)...)
+	slices.Sort(clients)
+	return slices.Compact(clients), src.parts()
+}
+
+// Inputs returns those of the files, given by absolute paths, that can change what the cases do: the Go files that
+// their tests are built from, and data files in the same modules, which the code may embed or read. Module files
+// are not among them, because versions are compared separately.
+func (s *Suite) Inputs(ctx context.Context, cases results.Catalogue, files []string) ([]string, error) {
+	one := s.Only(cases)
+	src, err := one.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	built, tested, modules := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, p := range src.imported {
+		if !p.isLocal() {
+			continue
+		}
+		dir, errDir := filepath.EvalSymlinks(p.Dir)
+		root, errRoot := filepath.EvalSymlinks(cmp.Or(p.Module.Dir, p.Dir))
+		if err := cmp.Or(errDir, errRoot); err != nil {
+			return nil, fmt.Errorf("find the source of %s: %w", p.ImportPath, err)
+		}
+		built[dir], modules[root] = true, true
+		tested[dir] = tested[dir] || slices.Contains(one.Packages, p.ImportPath)
+	}
+	isInput := func(file string) bool {
+		switch dir, name := filepath.Dir(file), filepath.Base(file); {
+		case strings.HasSuffix(name, "_test.go"):
+			return tested[dir]
+		case strings.HasSuffix(name, ".go"):
+			return built[dir]
+		case strings.HasSuffix(name, ".md"), slices.Contains([]string{"go.mod", "go.sum", "go.work", "go.work.sum", "modules.txt"}, name):
+			return false
+		}
+		for root := range modules {
+			if pins.Within(root, file) || pins.Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
+				return true
+			}
+		}
+		return false
+	}
+	return slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !isInput(file) }), nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -50,4 +51,46 @@ func (s *Suite) skippedSurveys() int {
 		return 0
 	}
 	return len(s.only.Sweeps())
+}
+
+// Episodes says what the explorations among a suite's cases run.
+type Episodes struct {
+	Budget time.Duration
+	Seed   uint64
+}
+
+// WithEpisodesUpTo returns the suite with a budget of episodes that is no longer than limit.
+func (s *Suite) WithEpisodesUpTo(limit time.Duration) *Suite {
+	one := *s
+	if s.Episodes != nil {
+		one.Episodes = &Episodes{Budget: min(s.Episodes.Budget, max(time.Second, limit.Round(time.Second))), Seed: s.Episodes.Seed}
+	}
+	return &one
+}
+
+// minResumedBudget is enough for some fault to take effect, without which an exploration has no verdict.
+const minResumedBudget = 5 * time.Second
+
+// episodeSettings returns the settings for a run that resumes after spent. It returns none without an exploration,
+// because versions of testenv that have no episodes reject them.
+func (s *Suite) episodeSettings(spent time.Duration, crashed []string) []string {
+	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
+		return nil
+	}
+	budget := max(s.Episodes.Budget-spent.Round(time.Second), min(s.Episodes.Budget, minResumedBudget))
+	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
+	if len(crashed) > 0 && len(s.sweep.Trials) == 0 {
+		const avoid = "BROKERFAULT_EXPLORE_AVOID"
+		all = append(all, avoid+"="+strings.TrimPrefix(os.Getenv(avoid)+","+strings.Join(crashed, ","), ","))
+	}
+	return all
+}
+
+// budgets returns the time that the random sequences and episodes of a run may take.
+func (s *Suite) budgets() time.Duration {
+	total := s.sweep.Budget * time.Duration(len(s.only))
+	if s.Episodes != nil {
+		total += costs.Budgets * s.Episodes.Budget * time.Duration(len(s.only.Explorations()))
+	}
+	return total * time.Duration(s.Runs())
 }

@@ -1,2 +1,0 @@
-// Package outfile writes a file completely or not at all.
-package outfile

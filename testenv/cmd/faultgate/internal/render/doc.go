@@ -1,2 +1,0 @@
-// Package render lays out reports, comparisons and catalogues for the terminal and as Markdown.
-package render
