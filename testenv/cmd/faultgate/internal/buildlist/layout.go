@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // layout copies the module files that determine a module's versions to a directory in which the
@@ -91,7 +91,7 @@ func onlyTests(used map[string][]byte, home string) map[string]bool {
 		}
 		for _, r := range f.Require {
 			required[r.Mod.Path] = true
-			if suite.IsIn(r.Mod.Path) && !workspace.Same(dir, home) {
+			if r.Mod.Path == pins.Harness && !workspace.Same(dir, home) {
 				tests[dir] = f.Module.Mod.Path
 			}
 		}

@@ -17,7 +17,7 @@ import (
 // servicesOf returns the directories of the services that a module tests. Their versions count, not the module's
 // own, which the requirements of testenv raise. It returns nothing for a module that is a service itself.
 func servicesOf(m *buildlist.Module, own bool) ([]string, error) {
-	if !m.InPlace() || !own && !slices.ContainsFunc(m.Requires(), suite.IsIn) {
+	if !m.InPlace() || !own && !slices.Contains(m.Requires(), pins.Harness) {
 		return nil, nil
 	}
 	tests, err := pins.Load(m.Dir())

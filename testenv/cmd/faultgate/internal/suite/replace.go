@@ -22,12 +22,9 @@ func isOutvoted(gomod string, clients []Client) (bool, error) {
 		return false, err
 	}
 	replaced := func(r *modfile.Replace) bool { return oneOf(clients, r.Old.Path) }
-	ours := func(r *modfile.Require) bool { return IsIn(r.Mod.Path) }
+	ours := func(r *modfile.Require) bool { return r.Mod.Path == rootModule }
 	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours), nil
 }
-
-// IsIn reports whether a module is the one of testenv and of this command.
-func IsIn(module string) bool { return module == rootModule }
 
 // provideHarness edits the copy of the go.mod in dir, if it replaces brokerfault by a directory that this machine
 // lacks, as a CI runner lacks a developer's clone. The checkout that this command was built from takes its place.
@@ -36,7 +33,7 @@ func provideHarness(gomod, dir string) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return IsIn(r.Old.Path) && r.New.Version == "" })
+	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == rootModule && r.New.Version == "" })
 	if i < 0 {
 		return nil
 	}
