@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Dirs returns the absolute directories of the services that a tests module belongs to. See [Module.Services].
@@ -42,7 +44,7 @@ func (m *Module) Services() ([]*Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	if dir := enclosing(m.Dir); dir != "" && !slices.ContainsFunc(found, func(s *Module) bool { return sameDir(s.Dir, dir) }) {
+	if dir := enclosing(m.Dir); dir != "" && !slices.ContainsFunc(found, func(s *Module) bool { return workspace.Same(s.Dir, dir) }) {
 		outer, err := m.reader.load(dir)
 		if err != nil {
 			return nil, err
@@ -100,7 +102,7 @@ func canBeService(path string) bool { return !IsBrokerfault(path) && !isClientPa
 func enclosing(dir string) string {
 	for !exists(dir, ".git") && !exists(dir, ".hg") && dir != filepath.Dir(dir) {
 		// The go command also ignores a go.mod in the temporary directory.
-		if dir = filepath.Dir(dir); exists(dir, "go.mod") && !sameDir(dir, os.TempDir()) {
+		if dir = filepath.Dir(dir); exists(dir, "go.mod") && !workspace.Same(dir, os.TempDir()) {
 			return dir
 		}
 	}
@@ -163,10 +165,4 @@ func Within(path, root string) bool { return path == root || strings.HasPrefix(p
 func exists(dir, name string) bool {
 	_, err := os.Stat(filepath.Join(dir, name))
 	return err == nil
-}
-
-func sameDir(a, b string) bool {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
 }

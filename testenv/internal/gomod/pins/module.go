@@ -8,6 +8,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Module is a Go module on disk.
@@ -49,7 +50,7 @@ func (s Source) String() string {
 
 // Same reports whether two sources are the same code.
 func (s Source) Same(other Source) bool {
-	return s == other || s.Dir != "" && sameDir(s.Dir, other.Dir)
+	return s == other || s.Dir != "" && workspace.Same(s.Dir, other.Dir)
 }
 
 // Source returns the source that the module's go.mod and workspace select for a dependency.

@@ -2,13 +2,14 @@ package pins
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Root returns the nearest directory at or above dir that has a go.mod, or dir itself if there is none.
@@ -67,7 +68,7 @@ func (r reader) load(dir string) (*Module, error) {
 		members = append(members, resolve(work.Syntax, use.Path))
 	}
 	uses := func(dir string) bool {
-		return slices.ContainsFunc(members, func(member string) bool { return sameDir(member, dir) })
+		return slices.ContainsFunc(members, func(member string) bool { return workspace.Same(member, dir) })
 	}
 	// A tests module outside the workspace cannot run without GOWORK=off, which then says nothing about the service.
 	if !uses(dir) || os.Getenv("GOWORK") == "off" && uses(r.tests) {
@@ -75,7 +76,7 @@ func (r reader) load(dir string) (*Module, error) {
 	}
 	m.work = work
 	for _, member := range members {
-		if sameDir(member, dir) || sameDir(member, r.tests) {
+		if workspace.Same(member, dir) || workspace.Same(member, r.tests) {
 			continue
 		}
 		peer, err := r.gomod(member)
@@ -106,19 +107,17 @@ func (r reader) parse(path string) (*Module, error) {
 
 // gowork returns the go.work that GOWORK names, or the nearest one at or above dir, or nil.
 func (r reader) gowork(dir string) (*modfile.WorkFile, error) {
-	for ; ; dir = filepath.Dir(dir) {
-		path := os.Getenv("GOWORK")
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(dir, "go.work")
-		}
-		switch text, err := r.read(path); {
-		case err == nil:
-			return modfile.ParseWork(path, text, nil)
-		case !errors.Is(err, fs.ErrNotExist):
-			return nil, fmt.Errorf("read the workspace: %w", err)
-		case dir == filepath.Dir(dir):
-			return nil, nil
-		}
+	named := os.Getenv("GOWORK")
+	if !filepath.IsAbs(named) {
+		named = "" // The service may be built in a workspace although the tests run with GOWORK=off.
+	}
+	switch path, text, err := workspace.Find(dir, named, r.read); {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return nil, err
+	case path == "":
+		return nil, nil
+	default:
+		return modfile.ParseWork(path, text, nil)
 	}
 }
 

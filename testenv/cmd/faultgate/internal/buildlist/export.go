@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Export has the files of one side of a comparison in a place where they can be built. For a git revision that is

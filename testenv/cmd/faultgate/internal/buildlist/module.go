@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Unresolved is the reason why a version could not be determined. It may be any version, so no

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // OpenRevision finds the module in a directory as a git revision has it.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // workspace returns the go.work that the suite's module is built in, or nothing. All go commands

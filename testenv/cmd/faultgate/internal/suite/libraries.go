@@ -14,10 +14,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // The cases of most libraries are in the module testenv/clients, so that importers of testenv do not require those

@@ -13,7 +13,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // workfile copies a go.work and its go.work.sum into dir, has the copy replace the clients,

@@ -23,7 +23,7 @@ type Read func(path string) ([]byte, error)
 // is built on its own: without a go.work, or with one that does not list the module, in which the
 // go command builds nothing of it.
 func Of(dir string, read Read) (string, error) {
-	path, text, err := find(dir, read)
+	path, text, err := Find(dir, os.Getenv("GOWORK"), read)
 	if path == "" || err != nil {
 		return "", err
 	}
@@ -38,10 +38,10 @@ func Of(dir string, read Read) (string, error) {
 	return path, nil
 }
 
-// find returns the go.work that the go command would use: that of GOWORK, or the nearest one in a
-// parent directory.
-func find(dir string, read Read) (path string, text []byte, err error) {
-	switch named := os.Getenv("GOWORK"); named {
+// Find returns the go.work that the go command would use for a value of GOWORK: the file that it names, or the nearest
+// one at or above dir. The path is empty if there is none.
+func Find(dir, named string, read Read) (path string, text []byte, err error) {
+	switch named {
 	case "off":
 		return "", nil, nil
 	case "", "auto":
