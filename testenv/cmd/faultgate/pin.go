@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 func newPin() *cobra.Command {
@@ -103,8 +103,8 @@ func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Modul
 // runInModule runs go commands in a tests module.
 func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error {
 	for _, command := range commands {
-		cmd := exec.CommandContext(c.Context(), "go", strings.Fields(command)[1:]...)
-		if cmd.Dir = tests.Dir; !tests.InWorkspace() {
+		cmd := tool.Go(c.Context(), tests.Dir, nil, strings.Fields(command)[1:]...)
+		if !tests.InWorkspace() {
 			cmd.Env = append(cmd.Environ(), "GOWORK=off")
 		}
 		if out, err := cmd.CombinedOutput(); err != nil {

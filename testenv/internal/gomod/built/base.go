@@ -3,13 +3,13 @@ package built
 import (
 	"cmp"
 	"context"
-	"os/exec"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 var bases sync.Map // module path to release
@@ -47,10 +47,7 @@ func ReplacedRelease(required, dir string) string {
 func nearestTag(dir string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	git := func(args ...string) (string, error) {
-		out, err := exec.CommandContext(ctx, "git", append([]string{"-C", dir}, args...)...).Output()
-		return strings.TrimSpace(string(out)), err
-	}
+	git := func(args ...string) (string, error) { return tool.Output(tool.Git(ctx, dir, nil, args...)) }
 	if dir == "" {
 		return ""
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Dir is the directory of the test's package. Like the environment, it is read before a test can change it.
@@ -49,14 +49,13 @@ var load = sync.OnceValues(func() (graph, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", append(args, ".")...)
-	cmd.Dir, cmd.Env, cmd.Stderr = Dir, environment, &stderr
-	out, err := cmd.Output()
+	cmd := tool.Go(ctx, Dir, nil, append(args, ".")...)
+	cmd.Env = environment
+	out, err := tool.Output(cmd)
 	if err != nil {
-		return graph{}, fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
+		return graph{}, err
 	}
-	return decode(out)
+	return decode([]byte(out))
 })
 
 type listedModule struct {

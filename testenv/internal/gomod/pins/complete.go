@@ -1,17 +1,16 @@
 package pins
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"go/version"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // listsAll reports whether go.mod lists its indirect requirements, unlike one from before Go 1.17 or an untidy one.
@@ -58,15 +57,12 @@ func (m *Module) addBuildList(ctx context.Context) error {
 	for _, l := range library.All {
 		args = slices.Concat(args, l.Paths(), l.Carriers)
 	}
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Env, cmd.Stderr = m.Dir, append(os.Environ(), "GOWORK=off", "GOFLAGS="), &stderr
-	out, err := cmd.Output()
+	out, err := tool.Output(tool.Go(ctx, m.Dir, []string{"GOWORK=off", "GOFLAGS="}, args...))
 	if err != nil {
-		return fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
+		return err
 	}
 	listsAll := m.listsAll() // Other modules of the graph then provide no package.
-	for line := range strings.Lines(string(out)) {
+	for line := range strings.Lines(out) {
 		if fields := strings.Fields(line); len(fields) == 2 && (m.required(fields[0]) != "" || !listsAll) {
 			m.file.AddNewRequire(fields[0], fields[1], true)
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -155,10 +155,8 @@ func (m *Module) pinCommand(pins []Dependency) string {
 // SetUpCommands returns the shell commands without which the go command would apply the service's go.work or vendor
 // directory to the tests module.
 func (m *Module) SetUpCommands(ctx context.Context) []string {
-	cmd := exec.CommandContext(ctx, "go", "env", "GOWORK", "GOFLAGS")
-	cmd.Dir = m.Dir
-	out, _ := cmd.Output() // The next go command reports the error.
-	work, flags, _ := strings.Cut(string(out), "\n")
+	out, _ := tool.Output(tool.Go(ctx, m.Dir, nil, "env", "GOWORK", "GOFLAGS")) // The next go command reports the error.
+	work, flags, _ := strings.Cut(out, "\n")
 	var commands []string
 	if filepath.IsAbs(work) && !m.InWorkspace() {
 		commands = append(commands, "export GOWORK=off    # in your go.work, this module would change the service's versions")

@@ -1,14 +1,12 @@
 package pins
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Baseline shows whether importing brokerfault has raised the client of a service whose cases are in its own module.
@@ -104,10 +103,8 @@ func (b Build) libraryName() string {
 
 // loadHarness reads the go.mod of the brokerfault that the module is built with. A vendor directory lacks that file.
 func (m *Module) loadHarness(ctx context.Context) (*Module, error) {
-	cmd := exec.CommandContext(ctx, "go", "list", "-mod=readonly", "-e", "-m", "-f={{.GoMod}}", Harness)
-	cmd.Dir, cmd.Env = m.Dir, append(os.Environ(), "GOPROXY=off")
-	out, _ := cmd.Output() // After an error, the output is empty.
-	path := string(bytes.TrimSpace(out))
+	cmd := tool.Go(ctx, m.Dir, []string{"GOPROXY=off"}, "list", "-mod=readonly", "-e", "-m", "-f={{.GoMod}}", Harness)
+	path, _ := tool.Output(cmd) // After an error, the output is empty.
 	if path == "" {
 		return nil, errors.New("brokerfault's go.mod is not in the module cache")
 	}
@@ -120,7 +117,7 @@ func (m *Module) readCommitted(ctx context.Context, path string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, "git", "-C", m.Dir, "cat-file", "blob", "HEAD:./"+filepath.ToSlash(rel))
+	cmd := tool.Git(ctx, m.Dir, nil, "cat-file", "blob", "HEAD:./"+filepath.ToSlash(rel))
 	// A hook may inherit GIT_DIR, with which git takes any directory for the top of the repository.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "GIT_DIR=") })
 	text, err := cmd.Output()

@@ -1,13 +1,12 @@
 package buildlist
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // git runs git in a directory and returns its output, without the last end of line.
@@ -17,14 +16,7 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 
 // gitWith is git with more environment variables.
 func gitWith(ctx context.Context, env []string, dir string, args ...string) (string, error) {
-	var words bytes.Buffer
-	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir}, args...)...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &words
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("git %s: %w: %s", args[0], err, strings.TrimSpace(words.String()))
-	}
-	return strings.TrimSuffix(string(out), "\n"), nil
+	return tool.Output(tool.Git(ctx, dir, env, args...))
 }
 
 // commitOf returns the commit that a revision names in the repository of dir.

@@ -1,15 +1,12 @@
 package buildlist
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"go/version"
 	"io"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +14,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Version is the version of a dependency that a module is built with.
@@ -171,14 +169,7 @@ func (m *Module) list(ctx context.Context, dir, work string, args ...string) (st
 	if work == "" {
 		work, mod = "off", "-mod=mod"
 	}
-	var out, words bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list", mod, "-m"}, args...)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &words
-	cmd.Env = append(os.Environ(), "GOWORK="+work, "GOFLAGS=")
-	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("go list: %w: %s", err, strings.TrimSpace(words.String()))
-	}
-	return out.String(), nil
+	return tool.Output(tool.Go(ctx, dir, []string{"GOWORK=" + work, "GOFLAGS="}, append([]string{"list", mod, "-m"}, args...)...))
 }
 
 // MayDiffer returns the listed modules whose code may differ between two sides, without running the go command.

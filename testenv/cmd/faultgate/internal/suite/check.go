@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Requires refuses modules that are not in the build list of the cases' module, before
@@ -137,9 +138,9 @@ func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {
 	}
 	var words bytes.Buffer
 	// A flag in front ends the list of packages.
-	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)...)
-	cmd.Env = append(os.Environ(), "GO111MODULE=off", inWorkspace(""))
-	cmd.Dir, cmd.Stderr = s.Dir, &words
+	args := append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)
+	cmd := tool.Go(ctx, s.Dir, []string{"GO111MODULE=off", inWorkspace("")}, args...)
+	cmd.Stderr = &words
 	var ended *exec.ExitError
 	if err := cmd.Run(); !errors.As(err, &ended) || ended.ExitCode() != 2 {
 		return "" // what else is wrong the run will report

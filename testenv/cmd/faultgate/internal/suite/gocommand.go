@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
@@ -94,13 +94,12 @@ func (s *Suite) goCommandIn(ctx context.Context, env []string, args ...string) (
 		return "", err
 	}
 	var out bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd := tool.Go(ctx, s.Dir, slices.Concat(s.ownVendor(), []string{inWorkspace(work)}, env), args...)
 	// A go command that is killed leaves its compilers and its temporary directory behind.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = interruptGrace
-	cmd.Env = slices.Concat(os.Environ(), s.ownVendor(), []string{inWorkspace(work)}, env)
 	var said bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.Dir, &out, &said
+	cmd.Stdout, cmd.Stderr = &out, &said
 	if s.Stderr != nil {
 		cmd.Stderr = io.MultiWriter(s.Stderr, &said)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/hosted"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // interruptGrace is how long go test has to end after an interrupt.
@@ -27,9 +28,8 @@ const interruptGrace = 20 * time.Second
 // interrupt of ctx reaches as a whole, and returns once the stream has ended.
 // Failed tests are no error: the stream reports them, if there is one.
 func (s *Suite) goTest(ctx context.Context, args, env []string, stdout io.Writer) (failed bool, err error) {
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = s.Dir
-	cmd.Env = slices.Concat(os.Environ(), env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid()), hostSetting(ctx)})
+	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid()), hostSetting(ctx)})
+	cmd := tool.Go(ctx, s.Dir, env, args...)
 	cmd.Stdout, cmd.Stderr = stdout, s.Stderr
 	cmd.SysProcAttr = ownGroup()
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }

@@ -2,10 +2,11 @@ package suite
 
 import (
 	"context"
-	"os/exec"
 	"runtime/debug"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // gitLimit is ample for two questions to git.
@@ -42,8 +43,5 @@ func Below() string {
 }
 
 func (s *Suite) git(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "git", args...)
-	cmd.Dir = s.Dir
-	out, err := cmd.Output()
-	return strings.TrimSpace(string(out)), err
+	return tool.Output(tool.Git(ctx, s.Dir, nil, args...))
 }

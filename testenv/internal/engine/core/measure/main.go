@@ -14,10 +14,10 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
@@ -45,8 +45,8 @@ func main() {
 
 func measure(args []string) error {
 	args = append([]string{"test", "-json", "-vet=off", "-count=1", "-parallel=1", "-timeout=2h"}, args...)
-	test := exec.CommandContext(context.Background(), "go", args...)
-	test.Env, test.Stderr = append(os.Environ(), "BROKERFAULT_BACKEND=process"), os.Stderr
+	test := tool.Go(context.Background(), "", []string{"BROKERFAULT_BACKEND=process"}, args...)
+	test.Stderr = os.Stderr
 	output, err := test.StdoutPipe()
 	if err != nil {
 		return err

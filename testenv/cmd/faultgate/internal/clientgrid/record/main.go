@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"os/signal"
 	"regexp"
 	"runtime"
@@ -20,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 const root = "./"
@@ -119,8 +119,8 @@ func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$
 // goTest returns an error only if there are no usable results: failed claims are expected.
 func goTest(ctx context.Context, dir string, env []string, args ...string) (*results.Report, error) {
 	var out results.Collector
-	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), env...), &out, os.Stderr
+	cmd := tool.Go(ctx, dir, env, append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
+	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	err := cmd.Run()
 	report := out.Report(ctx.Err() != nil)
 	if len(report.Cells) == 0 || len(report.Environment) > 0 || report.Interrupted {

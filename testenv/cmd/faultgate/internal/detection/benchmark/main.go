@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 var (
@@ -62,9 +62,7 @@ func runPairs(ctx context.Context, root string, only *regexp.Regexp) error {
 	}
 	faultgate := filepath.Join(dir, "faultgate")
 	defer func() { _ = os.Remove(faultgate) }()
-	build := exec.CommandContext(ctx, "go", "build", "-o", faultgate, "./testenv/cmd/faultgate")
-	build.Dir, build.Stderr = root, os.Stderr
-	if err := build.Run(); err != nil {
+	if _, err := tool.Output(tool.Go(ctx, root, nil, "build", "-o", faultgate, "./testenv/cmd/faultgate")); err != nil {
 		return fmt.Errorf("build faultgate: %w", err)
 	}
 	decisions := map[string]int{}

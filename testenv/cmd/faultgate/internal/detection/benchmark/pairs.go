@@ -23,6 +23,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 const pairsFile = "testenv/testdata/regressions.tsv"
@@ -112,25 +113,20 @@ func (p pair) Gate(ctx context.Context, faultgate, dir string, within time.Durat
 // directory, as a team's fork does.
 func (p pair) writeService(ctx context.Context, dir, version string) (err error) {
 	err = os.MkdirAll(dir, 0o700)
-	run := func(name string, args ...string) {
-		if err != nil {
-			return
-		}
-		cmd := exec.CommandContext(ctx, name, args...)
-		cmd.Dir = dir
-		if out, failure := cmd.CombinedOutput(); failure != nil {
-			err = fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), failure, out)
+	run := func(cmd *exec.Cmd) {
+		if err == nil {
+			_, err = tool.Output(cmd)
 		}
 	}
-	run("go", "mod", "init", "example.com/service")
+	run(tool.Go(ctx, dir, nil, "mod", "init", "example.com/service"))
 	if !semver.IsValid(version) {
 		fork := dir + "-client"
-		run("git", "clone", "--no-checkout", p.repository(), fork)
-		run("git", "-C", fork, "checkout", "--detach", version)
-		run("go", "mod", "edit", "-replace", p.Module+"="+fork)
+		run(tool.Git(ctx, dir, nil, "clone", "--no-checkout", p.repository(), fork))
+		run(tool.Git(ctx, fork, nil, "checkout", "--detach", version))
+		run(tool.Go(ctx, dir, nil, "mod", "edit", "-replace", p.Module+"="+fork))
 		version = built.ReplacedRelease("latest", fork)
 	}
-	run("go", "get", p.Module+"@"+version)
+	run(tool.Go(ctx, dir, nil, "get", p.Module+"@"+version))
 	return err
 }
 

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
@@ -21,6 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // root is the repository, relative to the directory of faultgate.
@@ -102,8 +102,8 @@ func writeFindings(db findings.Database) error {
 }
 
 func list(ctx context.Context, dir string) (cases results.Catalogue, err error) {
-	cmd := exec.CommandContext(ctx, "go", "tool", "faultgate", "list", "-own", "-json")
-	cmd.Dir, cmd.Stderr = dir, os.Stderr
+	cmd := tool.Go(ctx, dir, nil, "tool", "faultgate", "list", "-own", "-json")
+	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err == nil {
 		err = json.Unmarshal(out, &cases)

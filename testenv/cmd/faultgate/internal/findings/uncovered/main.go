@@ -3,16 +3,15 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 func main() {
@@ -47,17 +46,15 @@ func report(w io.Writer, db findings.Database, versions func(module string) ([]s
 
 // published asks the module proxy. Retracted releases count, because services still use them.
 func published(module string) ([]string, error) {
-	var stderr bytes.Buffer
 	// With -e, a newest release that needs a newer Go is no error.
-	cmd := exec.CommandContext(context.Background(), "go", "list", "-m", "-e", "-retracted", "-versions",
+	cmd := tool.Go(context.Background(), os.TempDir(), nil, "list", "-m", "-e", "-retracted", "-versions",
 		"-f", `{{range .Versions}}{{.}} {{end}}{{if not .Versions}}!{{with .Error}}{{.Err}}{{else}}no versions{{end}}{{end}}`, module)
-	cmd.Dir, cmd.Stderr = os.TempDir(), &stderr
-	out, err := cmd.Output()
+	out, err := tool.Output(cmd)
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
+		return nil, err
 	}
-	if reason, failed := strings.CutPrefix(string(out), "!"); failed {
+	if reason, failed := strings.CutPrefix(out, "!"); failed {
 		return nil, fmt.Errorf("go list: %s", strings.Join(strings.Fields(reason), " "))
 	}
-	return strings.Fields(string(out)), nil
+	return strings.Fields(out), nil
 }

@@ -1,0 +1,33 @@
+package tool
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestToolsGetTheirDirectoryAndVariablesAndReportTheirErrors(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	const script = "#!/bin/sh\ncase $* in *fail*) echo ' it failed ' >&2; exit 3;; esac\necho \"$* $KEPT $SET $(pwd -P)\"\n"
+	for _, name := range []string{"go", "git"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700))
+	}
+	t.Setenv("PATH", dir)
+	t.Setenv("KEPT", "kept")
+	t.Setenv("SET", "old")
+	out, err := Output(Go(t.Context(), dir, []string{"SET=new"}, "list", "-m"))
+	require.NoError(t, err)
+	assert.Equal(t, "list -m kept new "+dir, out)
+	out, err = Output(Git(t.Context(), dir, nil, "status"))
+	require.NoError(t, err)
+	assert.Contains(t, out, "-C "+dir+" status kept old ")
+
+	_, err = Output(Go(t.Context(), dir, nil, "list", "fail"))
+	require.EqualError(t, err, "go list: exit status 3: it failed")
+	_, err = Output(Git(t.Context(), dir, nil, "fetch", "fail"))
+	require.EqualError(t, err, "git fetch: exit status 3: it failed")
+}
