@@ -146,17 +146,17 @@ func TestWrongBrokersAreRejectedBeforeAnythingIsBuilt(t *testing.T) {
 		return append([]string{"bisect", "-case", "one", "-good", "3.9.2", "-bad", "4.0.0"}, more...)
 	}
 	for want, args := range map[string][]string{
-		`--base-broker "redis=7.0.0": want NAME=VERSION[,VERSION...], where NAME is one of kafka, pulsar, rocketmq`: compare("redis=7.0.0", "kafka=4.0.0"),
-		"--base-broker: a comparison takes one version":                                                             compare("kafka=3.9.1,3.9.2", "kafka=4.0.0"),
-		"add --broker kafka=VERSION": compare("kafka=3.9.2", "pulsar=4.2.4"),
-		"nothing changes":            compare("kafka=3.9.2", "kafka=3.9.2"),
-		"kafka 2.8.2 to 4.0.0: the broker does not support this upgrade": compare("kafka=2.8.2", "kafka=4.0.0"),
-		`"4.9.7" is older than 5.1`:                                      compare("rocketmq=4.9.7", "rocketmq=5.5.0"),
-		`--broker "redis": want kafka, pulsar or rocketmq`:               bisect("-broker", "redis"),
-		"bisect takes the name alone, kafka":                             bisect("-broker", "kafka=4.0.0"),
-		"give the other one a version":                                   bisect("-broker", "kafka", "-client", clientModule),
-		"--versions 4.4.0 is not between":                                bisect("-broker", "kafka", "-versions", "4.4.0"),
-		"images have no order":                                           bisect("-broker", "kafka", "-versions", "acme/kafka:7"),
+		`--base-broker "redis=7.0.0": want NAME=VERSION[,VERSION...], where NAME`: compare("redis=7.0.0", "kafka=4.0.0"),
+		"--base-broker: a comparison takes one version":                           compare("kafka=3.9.1,3.9.2", "kafka=4.0.0"),
+		"add --broker kafka=VERSION":                                              compare("kafka=3.9.2", "pulsar=4.2.4"),
+		"nothing changes":                                                         compare("kafka=3.9.2", "kafka=3.9.2"),
+		"kafka 2.8.2 to 4.0.0: the broker does not support this upgrade":          compare("kafka=2.8.2", "kafka=4.0.0"),
+		`"4.9.7" is older than 5.1`:                                               compare("rocketmq=4.9.7", "rocketmq=5.5.0"),
+		`--broker "redis": want kafka, pulsar or rocketmq`:                        bisect("-broker", "redis"),
+		"bisect takes the name alone, kafka":                                      bisect("-broker", "kafka=4.0.0"),
+		"give the other one a version":                                            bisect("-broker", "kafka", "-client", clientModule),
+		"--versions 4.4.0 is not between":                                         bisect("-broker", "kafka", "-versions", "4.4.0"),
+		"images have no order":                                                    bisect("-broker", "kafka", "-versions", "acme/kafka:7"),
 	} {
 		_, words := says(t, exitUsage, args...)
 		assert.Contains(t, words, want)

@@ -72,7 +72,8 @@ func TestWrongCommandLineIsRefusedBeforeTheCasesAreListed(t *testing.T) {
 		{[]string{"controls", "-artifacts", "go.mod"}, "--artifacts: mkdir go.mod"},
 		{[]string{"controls", "--", "-run=TestCase"}, "-run behind -- does not go with controls"},
 		{append(bisect, "-good", "v1.0.0", "-bad", "v1.1.0", "--", "-run=TestCase"), "-run behind -- does not go with bisect"},
-		{[]string{"run", "-case", "one", "--", "-timeout=soon"}, `the flags of go test after --: invalid value "soon" for flag -timeout: parse error; go help testflag`},
+		{[]string{"run", "-case", "one", "--", "-timeout=soon"},
+			`the flags of go test after --: invalid value "soon" for flag -timeout: parse error; go help testflag`},
 		{[]string{"list", "-case", "("}, `--case "(": error parsing regexp`},
 		{[]string{"run", "-case", "("}, `--case "(": error parsing regexp`},
 		{[]string{"run", "-packages", "-x"}, `--packages "-x": that is a flag and no package`},
@@ -138,7 +139,8 @@ func TestPackageBehindTheDashesIsRefusedBeforeAnythingRuns(t *testing.T) {
 		{"./other"}, {"-v", "./other"}, {"-run", "TestCase", "./other"}, {"-count", "2", "-unknown=1", "./other", "-v"}, {"-unknown", "value", "./other"},
 	} {
 		_, words := says(t, exitUsage, append([]string{"run", "--"}, flags...)...)
-		assert.Contains(t, words, `faultgate: "./other" after -- is neither a flag of go test nor the value of one; pass packages with --packages`, flags)
+		assert.Contains(t, words,
+			`faultgate: "./other" after -- is neither a flag of go test nor the value of one; pass packages with --packages`, flags)
 		assert.NoFileExists(t, ran, flags)
 	}
 	s := suite.Suite{Stderr: io.Discard}

@@ -60,7 +60,8 @@ func TestTrackRecordAndReportAreNotTakenForEachOther(t *testing.T) {
 	for _, args := range [][]string{{"report", "record.json"}, {"merge", "run.json", "record.json"}, {"plan", "-shards", "2", "-from", "record.json"}} {
 		out, words := says(t, exitUsage, args...)
 		assert.Empty(t, out)
-		assert.Contains(t, words, "record.json is not a report of faultgate run -json: it is a track record of faultgate controls -record; pass the output of faultgate run -json\n")
+		assert.Contains(t, words, "record.json is not a report of faultgate run -json: it is a track record of faultgate "+
+			"controls -record; pass the output of faultgate run -json\n")
 		assert.Equal(t, 1, strings.Count(words, "\n"), words)
 	}
 	_, words := says(t, exitUsage, "controls", "-record", "run.json")

@@ -69,7 +69,8 @@ func TestCompareNamesAPackageThatDoesNotCompileAndRunsTheOthers(t *testing.T) {
 		ran                    []string
 	}{
 		{name: "neither side", base: lacks, head: lacksToo, side: "either side", code: allow, ran: others},
-		{name: "neither side, quick", base: lacks, head: lacksToo, side: "either side", flags: []string{"-quick"}, code: allow, ran: others},
+		{name: "neither side, quick", base: lacks, head: lacksToo, side: "either side", flags: []string{"-quick"}, code: allow,
+			ran: others},
 		{name: "neither side, and a regression", base: lacks, head: lacksAndIsBad, side: "either side", code: block, ran: others},
 		{name: "neither side, own", base: lacks, head: lacksToo, side: "either side", flags: own, code: undecided, ran: others},
 		{name: "neither side, a suite", base: lacks, head: lacksToo, side: "either side", edits: suite, code: undecided, ran: others},
@@ -77,7 +78,8 @@ func TestCompareNamesAPackageThatDoesNotCompileAndRunsTheOthers(t *testing.T) {
 		{name: "head", base: has, head: lacks, side: "the head", code: undecided, ran: others},
 		{name: "head, own", base: has, head: lacks, side: "the head", flags: own, code: undecided, ran: others},
 		{name: "head, own, unlisted", base: has, head: lacks, side: "the head", flags: own, isUnlisted: true, code: undecided, ran: others},
-		{name: "head, and a regression", base: has, head: lacksAndIsBad, side: "the head", flags: own, isUnlisted: true, code: block, ran: others},
+		{name: "head, and a regression", base: has, head: lacksAndIsBad, side: "the head", flags: own, isUnlisted: true, code: block,
+			ran: others},
 		{name: "base", base: lacks, head: has, side: "the base", code: allow, ran: all},
 		{name: "base, own", base: lacks, head: has, side: "the base", flags: own, code: allow, ran: all},
 		{name: "base, a suite", base: lacks, head: has, side: "the base", edits: suite, code: undecided, ran: all},
@@ -105,9 +107,11 @@ func TestCompareNamesAPackageThatDoesNotCompileAndRunsTheOthers(t *testing.T) {
 				for _, file := range []string{"out.md", "out.html", "out.xml"} {
 					text, err := os.ReadFile(file)
 					require.NoError(t, err)
-					assert.Regexp(t, "not tested.*: "+featurePackage+": it does not compile on "+tt.side+": .*undefined: client.Feature", string(text))
+					assert.Regexp(t, "not tested.*: "+featurePackage+": it does not compile on "+tt.side+": .*undefined: "+
+						"client.Feature", string(text))
 					if file == "out.xml" {
-						assert.Equal(t, tt.code == allow, !strings.Contains(string(text), "<error") && !strings.Contains(string(text), "<failure"))
+						assert.Equal(t, tt.code == allow, !strings.Contains(string(text), "<error") &&
+							!strings.Contains(string(text), "<failure"))
 					}
 				}
 			})

@@ -133,7 +133,8 @@ func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]by
 		return nil, fmt.Errorf("read %s: the submodule %s is not checked out; run git submodule update --init", path, at)
 	}
 	if _, err := commitOf(ctx, dir, hash); err != nil {
-		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; run git -C %s fetch origin %s", path, at, hash, at, hash)
+		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; run git -C %s fetch origin %s", path, at, hash,
+			at, hash)
 	}
 	sub, err := openCommit(ctx, dir, hash)
 	if err != nil {

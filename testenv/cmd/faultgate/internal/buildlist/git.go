@@ -89,7 +89,8 @@ func notFetched(ctx context.Context, dir, revision string) string {
 	remotes, _ := git(ctx, dir, "remote")
 	remote, branch, _ := strings.Cut(revision, "/")
 	if branch != "" && slices.Contains(strings.Fields(remotes), remote) {
-		return fmt.Sprintf("; to fetch the branch, run git fetch %s %s:refs/remotes/%s, or set fetch-depth: 0 for actions/checkout", remote, branch, revision)
+		return fmt.Sprintf("; to fetch the branch, run git fetch %s %s:refs/remotes/%s, or set fetch-depth: 0 for actions/checkout",
+			remote, branch, revision)
 	}
 	if shallow, _ := git(ctx, dir, "rev-parse", "--is-shallow-repository"); shallow == "true" {
 		return "; this clone is shallow: " + fetchAll

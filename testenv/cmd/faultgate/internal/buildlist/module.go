@@ -298,5 +298,6 @@ func (m *Module) follow(ctx context.Context, head *Module) error {
 		m.Moved = path.Dir(found[0])
 		return m.read(ctx)
 	}
-	return fmt.Errorf("%s has several modules named %s, and none is in the module's current directory: %s", m.Name, head.Path(), strings.Join(found, ", "))
+	return fmt.Errorf("%s has several modules named %s, and none is in the module's current directory: %s", m.Name, head.Path(),
+		strings.Join(found, ", "))
 }

@@ -115,7 +115,8 @@ func decoded(raw []byte) ([]byte, error) {
 		}
 	}
 	if at := bytes.IndexByte(text, 0); at >= 0 {
-		return nil, fmt.Errorf("line %d has a NUL character: the file is damaged or mixes two encodings; save it again as UTF-8", lineAt(text, at))
+		return nil, fmt.Errorf("line %d has a NUL character: the file is damaged or mixes two encodings; save it again as UTF-8",
+			lineAt(text, at))
 	}
 	return text, nil
 }

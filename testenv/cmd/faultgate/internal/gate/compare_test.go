@@ -78,7 +78,8 @@ func TestOneFailureBeforeTheFaultSaysHowToBeSure(t *testing.T) {
 	base, head := results.NewReport(), results.NewReport()
 	base.Cells = []results.Cell{{Case: "p/a", Verdict: evidence.Recovered, Result: "pass"}}
 	head.Cells = []results.Cell{{Case: "p/a", Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault, Result: "fail"}}
-	require.Contains(t, Compare("base", "head", base, head).Closing(), "1 environment; one version failed before any fault, and the other recovered: ")
+	require.Contains(t, Compare("base", "head", base, head).Closing(),
+		"1 environment; one version failed before any fault, and the other recovered: ")
 	head.Cells[0].ReasonKind = evidence.NoVerdict
 	require.Equal(t, "1 environment", Compare("base", "head", base, head).Closing())
 }

@@ -154,7 +154,8 @@ func (c *Comparison) Closing() string {
 		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.Holds() || ch.Head.Holds()) }) {
-		parts = append(parts, "one version failed before any fault, and the other recovered: to see whether it works with this broker, compare that case again with -- -count=3")
+		parts = append(parts, "one version failed before any fault, and the other recovered: to see whether it works with "+
+			"this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")
 }

@@ -87,7 +87,8 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = Environment
 	case len(base) == 0:
 		ch.Kind = Unconfirmed
-	case seq.All(base, (*results.Cell).IsLeftOut) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) && (ch.Head.Fails() || ch.Base.IsAbsent()):
+	case seq.All(base, (*results.Cell).IsLeftOut) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) &&
+		(ch.Head.Fails() || ch.Base.IsAbsent()):
 		ch.Kind = KnownFailure
 	case seq.All(base, (*results.Cell).EndedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.

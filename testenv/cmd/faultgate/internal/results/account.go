@@ -156,7 +156,8 @@ func FirstLine(output string) string {
 func (r *Report) Absent() *Report {
 	base := NewReport()
 	for _, c := range r.Cells {
-		e := Entry{Case: c.Case, Kind: c.Kind, Claim: c.Claim, Package: c.Package, Client: c.Client, Broker: c.Broker, ClaimID: c.ClaimID, Subject: c.Subject}
+		e := Entry{Case: c.Case, Kind: c.Kind, Claim: c.Claim, Package: c.Package, Client: c.Client, Broker: c.Broker,
+			ClaimID: c.ClaimID, Subject: c.Subject}
 		cell := e.cellWithoutVerdict(c.Test, "the base does not have this case or its client, or cannot compile it")
 		cell.Verdict, cell.ReasonKind, cell.Result, cell.absent = evidence.NotRun, evidence.Skipped, skipped, true
 		base.Cells = append(base.Cells, cell)

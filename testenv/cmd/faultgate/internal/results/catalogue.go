@@ -165,7 +165,8 @@ var formerNames = map[string][]string{
 	"kafkametadata/all-brokers-down": {"kafkatest/all-brokers-down/franz-go"},
 	"kafkametadata/leader-moved":     {"kafkatest/leader-killed/franz-go", "kafkatest/partitions-move/franz-go"},
 	"kafkametadata/seed-cut":         {"kafkatest/bootstrap-cut/franz-go"},
-	"rocketmqpop/broker-kill":        {"rocketmqtest/broker-killed/rocketmq-clients-fifo", "rocketmqtest/broker-killed/rocketmq-clients-simple"},
+	"rocketmqpop/broker-kill": {"rocketmqtest/broker-killed/rocketmq-clients-fifo",
+		"rocketmqtest/broker-killed/rocketmq-clients-simple"},
 }
 
 // Each kafkatest/CLAIM/franz-go was also kafkaclients/CLAIM/franz-go. That package has other clients, so only a

@@ -102,7 +102,8 @@ func reportsOf(f document.File, q *quota) ([]source, error) {
 	for _, d := range f.Documents {
 		switch {
 		case errors.Is(d.Err, document.ErrCut):
-			return nil, fmt.Errorf("%w, after line %d, perhaps because the run was stopped or the disk was full; copy the file again, or repeat the run", d.Err, d.Line+bytes.Count(bytes.TrimSpace(d.JSON), []byte("\n")))
+			return nil, fmt.Errorf("%w, after line %d, perhaps because the run was stopped or the disk was full; copy the "+
+				"file again, or repeat the run", d.Err, d.Line+bytes.Count(bytes.TrimSpace(d.JSON), []byte("\n")))
 		case d.Err != nil:
 			return nil, fmt.Errorf("%w; save the unchanged output of run as UTF-8", d.Err)
 		case d.Kind == document.Report:

@@ -50,9 +50,10 @@ func TestWhatIsNoReportIsRefusedWithTheReason(t *testing.T) {
 	require.NoError(t, err)
 	const whole = `{"cells":[{"case":"a","verdict":"recovered"}]}`
 	for text, want := range map[string]string{
-		"":                                    "it is empty, perhaps because the run was stopped early; run it again",
-		" \r\n":                               "it is empty",
-		"case | client":                       "there is no JSON in it; run prints a table without -json; pass the output of faultgate run -json",
+		"":      "it is empty, perhaps because the run was stopped early; run it again",
+		" \r\n": "it is empty",
+		"case | client": "there is no JSON in it; run prints a table without -json; pass the output of " +
+			"faultgate run -json",
 		"[]":                                  "its JSON has no cells; pass the output",
 		"null":                                "there is no JSON in it",
 		`{"cells":null}`:                      "its JSON has no cells",
@@ -149,7 +150,8 @@ func TestShardsWithTheSameCellAreRefused(t *testing.T) {
 	dir := t.TempDir()
 	one, two := write(t, filepath.Join(dir, "1.json"), on("3.9.2")), write(t, filepath.Join(dir, "2.json"), on("3.9.2"))
 	_, err := Merge([]string{one, two})
-	require.EqualError(t, err, one+" and "+two+" both have the cell kafkatxn/one (example.com/kafkatxn TestOne, broker 3.9.2, runtime process); pass the report of each shard once, all from the same plan")
+	require.EqualError(t, err, one+" and "+two+" both have the cell kafkatxn/one (example.com/kafkatxn TestOne, broker "+
+		"3.9.2, runtime process); pass the report of each shard once, all from the same plan")
 	_, err = Merge([]string{one, one})
 	require.ErrorContains(t, err, "both have the cell")
 }

@@ -75,7 +75,8 @@ func TestModuleWithoutADotIsNotTheStandardLibrary(t *testing.T) {
 		{"database/orders.Add", "/home/a/orders/orders.go:1", false},
 		{"go.uber.org/zap.Info", "/src/go/pkg/mod/go.uber.org/zap@v1.0.0/logger.go:1", false},
 	} {
-		race := firstRace{lines: []string{"Read at 0x01 by goroutine 7:", "  " + tt.function + "()", "      " + tt.position + " +0x1", "  example.com/caller.Run()", "      /run.go:3"}}
+		race := firstRace{lines: []string{"Read at 0x01 by goroutine 7:", "  " + tt.function + "()", "      " + tt.position + " +0x1",
+			"  example.com/caller.Run()", "      /run.go:3"}}
 		assert.Equal(t, tt.standard, race.accesses()[0].function != tt.function, tt.function)
 		crash := parseTraceback(strings.Split("panic: x\ngoroutine 7 [running]:\n"+tt.function+"(0x1)\n\t"+tt.position+" +0x1", "\n"))
 		assert.Equal(t, tt.standard, len(crash.frames) == 0, tt.function)

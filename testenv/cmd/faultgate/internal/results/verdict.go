@@ -63,7 +63,8 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 		r.Environment, r.uncompiled = append(r.Environment, f), append(r.uncompiled, f)
 	// Where a test ends the process with exit code 0, go test gives the package's result to it.
 	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
-		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.lastWords(p)})
+		r.cutShort = append(r.cutShort,
+			Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.lastWords(p)})
 		r.Environment = append(r.Environment, r.cutShort[len(r.cutShort)-1])
 	case p.result != failed:
 	case slices.ContainsFunc(c.order, func(t *test) bool {

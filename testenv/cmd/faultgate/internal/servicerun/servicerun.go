@@ -162,7 +162,8 @@ func Untested(report *results.Report) (lines []string) {
 		return slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Evidence[count] > 0 })
 	}
 	if has(evidence.OnlyVerified) {
-		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; only -verify has decided")
+		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; "+
+			"only -verify has decided")
 	}
 	if has(evidence.VerifyIgnoresLoss) {
 		lines = append(lines, "not tested: lost state, since -verify also passes for messages that were never sent; check its exit status")
@@ -175,7 +176,8 @@ func Untested(report *results.Report) (lines []string) {
 		if seconds := c.Evidence[evidence.OutageNeeded]; seconds > 0 {
 			advice = fmt.Sprintf("-outage %ds outlasts its library's default", seconds)
 		}
-		lines = append(lines, fmt.Sprintf("not tested: a dropped write, since the service was still retrying when %s ended; %s", c.ClaimID, advice))
+		lines = append(lines, fmt.Sprintf("not tested: a dropped write, since the service was still retrying when %s ended; %s",
+			c.ClaimID, advice))
 	}
 	return lines
 }

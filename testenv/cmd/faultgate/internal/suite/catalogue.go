@@ -160,7 +160,8 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	}
 	for _, f := range r.Failures {
 		if !cut[f.Package] && src != nil && src.mayBeCase(f.Package, f.Test) {
-			errs = append(errs, fmt.Errorf("%s in %s failed before it named its case; fix it, or leave it out with -- -skip:\n%s", f.Test, f.Package, f.Output))
+			errs = append(errs, fmt.Errorf("%s in %s failed before it named its case; fix it, or leave it out with -- -skip:\n%s",
+				f.Test, f.Package, f.Output))
 		}
 	}
 	return r, errors.Join(errs...)

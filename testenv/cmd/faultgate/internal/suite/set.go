@@ -67,7 +67,8 @@ func Sets(clients, brokers []string) ([]Set, error) {
 	for _, given := range brokers {
 		name, versions, err := split(given)
 		if err != nil || !slices.Contains(Brokers, name) {
-			return nil, fmt.Errorf("--broker %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", given, strings.Join(Brokers, ", "))
+			return nil, fmt.Errorf("--broker %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", given,
+				strings.Join(Brokers, ", "))
 		}
 		if slices.Contains(seen, name) {
 			return nil, fmt.Errorf("--broker names %s twice; separate its versions with commas", name)

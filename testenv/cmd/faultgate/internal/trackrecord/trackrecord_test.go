@@ -40,7 +40,8 @@ func sighting(client, runtime, date, commit, symptom string) Sighting {
 
 func TestOnlyAListedFailureThatWasSeenIsNoted(t *testing.T) {
 	require.Equal(t, Record{sighting("v1.0.0", "process", "2026-03-01", "abc", "the same producer sends again: not within 30s")},
-		Record{}.With(judged(true, "v1.0.0", "process", evidence.NotRecovered, "the same producer sends again: not within 30s listed as known-bad: seen dead"), day(1), "abc"))
+		Record{}.With(judged(true, "v1.0.0", "process", evidence.NotRecovered,
+			"the same producer sends again: not within 30s listed as known-bad: seen dead"), day(1), "abc"))
 	require.Empty(t, Record{}.With(judged(true, "v1.0.0", "process", evidence.Recovered, ""), day(1), "abc"), "it held")
 	require.Empty(t, Record{}.With(judged(true, "v1.0.0", "process", evidence.Environment, "no engine"), day(1), "abc"), "not recorded")
 	require.Empty(t, Record{}.With(judged(false, "v1.0.0", "process", evidence.NotRecovered, "dead"), day(1), "abc"), "listed as holding")
@@ -153,7 +154,8 @@ func TestRunsThatEndAtOnceAreAllNoted(t *testing.T) {
 // A later version may record more fields of a sighting. They must not move to another sighting.
 func TestFieldsOfALaterVersionStay(t *testing.T) {
 	dir := t.TempDir()
-	const later = `[{"case":"pulsarquota/one","client_version":"v1.0.0","broker_version":"3.0.2","runtime":"process","date":"2026-03-01","engine":{"z":1,"a":"<2>"}}]`
+	const later = `[{"case":"pulsarquota/one","client_version":"v1.0.0","broker_version":"3.0.2","runtime":"process",` +
+		`"date":"2026-03-01","engine":{"z":1,"a":"<2>"}}]`
 	text, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(later + "\r\n")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "file"), []byte(text), 0o600))

@@ -67,7 +67,8 @@ type Gated struct {
 
 // String has a line with the decision, and one for each result that a reader has to compare with the regression.
 func (g Gated) String() string {
-	lines := []string{fmt.Sprintf("%s in %.0f s, CPUs %.0f %% idle, %d changes", g.Decision, g.Took.Seconds(), 100*g.Idle, len(g.Differences))}
+	lines := []string{fmt.Sprintf("%s in %.0f s, CPUs %.0f %% idle, %d changes", g.Decision, g.Took.Seconds(), 100*g.Idle,
+		len(g.Differences))}
 	lines = append(lines, g.Remarks()...)
 	for _, d := range g.Differences {
 		lines = append(lines, "change: "+d.String())
@@ -97,7 +98,8 @@ func (p pair) Gate(ctx context.Context, faultgate, dir string, within time.Durat
 	}
 	var stdout bytes.Buffer
 	clock := new(limitClock)
-	cmd := exec.CommandContext(ctx, faultgate, append([]string{"compare", "-json", "-within", within.String(), "-base", "../base/go.mod"}, flags...)...)
+	cmd := exec.CommandContext(ctx, faultgate,
+		append([]string{"compare", "-json", "-within", within.String(), "-base", "../base/go.mod"}, flags...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(dir, "head"), &stdout, io.MultiWriter(os.Stderr, clock)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	errRun := cmd.Run() // Each decision but "allow" has an exit code.
