@@ -58,7 +58,7 @@ func newNew() *cobra.Command {
 				return newClientTest(c, test)
 			}
 			if k.Package == "" || k.Name == "" {
-				return errors.New("name your library with --client; in a checkout of brokerfault, --package and --name are both needed instead")
+				return errors.New("name your library with --client; without it, --package and --name are both needed")
 			}
 			s := suite.Suite{Stderr: c.ErrOrStderr()}
 			root, err := s.Checkout(c.Context())
@@ -85,7 +85,8 @@ func newNew() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go")
 	f.StringVar(&trial, "trial", "", "the name of a trial as sweep prints it, or a schedule as explore does")
-	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one or a service's brokertests; without --client or --trial, a scenario package")
+	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one or a service's brokertests; "+
+		"without --client or --trial, a scenario package")
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")

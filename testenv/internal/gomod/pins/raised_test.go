@@ -75,7 +75,8 @@ func TestCaseInTheServicesModuleFailsIfBrokerfaultHasRaisedItsClient(t *testing.
 			committed: files{"go.mod": orders}, build: Build{Replaced: map[string]string{franz: "v1.22.4"}}, want: "have raised " + kmsg,
 		},
 		"raised beyond ours": {
-			committed: files{"go.mod": orders}, build: Build{Sources: map[string]Source{franz: {Version: "v1.23.0"}, kmsg: {Version: "v1.16.0"}}},
+			committed: files{"go.mod": orders},
+			build:     Build{Sources: map[string]Source{franz: {Version: "v1.23.0"}, kmsg: {Version: "v1.16.0"}}},
 		},
 		"beyond ours without git": {build: Build{Sources: map[string]Source{franz: {Version: "v1.23.0"}}}},
 		"library that we do not require": {
@@ -85,7 +86,8 @@ func TestCaseInTheServicesModuleFailsIfBrokerfaultHasRaisedItsClient(t *testing.
 		"wrapper":         {committed: files{"go.mod": orders}, build: Build{Clients: []string{"orders", franz}}, want: raised},
 		"no client named": {committed: files{"go.mod": orders}, build: Build{Clients: []string{""}}, want: raised},
 		"part": {
-			committed: files{"go.mod": current + requires(kadm+" v1.17.1")}, build: Build{Sources: ours}, want: "raised " + kadm + " from v1.17.1",
+			committed: files{"go.mod": current + requires(kadm+" v1.17.1")}, build: Build{Sources: ours},
+			want: "raised " + kadm + " from v1.17.1",
 		},
 		"pulsar": {
 			committed: files{"go.mod": orders + requires(pulsar+" v0.18.0")}, build: Build{Clients: []string{pulsar}, Sources: ours},
@@ -95,7 +97,9 @@ func TestCaseInTheServicesModuleFailsIfBrokerfaultHasRaisedItsClient(t *testing.
 			committed: files{"go.mod": orders + requires(rocketmq+" v5.1.4", grpc+" v1.48.0")},
 			build:     Build{Clients: []string{rocketmq}, Sources: ours}, want: "have raised " + grpc + " from v1.48.0 to v1.72.0. ",
 		},
-		"workspace ships it": {committed: files{"go.mod": orders, "go.work": "use .;use ./a", "a/go.mod": strings.Replace(current, "orders", "a", 1)}},
+		"workspace ships it": {
+			committed: files{"go.mod": orders, "go.work": "use .;use ./a", "a/go.mod": strings.Replace(current, "orders", "a", 1)},
+		},
 		"brokerfault in the workspace": {
 			committed: files{"go.mod": orders, "go.work": "use .;use ../harness"}, changed: files{"go.mod": orders}, want: raised,
 		},
