@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 )
 
 // mayBeEmpty are flags whose empty value is as good as none: of a setting, which then has its
@@ -44,7 +46,7 @@ func wrongFlag(c *cobra.Command, err error) error {
 		return emptyValue(invalid.GetFlag())
 	}
 	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
-		if name := nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {
+		if name := spelling.Nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {
 			return fmt.Errorf("%w; did you mean --%s?", err, name)
 		}
 		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 )
 
@@ -155,7 +156,7 @@ func withNearestFault(err error) error {
 	for _, d := range up.Describe("") {
 		names = append(names, d.Name)
 	}
-	if name := nearest(string(unknown), names); name != "" {
+	if name := spelling.Nearest(string(unknown), names); name != "" {
 		return fmt.Errorf("%w; did you mean %s?", err, name)
 	}
 	return fmt.Errorf("%w; faultgate inject lists them", err)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -106,3 +107,12 @@ Next:
   4. Update the table in docs/reference/cases.md; until then TestCaseTable fails, as it should:
        go generate ./testenv/cmd/faultgate
 `
+
+// newServiceFile writes a commented template into the current directory.
+func newServiceFile(c *cobra.Command) error {
+	if err := servicefile.Create(); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(c.OutOrStdout(), "Describe your service in %s, then run:\n  faultgate service -f %[1]s\n", servicefile.Name)
+	return err
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -149,6 +152,27 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	report.Origins = []results.Origin{originOf(c, nil, began, version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
 	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
+}
+
+// readFile takes what the command line lacks from the service file. The service runs in that file's directory.
+func (s *serviceCommand) readFile(c *cobra.Command) error {
+	f, err := os.Open(s.file)
+	if err != nil {
+		return fmt.Errorf("--file: %w", err)
+	}
+	defer f.Close()
+	if err := s.applyFile(c, f); err != nil {
+		return fmt.Errorf("%s: %w", s.file, err)
+	}
+	s.service.Dir = filepath.Dir(s.file)
+	return nil
+}
+
+func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
+	file, err := servicefile.Read(r, c.Flags())
+	s.fileCommand, s.service.Env, s.service.Accepted = file.Command, file.Env, file.Accepted
+	lowerBrokerNames(c)
+	return err
 }
 
 // spareFile rejects a report that would overwrite the service's file.

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -37,7 +38,7 @@ func fromFile(text string, flags ...string) (*serviceCommand, error) {
 	if err := c.ParseFlags(flags); err != nil {
 		return nil, err
 	}
-	return s, s.applyFile(c, []byte(text))
+	return s, s.applyFile(c, strings.NewReader(text))
 }
 
 func TestServiceFileMeansTheSameHoweverItIsSaved(t *testing.T) {
@@ -59,25 +60,6 @@ func TestServiceFileMeansTheSameHoweverItIsSaved(t *testing.T) {
 	}
 }
 
-func TestCommandOfTheServiceFileIsSplitAsItsAuthorMeans(t *testing.T) {
-	for command, want := range map[string][]string{
-		"|\n  a \\\n    -b {in} \\ \n    c":          {"a", "-b", "{in}", "c"},
-		">\n  a \\\n  -b \\\n  c":                    {"a", "-b", "c"},
-		"|\n  a\n  -b 1 # why\n  #-c 2\n  {in}":      {"a", "-b", "1", "{in}"},
-		`a \d+ \{word} b\ c \\ \$x ""`:               {"a", `\d+`, `\{word}`, "b c", `\`, "$x", ""},
-		`a -u=http://h/?b=1&c=2 u@tcp(h)/d A=b;C=d;`: {"a", "-u=http://h/?b=1&c=2", "u@tcp(h)/d", "A=b;C=d;"},
-		`a -cp lib/* -Db=${spring.b} '$c > d'`:       {"a", "-cp", "lib/*", "-Db=${spring.b}", "$c > d"},
-		`sh -c "exec a \"$B\" > $(c) ${D}"`:          {"sh", "-c", `exec a "$B" > $(c) ${D}`},
-		`env /bin/bash -ec -- "$RUN"`:                {"env", "/bin/bash", "-ec", "--", "$RUN"},
-		`perl -e "print $a"`:                         {"perl", "-e", "print $a"},
-		"[a, null, ~, off, 1.10, {group}, '']":       {"a", "null", "~", "off", "1.10", "{group}", ""},
-	} {
-		s, err := fromFile("command: " + command)
-		require.NoError(t, err, command)
-		assert.Equal(t, want, s.fileCommand)
-	}
-}
-
 func TestServiceFileHasVariablesAndHeadersAsTyped(t *testing.T) {
 	s, err := fromFile("x-env: &e\n  NONE:\n  EMPTY: ''\n  group: {group}\nenv: *e\nheader:\n  reply-to: {out}")
 	require.NoError(t, err)
@@ -88,11 +70,11 @@ func TestServiceFileHasVariablesAndHeadersAsTyped(t *testing.T) {
 func TestCheckShowsHowTheFileIsReadAndStartsNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const file = "broker: kafka\ncommand: /bin/sh 'a b' {brokers} hunter\nin: a\nverify: ./verify {accepted}\nenv: {PASSWORD: hunter}\n"
-	require.NoError(t, os.WriteFile(serviceFileName, []byte(file), 0o600))
-	stdout, _ := says(t, results.ExitOK, "service", "-check", "-f", serviceFileName)
+	require.NoError(t, os.WriteFile(servicefile.Name, []byte(file), 0o600))
+	stdout, _ := says(t, results.ExitOK, "service", "-check", "-f", servicefile.Name)
 	assert.Contains(t, stdout, "/bin/sh 'a b' '{brokers}' '${PASSWORD}'\n")
 	assert.NotContains(t, stdout, "writes-rejected")
-	_, stderr := says(t, exitUsage, "service", "-check", "-f", serviceFileName, "-broker", "kafka:3.9.2")
+	_, stderr := says(t, exitUsage, "service", "-check", "-f", servicefile.Name, "-broker", "kafka:3.9.2")
 	assert.Contains(t, stderr, "write kafka=3.9.2")
 }
 
@@ -114,54 +96,6 @@ func TestFlagsOverrideTheServiceFile(t *testing.T) {
 	assert.False(t, s.service.Ordered)
 }
 
-func TestMistakeInTheServiceFileNamesItsLine(t *testing.T) {
-	for text, want := range map[string]string{
-		"in: a\nrecovry: 4s":                            `line 2: unknown key "recovry"; did you mean "recovery"?`,
-		"exactly_once: true":                            `did you mean "exactly-once"?`,
-		"out: a\nout: b":                                `line 2: the key "out" is repeated`,
-		"grace: 30":                                     "line 1: grace takes a duration such as 45s",
-		"group: [a, b]":                                 "line 1: group takes one value",
-		`message: {"id": "{id}"}`:                       "in single quotes",
-		"env:\n  A: *hunter":                            "in single quotes",
-		"env:\n  A: !hunter":                            "line 2: expected one value",
-		"accept:\n  - check: output/no-loss":            "line 2: an accepted failure needs a check and a reason",
-		"accept:\n  - reson: x":                         `line 2: unknown key "reson"; did you mean "reason"?`,
-		"in: a\n---\nin: b":                             "line 3: a second document",
-		"in: a\nenv:\n  A: b\n  IN: {in}-retry\nout: b": "line 4: did not find expected key; put a value with {",
-		"in: a\ncommand: [a, --b={brokers}]\nout: b":    "line 2: did not find expected ',' or ']'; put a value with {",
-		"in: a\nout: command: hunter":                   `line 2: mapping values are not allowed in this context; put a value that has ": "`,
-		"env:\n\tA: b":                                  "line 2: found character that cannot start any token; indent with spaces",
-		"env:\n  - name: A\n    value: hunter":          `"NAME: VALUE", or of the form "- NAME=VALUE"`,
-		"env:\n  A=hunter\n  B={in}":                    `line 2: env takes lines of the form`,
-		"env:\n  A: ‘hunter’":                           "line 2: a typographic quote",
-		"env:\n  A: b\n  exactly-once: true":            `line 3: "exactly-once" is a key of the file`,
-		"environment: {}":                               `did you mean "env"?`,
-		"command: a hunter > log":                       "line 1: the command has a redirection",
-		"command: a && hunter":                          "an operator",
-		"command: cd a; hunter":                         "an operator",
-		"command: a $hunter":                            "an expansion",
-		"command: a \"$(hunter)\"":                      "an expansion",
-		`command: a -c b.yaml --home "$hunter"`:         "an expansion",
-		`command: a -c "$hunter/b.yaml"`:                "an expansion",
-		`command: sh -c 'exec a $0' "$hunter"`:          "an expansion",
-		"command: a ~/hunter":                           "home directory",
-		"command: A=hunter a":                           "put variables under env",
-		"command: a 'hunter":                            "unclosed quote",
-		"command: a “hunter b”":                         "a typographic quote",
-		"command: a --channel #hunter":                  "begins a comment",
-		"command: |\n  a --channel #hunter":             "begins a comment",
-		"command: |\n  a migrate\n  a hunter":           "several lines",
-		"x-a: &a " + strings.Repeat("a", 100_000) + "\nenv: [" + strings.Repeat("*a,", 2000) + "]": "when its aliases are expanded",
-		"in: &a [*a]": "when its aliases are expanded",
-		"# nothing":   "it is empty",
-		strings.Repeat("#", maxServiceFileBytes+1): "larger than 1 MiB",
-	} {
-		_, err := fromFile(text)
-		require.ErrorContains(t, err, want)
-		assert.NotContains(t, err.Error(), "hunter")
-	}
-}
-
 func TestNewWritesAServiceFileThatRunsFromAnotherDirectory(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -172,22 +106,10 @@ func TestNewWritesAServiceFileThatRunsFromAnotherDirectory(t *testing.T) {
 
 	t.Chdir(filepath.Dir(dir))
 	t.Setenv("BROKERFAULT_LIST", "1")
-	file := filepath.Join(filepath.Base(dir), serviceFileName)
+	file := filepath.Join(filepath.Base(dir), servicefile.Name)
 	stdout, _ := says(t, results.ExitNothingRan, "service", "-f", file, "-json", "-outage", "3m")
 	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
 	assert.True(t, strings.HasSuffix(report.Origins[0].Command, "faultgate service -file "+file+" -outage 3m0s"), report.Origins[0].Command)
 	assert.Contains(t, stdout, "reset and refused for 3m0s")
-}
-
-func FuzzServiceFileIsReadOrRejected(f *testing.F) {
-	f.Add(serviceFile)
-	f.Add(serviceFileStart)
-	f.Add("command: |\n  sh -c \"$a\" \\ \n  -b 'c' a&b # d")
-	f.Add("in: &a [*a]\nenv: {a: {}}\naccept: [*a]")
-	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := fromFile(text); err != nil {
-			assert.NotEmpty(t, err.Error())
-		}
-	})
 }

@@ -1,4 +1,5 @@
-package main
+// Package servicefile reads faultgate.yaml, which has the flags and the command of faultgate service.
+package servicefile
 
 import (
 	"cmp"
@@ -7,83 +8,87 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
-const (
-	serviceFileName     = "faultgate.yaml"
-	maxServiceFileBytes = 1 << 20
-)
+// Name is the name of the file that [Create] writes.
+const Name = "faultgate.yaml"
 
-//go:embed servicefile.yaml
-var serviceFileStart string
+const maxBytes = 1 << 20
 
-// newServiceFile writes a commented start into the current directory.
-func newServiceFile(c *cobra.Command) error {
-	f, err := os.OpenFile(serviceFileName, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+//go:embed template.yaml
+var template string
+
+// File has the values of a service file that are not flags of the command.
+type File struct {
+	// Command is the program and its arguments.
+	Command []string
+	// Env has NAME=VALUE. The variables of the command line are added to these.
+	Env []string
+	// Accepted are the failures that do not fail the test.
+	Accepted []servicetest.Accepted
+}
+
+// Create writes a commented template into the current directory. It never replaces a file.
+func Create() error {
+	f, err := os.OpenFile(Name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return fmt.Errorf("write the file of a service: %w", err)
 	}
-	_, err = io.WriteString(f, serviceFileStart)
+	_, err = io.WriteString(f, template)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(serviceFileName))
+		return errors.Join(err, os.Remove(Name))
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "Describe your service in %s, then run:\n  faultgate service -f %[1]s\n", serviceFileName)
-	return err
-}
-
-// readFile gives the flags that the command line lacks the values in the file. The service runs in its directory.
-func (s *serviceCommand) readFile(c *cobra.Command) error {
-	f, err := os.Open(s.file)
-	if err != nil {
-		return fmt.Errorf("--file: %w", err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxServiceFileBytes+1))
-	if err == nil {
-		err = s.applyFile(c, text)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.file, err)
-	}
-	s.service.Dir = filepath.Dir(s.file)
 	return nil
 }
 
-// applyFile quotes no value in its errors, since it may be a secret.
-func (s *serviceCommand) applyFile(c *cobra.Command, text []byte) error {
+// Read reads a service file, and sets each flag that the command line has not set to the value of its key.
+// Its errors quote no value, because a value may be a secret.
+func Read(r io.Reader, flags *pflag.FlagSet) (File, error) {
+	text, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
+	if err != nil {
+		return File{}, err
+	}
 	document, err := parseYAML(text)
 	if err != nil {
-		return err
+		return File{}, err
 	}
-	keys := slices.DeleteFunc(flagNames(c), func(name string) bool { return name == "file" || name == "help" || name == "check" })
+	var keys []string
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !slices.Contains([]string{"file", "help", "check"}, f.Name) {
+			keys = append(keys, f.Name)
+		}
+	})
 	keys = append(keys, "command", "accept")
-	defer lowerBrokerNames(c)
-	return eachKey(document, keys, func(key string, value *yaml.Node) (err error) {
+	var file File
+	err = eachKey(document, keys, func(key string, value *yaml.Node) (err error) {
 		switch {
 		case isBlank(value):
 		case key == "command":
-			s.fileCommand, err = commandOf(value)
+			file.Command, err = commandOf(value)
 		case key == "env":
-			s.service.Env, err = pairsOf(key, value, keys)
-		case key == "header" && !c.Flags().Changed(key):
-			s.service.Headers, err = pairsOf(key, value, keys)
+			file.Env, err = pairsOf(key, value, keys)
 		case key == "accept":
-			s.service.Accepted, err = acceptedOf(value)
-		case !c.Flags().Changed(key):
-			err = setFlag(c.Flags().Lookup(key), value)
+			file.Accepted, err = acceptedOf(value)
+		case flags.Changed(key):
+		case key == "header":
+			var headers []string
+			if headers, err = pairsOf(key, value, keys); err == nil {
+				err = flags.Lookup(key).Value.(pflag.SliceValue).Replace(headers)
+			}
+		default:
+			err = setFlag(flags.Lookup(key), value)
 		}
 		return err
 	})
+	return file, err
 }
 
 var yamlBooleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}

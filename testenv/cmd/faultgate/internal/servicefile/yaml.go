@@ -1,4 +1,4 @@
-package main
+package servicefile
 
 import (
 	"bytes"
@@ -12,11 +12,13 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 )
 
 // parseYAML returns the only document of a file.
 func parseYAML(text []byte) (*yaml.Node, error) {
-	if len(text) > maxServiceFileBytes {
+	if len(text) > maxBytes {
 		return nil, errors.New("it is larger than 1 MiB")
 	}
 	documents, err := documentsOf(text)
@@ -27,7 +29,7 @@ func parseYAML(text []byte) (*yaml.Node, error) {
 		return nil, errors.New("it is empty; faultgate new writes a start")
 	case len(documents) > 1:
 		return nil, atLine(documents[1], "a second document; a file describes one service")
-	case roomAfter(documents[0], maxServiceFileBytes) < 0:
+	case roomAfter(documents[0], maxBytes) < 0:
 		return nil, errors.New("it is larger than 1 MiB when its aliases are expanded")
 	}
 	return documents[0], nil
@@ -131,7 +133,7 @@ func eachKey(n *yaml.Node, keys []string, visit func(key string, value *yaml.Nod
 			continue
 		}
 		if keys != nil && !slices.Contains(keys, key) {
-			if near := cmp.Or(synonyms[key], nearest(key, keys)); slices.Contains(keys, near) {
+			if near := cmp.Or(synonyms[key], spelling.Nearest(key, keys)); slices.Contains(keys, near) {
 				return atLine(pair[0], "unknown key %q; did you mean %q?", key, near)
 			}
 			return atLine(pair[0], "unknown key %.40q; the keys are %s", key, strings.Join(keys, ", "))
