@@ -111,9 +111,10 @@ func brokerReleases(db findings.Database, flags []string) (map[string]string, er
 		name, release, _ := strings.Cut(flag, "=")
 		switch {
 		case db.Broker(name) == nil:
-			return nil, fmt.Errorf("--broker %q: it takes kafka, pulsar or rocketmq, = and a version", flag)
+			return nil, fmt.Errorf("--broker %q: it takes kafka=VERSION, pulsar=VERSION or rocketmq=VERSION", flag)
 		case !brokerRelease.MatchString(release):
-			return nil, fmt.Errorf("--broker %q: audit takes one full version, such as %s=%s, and no image", flag, name, db.Broker(name).Recommended)
+			return nil, fmt.Errorf("--broker %q: audit takes one full version, such as %s=%s, not an image", flag, name,
+				db.Broker(name).Recommended)
 		case releases[name] != "":
 			return nil, fmt.Errorf("--broker names %s twice", name)
 		}

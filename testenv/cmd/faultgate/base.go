@@ -18,7 +18,7 @@ func newBase() *cobra.Command {
 		Short: "print the commit that a CI job has to compare with, and fetch it",
 		Long: "base prints the commit at which the checked-out change left its target. It reads the target from the variables\n" +
 			"of the CI job, unless REVISION names a branch, a tag or a commit. Without either, the target is the default branch.\n" +
-			"It fetches from the remote origin what a shallow clone and its submodules lack of that commit.\n" +
+			"If a shallow clone or its submodules lack that commit, base fetches it from the remote origin.\n" +
 			"It exits with 4 if there is nothing to compare with, as in a scheduled job on the default branch.",
 		Example: `  faultgate compare -within 5m -base "$(faultgate base)"`,
 		Args:    arguments(0, 1, "at most one revision"),

@@ -30,8 +30,10 @@ func newBisect() *cobra.Command {
 	}
 	b.add(c)
 	f := c.Flags()
-	f.StringVar(&b.module, "client", "", "the module of the client to search, or MODULE=VERSION in a search of a broker")
-	f.StringVar(&b.broker, "broker", "", "the broker to search: pulsar, kafka or rocketmq; or NAME=VERSION in a search of a client")
+	f.StringVar(&b.module, "client", "",
+		"the client module to bisect; or MODULE=VERSION to fix the client's version while a broker is bisected")
+	f.StringVar(&b.broker, "broker", "",
+		"the broker to bisect: pulsar, kafka or rocketmq; or NAME=VERSION to fix its version while a client is bisected")
 	f.StringVar(&b.good, "good", "", "a version with which the case recovers")
 	f.StringVar(&b.bad, "bad", "", "a version with which the case fails")
 	f.StringSliceVar(&b.versions, "versions", nil, "the releases to search; by default the go command's list, or the known releases of the broker")
@@ -63,14 +65,14 @@ func (f found) String() string {
 	text := fmt.Sprintf("%s: %s %s is the first release that %s it, of %s; %s still %s\n",
 		f.Case, f.Client+f.Broker, f.First, word, strings.Join(f.Releases, ", "), f.Last, last)
 	if len(f.Untold) > 0 {
-		text += fmt.Sprintf("unknown, because they could not be run: %s\n", strings.Join(f.Untold, ", "))
+		text += fmt.Sprintf("these releases could not be tested: %s\n", strings.Join(f.Untold, ", "))
 	}
 	return text
 }
 
 func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 	search, err := b.newSearch()
-	if err := errors.Join(err, ownTests(goTestFlags, "bisect, which picks the tests itself")); err != nil {
+	if err := errors.Join(err, rejectRunFlag(goTestFlags, "bisect, which selects the tests itself")); err != nil {
 		return err
 	}
 	s, err := b.suite(c, goTestFlags)

@@ -41,7 +41,8 @@ func (b *bisect) newSearch() (search, error) {
 	}
 	switch {
 	case found.client != "" && found.broker != "":
-		return found, errors.New("bisect searches the releases of a client or of a broker: give the other one a version, as --broker kafka=4.0.0")
+		return found, errors.New("bisect searches the releases of a client or of a broker: give the other one a version, " +
+			"such as --broker kafka=4.0.0")
 	case found.client == "" && found.broker == "" && b.module != "":
 		module, _, _ := strings.Cut(b.module, "=")
 		return found, fmt.Errorf("--client %q: bisect takes the module alone, %s; its versions go into --good and --bad", b.module, module)
@@ -54,7 +55,7 @@ func (b *bisect) newSearch() (search, error) {
 	case err != nil:
 		return found, err
 	case len(sets) > 1:
-		return found, errors.New("what bisect does not search takes one version")
+		return found, errors.New("the client or broker that is not bisected takes only one version")
 	case found.broker != "":
 		found.releases, err = upgrade.Releases(found.broker, b.good, b.bad, b.versions)
 	default:
@@ -90,7 +91,7 @@ func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (result
 	case err != nil:
 		return nil, err
 	case len(cases) > 1:
-		return nil, fmt.Errorf("--case %q matches %d cases; it takes one, as ^%s$", b.pattern, len(cases), cases[0].Case)
+		return nil, fmt.Errorf("--case %q matches %d cases; bisect needs exactly one, such as ^%s$", b.pattern, len(cases), cases[0].Case)
 	case f.broker != "" && !cases[0].About.Broker():
 		return nil, fmt.Errorf("%s always starts the same release of its broker", cases[0].Case)
 	}

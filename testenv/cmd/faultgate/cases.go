@@ -100,7 +100,7 @@ func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
 	return exitEnvironment(c, s.UnlistedError())
 }
 
-// covered refuses clients that no case is about.
+// covered returns an error if no case tests one of the client modules.
 func covered(c results.Catalogue, modules []string) error {
 	for _, m := range modules {
 		if len(c.Of(m)) == 0 {

@@ -50,10 +50,9 @@ func newCompare() *cobra.Command {
 		Short: "test an upgrade of clients or brokers, and allow or block",
 		Example: `  faultgate compare -within 5m -base origin/main
   faultgate compare -within 5m -base-broker kafka=3.9.2 -broker kafka=4.0.0`,
-		Long: "compare takes the versions of the clients under test that two go.mod files, or the go.mod of two git\n" +
-			"revisions, are built with, in their workspace if they are in one. It runs the cases of those that differ\n" +
-			"on both sides, and reports what changed.\n" +
-			"Forks, commits and directories are compared like releases; with --own, so is your own code.\n" +
+		Long: "compare reads the client versions from two go.mod files or two git revisions, and from their go.work if they\n" +
+			"have one. For each client whose version differs, it runs the cases on both sides, and reports what changed.\n" +
+			"Forks, commits and directories are compared like releases; --own also compares your own code.\n" +
 			"With --base-broker it compares two versions or images of a broker, and rolls a cluster from one to the other.\n" +
 			"It also runs the sweep and random episodes of each changed client. Cases, trials and schedules whose\n" +
 			"results differ are repeated on both sides, and a regression is printed as soon as it is confirmed.\n" +
@@ -66,11 +65,12 @@ func newCompare() *cobra.Command {
 	p.addFiles(c)
 	f := c.Flags()
 	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; for a branch, its merge base")
-	f.StringArrayVar(&p.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION; an image can stand for a version")
+	f.StringArrayVar(&p.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION; a version may also be an image")
 	f.StringArrayVar(&p.baseBrokers, "base-broker", nil, "your broker's version or image before the change, if --broker is an upgrade; --base is then optional")
 	f.IntVar(&p.parallel, "parallel", 0, "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
-	f.BoolVar(&p.reuse, "reuse", false, "take the verdicts of the base from an earlier run with the same versions, cases and settings, if there is one")
-	f.BoolVar(&p.quick, "quick", false, "run on the base only the cases that fail on the head, or are listed to; fixes and slowdowns are not reported")
+	f.BoolVar(&p.reuse, "reuse", false, "reuse the base's verdicts from an earlier run with the same versions, cases and settings")
+	f.BoolVar(&p.quick, "quick", false,
+		"run on the base only the cases that fail on the head or are known to fail there; fixes and slowdowns are not reported")
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
 	f.BoolVar(&p.strict, "strict", false, "also block on changes, and on failures that were seen once")
 	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
@@ -84,14 +84,14 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.base == "" && len(p.baseBrokers) == 0 {
 		return errors.New("--base is needed: the go.mod, or the git revision, before the change; or --base-broker for an upgrade of the broker")
 	}
-	if err := ownTests(goTestFlags, "compare, which picks the tests itself"); err != nil {
+	if err := rejectRunFlag(goTestFlags, "compare, which selects the tests itself"); err != nil {
 		return err
 	}
 	if p.quick && p.reuse {
-		return errors.New("--reuse does not go with --quick, which runs with the base only what fails with the head: take one of them")
+		return errors.New("--reuse cannot be used with --quick, which runs a case on the base only if it fails on the head")
 	}
 	if c.Flags().Changed("parallel") && p.parallel < 1 {
-		return fmt.Errorf("--parallel %d: it takes a number from 1 on", p.parallel)
+		return fmt.Errorf("--parallel %d: it must be at least 1", p.parallel)
 	}
 	if err := completeEpisodes(c, &p.episodes); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (p *compare) checkWithin(c *cobra.Command) error {
 	case p.within < time.Second || p.within > 24*time.Hour:
 		return fmt.Errorf("--within %v: want a duration from 1s to 24h, such as 5m", p.within)
 	case p.reuse:
-		return errors.New("--reuse does not go with --within, which runs with the base only what is needed: take one of them")
+		return errors.New("--reuse cannot be used with --within, which runs only some of the cases on the base")
 	case !c.Flags().Changed("budget") && os.Getenv("BROKERFAULT_EXPLORE_BUDGET") == "":
 		p.episodes.Budget = p.within
 	}

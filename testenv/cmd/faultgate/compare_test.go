@@ -202,7 +202,7 @@ func TestBisectGoesAroundWhatItCannotRun(t *testing.T) {
 		"-versions", "v1.1.0,v1.1.1,v1.1.2"}, &out, &progress)
 	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
 	assert.Contains(t, out.String(), "v1.3.0 is the first release that fixes it, of v1.0.0, v1.1.0, v1.1.1, v1.1.2, v1.3.0; v1.1.0 still fails")
-	assert.Contains(t, out.String(), "unknown, because they could not be run: v1.1.1, v1.1.2")
+	assert.Contains(t, out.String(), "these releases could not be tested: v1.1.1, v1.1.2")
 }
 
 func TestBisectBelievesNeitherEnd(t *testing.T) {

@@ -32,14 +32,15 @@ func newControls() *cobra.Command {
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			// Check now whether the record can be read and written, not after an hour of runs.
 			if record == toStdout {
-				return errors.New("--record takes a file, whose other entries it keeps, and - is stdout")
+				return errors.New("--record updates a file, and cannot write to stdout (-)")
 			}
 			if record != "" {
 				if _, err := trackrecord.Read(record); err != nil {
 					return err
 				}
 			}
-			if err := errors.Join(writable("--record", record, o.markdown, o.html, o.junit), ownTests(goTestFlags, "controls, which picks the tests itself")); err != nil {
+			if err := errors.Join(writable("--record", record, o.markdown, o.html, o.junit),
+				rejectRunFlag(goTestFlags, "controls, which selects the tests itself")); err != nil {
 				return err
 			}
 			s, err := o.suite(c, goTestFlags)
@@ -70,7 +71,7 @@ func newControls() *cobra.Command {
 				controls = append(controls, stalls...)
 			}
 			if len(controls) == 0 {
-				return exitNothing(c, errors.New("no case that was picked lists a known-bad or known-good combination"))
+				return exitNothing(c, errors.New("no selected case lists a known-bad or known-good combination"))
 			}
 			n := controls.ExitCode()
 			if record != "" {

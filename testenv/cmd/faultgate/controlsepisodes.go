@@ -65,7 +65,7 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 			c.Outcome, c.Reason, c.Seen = results.AsListed, failures[own].Reason, cell
 			return
 		} else if own >= 0 {
-			c.Outcome, c.Reason = results.NotAsListed, "listed as holding, but: "+failures[own].Reason
+			c.Outcome, c.Reason = results.NotAsListed, "listed as known-good, but it failed: "+failures[own].Reason
 			return
 		}
 		played = played || cell.Verdict == evidence.Recovered || cell.Accepted()
@@ -77,7 +77,7 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 		unmatched.Judge(r)
 		c.Outcome, c.Reason = unmatched.Outcome, unmatched.Reason
 	case c.Bad && !e.Rare:
-		c.Outcome, c.Reason = results.NotAsListed, "no replay has a failure of the "+c.At.Evidence
+		c.Outcome, c.Reason = results.NotAsListed, "no replay reproduced the "+c.At.Evidence
 	default:
 		c.Outcome = results.AsListed
 	}

@@ -21,7 +21,7 @@ func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalog
 	usual := s.Only(cases).Run(ctx, suite.Set{})
 	lockOuts, stalled := results.LockOutsAfter(usual), results.NewReport()
 	if len(lockOuts) > 0 && ctx.Err() == nil {
-		_, _ = fmt.Fprintln(s.Stderr, "run the cases again, and keep the broker from each client after the last fault: they have to fail")
+		_, _ = fmt.Fprintln(s.Stderr, "run the cases again with the broker unreachable after the last fault; each case must fail")
 		again := s.Only(seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil }))
 		again.Env = append(slices.Clone(s.Env), lockOuts.Variable())
 		stalled = again.Run(ctx, suite.Set{})

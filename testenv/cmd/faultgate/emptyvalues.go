@@ -11,39 +11,40 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 )
 
-// mayBeEmpty are flags whose empty value is as good as none: of a setting, which then has its
-// default, and of what a new case does not have yet.
+// mayBeEmpty are the flags for which an empty value means the default.
 var mayBeEmpty = []string{"runtime", "profile", "issue", "claim"}
 
-// refuseEmpty refuses empty values of flags. They come from scripts, of variables that are not set:
-// taken for flags that were not given, they would run every case or write no file.
-func refuseEmpty(c *cobra.Command, _ []string) error {
-	var wrong error
+// rejectEmptyFlags returns an error for the first flag with an empty value. Such a value usually comes from an unset
+// variable in a script. If it counted as an omitted flag, the command would run every case or write no report.
+func rejectEmptyFlags(c *cobra.Command) error {
+	var err error
 	c.Flags().Visit(func(f *pflag.Flag) {
-		if wrong == nil && isEmpty(f) && !slices.Contains(mayBeEmpty, f.Name) {
-			wrong = emptyValue(f)
+		if err == nil && isEmpty(f) && !slices.Contains(mayBeEmpty, f.Name) {
+			err = emptyFlagError(f)
 		}
 	})
-	return wrong
+	return err
 }
 
+// isEmpty reports whether a flag's value, or any of its values, is empty.
 func isEmpty(f *pflag.Flag) bool {
-	if several, is := f.Value.(pflag.SliceValue); is {
-		all := several.GetSlice()
-		return len(all) == 0 || slices.Contains(all, "")
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		values := list.GetSlice()
+		return len(values) == 0 || slices.Contains(values, "")
 	}
 	return f.Value.String() == ""
 }
 
-func emptyValue(f *pflag.Flag) error {
-	return fmt.Errorf("--%s has an empty value; was a variable without a value meant to set it? Give it one, or leave the flag out", f.Name)
+func emptyFlagError(f *pflag.Flag) error {
+	return fmt.Errorf("--%s has an empty value; check for an unset shell variable, or omit the flag", f.Name)
 }
 
-// wrongFlag says of an empty number the same as of an empty text, and names the nearest flag to an unknown one.
-func wrongFlag(c *cobra.Command, err error) error {
+// explainFlagError improves an error of the flag parser. It reports an empty number or duration as an empty value, and
+// suggests a similar flag for an unknown one.
+func explainFlagError(c *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) && invalid.GetValue() == "" {
-		return emptyValue(invalid.GetFlag())
+		return emptyFlagError(invalid.GetFlag())
 	}
 	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
 		if name := spelling.Nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {

@@ -33,7 +33,8 @@ func newExplore() *cobra.Command {
 		Example: exploreExamples,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
-			if err := errors.Join(ownTests(goTestFlags, "explore, which picks the tests itself"), checkSchedules(c, r.sweep.Trials), completeEpisodes(c, r.episodes)); err != nil {
+			if err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"), checkSchedules(c, r.sweep.Trials),
+				completeEpisodes(c, r.episodes)); err != nil {
 				return err
 			}
 			if len(r.sweep.Trials) == 0 {
@@ -62,7 +63,7 @@ func addEpisodeFlags(c *cobra.Command, e *suite.Episodes, budget string) {
 
 func checkSchedules(c *cobra.Command, schedules []string) error {
 	if len(schedules) > 0 && (c.Flags().Changed("budget") || c.Flags().Changed("seed")) {
-		return errors.New("--budget and --seed are for random episodes, and do not go with --trial")
+		return errors.New("--budget and --seed are for random episodes, and cannot be used with --trial")
 	}
 	for _, text := range schedules {
 		if _, err := schedule.Parse(text); err != nil {

@@ -130,8 +130,9 @@ func TestExploreRunsOnlyExplorationsAndPassesWithoutAFinding(t *testing.T) {
 
 func TestExploreRejectsInvalidFlags(t *testing.T) {
 	for want, args := range map[string][]string{
-		"invalid part": {"explore", "-trial", "producer_soon"}, "do not go with --trial": {"explore", "-trial", badSchedule, "-seed", "1"},
-		"up to 24h": {"explore", "-budget", "-1s"}, "no episode would run": {"explore", "-budget", "0"},
+		"invalid part":                {"explore", "-trial", "producer_soon"},
+		"cannot be used with --trial": {"explore", "-trial", badSchedule, "-seed", "1"},
+		"up to 24h":                   {"explore", "-budget", "-1s"}, "no episode would run": {"explore", "-budget", "0"},
 		"faultgate explore replays": {"sweep", "-trial", badSchedule},
 	} {
 		_, words := says(t, exitUsage, args...)

@@ -19,8 +19,8 @@ import (
 )
 
 const exportHelp = `Export writes a folder for an upstream issue: a small test that fails with the bug, its go.mod, and
-the text of the issue. It takes the ID of a finding, any text for which audit --show has only one finding,
-or a file with the JSON of run, sweep, explore or compare. Nothing is sent anywhere. DIR must not exist;
+the text of the issue. It takes the ID of a finding, a text that matches exactly one finding in audit --show,
+or a JSON report of run, sweep, explore or compare. Nothing is sent anywhere. DIR must not exist;
 by default it is named after the bug.
 
 Without an argument, export lists the findings with the form of their tests: "standalone" needs only
@@ -75,7 +75,7 @@ func (p *exporter) run(c *cobra.Command, args []string) error {
 	if err := folder.Write(dir, origin); err != nil {
 		return fmt.Errorf("write the folder: %w", err)
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "%s/README.md has the command, and is the text of the issue.\n", escape.Terminal(dir))
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s/README.md is the text of the issue, and shows how to run the test.\n", escape.Terminal(dir))
 	return err
 }
 

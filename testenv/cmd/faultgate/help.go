@@ -18,7 +18,7 @@ First steps, in your service's directory:
   faultgate audit                                  list the known bugs of your client versions, in seconds
   faultgate compare -within 5m -base origin/main   decide whether an upgrade of a client may be merged
   faultgate new -client franz-go -issue URL        add a case for an incident, in a tests module with your versions
-  faultgate new                                    write the file with which "faultgate service" tests your program
+  faultgate new                                    write the configuration file of "faultgate service"
 
 Flags take one dash or two.`
 

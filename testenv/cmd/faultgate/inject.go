@@ -25,7 +25,8 @@ type faultCommand struct {
 
 func (f *faultCommand) addFlags(c *cobra.Command) {
 	c.Flags().IntVar(&f.port, "port", 0, "a port of the broker, if several brokers are up")
-	c.Flags().StringVar((*string)(&f.request.Node), "node", "", "only this node: its number from 1 on, or proxy, nameserver, bookie or zookeeper")
+	c.Flags().StringVar((*string)(&f.request.Node), "node", "",
+		"only this node: its number, starting at 1, or proxy, nameserver, bookie or zookeeper")
 }
 
 func newInject() *cobra.Command {
@@ -42,7 +43,7 @@ func newInject() *cobra.Command {
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print the response of the API")
 	c.Flags().IntVar(&f.request.Only, "only", 0, "only the n-th request or response of the type, counted from the injection")
 	c.Flags().StringVar(&f.request.Within, "within", "", "how long the injection may take, such as 5s; the default is 30s for most faults")
-	c.Flags().BoolVar(&f.request.Arm, "arm", false, "do not wait for a request or response of the type; heal fails if none has come")
+	c.Flags().BoolVar(&f.request.Arm, "arm", false, "do not wait for a request or response of the type; heal fails if none has arrived")
 	return c
 }
 

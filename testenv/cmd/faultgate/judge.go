@@ -23,7 +23,7 @@ func newJudge() *cobra.Command {
 		Short:   "check saved histories again, without a broker",
 		Example: `  faultgate judge evidence/`,
 		Long: "judge applies the checks of records to a history.jsonl from a test's evidence, or to all of them below a\n" +
-			"directory, and prints the events of the first record that violates each. Checks of time, goroutines and\n" +
+			"directory, and prints the events of the first record that violates each check. Checks of time, goroutines and\n" +
 			"connections keep their recorded result. It exits with 1 if a check fails, known or not, and with 3 if a\n" +
 			"test had no verdict.",
 		Args: arguments(1, 1, "a history.jsonl, or a directory of evidence"),

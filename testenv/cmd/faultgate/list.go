@@ -19,9 +19,9 @@ func newList() *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			if markdown && o.json {
-				return errors.New("--json and --markdown both print to stdout; take one of them")
+				return errors.New("--json and --markdown both print to stdout; use only one of them")
 			}
-			if err := ownTests(goTestFlags, "list, which runs none"); err != nil {
+			if err := rejectRunFlag(goTestFlags, "list, which runs no tests"); err != nil {
 				return err
 			}
 			s, err := o.suite(c, goTestFlags)

@@ -1,14 +1,15 @@
-// Faultgate runs the suite and reports the verdict of each case. In another module it runs the
-// suite that it was built from, out of the module cache.
+// Faultgate tests clients of Kafka, Pulsar and RocketMQ against real brokers that fail.
 //
-//	faultgate run -case pulsarquota/self-heal -client github.com/apache/pulsar-client-go=v0.18.0 -broker pulsar=3.0.2
+// The command compare is the gate: it tests the versions before and after an upgrade, and allows or blocks it.
 //
-// The command report turns the JSON output of run into a page; plan and merge split a run for
-// several machines and merge their output. The command audit lists the known bugs of the clients in
-// a go.mod without running anything.
+//	faultgate compare -within 5m -base origin/main
 //
-// It exits with 0 on success, 1 if a case did not recover or a test failed, 2 if the command line
-// is wrong, 3 if a problem of the environment prevented a verdict, and 4 if nothing ran.
+// The command run reports the verdict of each case, new adds a case, and audit lists the known bugs of the clients in a
+// go.mod. service tests a deployed program, and up starts a broker for any other test. faultgate -h lists all commands.
+// Each command is in the file of its name, except that heal is in inject.go, and version in main.go.
+//
+// Faultgate exits with 0 on success, 1 if a case did not recover, a test failed or an upgrade is blocked, 2 if the
+// command line is wrong, 3 if a problem of the environment prevented a verdict, and 4 if nothing ran.
 package main
 
 import (
@@ -72,7 +73,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	case errors.As(err, &code):
 		return int(code)
 	case directory.IsFull(err): // another command line would not help
-		complain(stderr, fmt.Errorf("environment: %w; make room on the disk, or name a file on another one", err))
+		complain(stderr, fmt.Errorf("environment: %w; free some disk space, or write the file to another disk", err))
 		return results.ExitEnvironment
 	}
 	if errors.Is(err, exec.ErrNotFound) {
@@ -123,12 +124,12 @@ func newRoot() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 
-		PersistentPreRunE: func(c *cobra.Command, args []string) error {
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			lowerBrokerNames(c)
-			return refuseEmpty(c, args)
+			return rejectEmptyFlags(c)
 		},
 	}
-	root.SetFlagErrorFunc(wrongFlag)
+	root.SetFlagErrorFunc(explainFlagError)
 	addCommands(root)
 	return root
 }

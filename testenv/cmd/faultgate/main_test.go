@@ -67,16 +67,16 @@ func TestWrongCommandLineIsRefusedBeforeTheCasesAreListed(t *testing.T) {
 		{append(bisect, "-good", "v1.0.0", "-bad", "v1.1.0", "-artifacts", "go.mod"), "--artifacts: mkdir go.mod"},
 		{[]string{"compare", "-base", "none.mod"}, `--base: "none.mod" is neither a file nor a git revision`},
 		{[]string{"compare", "-base", "go.mod", "-head", "broken.mod"}, "--head: read broken.mod"},
-		{[]string{"compare", "-base", "old.mod", "--", "-run", "TestCase"}, "-run behind -- does not go with compare"},
+		{[]string{"compare", "-base", "old.mod", "--", "-run", "TestCase"}, "-run after -- cannot be used with compare"},
 		{[]string{"controls", "-record", "none/record.json"}, "--record: open none/record.json"},
 		{[]string{"controls", "-artifacts", "go.mod"}, "--artifacts: mkdir go.mod"},
-		{[]string{"controls", "--", "-run=TestCase"}, "-run behind -- does not go with controls"},
-		{append(bisect, "-good", "v1.0.0", "-bad", "v1.1.0", "--", "-run=TestCase"), "-run behind -- does not go with bisect"},
+		{[]string{"controls", "--", "-run=TestCase"}, "-run after -- cannot be used with controls"},
+		{append(bisect, "-good", "v1.0.0", "-bad", "v1.1.0", "--", "-run=TestCase"), "-run after -- cannot be used with bisect"},
 		{[]string{"run", "-case", "one", "--", "-timeout=soon"},
 			`the flags of go test after --: invalid value "soon" for flag -timeout: parse error; go help testflag`},
 		{[]string{"list", "-case", "("}, `--case "(": error parsing regexp`},
 		{[]string{"run", "-case", "("}, `--case "(": error parsing regexp`},
-		{[]string{"run", "-packages", "-x"}, `--packages "-x": that is a flag and no package`},
+		{[]string{"run", "-packages", "-x"}, `--packages "-x": that is a flag, not a package`},
 		{[]string{"run", "-packages", "./orders"}, `--packages "./orders": there are no Go files in that directory`},
 		{[]string{"run", "-packages", "./nowhere"}, `--packages "./nowhere": there is no such directory in `},
 		{[]string{"list", "-packages", "./nowhere/..."}, `--packages "./nowhere/...": there is no such directory in `},
@@ -198,7 +198,7 @@ func TestRunPassesItsFlagsOnAndPrintsJSON(t *testing.T) {
 	assert.Contains(t, progress.String(), "cases/one, 3.0.2: recovered")
 
 	assert.Equal(t, exitUsage, Main([]string{"run", "-case", "one", "--", "-run=TestOther"}, &out, &progress))
-	assert.Contains(t, progress.String(), "-run behind -- does not go with --case")
+	assert.Contains(t, progress.String(), "-run after -- cannot be used with --case")
 }
 
 func TestRunEndsWithTheReportsExitCode(t *testing.T) {

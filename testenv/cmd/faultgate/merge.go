@@ -18,7 +18,7 @@ func newMerge() *cobra.Command {
 		Example: `  faultgate merge -html report.html shard-1.json shard-2.json`,
 		Long: "merge joins the output of several run --json, such as the shards of a plan, into one report. It exits as\n" +
 			"a single run would have, and rejects files that have a result in common.",
-		Args: arguments(1, math.MaxInt, "files that run -json has printed"),
+		Args: arguments(1, math.MaxInt, "JSON reports of run"),
 		RunE: func(c *cobra.Command, files []string) error {
 			defer endAtSignal(c)()
 			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))

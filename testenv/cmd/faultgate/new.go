@@ -31,7 +31,7 @@ With --client alone, the test runs all claims and the sweep. It runs as it is; t
 With --trial, it writes one trial or schedule as a standalone case. The case uses the client of the
 package's sweep or exploration, or the library that --client names.
 
-Without flags, it writes faultgate.yaml, a commented start for faultgate service (docs/service.md).`
+Without flags, it writes faultgate.yaml, a commented template for faultgate service (docs/service.md).`
 
 const newExamples = `  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
   faultgate new --client github.com/IBM/sarama --name orders-bus
@@ -52,7 +52,7 @@ func newNew() *cobra.Command {
 			case c.Flags().NFlag() == 0:
 				return newServiceFile(c)
 			case trial != "" && test.IsCase():
-				return errors.New("--issue and --claim do not go with --trial, whose claim is predefined")
+				return errors.New("--issue and --claim cannot be used with --trial, whose claim is predefined")
 			case trial != "":
 				return newTrialTest(c, test)
 			case client != "":

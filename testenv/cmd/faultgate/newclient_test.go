@@ -31,7 +31,7 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	assert.Contains(t, string(text), "\nreplace example.com/pulsarcases => ..\n")
 
 	_, words := says(t, exitUsage, "new", "-trial", "produce.not-leader-or-follower.once", "-claim", "it sends")
-	assert.Contains(t, words, "--issue and --claim do not go with --trial")
+	assert.Contains(t, words, "--issue and --claim cannot be used with --trial")
 	t.Chdir(t.TempDir())
 	_, words = says(t, exitUsage, "new", "-client", "sarama")
 	assert.Contains(t, words, "there is no go.mod here or above")

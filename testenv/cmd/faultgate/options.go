@@ -68,7 +68,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 		return nil, fmt.Errorf("--case %q: %w", o.pattern, err)
 	}
 	if at := slices.IndexFunc(o.packages, func(p string) bool { return strings.HasPrefix(p, "-") }); at >= 0 {
-		return nil, fmt.Errorf("--packages %q: that is a flag and no package; flags of go test go behind --", o.packages[at])
+		return nil, fmt.Errorf("--packages %q: that is a flag, not a package; put flags of go test after --", o.packages[at])
 	}
 	if err := o.check(); err != nil {
 		return nil, err
@@ -118,22 +118,22 @@ func packageOf(pattern string) string {
 	return literal[:strings.Index(literal, "/")+1]
 }
 
-// check says before a run what could not be written in it or after it.
+// check verifies before a run that its artifacts and reports can be written.
 func (o *options) check() error {
 	if o.artifacts == toStdout {
-		return errors.New("--artifacts takes a directory, and - is stdout")
+		return errors.New("--artifacts takes a directory, and cannot write to stdout (-)")
 	}
 	if o.artifacts != "" {
 		if err := os.MkdirAll(o.artifacts, 0o755); err != nil {
-			return fmt.Errorf("--artifacts: %w; name a directory that can be made", err)
+			return fmt.Errorf("--artifacts: %w; name a directory that can be created", err)
 		}
 		f, err := os.CreateTemp(o.artifacts, "*")
 		if err != nil {
-			return fmt.Errorf("--artifacts: %w; name a directory that can be written into", err)
+			return fmt.Errorf("--artifacts: %w; name a writable directory", err)
 		}
 		_ = f.Close()
 		if err := os.Remove(f.Name()); err != nil {
-			return fmt.Errorf("--artifacts: %w; name a directory that can be written into", err)
+			return fmt.Errorf("--artifacts: %w; name a writable directory", err)
 		}
 	}
 	return o.output.check()
@@ -159,13 +159,13 @@ func (o *options) testVariables() ([]string, error) {
 	return env, nil
 }
 
-// exitEnvironment says what kept a verdict from being reached.
+// exitEnvironment prints the problem that prevented a verdict, and returns its exit code.
 func exitEnvironment(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
 	return explained{exit(results.ExitEnvironment), err}
 }
 
-// exitNothing says why nothing ran.
+// exitNothing prints why nothing ran, and returns its exit code.
 func exitNothing(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), err)
 	return explained{exit(results.ExitNothingRan), err}
@@ -179,16 +179,16 @@ type explained struct {
 
 func (e explained) Unwrap() error { return e.exit }
 
-// ownTests refuses -run behind -- where the command picks the tests.
-func ownTests(goTestFlags []string, what string) error {
-	if slices.ContainsFunc(goTestFlags, picksTests) {
-		return fmt.Errorf("-run behind -- does not go with %s: name the case with --case", what)
+// rejectRunFlag returns an error if -run follows --. what names the command or flag that selects the tests.
+func rejectRunFlag(goTestFlags []string, what string) error {
+	if slices.ContainsFunc(goTestFlags, isRunFlag) {
+		return fmt.Errorf("-run after -- cannot be used with %s: name the case with --case", what)
 	}
 	return nil
 }
 
-// picksTests says that a flag of go test is -run.
-func picksTests(flag string) bool {
+// isRunFlag reports whether a flag of go test is -run.
+func isRunFlag(flag string) bool {
 	name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), "=")
 	return strings.HasPrefix(flag, "-") && (name == "run" || name == "test.run")
 }
@@ -202,20 +202,20 @@ func endAtSignal(c *cobra.Command) (done func() bool) {
 	})
 }
 
-// arguments wants between least and most of what is said.
+// arguments requires from least to most arguments, none of them empty. what describes them in the error.
 func arguments(least, most int, what string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
 			return fmt.Errorf("%s takes %s", c.Name(), what)
 		}
 		if slices.Contains(args, "") {
-			return fmt.Errorf("an argument is empty; was a variable without a value meant to name one of them? %s takes %s", c.Name(), what)
+			return fmt.Errorf("an argument is empty; check for an unset shell variable. %s takes %s", c.Name(), what)
 		}
 		return nil
 	}
 }
 
-// code is nil for the exit code 0.
+// code returns an exit code as an error, or nil for 0.
 func code(n int) error {
 	if n == results.ExitOK {
 		return nil

@@ -74,7 +74,7 @@ func (o *output) onStdout() []string {
 	return flags
 }
 
-// oneOnStdout refuses two texts in one stream, which no program could read.
+// oneOnStdout returns an error if two formats would go to stdout, where no program could parse them.
 func oneOnStdout(flags []string) error {
 	if len(flags) < 2 {
 		return nil
@@ -82,8 +82,7 @@ func oneOnStdout(flags []string) error {
 	return fmt.Errorf("%s and %s both print to stdout; name a file for one of them", flags[0], flags[1])
 }
 
-// check says before a run which of the files could not be written after it, or would take the
-// place of another one or of what is read.
+// check verifies before a run that the reports can be written, and overwrite neither each other nor an input.
 func (o *output) check(read ...string) error {
 	return errors.Join(
 		oneOnStdout(o.onStdout()),
@@ -93,17 +92,17 @@ func (o *output) check(read ...string) error {
 	)
 }
 
-// writable refuses a file that could not be written, or that is one of the others, and leaves none.
+// writable returns an error if a file cannot be written or is one of the others. It leaves no file behind.
 func writable(flag, path string, others ...string) error {
 	if path == "" || path == toStdout {
 		return nil
 	}
 	if base := filepath.Base(path); filepath.Ext(base) == ".go" || slices.Contains([]string{"go.mod", "go.sum", "go.work", "go.work.sum"}, base) {
-		return fmt.Errorf("%s: %s is source of a Go module; name another file", flag, path)
+		return fmt.Errorf("%s: %s is a source file of a Go module; name another file", flag, path)
 	}
 	for _, other := range others {
 		if same(path, other) || isReportIn(other, path) {
-			return fmt.Errorf("%s: %s is read, or written by another flag, as well; name another file", flag, path)
+			return fmt.Errorf("%s: %s is also an input, or the output of another flag; name another file", flag, path)
 		}
 	}
 	if err := outfile.Check(path); err != nil {
@@ -112,7 +111,7 @@ func writable(flag, path string, others ...string) error {
 	return nil
 }
 
-// isReportIn says that a file is among the reports that are read from a directory.
+// isReportIn reports whether a file is among the reports that are read from a directory.
 func isReportIn(dir, path string) bool {
 	info, err := os.Stat(dir)
 	return err == nil && info.IsDir() && filepath.Ext(path) == ".json" && isBelow(dir, path)
@@ -128,7 +127,7 @@ func isBelow(dir, path string) bool {
 	return errors.Join(errDir, errPath, errFrom, errTo, err) == nil && filepath.IsLocal(below)
 }
 
-// same says that two paths are of one file, there or not. A device may be written to twice.
+// same reports whether two paths name one file, which need not exist. A device may be written to twice.
 func same(a, b string) bool {
 	x, errA := os.Stat(a)
 	y, errB := os.Stat(b)
@@ -138,7 +137,7 @@ func same(a, b string) bool {
 	return b != "" && filepath.Clean(a) == filepath.Clean(b)
 }
 
-// shown is a result in the forms that there are of it; what is nil is not.
+// shown has a result in each output format. A nil field means that the format is not available.
 type shown struct {
 	result   any // for JSON
 	text     string
@@ -163,8 +162,8 @@ func withoutText(r *results.Report) shown {
 	}
 }
 
-// print writes the result and ends with its code, also where something could not be
-// written: whoever has asked for a verdict gets no error about the command line then.
+// print writes the result and returns its exit code. A failed write never hides a failing verdict, and turns success
+// into a problem of the environment.
 func (o *output) print(c *cobra.Command, s shown, n int) error {
 	if err := o.write(c, s); err != nil {
 		complain(c.ErrOrStderr(), err)
@@ -173,13 +172,13 @@ func (o *output) print(c *cobra.Command, s shown, n int) error {
 	return code(n)
 }
 
-// complain says an error, which may quote what a file or the go command says.
+// complain prints an error. It escapes the text, which may quote a file or the go command.
 func complain(stderr io.Writer, err error) {
 	_, _ = fmt.Fprintln(stderr, escape.Terminal("faultgate: "+err.Error()))
 }
 
 // write prints the result as JSON or as text, then writes the files that were asked for, and the
-// summary of a job of GitHub's. What cannot be written keeps none of the others back.
+// summary of a GitHub Actions job. It continues after a failed write.
 func (o *output) write(c *cobra.Command, s shown) error {
 	var errs []error
 	if o.json {
@@ -224,7 +223,7 @@ func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 	return written(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
 }
 
-// written leaves no half of a file, also where the disk is full.
+// written writes one report. It never leaves a partial file, even if the disk is full.
 func written(c *cobra.Command, what, path string, write func(io.Writer) error) error {
 	var err error
 	if path == toStdout {

@@ -62,7 +62,7 @@ func TestCombinationsRunSideBySideAndAreToldInTheirOrder(t *testing.T) {
 	assert.Equal(t, "2.11.0", r.Cells[1].BrokerVersion)
 
 	assert.Equal(t, exitUsage, Main([]string{"run", "-parallel", "0"}, &out, &progress))
-	assert.Contains(t, progress.String(), "--parallel 0: it takes a number from 1 on")
+	assert.Contains(t, progress.String(), "--parallel 0: it must be at least 1")
 }
 
 // waitsForTheBase has a case that fails with v1.1.0, and one that then waits until the first ran with v1.2.0.

@@ -27,7 +27,7 @@ func newPlan() *cobra.Command {
 		Use:     "plan --shards N [flags] [-- go test flags]",
 		Short:   "split a run into shards for the matrix of a CI job",
 		Example: `  faultgate plan -shards 4`,
-		Long: "plan splits what run would run with the same flags into shards of about the same length, and prints a\n" +
+		Long: "plan selects cases as run does, splits them into shards of about the same duration, and prints a\n" +
 			"matrix: each \"args\" has the shell-quoted arguments of faultgate run; append the same go test flags.\n" +
 			"Tests that are not cases are left out.",
 		Args: noArguments,
@@ -37,12 +37,12 @@ func newPlan() *cobra.Command {
 	p.addVersions(c)
 	f := c.Flags()
 	f.IntVar(&p.shards, "shards", 0, "the number of shards")
-	f.StringVar(&p.from, "from", "", "balance by how long the cases took in this report, or in those below this directory")
+	f.StringVar(&p.from, "from", "", "balance the shards by the durations in this report, or in the reports below this directory")
 	return c
 }
 
-// mostJobs is how many jobs a matrix may generate in a run of a workflow of GitHub's.
-const mostJobs = 256
+// maxJobs is the limit of jobs in a GitHub Actions matrix.
+const maxJobs = 256
 
 // matrix is what a workflow of GitHub's reads with fromJSON.
 type matrix struct {
@@ -59,9 +59,9 @@ type include struct {
 
 func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if p.shards < 1 {
-		return fmt.Errorf("--shards %d: it takes a number from 1 on", p.shards)
+		return fmt.Errorf("--shards %d: it must be at least 1", p.shards)
 	}
-	if err := ownTests(goTestFlags, "plan, which names the cases itself"); err != nil {
+	if err := rejectRunFlag(goTestFlags, "plan, which selects the cases itself"); err != nil {
 		return err
 	}
 	takes, known, err := p.durations(c)
@@ -107,10 +107,12 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 		}
 	}
 	if n := len(m.Include); n < p.shards {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %d shards instead of %d, for there are no more cells\n", n, p.shards)
+		_, _ = fmt.Fprintf(c.ErrOrStderr(),
+			"faultgate: %d shards instead of %d, because there are no more combinations of case and version\n", n, p.shards)
 	}
-	if n := len(m.Include); n > mostJobs {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %d shards are more than the %d jobs that a matrix of GitHub's takes; use --shards %d, or split the run with --case\n", n, mostJobs, mostJobs)
+	if n := len(m.Include); n > maxJobs {
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %d shards are more than the %d jobs that a GitHub Actions matrix allows; "+
+			"use --shards %d, or split the run with --case\n", n, maxJobs, maxJobs)
 	}
 	e := json.NewEncoder(c.OutOrStdout())
 	e.SetEscapeHTML(false)
@@ -132,7 +134,7 @@ func (p *plan) durations(c *cobra.Command) (takes func(string, suite.Set) int64,
 	}
 	d := r.Durations()
 	if len(d) == 0 {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %s has no durations, so shards have the same number of cells\n", p.from)
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %s has no durations, so the shards are balanced by the number of runs\n", p.from)
 		return equal, false, nil
 	}
 	return func(name string, set suite.Set) int64 {

@@ -28,26 +28,27 @@ func newPrefetch() *cobra.Command {
 		Use:     "prefetch [flags] [-- go test flags]",
 		Short:   "download modules and brokers for offline runs",
 		Example: `  faultgate prefetch -broker kafka=3.9.2`,
-		Long: "prefetch gets the Go modules, builds the tests, and gets the jars, or makes the images, of the broker versions\n" +
-			"of the settings and of those that the cases list. With --broker it is those versions only. It exits with 3 if\n" +
-			"a download or a build fails.",
+		Long: "prefetch downloads the Go modules, builds the tests, and downloads the brokers or builds their images. It fetches\n" +
+			"the broker versions that the settings and the cases name, or only those of --broker. It exits with 3 if a\n" +
+			"download or a build fails.",
 		Args: noArguments,
 		RunE: p.run,
 	}
 	p.addOwn(c)
 	f := c.Flags()
 	f.StringSliceVar(&p.packages, "packages", []string{"./..."}, "the packages to build and to read cases from")
-	f.StringArrayVar(&p.clients, "client", nil, "also with this client: MODULE=VERSION[,VERSION...], once for each module")
-	f.StringArrayVar(&p.brokers, "broker", nil, "these brokers only: pulsar, kafka or rocketmq=VERSION[,VERSION...]; an image can stand for a version")
-	f.BoolVar(&p.all, "all", false, "also the client versions that the cases list: all that controls runs with")
+	f.StringArrayVar(&p.clients, "client", nil, "also fetch this client: MODULE=VERSION[,VERSION...], once for each module")
+	f.StringArrayVar(&p.brokers, "broker", nil,
+		"fetch only these brokers: pulsar, kafka or rocketmq=VERSION[,VERSION...]; a version may also be an image")
+	f.BoolVar(&p.all, "all", false, "also fetch the client versions that the cases list, which controls needs")
 	f.StringVar(&p.runtime, "runtime", "", "where brokers will run: auto, container or process, which needs no image (BROKERFAULT_BACKEND)")
 	f.BoolVar(&p.json, "json", false, "print JSON instead of a table")
 	return c
 }
 
 func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
-	if slices.ContainsFunc(goTestFlags, picksTests) {
-		return errors.New("-run behind -- does not go with prefetch, which runs none: name packages with --packages")
+	if slices.ContainsFunc(goTestFlags, isRunFlag) {
+		return errors.New("-run after -- cannot be used with prefetch, which runs no tests: name packages with --packages")
 	}
 	clients, err := suite.Sets(p.clients, nil)
 	if err != nil {

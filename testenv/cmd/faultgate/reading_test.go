@@ -98,7 +98,7 @@ func TestDirectoryThatTakesNoFileIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 	cases(t)
 	for _, command := range []string{"run", "controls"} {
 		_, words := says(t, exitUsage, command, "-artifacts", "/dev/fd") // not even root can make one there
-		require.Regexp(t, `^faultgate: --artifacts: open /dev/fd/.*; name a directory that can be written into\n$`, words)
+		require.Regexp(t, `^faultgate: --artifacts: open /dev/fd/.*; name a writable directory\n$`, words)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestPlanWarnsAboveWhatAMatrixTakes(t *testing.T) {
 	}
 	m, words := planned(t, "-shards", "257", "-broker", versions)
 	require.Len(t, m.Include, 257)
-	require.Contains(t, words, "257 shards are more than the 256 jobs that a matrix of GitHub's takes; use --shards 256")
+	require.Contains(t, words, "257 shards are more than the 256 jobs that a GitHub Actions matrix allows; use --shards 256")
 	_, words = planned(t, "-shards", "256", "-broker", versions)
 	require.NotContains(t, words, "jobs")
 }
@@ -168,7 +168,7 @@ func TestReportDoesNotReplaceWhatItReads(t *testing.T) {
 	require.NoError(t, os.WriteFile("runs/run.json", []byte(run), 0o600))
 	for _, flag := range []string{"-o", "-markdown"} {
 		_, words := says(t, exitUsage, "report", "runs", flag, "runs/run.json")
-		require.Contains(t, words, "runs/run.json is read, or written by another flag, as well")
+		require.Contains(t, words, "runs/run.json is also an input, or the output of another flag")
 	}
 	text, err := os.ReadFile("runs/run.json")
 	require.NoError(t, err)

@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// refused writes the files that were asked for where there is no comparison, and returns the error: a file of an earlier
-// run would pass for the answer.
+// refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an
+// earlier run could be mistaken for the result.
 func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err error) error {
 	var printed explained
 	var code exit

@@ -31,7 +31,7 @@ func newReport() *cobra.Command {
 		Long: "report renders the output of run --json or sweep --json as one self-contained HTML page. It reads a file,\n" +
 			"all reports below a directory, or stdin (-). The page links to the artifacts, which are looked for in\n" +
 			"their original place and then beside the report. With --markdown it writes Markdown, without artifacts.",
-		Args: arguments(1, 1, "a file that run -json has printed, or a directory of such files"),
+		Args: arguments(1, 1, "a JSON report of run, or a directory of such reports"),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endAtSignal(c)()
 			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))

@@ -128,7 +128,7 @@ func TestDashIsStdoutForEveryFlagOfAFile(t *testing.T) {
 	}
 	for _, args := range [][]string{{"run", "-artifacts", "-"}, {"controls", "-record", "-"}} {
 		_, words := says(t, exitUsage, args...)
-		assert.Contains(t, words, "and - is stdout", args)
+		assert.Contains(t, words, "and cannot write to stdout (-)", args)
 	}
 	assert.NoFileExists(t, "-")
 	assert.NoDirExists(t, "-")
@@ -144,7 +144,7 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 	require.NoError(t, os.WriteFile("run.json", []byte(out), 0o600))
 	for _, args := range [][]string{{"report", "-o", "/dev/full", "run.json"}, {"report", "-markdown", "/dev/full", "run.json"}} {
 		_, words := says(t, results.ExitEnvironment, args...)
-		assert.Regexp(t, "^faultgate: environment: write the page: .*no space left on device; make room on the disk", words)
+		assert.Regexp(t, "^faultgate: environment: write the page: .*no space left on device; free some disk space", words)
 	}
 	// What is printed may go to a full disk as well.
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)

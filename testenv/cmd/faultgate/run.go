@@ -43,7 +43,7 @@ func newRun() *cobra.Command {
 	}
 	r.addFlags(c)
 	c.Flags().StringVar(&r.at, "at", "", "with --own: run today's tests against the service's code and client versions of this git revision")
-	c.Flags().StringVar(&r.shard, "shard", "", "which part of a plan this is, as plan prints it, so that merge notices missing parts")
+	c.Flags().StringVar(&r.shard, "shard", "", "the shard as plan prints it, such as 1/4, so that merge notices a missing shard")
 	return c
 }
 
@@ -59,14 +59,16 @@ func (r *run) addFlags(c *cobra.Command) {
 // addVersions adds what a grid is made of.
 func (r *run) addVersions(c *cobra.Command) {
 	f := c.Flags()
-	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; a commit, FORK@VERSION or ./DIRECTORY can stand for a version")
-	f.StringArrayVar(&r.brokers, "broker", nil, "run on this broker: pulsar, kafka or rocketmq=VERSION[,VERSION...]; an image can stand for a version")
+	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; "+
+		"a version may also be a commit, FORK@VERSION or ./DIRECTORY")
+	f.StringArrayVar(&r.brokers, "broker", nil,
+		"run on this broker: pulsar, kafka or rocketmq=VERSION[,VERSION...]; a version may also be an image")
 }
 
 func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	began := time.Now().Add(-ownBuildTime())
 	if c.Flags().Changed("parallel") && r.parallel < 1 {
-		return fmt.Errorf("--parallel %d: it takes a number from 1 on", r.parallel)
+		return fmt.Errorf("--parallel %d: it must be at least 1", r.parallel)
 	}
 	if r.shard != "" {
 		if _, _, err := results.ParseShard(r.shard); err != nil {
@@ -84,7 +86,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	picks := r.sweep != nil || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
 	if picks {
-		if err := ownTests(goTestFlags, "--case, --client or --broker, which pick the tests themselves"); err != nil {
+		if err := rejectRunFlag(goTestFlags, "--case, --client or --broker, which select the tests themselves"); err != nil {
 			return err
 		}
 	}
@@ -130,7 +132,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		if len(deployed) > 0 {
 			noteOtherVersions(s.Stderr, sets[0], deployed, cases)
 		}
-		if slices.ContainsFunc(goTestFlags, picksTests) {
+		if slices.ContainsFunc(goTestFlags, isRunFlag) {
 			s = s.Among(cases)
 		} else {
 			s = s.Only(cases)
@@ -230,11 +232,11 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 	}
 	cases, unknown := suite.About(cases, set.Brokers)
 	if len(unknown) > 0 {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: left out, for their broker is unknown: %s; each runs with --broker once you %s\n",
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: skipped because their broker is unknown: %s; each runs with --broker once you %s\n",
 			strings.Join(unknown, ", "), suite.NameBroker)
 	}
 	if len(cases) == 0 {
-		return nil, exitNothing(c, errors.New("no case that was picked is about a broker of --broker"))
+		return nil, exitNothing(c, errors.New("no selected case tests a broker that --broker names"))
 	}
 	return cases, nil
 }

@@ -68,13 +68,13 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	s.addFiles(c)
 	f, v := c.Flags(), &s.service
 	f.StringVarP(&s.file, "file", "f", "", "a YAML file with these flags as keys, the command, and accepted failures; flags override it")
-	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
+	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; a version may also be an image")
 	f.StringArrayVar(&s.in, "in", nil, "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
 	f.StringArrayVar(&s.out, "out", nil, "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; repeat it for more topics")
 	f.StringVar(&v.Verify, "verify", "", "a shell command that checks the service's state after each recovery; it reads the accepted messages as lines of JSON, and fails the claim by its exit code")
 	f.BoolVar(&s.onlyCheck, "check", false, "only validate the flags and the file, and print how they are read; no broker is started")
 	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
-	f.StringVar(&v.DeadLetter, "dead-letter", "", "a topic in which a message is not lost either")
+	f.StringVar(&v.DeadLetter, "dead-letter", "", "a dead-letter topic; a message that reaches it does not count as lost")
 	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
 	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
@@ -102,7 +102,8 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 
 func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	if c.ArgsLenAtDash() > 0 {
-		return fmt.Errorf("%d of the words before -- belong to no flag; a switch such as --json takes no value", c.ArgsLenAtDash())
+		return fmt.Errorf("%d of the arguments before -- are not flag values; a boolean flag such as --json takes no value",
+			c.ArgsLenAtDash())
 	}
 	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" && s.service.Image == "" {
 		return errors.New("service takes flags, then --, then the program with its arguments; or --image, or -f and a file")
@@ -124,7 +125,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0 && v.Verify == "":
 		return errors.New("--broker, --in and --out are needed, or --verify in place of --out; faultgate service --help has an example")
 	case s.parallel < 0 || s.parallel == 0 && c.Flags().Changed("parallel"):
-		return fmt.Errorf("--parallel %d: it takes a number from 1 on", s.parallel)
+		return fmt.Errorf("--parallel %d: it must be at least 1", s.parallel)
 	case min(v.Recovery, v.Grace, v.Startup, v.Outage) <= 0:
 		return errors.New("--recovery, --grace, --startup and --outage take a positive duration, such as 45s")
 	}
@@ -253,7 +254,7 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 		s.note("the long outages last %v (-outage)", run.Service.Outage)
 	}
 	if doubtful := servicerun.Doubtful(report); len(doubtful) > 0 && fixed == "" && run.Parallel != 1 {
-		_, _ = fmt.Fprintln(s.display, "repeat alone, since the other claims may have slowed them:", strings.Join(doubtful, ", "))
+		_, _ = fmt.Fprintln(s.display, "repeat these claims alone, because the others may have slowed them:", strings.Join(doubtful, ", "))
 		defer s.display.Begin(len(doubtful))()
 		if held := run.RepeatAlone(ctx, doubtful, report); len(held) > 0 {
 			s.note("%s held only when repeated alone, so the machine may be overloaded (-parallel)", strings.Join(held, ", "))

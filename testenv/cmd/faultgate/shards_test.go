@@ -110,7 +110,7 @@ func TestMoreShardsThanCellsAreAsManyAsCells(t *testing.T) {
 	module(t, fourCases)
 	m, words := planned(t, "-shards", "9", "-case", "one")
 	require.Len(t, m.Include, 2)
-	require.Contains(t, words, "2 shards instead of 9, for there are no more cells")
+	require.Contains(t, words, "2 shards instead of 9, because there are no more combinations")
 	require.Equal(t, "-packages example.com/pulsarcases -case '^(cases/one)$' -shard 1/2", m.Include[0].Args)
 }
 
@@ -133,7 +133,7 @@ func TestShardsAreBalancedByAnEarlierReport(t *testing.T) {
 
 	report("older.json", nil)
 	m, words = planned(t, "-shards", "2", "-from", "older.json")
-	require.Contains(t, words, "older.json has no durations, so shards have the same number of cells")
+	require.Contains(t, words, "older.json has no durations, so the shards are balanced by the number of runs")
 	require.Zero(t, m.Include[0].ExpectedMS)
 }
 

@@ -178,5 +178,5 @@ func TestFlagsOfGoTestCannotHideARegression(t *testing.T) {
 	t.Setenv("GOFLAGS", "-modcacherw -run=None -skip=TestCase")
 	says(t, results.ExitFailed, compare...)
 	_, words := says(t, exitUsage, append(compare, "-markdown", "go.mod")...)
-	require.Contains(t, words, "go.mod is source of a Go module")
+	require.Contains(t, words, "go.mod is a source file of a Go module")
 }

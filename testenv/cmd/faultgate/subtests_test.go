@@ -73,9 +73,9 @@ func TestBrokerVersionForACaseOfAnUnknownBrokerSaysWhatToSet(t *testing.T) {
 	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.26\n"), 0o600))
 	t.Setenv("RAN", t.TempDir())
 	_, words := says(t, results.ExitNothingRan, "run", "-own", "-case", "our-bus", "-broker", "kafka=3.9.2")
-	const leftOut = "faultgate: left out, for their broker is unknown: orders/all-down/our-bus, orders/leader-killed/our-bus; " +
+	const leftOut = "faultgate: skipped because their broker is unknown: orders/all-down/our-bus, orders/leader-killed/our-bus; " +
 		"each runs with --broker once you set Broker of its testenv.Case to kafka, pulsar or rocketmq\n"
-	const none = "faultgate: no case that was picked is about a broker of --broker\n"
+	const none = "faultgate: no selected case tests a broker that --broker names\n"
 	assert.Contains(t, words, leftOut+none)
 	_, words = says(t, results.ExitNothingRan, "run", "-own", "-case", "sarama", "-broker", "pulsar=3.0.2")
 	assert.Contains(t, words, none)

@@ -31,7 +31,8 @@ func newSweep() *cobra.Command {
 		Example: sweepExamples,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
-			if err := errors.Join(ownTests(goTestFlags, "sweep, which picks the tests itself"), completeSweep(c, r.sweep)); err != nil {
+			if err := errors.Join(rejectRunFlag(goTestFlags, "sweep, which selects the tests itself"),
+				completeSweep(c, r.sweep)); err != nil {
 				return err
 			}
 			return r.run(c, goTestFlags)

@@ -36,7 +36,7 @@ func newUp() *cobra.Command {
 	var u upCommand
 	c := &cobra.Command{
 		Use:   "up --broker NAME [flags] [-- COMMAND [ARGUMENT...]]",
-		Short: "start a broker that takes faults, for your own tests or by hand",
+		Short: "start a broker for your own tests, and inject faults into it",
 		Long: "up starts a real broker, prints its addresses, and runs until it is interrupted.\n" +
 			"faultgate inject and faultgate heal, or a JSON API, control its faults.\n\n" +
 			"With a command, up runs it and exits with its code. Its arguments and --env may have the placeholders\n" +
@@ -51,9 +51,10 @@ func newUp() *cobra.Command {
 		RunE: u.run,
 	}
 	f, s := c.Flags(), &u.spec
-	f.StringVar(&u.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; an image can stand for a version")
-	f.StringSliceVar(&u.attach, "attach", nil, "start no broker, and put the faults in front of the one that runs at HOST:PORT")
-	f.IntSliceVar(&s.Ports, "port", nil, "the port of {brokers}, which for RocketMQ is the gRPC proxy; further nodes count up, unless you list their ports; the default is any free port")
+	f.StringVar(&u.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; a version may also be an image")
+	f.StringSliceVar(&u.attach, "attach", nil, "inject faults in front of the running broker at HOST:PORT, and start no broker")
+	f.IntSliceVar(&s.Ports, "port", nil, "the port of {brokers}, which for RocketMQ is the gRPC proxy; further nodes use the next ports, "+
+		"unless you list theirs; the default is any free port")
 	f.IntVar(&s.AdminPort, "admin-port", 0, "the port of Pulsar's HTTP API, such as 8080")
 	f.IntVar(&s.NameServerPort, "nameserver-port", 0, "the port of RocketMQ's name server, such as 9876")
 	f.IntVar(&s.Nodes, "nodes", 1, "the number of brokers")
@@ -63,13 +64,14 @@ func newUp() *cobra.Command {
 		"create these topics: NAME or NAME=PARTITIONS; for RocketMQ, :fifo, :delay or :transaction may follow")
 	f.BoolVar(&s.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
 	f.StringVar(&s.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
-	f.BoolVar(&s.ACLs, "acls", false, "Kafka enforces ACLs, and allows whatever has none")
-	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of so many MiB, for the fault fill-disk; it needs containers")
+	f.BoolVar(&s.ACLs, "acls", false, "Kafka enforces ACLs, and allows access to any resource without an ACL")
+	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of this many MiB, for the fault fill-disk; it needs containers")
 	f.StringVar(&u.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
 	f.StringVar(&u.artifacts, "artifacts", "", "keep the broker's logs and settings and the times of the faults in this directory")
 	f.BoolVar(&u.asJSON, "json", false, "print the addresses as one line of JSON")
 	f.StringArrayVar(&u.command.Env, "env", nil, "a variable of the command: NAME=VALUE")
-	f.StringArrayVar(&u.faults, "fault", nil, "a fault to repeat while the command runs, as it follows faultgate inject; repeat it for more")
+	f.StringArrayVar(&u.faults, "fault", nil,
+		"a fault to inject repeatedly while the command runs, written as for faultgate inject; repeat the flag for more")
 	f.DurationVar(&u.schedule.Lasts, "outage", 2*time.Second, "how long each fault of --fault is active")
 	f.DurationVar(&u.schedule.Gap, "gap", 3*time.Second, "the time without a fault after each fault of --fault")
 	return c
@@ -77,7 +79,8 @@ func newUp() *cobra.Command {
 
 func (u *upCommand) run(c *cobra.Command, args []string) error {
 	if len(args) > 0 && c.ArgsLenAtDash() != 0 {
-		return fmt.Errorf("%q belongs to no flag: up takes flags, then optionally -- and a command; quote a fault with its arguments", args[0])
+		return fmt.Errorf("unexpected argument %q: up takes flags, then optionally -- and a command; quote a fault with its arguments",
+			args[0])
 	}
 	u.command.Args, u.command.Stdin, u.command.Stdout, u.command.Stderr = args, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
 	parse := u.parseSpec
@@ -254,7 +257,7 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	case ctx.Err() != nil:
 		return exitEnvironment(c, errors.New("interrupted before the run with faults"))
 	case exitCode != 0:
-		tell(c, "the command fails anyway: it exited with %d without any fault, so no fault was injected", exitCode)
+		tell(c, "the command fails anyway: it exited with %d in the run without faults, so the run with faults is skipped", exitCode)
 		return code(exitCode)
 	}
 	where := "a new broker"

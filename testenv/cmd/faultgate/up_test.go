@@ -37,7 +37,7 @@ func TestUpRejectsAWrongCommandLine(t *testing.T) {
 		"":                                       "--broker is needed",
 		"-broker redis":                          "it takes kafka, pulsar or rocketmq",
 		"-broker kafka=latest":                   "BROKERFAULT_KAFKA",
-		"-broker kafka go test":                  `"go" belongs to no flag`,
+		"-broker kafka go test":                  `unexpected argument "go"`,
 		"-broker kafka -port 1,2":                "this broker has 1",
 		"-broker kafka -port 65535 -nodes 2":     "port 65536 is invalid",
 		"-broker pulsar -port 80 -admin-port 80": "used twice",

@@ -15,7 +15,7 @@ var startFlags = []string{"nodes", "proxies", "set", "acls", "disk", "runtime", 
 func (u *upCommand) parseAttached(c *cobra.Command) (err error) {
 	for _, name := range startFlags {
 		if c.Flags().Changed(name) {
-			return fmt.Errorf("--%s is for a broker that up starts, and does not go with --attach", name)
+			return fmt.Errorf("--%s is for a broker that up starts, and cannot be used with --attach", name)
 		}
 	}
 	if strings.Contains(u.broker, "=") {

@@ -26,7 +26,7 @@ func parseYAML(text []byte) (*yaml.Node, error) {
 	case err != nil:
 		return nil, explainSyntax(text, err)
 	case len(documents) == 0:
-		return nil, errors.New("it is empty; faultgate new writes a start")
+		return nil, errors.New("it is empty; faultgate new writes a template")
 	case len(documents) > 1:
 		return nil, atLine(documents[1], "a second document; a file describes one service")
 	case roomAfter(documents[0], maxBytes) < 0:
@@ -81,7 +81,7 @@ func explainSyntax(text []byte, err error) error {
 	case strings.Contains(problem, "UTF-"), strings.Contains(problem, "control characters"):
 		advice = "save the file as UTF-8"
 	case strings.HasPrefix(value, "```"):
-		advice = "remove the fences of Markdown"
+		advice = "remove the Markdown code fence"
 	case bytes.Contains(bytes.Join(lines[:at+1], nil), []byte(":\u00a0")):
 		advice = "replace the no-break space after a colon with a space"
 	case strings.Contains(line[:len(line)-len(value)], "\t"):
