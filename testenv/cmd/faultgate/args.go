@@ -1,11 +1,18 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 // longFlag matches a word that is a flag with one dash, and no shorthand.
@@ -54,4 +61,133 @@ func rejectRepeated(args []string) error {
 func flagNames(c *cobra.Command) (names []string) {
 	c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 	return names
+}
+
+// mayBeEmpty are the flags for which an empty value means the default.
+var mayBeEmpty = []string{"runtime", "profile", "issue", "claim"}
+
+// rejectEmptyFlags returns an error for the first flag with an empty value. Such a value usually comes from an unset
+// variable in a script. If it counted as an omitted flag, the command would run every case or write no report.
+func rejectEmptyFlags(c *cobra.Command) error {
+	var err error
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if err == nil && isEmpty(f) && !slices.Contains(mayBeEmpty, f.Name) {
+			err = emptyFlagError(f)
+		}
+	})
+	return err
+}
+
+// isEmpty reports whether a flag's value, or any of its values, is empty.
+func isEmpty(f *pflag.Flag) bool {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		values := list.GetSlice()
+		return len(values) == 0 || slices.Contains(values, "")
+	}
+	return f.Value.String() == ""
+}
+
+func emptyFlagError(f *pflag.Flag) error {
+	return fmt.Errorf("--%s has an empty value; check for an unset shell variable, or omit the flag", f.Name)
+}
+
+// explainFlagError improves an error of the flag parser. It reports an empty number or duration as an empty value, and
+// suggests a similar flag for an unknown one.
+func explainFlagError(c *cobra.Command, err error) error {
+	var invalid *pflag.InvalidValueError
+	if errors.As(err, &invalid) && invalid.GetValue() == "" {
+		return emptyFlagError(invalid.GetFlag())
+	}
+	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
+		if name := spelling.Nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {
+			return fmt.Errorf("%w; did you mean --%s?", err, name)
+		}
+		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())
+	}
+	return err
+}
+
+var brokerName = regexp.MustCompile(`(?i)^(` + strings.Join(suite.Brokers, "|") + `)(=|$)`)
+
+// lowerBrokerNames lets every command take a name such as RocketMQ. A version or an image keeps its letter case.
+func lowerBrokerNames(c *cobra.Command) {
+	lower := func(value string) string { return brokerName.ReplaceAllStringFunc(value, strings.ToLower) }
+	for _, name := range []string{"broker", "base-broker"} {
+		f := c.Flags().Lookup(name)
+		if f == nil {
+			continue
+		}
+		several, takesSeveral := f.Value.(pflag.SliceValue)
+		if !takesSeveral {
+			_ = f.Value.Set(lower(f.Value.String())) // These flags take any text.
+			continue
+		}
+		if values := several.GetSlice(); len(values) > 0 {
+			for i := range values {
+				values[i] = lower(values[i])
+			}
+			_ = several.Replace(values)
+		}
+	}
+}
+
+// noArguments rejects arguments that are not flags. Those after -- belong to go test.
+func noArguments(c *cobra.Command, args []string) error {
+	if at := c.ArgsLenAtDash(); at == 0 || len(args) == 0 {
+		return nil
+	}
+	flag := flagFor(c, args[0])
+	if flag == "" {
+		return fmt.Errorf("%s takes only flags, and %q is not one; flags of go test follow --", c.Name(), args[0])
+	}
+	return fmt.Errorf("%s takes only flags; did you mean -%s %s?", c.Name(), flag, shellescape.Quote(args[0]))
+}
+
+// flagFor returns the flag of a command whose value a stray argument probably is, or "".
+func flagFor(c *cobra.Command, argument string) string {
+	name, _, hasVersion := strings.Cut(argument, "=")
+	candidates := []string{"base", "trial", "case"}
+	switch {
+	case argument == "." || strings.HasSuffix(argument, "/..."):
+		candidates = []string{"packages"}
+	case hasVersion && slices.Contains(suite.Brokers, name):
+		candidates = []string{"broker"}
+	case hasVersion && strings.Contains(name, "/"):
+		candidates = []string{"client"}
+	case strings.HasPrefix(argument, "./") && !strings.HasSuffix(argument, ".mod"):
+		candidates = []string{"packages"}
+	}
+	for _, candidate := range candidates {
+		if f := c.Flags().Lookup(candidate); f != nil && !f.Changed {
+			return candidate
+		}
+	}
+	return ""
+}
+
+// arguments requires from least to most arguments, none of them empty. what describes them in the error.
+func arguments(least, most int, what string) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if len(args) < least || len(args) > most {
+			return fmt.Errorf("%s takes %s", c.Name(), what)
+		}
+		if slices.Contains(args, "") {
+			return fmt.Errorf("an argument is empty; check for an unset shell variable. %s takes %s", c.Name(), what)
+		}
+		return nil
+	}
+}
+
+// rejectRunFlag returns an error if -run follows --. what names the command or flag that selects the tests.
+func rejectRunFlag(goTestFlags []string, what string) error {
+	if slices.ContainsFunc(goTestFlags, isRunFlag) {
+		return fmt.Errorf("-run after -- cannot be used with %s: name the case with --case", what)
+	}
+	return nil
+}
+
+// isRunFlag reports whether a flag of go test is -run.
+func isRunFlag(flag string) bool {
+	name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), "=")
+	return strings.HasPrefix(flag, "-") && (name == "run" || name == "test.run")
 }

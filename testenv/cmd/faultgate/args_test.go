@@ -1,10 +1,15 @@
 package main
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
 func TestMisspeltFlagNamesTheNearest(t *testing.T) {
@@ -32,4 +37,44 @@ func TestNoRepeatedFlagIsDropped(t *testing.T) {
 	_, stderr := says(t, exitUsage, "service", "-group", "a", "-group", "b")
 	assert.Contains(t, stderr, "--group is given twice")
 	assert.NoError(t, rejectRepeated([]string{"run", "--json", "--json", "--", "--case=a", "--case=b"}))
+}
+
+// A script may have a variable without a value behind any flag.
+func TestEmptyValueIsRefusedByEveryFlagThatNeedsOne(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range newRoot().Commands() {
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Value.Type() == "bool" || slices.Contains(mayBeEmpty, f.Name) {
+				return
+			}
+			for _, args := range [][]string{{"--" + f.Name, ""}, {"-" + f.Name + "="}} {
+				_, words := says(t, exitUsage, append(positional(c), args...)...)
+				assert.Contains(t, words, "faultgate: --"+f.Name+" has an empty value; ", c.Name())
+			}
+		})
+	}
+	for _, args := range [][]string{{"report", ""}, {"merge", "run.json", ""}} {
+		_, words := says(t, exitUsage, args...)
+		assert.Contains(t, words, "faultgate: an argument is empty; ", args)
+	}
+	out, _ := says(t, results.ExitOK, "__complete", "report", "") // a shell asks so what may come next
+	assert.Contains(t, out, ":0\n")
+}
+
+// positional returns a command line with what the command needs beside flags.
+func positional(c *cobra.Command) []string {
+	if c.Name() == "report" || c.Name() == "merge" {
+		return []string{c.Name(), "run.json"}
+	}
+	return []string{c.Name()}
+}
+
+// Workflows pass inputs on that may be left out, and a Makefile its variables.
+func TestEmptyValueThatMeansTheDefaultIsTaken(t *testing.T) {
+	tier.Harness(t)
+	module(t, recordsItsSettings)
+	out, _ := says(t, results.ExitOK, "run", "-json", "-case", "one", "-runtime", "", "-profile", "")
+	assert.Contains(t, out, `"case": "cases/one"`)
+	_, words := says(t, exitUsage, "new", "-issue", "", "-claim", "")
+	assert.Contains(t, words, "--package and --name are both needed")
 }

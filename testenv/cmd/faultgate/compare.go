@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,7 +25,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/core"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 type compare struct {
@@ -271,15 +276,126 @@ func junitOf(r *gate.Comparison) func(io.Writer) error {
 	return func(w io.Writer) error { return junitxml.WriteComparison(w, r) }
 }
 
-// unresolved returns exit code 3 if the command line is valid but versions cannot be determined:
-// then nothing may be allowed.
-func unresolved(c *cobra.Command, err error) error {
-	var cause *buildlist.Unresolved
-	if c.Context().Err() != nil {
-		return exitEnvironment(c, errors.New("interrupted, so nothing was run"))
+// runPlan runs a comparison as the flags specify, and returns the decision with all results.
+func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
+	plan.Parallel, plan.InCore, plan.NamedBrokers, plan.Strict = p.parallel, p.isRequired, p.namedBrokers, p.strict
+	plan.Covers, plan.Own = true, p.own
+	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
+	plan.Confirmed = func(ch gate.Change) {
+		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))
 	}
-	if errors.As(err, &cause) {
-		return exitEnvironment(c, err)
+	if p.reuse {
+		in, err := settings.FromEnvironment()
+		if err != nil {
+			return nil, nil, err
+		}
+		plan.Base.Cache = &suite.Verdicts{Dir: filepath.Join(in.Cache, "verdicts")}
+	}
+	return plan.Run(ctx)
+}
+
+// isRequired reports whether a decision within a limit takes a case. Each of a user's own cases stands for an incident.
+func (p *compare) isRequired(e results.Entry) bool {
+	return core.Has(e.Case) || p.own && e.ClaimID == ""
+}
+
+// nameOf names a side by what it ran with, or else by its argument.
+func nameOf(set suite.Set, argument string) string {
+	if set.IsZero() {
+		return argument
+	}
+	return set.String()
+}
+
+// refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an
+// earlier run could be mistaken for the result.
+func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err error) error {
+	var printed explained
+	var code exit
+	reason := err
+	switch {
+	case errors.As(err, &printed):
+		reason = printed.reason
+	case err == nil || errors.As(err, &code): // the result was written
+		return err
+	}
+	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}}}
+	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
+	if none.Blocks() { // A retraction needs no test.
+		none.Subject = sc.Subject()
+		return p.printComparison(c, at, none, results.NewReport())
+	}
+	if failure := p.write(c, shown{
+		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),
+		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: results.NewReport()},
+	}); failure != nil {
+		complain(c.ErrOrStderr(), failure)
 	}
 	return err
+}
+
+// compared is the JSON output of compare.
+type compared struct {
+	// Decision is "allow", "block" or "undecided".
+	Decision string `json:"decision"`
+	*gate.Comparison
+	about
+}
+
+// about says what was compared.
+type about struct {
+	// BaseCommit and HeadCommit are the commits from which compare read the versions. A side that is a file has none.
+	BaseCommit string `json:"base_commit,omitempty"`
+	// BaseBranch is the branch that the change left at BaseCommit, if --base names a branch.
+	BaseBranch string `json:"base_branch,omitempty"`
+	// BaseDirectory is where BaseCommit has the module, if the change moved it.
+	BaseDirectory string `json:"base_directory,omitempty"`
+	HeadCommit    string `json:"head_commit,omitempty"`
+	// Notes are what the decision does not say, as which clients nobody compared.
+	Notes []string `json:"notes,omitempty"`
+}
+
+func aboutOf(base, head *buildlist.Module) about {
+	return about{BaseCommit: base.Commit, BaseBranch: base.Branch, BaseDirectory: base.Moved, HeadCommit: head.Commit}
+}
+
+// note says something now, and in each form of the result.
+func (a *about) note(c *cobra.Command, said ...string) {
+	for _, one := range said {
+		_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("faultgate: "+one))
+	}
+	a.Notes = append(a.Notes, said...)
+}
+
+// text returns one line for each commit.
+func (a about) text() string {
+	text := ""
+	if a.BaseCommit != "" {
+		text = "the base is commit " + a.BaseCommit
+		if a.BaseBranch != "" {
+			text += ", at which the change left " + a.BaseBranch
+		}
+		if a.BaseDirectory != "" {
+			text += "; the module is in " + a.BaseDirectory + " there"
+		}
+		text += "\n"
+	}
+	if a.HeadCommit != "" {
+		text += "the head is commit " + a.HeadCommit + "\n"
+	}
+	return text
+}
+
+// markdown returns one paragraph for each commit and each note.
+func (a about) markdown() string {
+	text := ""
+	for line := range strings.Lines(a.text() + strings.Join(a.Notes, "\n")) {
+		text += "\n" + escape.Markdown(strings.TrimSpace(line)) + "\n"
+	}
+	return text
+}
+
+// lead returns the opening of the HTML page: a summary and the notes.
+func (a about) lead(summary string) string {
+	return strings.Join(append([]string{summary}, a.Notes...), "; ")
 }

@@ -350,3 +350,171 @@ func TestChangedClientWhoseCasesAllSkipIsNotAllowed(t *testing.T) {
 	writeFiles(t, map[string]string{"x_test.go": strings.Replace(healsAtTwo, `t.Attr("budget_ms", "30000")`, `t.Skip("no runtime")`, 1)})
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod").Untested, 1)
 }
+
+func TestWithinBlocksAConfirmedRegressionAndEndsATestThatHangs(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	result := decision(t, results.ExitFailed, "-within", "10m", "-base", "go.mod", "-head", "old.mod")
+	require.Equal(t, []int{3, 3}, []int{result.Changes[0].BaseRuns.All, result.Changes[0].HeadRuns.All})
+
+	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`, `signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
+	writeFiles(t, map[string]string{"x_test.go": hangs.Replace(healsAtTwo)})
+	out, _ := says(t, results.ExitEnvironment, "compare", "-within", "3s", "-base", "old.mod")
+	require.Contains(t, out, "3s was too short: a decision needs about --within 6m")
+	require.NotContains(t, out, "interrupted")
+}
+
+func TestInvalidWithinIsRejected(t *testing.T) {
+	for _, flags := range [][]string{{"0"}, {"-5m"}, {"25h"}, {"5"}, {"5m", "-reuse"}} {
+		_, words := says(t, exitUsage, append([]string{"compare", "-base", "main", "-within"}, flags...)...)
+		require.Contains(t, words, "within")
+	}
+}
+
+func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	latest := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), clientModule, "@v", "v1.3.0.mod")
+	require.NoError(t, os.WriteFile(latest, []byte("module "+clientModule+"\n\ngo 1.26\n\nretract v1.2.0 // it corrupts offsets\n"), 0o600))
+	const reason = "example.com/client v1.2.0: it corrupts offsets"
+	out, words := says(t, results.ExitFailed, "compare", "-base", "old.mod")
+	require.Contains(t, out, reason)
+	require.Contains(t, out, "1 fixed")
+	require.Regexp(t, "(?s)"+reason+".*build and run", words)
+	_, words = says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
+	require.NotContains(t, words, "build and run")
+	t.Run("offline", func(t *testing.T) {
+		t.Setenv("GOPROXY", "off")
+		out, _ := says(t, results.ExitFailed, "compare", "-fail-fast", "-base", "old.mod")
+		require.Contains(t, out, reason)
+	})
+	writeFiles(t, map[string]string{"x_test.go": healsAtTwo + "\nvar _ = client.Missing\n"})
+	require.Len(t, decision(t, results.ExitFailed, "-base", "old.mod").Retracted, 1)
+}
+
+// racesAtOne is a feature that has a data race with v1.1.0, and a trait that differs in each version.
+const racesAtOne = `package cases
+
+import (
+	"os"
+	"sync"
+	"testing"
+
+	"example.com/client"
+)
+
+var next int
+
+func balance() {
+	if client.Version == "v1.1.0" {
+		next++
+	}
+}
+
+func TestCase(t *testing.T) {
+	t.Attr("case", "cases/feature-concurrent-callers/client")
+	t.Attr("claim_id", "feature-concurrent-callers")
+	t.Attr("client", "example.com/client")
+	t.Attr("client_version", client.Version)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("only lists")
+	}
+	var callers sync.WaitGroup
+	callers.Go(balance)
+	callers.Go(balance)
+	callers.Wait()
+	t.Attr("trait", "{\"name\":\"client ID\",\"value\":\""+client.Version+"\"}")
+	t.Attr("verdict", "recovered")
+}
+`
+
+func TestRaceThatOnlyTheHeadHasBlocksIfThereIsACCompiler(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	writeFiles(t, map[string]string{"x_test.go": racesAtOne})
+	upgrade := []string{"compare", "-within", "1h", "-base", "go.mod", "-head", "old.mod"}
+	t.Setenv("GORACE", "halt_on_error=1 log_path="+t.TempDir()+"/race")
+	if new(suite.Suite).CanRace(t.Context()) {
+		out, _ := says(t, results.ExitFailed, upgrade...)
+		require.Regexp(t, `(?s)regressed: data race: .*pulsarcases.balance \(x_test.go:15\) and .*balance \(x_test.go:15\)`, out)
+	}
+	t.Setenv("CC", "no-such-compiler")
+	out, words := says(t, results.ExitOK, upgrade...)
+	require.Contains(t, words, "the race detector did not run: it needs a C compiler")
+	require.Contains(t, out, "what changes for you:\n  - client ID: v1.1.0, was v1.2.0\n")
+}
+
+func TestCompareNamesTheChangedFunctionsThatNoTestExecuted(t *testing.T) {
+	cases(t)
+	const source = `package client
+
+const Version = "VERSION"
+
+func Send() string { return "VERSION" }
+
+func Flush() string { return "VERSION" }
+
+func Close() string { return "unchanged" }
+`
+	for _, version := range []string{"v1.4.0", "v1.5.0"} {
+		text := strings.ReplaceAll(source, "VERSION", version)
+		publish(t, clientModule, version, "", map[string]string{"client.go": text, "unused/unused.go": strings.ReplaceAll(text, "package client", "package unused")})
+	}
+	writeFiles(t, map[string]string{
+		"send_test.go": "package cases\n\nimport \"example.com/client\"\n\nvar _ = client.Send()\n",
+		"old.mod":      "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.4.0\n",
+	})
+	require.NoError(t, exec.CommandContext(t.Context(), "go", "get", clientModule+"@v1.5.0").Run())
+
+	for _, flags := range [][]string{nil, {"-within", "1h"}} {
+		out, words := says(t, results.ExitOK, append([]string{"compare", "-base", "old.mod", "-markdown", "report.md"}, flags...)...)
+		require.Contains(t, out, "the tests never entered 3 of the 4 changed functions of example.com/client; "+
+			"a function that was entered may still have a regression; to cover the calls that you make, add your own tests (--own)\n")
+		require.NotContains(t, words, "warning")
+		report, err := os.ReadFile("report.md")
+		require.NoError(t, err)
+		require.Contains(t, string(report), "that no test is known to have run\n\n- client.Flush\n- unused.Send\n- unused.Flush\n")
+	}
+	out, _ := says(t, results.ExitOK, "compare", "-base", "old.mod", "--", "-cover")
+	require.NotContains(t, out, "changed functions", "the user's own measurement takes precedence")
+}
+
+func TestVerdictsOfTheBaseAreReusedWhileNothingHasChanged(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	t.Setenv("BROKERFAULT_CACHE", t.TempDir())
+	git := func(args ...string) {
+		out, err := exec.CommandContext(t.Context(), "git", append([]string{"-c", "user.name=a", "-c", "user.email=a@example.com"}, args...)...).CombinedOutput()
+		require.NoError(t, err, string(out))
+	}
+	git("init", "-q")
+	git("add", ".")
+	git("commit", "-qm", "cases")
+	compare := func(more ...string) string {
+		var out, progress bytes.Buffer
+		code := Main(append([]string{"compare", "-base", "old.mod", "-head", "go.mod"}, more...), &out, &progress)
+		require.Equal(t, results.ExitOK, code, progress.String()+out.String())
+		require.Contains(t, out.String(), "1 fixed")
+		return progress.String()
+	}
+	const reused, ofBase = "(--reuse)", "with example.com/client v1.1.0"
+	require.Contains(t, compare("-reuse"), ofBase)
+	again := compare("-reuse")
+	require.Contains(t, again, reused)
+	require.NotContains(t, again, ofBase)
+	require.Contains(t, compare(), ofBase, "it is off by default")
+	moved := filepath.Join(t.TempDir(), "cache")
+	require.NoError(t, os.Rename(os.Getenv("BROKERFAULT_CACHE"), moved))
+	t.Setenv("BROKERFAULT_CACHE", moved)
+	require.Contains(t, compare("-reuse"), reused, "another machine has the cache elsewhere")
+	require.Contains(t, compare("-reuse", "-profile", "full"), ofBase, "a setting has changed")
+
+	t.Setenv("BROKERFAULT_KAFKA", "acme/kafka:7")
+	require.Contains(t, compare("-reuse"), "the tag of acme/kafka:7 may be moved to another image: name the image by its digest")
+	t.Setenv("BROKERFAULT_KAFKA", "")
+
+	require.NoError(t, os.WriteFile("more_test.go", []byte("package cases\n"), 0o600))
+	changed := compare("-reuse")
+	require.Contains(t, changed, ofBase, "a case may have changed")
+	require.Contains(t, changed, "changes that are not committed")
+}

@@ -2,14 +2,11 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 const rootHelp = `faultgate tests clients of Kafka, Pulsar and RocketMQ against real brokers that fail.
@@ -58,38 +55,4 @@ func addCommands(root *cobra.Command) {
 	root.SetHelpCommandGroupID(setupTask)
 	root.SetCompletionCommandGroupID(setupTask)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", render.MaxWidth)))
-}
-
-// noArguments rejects arguments that are not flags. Those after -- belong to go test.
-func noArguments(c *cobra.Command, args []string) error {
-	if at := c.ArgsLenAtDash(); at == 0 || len(args) == 0 {
-		return nil
-	}
-	flag := flagFor(c, args[0])
-	if flag == "" {
-		return fmt.Errorf("%s takes only flags, and %q is not one; flags of go test follow --", c.Name(), args[0])
-	}
-	return fmt.Errorf("%s takes only flags; did you mean -%s %s?", c.Name(), flag, shellescape.Quote(args[0]))
-}
-
-// flagFor returns the flag of a command whose value a stray argument probably is, or "".
-func flagFor(c *cobra.Command, argument string) string {
-	name, _, hasVersion := strings.Cut(argument, "=")
-	candidates := []string{"base", "trial", "case"}
-	switch {
-	case argument == "." || strings.HasSuffix(argument, "/..."):
-		candidates = []string{"packages"}
-	case hasVersion && slices.Contains(suite.Brokers, name):
-		candidates = []string{"broker"}
-	case hasVersion && strings.Contains(name, "/"):
-		candidates = []string{"client"}
-	case strings.HasPrefix(argument, "./") && !strings.HasSuffix(argument, ".mod"):
-		candidates = []string{"packages"}
-	}
-	for _, candidate := range candidates {
-		if f := c.Flags().Lookup(candidate); f != nil && !f.Changed {
-			return candidate
-		}
-	}
-	return ""
 }

@@ -37,13 +37,7 @@ func main() {
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// exit is an exit code without an error message.
-type exit int
-
 func (e exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
-
-// exitUsage is the exit code for a wrong command line.
-const exitUsage = 2
 
 // Main runs the command and returns its exit code.
 func Main(args []string, stdout, stderr io.Writer) int {

@@ -159,66 +159,83 @@ func (o *options) testVariables() ([]string, error) {
 	return env, nil
 }
 
-// exitEnvironment prints the problem that prevented a verdict, and returns its exit code.
-func exitEnvironment(c *cobra.Command, err error) error {
-	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
-	return explained{exit(results.ExitEnvironment), err}
+// catalogue lists the cases that --case selects.
+func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (results.Catalogue, error) {
+	cases, err := o.matching(c.Context(), s)
+	if err != nil {
+		return nil, exitUnlisted(c, err)
+	}
+	return cases, nil
 }
 
-// exitNothing prints why nothing ran, and returns its exit code.
-func exitNothing(c *cobra.Command, err error) error {
-	complain(c.ErrOrStderr(), err)
-	return explained{exit(results.ExitNothingRan), err}
+// cataloguePreferring is catalogue for the cases of some clients. If none of those is selected, it takes any client's.
+func (o *options) cataloguePreferring(c *cobra.Command, s *suite.Suite, clients []string) (results.Catalogue, error) {
+	if s.Builtin() && len(clients) > 0 {
+		named := s.Named
+		s.Libraries = clients
+		cases, err := o.matching(c.Context(), s)
+		if err == nil {
+			return cases, nil
+		}
+		if !isNothing(err) {
+			return nil, exitEnvironment(c, err)
+		}
+		s.Libraries, s.Named = nil, named
+	}
+	return o.catalogue(c, s)
 }
 
-// explained is an exit code whose reason was printed.
-type explained struct {
-	exit
-	reason error
+// noMatch is the error for a --case that selects nothing.
+type noMatch struct{ error }
+
+func isNothing(err error) bool {
+	return errors.Is(err, suite.ErrNoCase) || errors.As(err, new(noMatch))
 }
 
-func (e explained) Unwrap() error { return e.exit }
+func (o *options) matching(ctx context.Context, s *suite.Suite) (results.Catalogue, error) {
+	of := ""
+	if s.Builtin() && len(s.Libraries) > 0 {
+		of = " of " + strings.Join(s.Libraries, ", ")
+	}
+	all, err := s.List(ctx)
+	switch none := errors.Is(err, suite.ErrNoCase); {
+	case none && o.own:
+		return nil, fmt.Errorf("%w; if the tests are in a separate module, run the command in its directory", err)
+	case none && of != "":
+		return nil, noMatch{fmt.Errorf("--case and --packages select no case%s; %s names the cases", of, o.listing())}
+	case err != nil:
+		return nil, err
+	}
+	if some := all.Matching(o.named); len(some) > 0 {
+		return some, nil
+	}
+	if err := s.UnlistedError(); err != nil { // The case may be in such a package.
+		return nil, err
+	}
+	if s.Named == "" {
+		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", o.pattern, len(all), of, o.listing())}
+	}
+	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(o.named) {
+		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", o.pattern, n, of, s.Named, o.listing())}
+	}
+	s.Named = "" // A test may compose the name from parts.
+	return o.matching(ctx, s)
+}
 
-// rejectRunFlag returns an error if -run follows --. what names the command or flag that selects the tests.
-func rejectRunFlag(goTestFlags []string, what string) error {
-	if slices.ContainsFunc(goTestFlags, isRunFlag) {
-		return fmt.Errorf("-run after -- cannot be used with %s: name the case with --case", what)
+// listing returns the command that lists the cases.
+func (o *options) listing() string {
+	if o.own {
+		return "faultgate list --own"
+	}
+	return "faultgate list"
+}
+
+// covered returns an error if no case tests one of the client modules.
+func covered(c results.Catalogue, modules []string) error {
+	for _, m := range modules {
+		if len(c.Of(m)) == 0 {
+			return fmt.Errorf("no case here is about %s; they are about %v", m, c.Clients())
+		}
 	}
 	return nil
-}
-
-// isRunFlag reports whether a flag of go test is -run.
-func isRunFlag(flag string) bool {
-	name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), "=")
-	return strings.HasPrefix(flag, "-") && (name == "run" || name == "test.run")
-}
-
-// endAtSignal ends this process at an interrupt, for a command that has nothing to finish. The
-// caller calls done when it returns.
-func endAtSignal(c *cobra.Command) (done func() bool) {
-	return context.AfterFunc(c.Context(), func() {
-		complain(c.ErrOrStderr(), errors.New("interrupted"))
-		os.Exit(results.ExitEnvironment)
-	})
-}
-
-// arguments requires from least to most arguments, none of them empty. what describes them in the error.
-func arguments(least, most int, what string) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		if len(args) < least || len(args) > most {
-			return fmt.Errorf("%s takes %s", c.Name(), what)
-		}
-		if slices.Contains(args, "") {
-			return fmt.Errorf("an argument is empty; check for an unset shell variable. %s takes %s", c.Name(), what)
-		}
-		return nil
-	}
-}
-
-// code returns an exit code as an error, or nil for 0.
-func code(n int) error {
-	if n == results.ExitOK {
-		return nil
-	}
-	return exit(n)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
@@ -252,4 +253,22 @@ func jobSummary(markdown func() string) error {
 		return fmt.Errorf("write the job's summary: %w", err)
 	}
 	return f.Close()
+}
+
+// tell writes a line that can be told from the output of the user's command.
+func tell(c *cobra.Command, format string, args ...any) {
+	_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("faultgate: "+fmt.Sprintf(format, args...)))
+}
+
+// terminalWidth is how many characters a line of the terminal takes; 0 is no terminal.
+func terminalWidth(w io.Writer) int {
+	f, is := w.(*os.File)
+	if !is {
+		return 0
+	}
+	width, _, err := term.GetSize(int(f.Fd()))
+	if err != nil {
+		return 0
+	}
+	return width
 }

@@ -2,16 +2,21 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
 const leavesATimeline = `package cases
@@ -156,4 +161,161 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 		var words bytes.Buffer
 		assert.Equal(t, results.ExitEnvironment, Main(args, full, &words), "%v: %s", args, &words)
 	}
+}
+
+// reportOf is what run -json prints of one case.
+func reportOf(t *testing.T, name string, took int64) string {
+	t.Helper()
+	r := results.NewReport()
+	r.Cells = append(r.Cells, results.Cell{Case: name, Package: "p", Test: name, Verdict: "recovered", Result: "pass", ElapsedMS: took})
+	text, err := json.MarshalIndent(r, "", "  ")
+	require.NoError(t, err)
+	return string(text) + "\n"
+}
+
+// powershell is how Windows PowerShell redirects: in UTF-16, with CRLF.
+func powershell(t *testing.T, text string) string {
+	t.Helper()
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
+	require.NoError(t, err)
+	return wide
+}
+
+func TestReportsAreReadAsRedirectionsLeaveThem(t *testing.T) {
+	module(t, fourCases)
+	const stderr = "build and run ./... with go.mod\npass    1.2s cases/one: recovered\n"
+	for file, text := range map[string]string{
+		"windows.json": powershell(t, stderr+reportOf(t, "cases/one", 1000)),
+		"stderr.json":  "\ufeff" + stderr + reportOf(t, "cases/two", 9000) + "faultgate: write the page: no space left on device\n",
+	} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	}
+	out, _ := says(t, results.ExitOK, "merge", "windows.json", "stderr.json")
+	require.Equal(t, []string{"cases/one cases/one ", "cases/two cases/two "}, cellsOf(t, out))
+	page, _ := says(t, results.ExitOK, "report", "-o", "-", ".")
+	require.Contains(t, page, "cases/two")
+	m, _ := planned(t, "-shards", "2", "-case", "/two|/one$", "-from", "stderr.json")
+	require.EqualValues(t, 9000, m.Include[0].ExpectedMS)
+}
+
+func TestTrackRecordAndReportAreNotTakenForEachOther(t *testing.T) {
+	module(t, fourCases)
+	require.NoError(t, os.WriteFile("run.json", []byte(reportOf(t, "cases/one", 1)), 0o600))
+	require.NoError(t, os.WriteFile("record.json", []byte(`[{"case":"cases/one","date":"2026-01-31"}]`), 0o600))
+	for _, args := range [][]string{{"report", "record.json"}, {"merge", "run.json", "record.json"}, {"plan", "-shards", "2", "-from", "record.json"}} {
+		out, words := says(t, exitUsage, args...)
+		assert.Empty(t, out)
+		assert.Contains(t, words, "record.json is not a report of faultgate run -json: it is a track record of faultgate "+
+			"controls -record; pass the output of faultgate run -json\n")
+		assert.Equal(t, 1, strings.Count(words, "\n"), words)
+	}
+	_, words := says(t, exitUsage, "controls", "-record", "run.json")
+	require.Equal(t, "faultgate: read the track record run.json: it is a report of faultgate run -json; name the file of an earlier --record, or a new one\n", words)
+}
+
+// onWrite receives what is written to stderr.
+type onWrite func(string)
+
+func (do onWrite) Write(p []byte) (int, error) {
+	do(string(p))
+	return len(p), nil
+}
+
+func TestWhatIsNotedWhileControlsRunStays(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	const later = `[{"case":"cases/other","date":"2026-01-31","engine":"29"}]`
+	var out strings.Builder
+	require.Equal(t, results.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, onWrite(func(words string) {
+		if strings.Contains(words, "cases/one") {
+			assert.NoError(t, os.WriteFile("record.json", []byte(powershell(t, later)), 0o600))
+		}
+	})), &out)
+	record, err := trackrecord.Read("record.json")
+	require.NoError(t, err)
+	require.Len(t, record, 2)
+	kept, err := json.Marshal(record[1:])
+	require.NoError(t, err)
+	require.JSONEq(t, later, string(kept))
+}
+
+func TestDirectoryThatTakesNoFileIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
+	cases(t)
+	for _, command := range []string{"run", "controls"} {
+		_, words := says(t, exitUsage, command, "-artifacts", "/dev/fd") // not even root can make one there
+		require.Regexp(t, `^faultgate: --artifacts: open /dev/fd/.*; name a writable directory\n$`, words)
+	}
+}
+
+const saysAnything = `package cases
+
+import "testing"
+
+func TestCase(t *testing.T) {
+	t.Attr("case", "cases/one")
+	t.Attr("client", "example.com/<nil>|@name")
+	t.Attr("verdict", "not recovered")
+	t.Attr("reason", "\x1b[31mred ##[error]x")
+	t.Fatal("::error::x")
+}
+
+func TestPlain(t *testing.T) { t.Run("\x1b[31m", func(t *testing.T) { t.Fatal("\n::error::x\nred\x1b[31m") }) }
+`
+
+func TestWhatATestSaysIsTextInLogsAndSummaries(t *testing.T) {
+	module(t, saysAnything)
+	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join(t.TempDir(), "summary.md"))
+	out, words := says(t, results.ExitFailed, "run")
+	for _, log := range []string{out, words} {
+		require.NotRegexp(t, `(?m)^\s*::|##\[|\x1b`, log)
+	}
+	require.Contains(t, out, `␛[31mred ##\[error]x`)
+	require.Contains(t, out, `\::error::x`)
+	summary, err := os.ReadFile(os.Getenv("GITHUB_STEP_SUMMARY"))
+	require.NoError(t, err)
+	require.Contains(t, string(summary), "client: &lt;nil&gt;&#124;@&#8203;name\n")
+}
+
+func TestPlanWarnsAboveWhatAMatrixTakes(t *testing.T) {
+	tier.Harness(t)
+	module(t, fourCases)
+	versions := "pulsar=4.0.0"
+	for i := range 99 {
+		versions += fmt.Sprintf(",4.0.%d", i+1)
+	}
+	m, words := planned(t, "-shards", "257", "-broker", versions)
+	require.Len(t, m.Include, 257)
+	require.Contains(t, words, "257 shards are more than the 256 jobs that a GitHub Actions matrix allows; use --shards 256")
+	_, words = planned(t, "-shards", "256", "-broker", versions)
+	require.NotContains(t, words, "jobs")
+}
+
+func TestReportIsReadFromAPipeAsWell(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("run.json", []byte(reportOf(t, "cases/one", 1)), 0o600))
+	for name, read := range map[string]string{"stdin": "-", "process substitution": "/dev/fd/3"} {
+		for _, args := range [][]string{{"report", "-markdown", "-", read}, {"merge", read}} {
+			cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", `cat run.json | "$0" "$@" 3<&0`, os.Args[0]}, args...)...)
+			cmd.Env = append(os.Environ(), asCommand+"=1")
+			out, err := cmd.CombinedOutput()
+			require.NoError(t, err, "%s: %s", name, out)
+			require.Contains(t, string(out), "cases/one", name)
+		}
+	}
+	_, words := says(t, exitUsage, "merge", ".")
+	require.Contains(t, words, "it is a directory")
+}
+
+func TestReportDoesNotReplaceWhatItReads(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("runs", 0o700))
+	const run = `{"cells": []}`
+	require.NoError(t, os.WriteFile("runs/run.json", []byte(run), 0o600))
+	for _, flag := range []string{"-o", "-markdown"} {
+		_, words := says(t, exitUsage, "report", "runs", flag, "runs/run.json")
+		require.Contains(t, words, "runs/run.json is also an input, or the output of another flag")
+	}
+	text, err := os.ReadFile("runs/run.json")
+	require.NoError(t, err)
+	require.JSONEq(t, run, string(text))
 }

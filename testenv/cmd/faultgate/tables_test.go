@@ -6,18 +6,24 @@ import (
 	"errors"
 	"flag"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
 )
 
 // The command is a main package, so only its own test can render its help.
@@ -101,5 +107,61 @@ func upToDate(t *testing.T, file, begin, end, want string) {
 		missing := slices.DeleteFunc(strings.SplitAfter(want, "\n"), func(line string) bool { return strings.Contains(got, line) })
 		t.Errorf("%s is out of date; update it with: go test -tags harness ./testenv/cmd/faultgate -run '^%s$' -update\nit lacks:\n%s",
 			strings.TrimPrefix(file, root), t.Name(), strings.Join(missing, ""))
+	}
+}
+
+const regenerate = "out of date; run: go generate ./testenv/cmd/faultgate"
+
+// The module testenv/clients has the same test for its cases, because listing them downloads its clients.
+func TestEmbeddedRecordMatchesTheCases(t *testing.T) {
+	recorded, err := findings.Recorded()
+	require.NoError(t, err)
+	recorded = slices.DeleteFunc(recorded, func(c findings.Case) bool { return strings.Contains(c.Package, "/testenv/clients/") })
+	require.Equal(t, findings.Record(catalogue(t)), recorded, regenerate)
+}
+
+func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	upToDate(t, root+"docs/reference/findings.md", "<!-- findings:begin -->\n", "<!-- findings:end -->", docgen.FindingsIndex(db))
+	for _, p := range db {
+		page, err := os.ReadFile(root + "docs/" + p.Page())
+		require.NoError(t, err, regenerate)
+		assert.Equal(t, docgen.FindingsPage(p), string(page), regenerate)
+	}
+	var fixes []openbugs.Fix
+	text, err := os.ReadFile(root + "testenv/internal/knownbugs/openbugs/fixed.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &fixes))
+	assert.Equal(t, docgen.FixedBugs(db), fixes, regenerate)
+	var recognizable []openbugs.Recognizable
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/openbugs/recognizable.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &recognizable))
+	assert.Equal(t, docgen.RecognizableBugs(db), recognizable, regenerate)
+	for _, bug := range recognizable {
+		_, err := regexp.Compile(bug.Signature)
+		require.NoError(t, err, bug.Finding)
+	}
+	var bugs []episodebugs.Bug
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs/episodebugs.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &bugs))
+	assert.Equal(t, docgen.EpisodeBugs(db), bugs, regenerate)
+	pages, err := filepath.Glob(root + "docs/reference/findings/*")
+	require.NoError(t, err)
+	assert.Len(t, pages, len(db), "docs/reference/findings has a page that is not generated")
+}
+
+func TestFindingsAndTheManualAgreeOnTheOldestVersionThatCompiles(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	page, err := os.ReadFile(root + "docs/reference/running.md")
+	require.NoError(t, err)
+	for _, p := range db {
+		if p.Module != "" {
+			oldest, _, _ := strings.Cut(strings.TrimPrefix(p.Compiles, ">="), " ")
+			assert.Regexp(t, `(?m)^\| `+p.Name+`[ ,].*\| `+oldest+` \|$`, string(page))
+		}
 	}
 }

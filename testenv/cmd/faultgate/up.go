@@ -15,7 +15,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -229,11 +228,6 @@ func printValues(out io.Writer, values map[string]string, more ...[2]string) {
 	_ = table.Flush()
 }
 
-// tell writes a line that can be told from the output of the user's command.
-func tell(c *cobra.Command, format string, args ...any) {
-	_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("faultgate: "+fmt.Sprintf(format, args...)))
-}
-
 // runCommand gives each run a new broker, so that the first run's topics and offsets cannot fail the second.
 func (u *upCommand) runCommand(c *cobra.Command) error {
 	ctx, hasFaults := c.Context(), len(u.faults) > 0
@@ -282,4 +276,32 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 		tell(c, "%s", line)
 	}
 	return code(exitCode)
+}
+
+// startFlags are the flags of up that say how a broker is started.
+var startFlags = []string{"nodes", "proxies", "set", "acls", "disk", "runtime", "admin-port", "nameserver-port"}
+
+// parseAttached is parseSpec for --attach.
+func (u *upCommand) parseAttached(c *cobra.Command) (err error) {
+	for _, name := range startFlags {
+		if c.Flags().Changed(name) {
+			return fmt.Errorf("--%s is for a broker that up starts, and cannot be used with --attach", name)
+		}
+	}
+	if strings.Contains(u.broker, "=") {
+		return errors.New("--broker takes no version with --attach")
+	}
+	// The number of nodes is not known yet. Ports do not count up, because the next one is often the broker's own.
+	s := &u.spec
+	s.Nodes = max(1, len(s.Ports))
+	wantsTLS := s.TLS
+	if u.broker == "rocketmq" { // One that up starts takes no --tls.
+		s.Proxies, s.TLS = s.Nodes, false
+	}
+	if err := u.parseSpec(); err != nil {
+		return err
+	}
+	s.TLS = s.TLS || wantsTLS
+	*s, err = s.Attach(u.attach)
+	return err
 }

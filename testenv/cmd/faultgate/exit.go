@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+)
+
+// exit is an exit code without an error message.
+type exit int
+
+// exitUsage is the exit code for a wrong command line.
+const exitUsage = 2
+
+// code returns an exit code as an error, or nil for 0.
+func code(n int) error {
+	if n == results.ExitOK {
+		return nil
+	}
+	return exit(n)
+}
+
+// explained is an exit code whose reason was printed.
+type explained struct {
+	exit
+	reason error
+}
+
+func (e explained) Unwrap() error { return e.exit }
+
+// exitEnvironment prints the problem that prevented a verdict, and returns its exit code.
+func exitEnvironment(c *cobra.Command, err error) error {
+	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
+	return explained{exit(results.ExitEnvironment), err}
+}
+
+// exitNothing prints why nothing ran, and returns its exit code.
+func exitNothing(c *cobra.Command, err error) error {
+	complain(c.ErrOrStderr(), err)
+	return explained{exit(results.ExitNothingRan), err}
+}
+
+// endAtSignal ends this process at an interrupt, for a command that has nothing to finish. The
+// caller calls done when it returns.
+func endAtSignal(c *cobra.Command) (done func() bool) {
+	return context.AfterFunc(c.Context(), func() {
+		complain(c.ErrOrStderr(), errors.New("interrupted"))
+		os.Exit(results.ExitEnvironment)
+	})
+}
+
+// unresolved returns exit code 3 if the command line is valid but versions cannot be determined:
+// then nothing may be allowed.
+func unresolved(c *cobra.Command, err error) error {
+	var cause *buildlist.Unresolved
+	if c.Context().Err() != nil {
+		return exitEnvironment(c, errors.New("interrupted, so nothing was run"))
+	}
+	if errors.As(err, &cause) {
+		return exitEnvironment(c, err)
+	}
+	return err
+}
+
+// exitUnlisted ends a command whose cases could not be listed.
+func exitUnlisted(c *cobra.Command, err error) error {
+	if isNothing(err) {
+		return exitNothing(c, err)
+	}
+	return exitEnvironment(c, err)
+}
+
+// orUnlisted returns err, unless it is about missing cases, which may be in a package that does not compile.
+func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
+	var printed explained
+	if len(s.Unlisted()) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {
+		return err
+	}
+	return exitEnvironment(c, s.UnlistedError())
+}

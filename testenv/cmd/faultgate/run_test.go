@@ -1,0 +1,272 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+)
+
+// meetsTheOther passes if it runs at the same time as that of another version.
+const meetsTheOther = `package cases
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestCase(t *testing.T) {
+	version := os.Getenv("BROKERFAULT_PULSAR")
+	t.Attr("case", "pulsarcases/meet")
+	t.Attr("broker", "pulsar")
+	t.Attr("broker_version", version)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Attr("verdict", "not run")
+		t.Skip()
+	}
+	dir := os.Getenv("MEETING")
+	if err := os.WriteFile(filepath.Join(dir, version), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+		if there, _ := os.ReadDir(dir); len(there) == 2 {
+			break
+		}
+		if time.Now().After(end) {
+			t.Attr("verdict", "not recovered")
+			t.Fatal("the other one did not come")
+		}
+	}
+	t.Attr("verdict", "recovered")
+}
+`
+
+func TestCombinationsRunSideBySideAndAreToldInTheirOrder(t *testing.T) {
+	module(t, meetsTheOther)
+	t.Setenv("MEETING", t.TempDir())
+	var out, progress bytes.Buffer
+	code := Main([]string{"run", "-json", "-parallel", "2", "-broker", "pulsar=3.0.2,2.11.0"}, &out, &progress)
+	require.Equal(t, results.ExitOK, code, progress.String()+out.String())
+	var r results.Report
+	require.NoError(t, json.Unmarshal(out.Bytes(), &r))
+	require.Len(t, r.Cells, 2)
+	assert.Equal(t, "3.0.2", r.Cells[0].BrokerVersion)
+	assert.Equal(t, "2.11.0", r.Cells[1].BrokerVersion)
+
+	assert.Equal(t, exitUsage, Main([]string{"run", "-parallel", "0"}, &out, &progress))
+	assert.Contains(t, progress.String(), "--parallel 0: it must be at least 1")
+}
+
+// waitsForTheBase has a case that fails with v1.1.0, and one that then waits until the first ran with v1.2.0.
+const waitsForTheBase = `package cases
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.com/client"
+)
+
+func begin(t *testing.T, name string) {
+	t.Attr("case", "cases/"+name)
+	t.Attr("client", "example.com/client")
+	t.Attr("client_version", client.Version)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("only lists")
+	}
+}
+
+func TestOne(t *testing.T) {
+	begin(t, "one")
+	if client.Version == "v1.1.0" {
+		t.Attr("verdict", "not recovered")
+		t.Fatal("dead")
+	}
+	if err := os.WriteFile(filepath.Join(os.Getenv("MEETING"), "base"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Attr("verdict", "recovered")
+}
+
+func TestTwo(t *testing.T) {
+	begin(t, "two")
+	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		if _, err := os.Stat(filepath.Join(os.Getenv("MEETING"), "base")); err == nil {
+			t.Attr("verdict", "recovered")
+			return
+		}
+	}
+	t.Attr("verdict", "not recovered")
+	t.Fatal("the base did not run")
+}
+`
+
+func TestCaseThatIsKnownToFailOnTheHeadRunsFirst(t *testing.T) {
+	tier.Harness(t)
+	cases(t)
+	writeFiles(t, map[string]string{"a_test.go": sweeps})
+	for _, parallel := range []string{"1", "2"} {
+		result := decision(t, results.ExitFailed, "-fail-fast", "-parallel", parallel, "-base", "go.mod", "-head", "old.mod")
+		require.Len(t, result.Changes, 1)
+		require.Equal(t, "cases/one", result.Changes[0].Case)
+	}
+}
+
+func TestQuickCompareBeginsWithTheBaseWhileTheHeadGoesOn(t *testing.T) {
+	cases(t)
+	require.NoError(t, os.WriteFile("x_test.go", []byte(waitsForTheBase), 0o600))
+	t.Setenv("MEETING", t.TempDir())
+	out, _ := says(t, results.ExitFailed, "compare", "-quick", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")
+	require.Contains(t, out, "1 regressed, 1 holds")
+}
+
+// heldToClaims is what a conformance suite does in a user's package: each claim is a subtest and a
+// case, named after the package's directory.
+const heldToClaims = `package orders
+
+import (
+	"os"
+	"testing"
+)
+
+func TestSarama(t *testing.T) { holdToClaims(t, "sarama", "kafka") }
+
+func TestOurBus(t *testing.T) { holdToClaims(t, "our-bus", "") }
+
+func holdToClaims(t *testing.T, subject, broker string) {
+	for _, claim := range []string{"all-down", "leader-killed"} {
+		t.Run(claim, func(t *testing.T) {
+			t.Attr("claim_id", claim)
+			t.Attr("subject", subject)
+			t.Attr("case", "orders/"+claim+"/"+subject)
+			if broker != "" {
+				t.Attr("broker", broker)
+			}
+			if os.Getenv("BROKERFAULT_LIST") == "1" {
+				t.Attr("verdict", "not run")
+				t.Skip("only lists")
+			}
+			f, err := os.Create(os.Getenv("RAN") + "/" + claim + "-" + subject)
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.Close()
+			t.Attr("broker_version", os.Getenv("BROKERFAULT_KAFKA"))
+			t.Attr("verdict", "recovered")
+		})
+	}
+}
+`
+
+func TestOneClaimOfASuiteRunsAlone(t *testing.T) {
+	module(t, heldToClaims)
+	ran := t.TempDir()
+	t.Setenv("RAN", ran)
+	out, progress := says(t, results.ExitOK, "run", "-own", "-json", "-case", "^orders/leader-killed/sarama$", "-broker", "kafka=3.9.2")
+	var r results.Report
+	require.NoError(t, json.Unmarshal([]byte(out), &r))
+	require.Len(t, r.Cells, 1)
+	assert.Equal(t, "3.9.2", r.Cells[0].BrokerVersion)
+	assert.NotContains(t, progress, "example.com/pulsarcases TestSarama", "the test around the claims is no result of its own")
+	files, err := filepath.Glob(filepath.Join(ran, "*"))
+	require.NoError(t, err)
+	require.Equal(t, []string{filepath.Join(ran, "leader-killed-sarama")}, files)
+}
+
+func TestBrokerVersionForACaseOfAnUnknownBrokerSaysWhatToSet(t *testing.T) {
+	tier.Harness(t)
+	module(t, heldToClaims)
+	// The module of the other tests is named after a broker.
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.26\n"), 0o600))
+	t.Setenv("RAN", t.TempDir())
+	_, words := says(t, results.ExitNothingRan, "run", "-own", "-case", "our-bus", "-broker", "kafka=3.9.2")
+	const leftOut = "faultgate: skipped because their broker is unknown: orders/all-down/our-bus, orders/leader-killed/our-bus; " +
+		"each runs with --broker once you set Broker of its testenv.Case to kafka, pulsar or rocketmq\n"
+	const none = "faultgate: no selected case tests a broker that --broker names\n"
+	assert.Contains(t, words, leftOut+none)
+	_, words = says(t, results.ExitNothingRan, "run", "-own", "-case", "sarama", "-broker", "pulsar=3.0.2")
+	assert.Contains(t, words, none)
+	assert.NotContains(t, words, "unknown")
+	_, words = says(t, results.ExitOK, "run", "-own", "-broker", "kafka=3.9.2")
+	assert.Contains(t, words, leftOut)
+}
+
+func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
+	tier.Harness(t)
+	for name, hasOwnModule := range map[string]bool{"a tests module": true, "the service's module": false} {
+		t.Run(name, func(t *testing.T) {
+			proxy(t)
+			t.Setenv("GOFLAGS", "-modcacherw")
+			for version, works := range map[string]string{"v1.0.0": "false", "v1.1.0": "true"} {
+				publish(t, clientModule, version, "", map[string]string{"client.go": "package client\n\nconst Version, Works = \"" + version + "\", " + works + "\n"})
+			}
+			dir := t.TempDir()
+			write := func(file, text string) {
+				require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, file)), 0o755))
+				require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
+			}
+			service := func(fixed, client string) {
+				write("orders.go", "package orders\n\nimport \"example.com/client\"\n\nfunc KeepsRecords() bool { return "+fixed+" && client.Works }\n")
+				write("go.mod", "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client "+client+"\n")
+				require.NoError(t, exec.CommandContext(t.Context(), "go", "-C", dir, "mod", "tidy").Run())
+			}
+			service("false", "v1.1.0")
+			git := repositoryIn(t, dir)
+			git("tag", "own-bug")
+			service("true", "v1.0.0")
+			git("commit", "-qam", "an old client")
+			git("tag", "old-client")
+			service("true", "v1.1.0")
+			git("commit", "-qam", "both work")
+
+			// No commit has the case.
+			write("brokertests/orders_test.go", ordersCase)
+			t.Chdir(dir)
+			if hasOwnModule {
+				write("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.26\n")
+				says(t, results.ExitOK, "pin", "brokertests")
+				t.Chdir("brokertests")
+			}
+			before := filesOf(t, dir)
+			out, _ := says(t, results.ExitFailed, "run", "-own", "-at", "own-bug")
+			assert.Contains(t, out, "client v1.1.0")
+			out, _ = says(t, results.ExitFailed, "run", "-own", "-at", "old-client", "-case", "orders")
+			assert.Contains(t, out, "client v1.0.0")
+			says(t, results.ExitOK, "run", "-own", "-at", "old-client", "-client", clientModule+"=v1.1.0")
+			says(t, results.ExitOK, "run", "-own", "-at", "HEAD")
+			_, words := says(t, exitUsage, "run", "-own", "-at", "no-such-tag")
+			assert.Contains(t, words, `"no-such-tag" is not a git revision`)
+			_, words = says(t, exitUsage, "run", "-at", "HEAD")
+			assert.Contains(t, words, "--at needs --own")
+			assert.Equal(t, before, filesOf(t, dir))
+		})
+	}
+}
+
+func TestClientOfAnIncidentIsFoundInTheSource(t *testing.T) {
+	wraps(t, "", "example.com/pulsarcases/wrapper", "")
+	require.NoError(t, os.Mkdir("testenv", 0o755))
+	require.NoError(t, os.WriteFile("testenv/incident.go", []byte("package testenv\n\nfunc Incident(any) {}\n"), 0o600))
+	require.NoError(t, os.WriteFile("x_test.go", []byte(strings.Join([]string{
+		`package cases`, `import ("testing"; "example.com/pulsarcases/testenv"; "example.com/pulsarcases/wrapper")`,
+		`func TestCase(*testing.T) { testenv.Incident(wrapper.Version) }`,
+	}, "\n")), 0o600))
+	s := &suite.Suite{Packages: []string{"./..."}}
+	require.NoError(t, s.Here(t.Context()))
+	clients, _ := s.ClientsInSource(t.Context())
+	assert.Equal(t, []string{driverModule}, clients)
+}
