@@ -319,15 +319,20 @@ func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err 
 	case err == nil || errors.As(err, &code): // the result was written
 		return err
 	}
-	none := &gate.Comparison{Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}}}
+	none := &gate.Comparison{
+		Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}},
+	}
 	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
 	if none.Blocks() { // A retraction needs no test.
 		none.Subject = sc.Subject()
 		return p.printComparison(c, at, none, results.NewReport())
 	}
 	if failure := p.write(c, shown{
-		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() }, junit: junitOf(none),
-		page: &htmlreport.Page{Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: results.NewReport()},
+		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() },
+		junit: junitOf(none),
+		page: &htmlreport.Page{
+			Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: results.NewReport(),
+		},
 	}); failure != nil {
 		complain(c.ErrOrStderr(), failure)
 	}

@@ -167,7 +167,8 @@ func TestWrongBrokersAreRejectedBeforeAnythingIsBuilt(t *testing.T) {
 // An upgrade may break on one version of a broker only.
 func TestCompareJudgesOnTheBrokerThatIsNamed(t *testing.T) {
 	cases(t)
-	onFour := strings.Replace(healsAtTwo, `client.Version < "v1.2.0"`, `client.Version < "v1.2.0" && os.Getenv("BROKERFAULT_KAFKA") == "4.4.0"`, 1)
+	onFour := strings.Replace(healsAtTwo, `client.Version < "v1.2.0"`,
+		`client.Version < "v1.2.0" && os.Getenv("BROKERFAULT_KAFKA") == "4.4.0"`, 1)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(onFour), 0o600))
 	downgrade := []string{"compare", "-base", "go.mod", "-head", "old.mod"}
 	out, _ := says(t, results.ExitOK, downgrade...)

@@ -357,7 +357,8 @@ func TestWithinBlocksAConfirmedRegressionAndEndsATestThatHangs(t *testing.T) {
 	result := decision(t, results.ExitFailed, "-within", "10m", "-base", "go.mod", "-head", "old.mod")
 	require.Equal(t, []int{3, 3}, []int{result.Changes[0].BaseRuns.All, result.Changes[0].HeadRuns.All})
 
-	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`, `signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
+	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`,
+		`signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
 	writeFiles(t, map[string]string{"x_test.go": hangs.Replace(healsAtTwo)})
 	out, _ := says(t, results.ExitEnvironment, "compare", "-within", "3s", "-base", "old.mod")
 	require.Contains(t, out, "3s was too short: a decision needs about --within 6m")
@@ -458,7 +459,8 @@ func Close() string { return "unchanged" }
 `
 	for _, version := range []string{"v1.4.0", "v1.5.0"} {
 		text := strings.ReplaceAll(source, "VERSION", version)
-		publish(t, clientModule, version, "", map[string]string{"client.go": text, "unused/unused.go": strings.ReplaceAll(text, "package client", "package unused")})
+		publish(t, clientModule, version, "",
+			map[string]string{"client.go": text, "unused/unused.go": strings.ReplaceAll(text, "package client", "package unused")})
 	}
 	writeFiles(t, map[string]string{
 		"send_test.go": "package cases\n\nimport \"example.com/client\"\n\nvar _ = client.Send()\n",
@@ -484,7 +486,8 @@ func TestVerdictsOfTheBaseAreReusedWhileNothingHasChanged(t *testing.T) {
 	cases(t)
 	t.Setenv("BROKERFAULT_CACHE", t.TempDir())
 	git := func(args ...string) {
-		out, err := exec.CommandContext(t.Context(), "git", append([]string{"-c", "user.name=a", "-c", "user.email=a@example.com"}, args...)...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "git",
+			append([]string{"-c", "user.name=a", "-c", "user.email=a@example.com"}, args...)...).CombinedOutput()
 		require.NoError(t, err, string(out))
 	}
 	git("init", "-q")

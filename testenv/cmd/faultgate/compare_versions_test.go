@@ -23,7 +23,8 @@ import (
 // The tests require a newer client than the service has, as testenv does.
 func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	cases(t)
-	for name, value := range map[string]string{"GIT_AUTHOR_NAME": "a", "GIT_AUTHOR_EMAIL": "a@example.com", "GIT_COMMITTER_NAME": "a", "GIT_COMMITTER_EMAIL": "a@example.com"} {
+	for name, value := range map[string]string{"GIT_AUTHOR_NAME": "a", "GIT_AUTHOR_EMAIL": "a@example.com", "GIT_COMMITTER_NAME": "a",
+		"GIT_COMMITTER_EMAIL": "a@example.com"} {
 		t.Setenv(name, value)
 	}
 	git := func(args ...string) {
@@ -42,9 +43,11 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	require.NoError(t, os.WriteFile("orders.go", []byte("package orders\n\nimport _ \"example.com/client\"\n"), 0o600))
 	require.NoError(t, os.Mkdir("brokertests", 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "x_test.go"), test, 0o600))
-	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "orders_test.go"), []byte("package cases\n\nimport _ \"example.com/orders\"\n"), 0o600))
+	require.NoError(t,
+		os.WriteFile(filepath.Join("brokertests", "orders_test.go"), []byte("package cases\n\nimport _ \"example.com/orders\"\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "go.mod"), []byte("module example.com/orders/brokertests\n\ngo 1.26\n\n"+
-		"require example.com/client v1.2.0\nrequire example.com/orders v0.0.0\nreplace example.com/elsewhere => "+elsewhere+"\nreplace example.com/missing => ../missing\nreplace example.com/orders => ..\n"), 0o600))
+		"require example.com/client v1.2.0\nrequire example.com/orders v0.0.0\nreplace example.com/elsewhere => "+elsewhere+"\nreplace "+
+		"example.com/missing => ../missing\nreplace example.com/orders => ..\n"), 0o600))
 	service("v1.2.0")
 	t.Chdir("brokertests")
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
@@ -105,7 +108,8 @@ func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
 	require.NoError(t, os.Mkdir("brokertests", 0o755))
 	t.Chdir("brokertests")
 	writeFiles(t, map[string]string{
-		"go.mod":         "module example.com/orders/brokertests\n\ngo 1.26\n\nrequire example.com/orders v0.0.0\nreplace example.com/orders => ..\n",
+		"go.mod": "module example.com/orders/brokertests\n\ngo 1.26\n\nrequire example.com/orders v0.0.0\nreplace " +
+			"example.com/orders => ..\n",
 		"x_test.go":      healsAtTwo,
 		"orders_test.go": "package cases\n\nimport _ \"example.com/orders\"\n",
 	})
@@ -137,7 +141,8 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 		}
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
-	out, words := says(t, results.ExitEnvironment, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml")
+	out, words := says(t, results.ExitEnvironment, "compare", "-base", "before.mod", "-head", "after.mod", "-markdown", "out.md", "-html",
+		"out.html", "-junit", "out.xml")
 	files := filesOf(t, ".")
 	for _, result := range []string{out, files["out.md"], files["out.html"], files["out.xml"]} {
 		require.Contains(t, result, other)
@@ -147,7 +152,8 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	require.NotContains(t, words, "build the tests")
 
 	const ignore = "-ignore=example.com/kafka-*," + added
-	out, words = says(t, results.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-markdown", "out.md", "-html", "out.html")
+	out, words = says(t, results.ExitOK, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-markdown", "out.md", "-html",
+		"out.html")
 	require.Contains(t, out, "allow: both have the same versions of the clients under test: example.com/client v1.2.0")
 	files = filesOf(t, ".")
 	for _, result := range []string{words, files["out.md"], files["out.html"]} {
@@ -160,9 +166,11 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
 		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.26\n\nrequire "+other+" "+version+"\n"), 0o600))
 	}
-	require.Len(t, decision(t, results.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1, "where nothing else is compared")
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1,
+		"where nothing else is compared")
 	require.Len(t, decision(t, results.ExitOK, "-base", "only-before.mod", "-head", "only-after.mod", ignore).Notes, 1)
-	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1, "beside a client that passes")
+	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1,
+		"beside a client that passes")
 	_, words = says(t, results.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")
 	require.Contains(t, words, "build the tests", "only the cases tell whether one has that name")
 }
@@ -180,7 +188,8 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 	publish(t, "example.com/fork", "v1.0.0", "", map[string]string{"client.go": "package client\n"})
 	publish(t, "example.com/fork", "v1.1.0", "", map[string]string{"client.go": "package client\n"})
 	for file, version := range map[string]string{"old.mod": "v1.0.0", "same.mod": "v1.0.0", "new.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/fork " + version + "\n"
+		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => " +
+			"example.com/fork " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	out, words := says(t, results.ExitOK, "compare", "-base", "old.mod", "-head", "same.mod")
@@ -220,9 +229,11 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 		publish(t, unrelated, v, "", map[string]string{"unrelated.go": "package unrelated\n"})
 	}
 	publish(t, clientModule, "v1.0.0", "\nrequire "+codec+" v1.1.0\nrequire "+hash+" v1.1.0\n", map[string]string{
-		"client.go": "package client\n\nimport (\"" + codec + "\"; _ \"" + hash + "\")\n\nconst Version, Codec = \"v1.0.0\", codec.Version\n",
+		"client.go": "package client\n\nimport (\"" + codec + "\"; _ \"" + hash +
+			"\")\n\nconst Version, Codec = \"v1.0.0\", codec.Version\n",
 	})
-	module(t, strings.NewReplacer("client.Version <", "client.Codec <", "\n)\n", "\n\t\""+hash+"\"\n)\n\nconst _ = hash.Sincev130\n").Replace(healsAtTwo))
+	module(t, strings.NewReplacer("client.Version <", "client.Codec <", "\n)\n",
+		"\n\t\""+hash+"\"\n)\n\nconst _ = hash.Sincev130\n").Replace(healsAtTwo))
 	t.Setenv("GOFLAGS", "-modcacherw")
 	gomod := func(file, codecVersion, hashVersion string) string {
 		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.0.0\nrequire " + codec + " " + codecVersion +
@@ -236,7 +247,8 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 
 	result := decision(t, results.ExitFailed, "-base", base, "-head", gomod("head.mod", "v1.1.0", "v1.2.0"))
 	require.Equal(t, clientModule+" v1.0.0, "+codec+" v1.1.0", result.Head)
-	require.Contains(t, strings.Join(result.Notes, "\n"), "not tested: "+hash+" v1.1.0 to v1.2.0, which example.com/client imports: the head: compile the tests: ")
+	require.Contains(t, strings.Join(result.Notes, "\n"),
+		"not tested: "+hash+" v1.1.0 to v1.2.0, which example.com/client imports: the head: compile the tests: ")
 	require.NotContains(t, strings.Join(result.Notes, "\n"), unrelated)
 
 	result = decision(t, results.ExitOK, "-base", base, "-head", "head.mod", "-ignore", codec)
@@ -263,7 +275,8 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 	dir := t.TempDir()
 	const gomod = "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client "
 	vendored := dir + "/vendor/example.com/client/"
-	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.2.0\n", dir + "/other/go.mod": gomod + "v1.2.0\n", vendored + "client.go": "package client\n"})
+	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.2.0\n", dir + "/other/go.mod": gomod + "v1.2.0\n",
+		vendored + "client.go": "package client\n"})
 	git := repositoryIn(t, dir)
 
 	writeFiles(t, map[string]string{vendored + "newer/newer.go": "package newer\n", dir + "/other/go.mod": gomod + "v1.1.0\n"})
@@ -276,7 +289,8 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 
 	git("reset", "-q", "--hard")
 	t.Setenv("GOWORK", "")
-	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.1.0\n", dir + "/go.work": "go 1.26\n\nuse .\n\nreplace example.com/client => example.com/client v1.2.0\n"})
+	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.1.0\n",
+		dir + "/go.work": "go 1.26\n\nuse .\n\nreplace example.com/client => example.com/client v1.2.0\n"})
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 }
 
@@ -288,11 +302,13 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 		publish(t, part, v, "", map[string]string{"protocol.go": "package protocol\n\nconst Version = \"" + v + "\"\n"})
 	}
 	publish(t, clientModule, "v1.0.0", "\nrequire "+part+" v1.1.0\n",
-		map[string]string{"client.go": "package client\n\nimport \"" + part + "\"\n\nconst Release, Version = \"v1.0.0\", protocol.Version\n"})
+		map[string]string{"client.go": "package client\n\nimport \"" + part +
+			"\"\n\nconst Release, Version = \"v1.0.0\", protocol.Version\n"})
 	module(t, strings.Replace(healsAtTwo, `"client_version", client.Version`, `"client_version", client.Release`, 1))
 	t.Setenv("GOFLAGS", "-modcacherw")
 	for file, version := range map[string]string{"go.mod": "v1.2.0", "old.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire " + clientModule + " v1.0.0\nrequire " + part + " " + version + " // indirect\n"
+		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire " + clientModule + " v1.0.0\nrequire " + part + " " + version +
+			" // indirect\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
@@ -310,8 +326,10 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 
 	// Where the client differs as well, each side has its own release of the part.
 	publish(t, clientModule, "v1.0.1", "\nrequire "+part+" v1.1.0\n",
-		map[string]string{"client.go": "package client\n\nimport \"" + part + "\"\n\nconst Release, Version = \"v1.0.1\", protocol.Version\n"})
-	require.NoError(t, os.WriteFile("both.mod", []byte(strings.Replace(string(text), clientModule+" v1.0.0", clientModule+" v1.0.1", 1)), 0o600))
+		map[string]string{"client.go": "package client\n\nimport \"" + part +
+			"\"\n\nconst Release, Version = \"v1.0.1\", protocol.Version\n"})
+	require.NoError(t,
+		os.WriteFile("both.mod", []byte(strings.Replace(string(text), clientModule+" v1.0.0", clientModule+" v1.0.1", 1)), 0o600))
 	out, _ = says(t, results.ExitFailed, "compare", "-base", "go.mod", "-head", "both.mod")
 	require.Contains(t, out, "block: client v1.0.0 → v1.0.1, "+path.Base(part)+" v1.2.0 → v1.1.0\n")
 }
@@ -329,7 +347,8 @@ func wraps(t *testing.T, client, wrapper, requires string) {
 	}
 	text := "package wrapper\n\nimport driver \"" + driverModule + "\"\n\nconst Version = driver.Version\n"
 	publish(t, "example.com/wrapper", "v1.0.0", "\nrequire "+driverModule+" v1.1.0\n", map[string]string{"wrapper.go": text})
-	test := strings.NewReplacer(`"example.com/client"`+"\n)", `client "`+wrapper+"\"\n)", `"client", "example.com/client"`, `"client", "`+client+`"`,
+	test := strings.NewReplacer(`"example.com/client"`+"\n)", `client "`+wrapper+"\"\n)", `"client", "example.com/client"`,
+		`"client", "`+client+`"`,
 		`"client_version", client.Version`, `"client_version", "v1.0.0"`).Replace(healsAtTwo)
 	module(t, test)
 	t.Setenv("GOFLAGS", "-modcacherw")
@@ -349,10 +368,11 @@ func wraps(t *testing.T, client, wrapper, requires string) {
 func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
 	tier.Harness(t)
 	for name, of := range map[string]struct{ client, wrapper, requires string }{
-		"a library":                 {"example.com/wrapper", "example.com/wrapper", "require example.com/wrapper v1.0.0"},
-		"a module beside the tests": {"example.com/orders", "example.com/orders", "require example.com/orders v0.0.0\nreplace example.com/orders => ./wrapper"},
-		"a package of the module":   {"example.com/pulsarcases/wrapper", "example.com/pulsarcases/wrapper", ""},
-		"the module itself":         {"example.com/pulsarcases", "example.com/pulsarcases/wrapper", ""},
+		"a library": {"example.com/wrapper", "example.com/wrapper", "require example.com/wrapper v1.0.0"},
+		"a module beside the tests": {"example.com/orders", "example.com/orders",
+			"require example.com/orders v0.0.0\nreplace example.com/orders => ./wrapper"},
+		"a package of the module": {"example.com/pulsarcases/wrapper", "example.com/pulsarcases/wrapper", ""},
+		"the module itself":       {"example.com/pulsarcases", "example.com/pulsarcases/wrapper", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wraps(t, of.client, of.wrapper, of.requires)

@@ -149,7 +149,8 @@ func newTrialTest(c *cobra.Command, t scaffold.ClientTest) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "%[1]s is in %[2]s. Run it in that directory:\n\n  go test -count=1 -v -run '^%[1]s$'\n", w.Test, w.File)
+	_, err = fmt.Fprintf(c.OutOrStdout(),
+		"%[1]s is in %[2]s. Run it in that directory:\n\n  go test -count=1 -v -run '^%[1]s$'\n", w.Test, w.File)
 	return err
 }
 

@@ -112,7 +112,8 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 func TestNewPinsTheClientOfTheService(t *testing.T) {
 	module(t, "package main\n")
 	t.Setenv("GOPROXY", "off")
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.26\nrequire github.com/Shopify/sarama v1.38.1\n"), 0o600))
+	require.NoError(t,
+		os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.26\nrequire github.com/Shopify/sarama v1.38.1\n"), 0o600))
 	require.NoError(t, os.WriteFile("main.go", []byte("package main\n"), 0o600))
 	require.NoError(t, os.Mkdir("tests", 0o755))
 	require.NoError(t, os.WriteFile("tests/go.mod", []byte("module example.com/orders/tests\ngo 1.26\n"), 0o600))

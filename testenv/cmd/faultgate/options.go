@@ -216,7 +216,8 @@ func (o *options) matching(ctx context.Context, s *suite.Suite) (results.Catalog
 		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", o.pattern, len(all), of, o.listing())}
 	}
 	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(o.named) {
-		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", o.pattern, n, of, s.Named, o.listing())}
+		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", o.pattern, n, of,
+			s.Named, o.listing())}
 	}
 	s.Named = "" // A test may compose the name from parts.
 	return o.matching(ctx, s)

@@ -202,7 +202,9 @@ func TestTrackRecordAndReportAreNotTakenForEachOther(t *testing.T) {
 	module(t, fourCases)
 	require.NoError(t, os.WriteFile("run.json", []byte(reportOf(t, "cases/one", 1)), 0o600))
 	require.NoError(t, os.WriteFile("record.json", []byte(`[{"case":"cases/one","date":"2026-01-31"}]`), 0o600))
-	for _, args := range [][]string{{"report", "record.json"}, {"merge", "run.json", "record.json"}, {"plan", "-shards", "2", "-from", "record.json"}} {
+	for _, args := range [][]string{
+		{"report", "record.json"}, {"merge", "run.json", "record.json"}, {"plan", "-shards", "2", "-from", "record.json"},
+	} {
 		out, words := says(t, exitUsage, args...)
 		assert.Empty(t, out)
 		assert.Contains(t, words, "record.json is not a report of faultgate run -json: it is a track record of faultgate "+
@@ -210,7 +212,8 @@ func TestTrackRecordAndReportAreNotTakenForEachOther(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(words, "\n"), words)
 	}
 	_, words := says(t, exitUsage, "controls", "-record", "run.json")
-	require.Equal(t, "faultgate: read the track record run.json: it is a report of faultgate run -json; name the file of an earlier --record, or a new one\n", words)
+	require.Equal(t, "faultgate: read the track record run.json: it is a report of faultgate run -json; "+
+		"name the file of an earlier --record, or a new one\n", words)
 }
 
 // onWrite receives what is written to stderr.

@@ -212,7 +212,8 @@ func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
 			proxy(t)
 			t.Setenv("GOFLAGS", "-modcacherw")
 			for version, works := range map[string]string{"v1.0.0": "false", "v1.1.0": "true"} {
-				publish(t, clientModule, version, "", map[string]string{"client.go": "package client\n\nconst Version, Works = \"" + version + "\", " + works + "\n"})
+				publish(t, clientModule, version, "",
+					map[string]string{"client.go": "package client\n\nconst Version, Works = \"" + version + "\", " + works + "\n"})
 			}
 			dir := t.TempDir()
 			write := func(file, text string) {
@@ -220,7 +221,8 @@ func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
 				require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
 			}
 			service := func(fixed, client string) {
-				write("orders.go", "package orders\n\nimport \"example.com/client\"\n\nfunc KeepsRecords() bool { return "+fixed+" && client.Works }\n")
+				write("orders.go",
+					"package orders\n\nimport \"example.com/client\"\n\nfunc KeepsRecords() bool { return "+fixed+" && client.Works }\n")
 				write("go.mod", "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client "+client+"\n")
 				require.NoError(t, exec.CommandContext(t.Context(), "go", "-C", dir, "mod", "tidy").Run())
 			}

@@ -30,11 +30,12 @@ func inWorkspace(t *testing.T, version string) (root string) {
 	require.NoError(t, os.Rename(module, filepath.Join(root, "cases")))
 	require.NoError(t, os.Mkdir(filepath.Join(root, "lib"), 0o755))
 	for name, text := range map[string]string{
-		"go.work":         "go 1.26\n\nuse (\n\t./cases\n\t./lib\n)\n",
-		"lib/go.mod":      "module example.com/lib\n\ngo 1.26\n\nrequire example.com/client " + version + "\n",
-		"lib/lib.go":      "package lib\n\nimport \"example.com/client\"\n\nconst Version = client.Version\n",
-		"cases/go.mod":    "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.0.0\n",
-		"cases/x_test.go": strings.ReplaceAll(strings.Replace(healsAtTwo, `"example.com/client"`, `"example.com/lib"`, 1), "client.Version", "lib.Version"),
+		"go.work":      "go 1.26\n\nuse (\n\t./cases\n\t./lib\n)\n",
+		"lib/go.mod":   "module example.com/lib\n\ngo 1.26\n\nrequire example.com/client " + version + "\n",
+		"lib/lib.go":   "package lib\n\nimport \"example.com/client\"\n\nconst Version = client.Version\n",
+		"cases/go.mod": "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.0.0\n",
+		"cases/x_test.go": strings.ReplaceAll(strings.Replace(healsAtTwo, `"example.com/client"`, `"example.com/lib"`, 1), "client.Version",
+			"lib.Version"),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
 	}
@@ -101,7 +102,8 @@ func TestCompanionOfAnOlderClientIsOlderInAWorkspaceToo(t *testing.T) {
 		publish(t, "example.com/companion", v, "\nrequire example.com/client "+v+"\n", map[string]string{})
 	}
 	for name, text := range map[string]string{
-		filepath.Join(root, "cases", "go.mod"):    "module example.com/pulsarcases\n\ngo 1.26\n\nrequire (\n\texample.com/client v1.2.0\n\texample.com/companion v1.2.0\n)\n",
+		filepath.Join(root, "cases", "go.mod"): "module example.com/pulsarcases\n\ngo 1.26\n\nrequire (\n\texample.com/client " +
+			"v1.2.0\n\texample.com/companion v1.2.0\n)\n",
 		filepath.Join(root, "cases", "x_test.go"): tellsWhatGoesWithIt,
 	} {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
@@ -130,7 +132,8 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	elsewhere := t.TempDir()
-	for name, text := range map[string]string{"go.work": "go 1.26\n\nuse ./other\n", "other/go.mod": "module example.com/other\n\ngo 1.26\n"} {
+	for name, text := range map[string]string{"go.work": "go 1.26\n\nuse ./other\n",
+		"other/go.mod": "module example.com/other\n\ngo 1.26\n"} {
 		path := filepath.Join(elsewhere, name)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
@@ -179,7 +182,8 @@ func repositoryIn(t *testing.T, dir string) (git func(args ...string) string) {
 	t.Helper()
 	git = func(args ...string) string {
 		t.Helper()
-		out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", dir, "-c", "user.name=a", "-c", "user.email=a@example.com"}, args...)...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "git",
+			append([]string{"-C", dir, "-c", "user.name=a", "-c", "user.email=a@example.com"}, args...)...).CombinedOutput()
 		require.NoError(t, err, string(out))
 		return strings.TrimSpace(string(out))
 	}
@@ -363,7 +367,8 @@ func TestChangeInTheRepositoryOfAClientIsTested(t *testing.T) {
 	cases(t)
 	dir := t.TempDir()
 	writeFiles(t, map[string]string{
-		dir + "/go.mod": "module " + clientModule + "\n\ngo 1.26\n", dir + "/client.go": clientSource("v1.2.0"), dir + "/.gitattributes": "* export-ignore\n",
+		dir + "/go.mod": "module " + clientModule + "\n\ngo 1.26\n", dir + "/client.go": clientSource("v1.2.0"),
+		dir + "/.gitattributes": "* export-ignore\n",
 	})
 	git := repositoryIn(t, dir)
 	require.Empty(t, decision(t, results.ExitOK, "-base", "main", "-head", dir).Changes)
@@ -395,20 +400,24 @@ func TestChangeOfAWrapperIsTested(t *testing.T) {
 			wraps(t, of.wrapper, of.wrapper, of.requires)
 			git := repositoryIn(t, ".")
 			git("switch", "-q", "-c", "change")
-			writeFiles(t, map[string]string{"README.md": "text", "other/other.go": "package other\n", "wrapper/unit_test.go": "package wrapper\n"})
+			writeFiles(t,
+				map[string]string{"README.md": "text", "other/other.go": "package other\n", "wrapper/unit_test.go": "package wrapper\n"})
 			git("add", "-A")
 			require.Empty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes, "the cases are not built from these files")
 
-			writeFiles(t, map[string]string{"wrapper/wrapper.go": "package wrapper\n\nimport _ \"" + driverModule + "\"\n\nconst Version = \"v1.1.0\"\n"})
+			writeFiles(t, map[string]string{"wrapper/wrapper.go": "package wrapper\n\nimport _ \"" + driverModule +
+				"\"\n\nconst Version = \"v1.1.0\"\n"})
 			require.Equal(t, gate.Regressed, decision(t, results.ExitFailed, "-own", "-base", "main").Changes[0].Kind)
 
 			git("commit", "-qam", "bug")
 			git("switch", "-q", "main")
 			require.Equal(t, gate.Regressed, decision(t, results.ExitFailed, "-own", "-base", "main", "-head", "change").Changes[0].Kind)
 
-			writeFiles(t, map[string]string{"y_test.go": strings.NewReplacer("TestCase", "TestNew", "cases/one", "cases/two").Replace(filesOf(t, ".")["x_test.go"])})
+			writeFiles(t, map[string]string{"y_test.go": strings.NewReplacer("TestCase", "TestNew", "cases/one",
+				"cases/two").Replace(filesOf(t, ".")["x_test.go"])})
 			result := decision(t, results.ExitOK, "-own", "-base", "main")
-			require.Equal(t, []gate.Kind{gate.Unchanged, gate.Holds}, []gate.Kind{result.Changes[0].Kind, result.Changes[1].Kind}, "the base lacks the new case")
+			require.Equal(t, []gate.Kind{gate.Unchanged, gate.Holds}, []gate.Kind{result.Changes[0].Kind, result.Changes[1].Kind},
+				"the base lacks the new case")
 		})
 	}
 }

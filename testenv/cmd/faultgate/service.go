@@ -402,7 +402,9 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 	return s.print(c, s.withNotes(shown{
 		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
 		markdown: func() string { return render.ComparisonMarkdown(result) },
-		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: both},
+		page: &htmlreport.Page{
+			Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: both,
+		},
 	}), result.ExitCode())
 }
 
@@ -456,7 +458,8 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []st
 		}
 		for _, v := range values {
 			switch {
-			case slices.Contains(onlyOutput, f.Name), slices.Contains([]string{"broker", "image", "claim", "base", "base-broker", "strict"}, f.Name):
+			case slices.Contains(onlyOutput, f.Name):
+			case slices.Contains([]string{"broker", "image", "claim", "base", "base-broker", "strict"}, f.Name):
 			case f.Name == "env":
 				words = append(words, "-env", quoteVariable(v))
 			case f.Name == "file": // The shell lacks the file's variables, and the name of a file is no secret.

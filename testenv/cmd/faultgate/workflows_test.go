@@ -222,7 +222,8 @@ func TestGridMergesWhatItsMachinesReport(t *testing.T) {
 	}{
 		{"two", shards, results.ExitOK, m.Include[0].Cells + m.Include[1].Cells},
 		{"one", map[string]string{"shard-1": shards["shard-1"]}, results.ExitEnvironment, m.Include[0].Cells},
-		{"one that was cut off", map[string]string{"shard-1": shards["shard-1"], "shard-2": cutOff}, results.ExitEnvironment, m.Include[0].Cells},
+		{"one that was cut off", map[string]string{"shard-1": shards["shard-1"], "shard-2": cutOff}, results.ExitEnvironment,
+			m.Include[0].Cells},
 		{"none", nil, results.ExitEnvironment, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
