@@ -8,7 +8,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
 // Incident begins the case of an incident. It is [New] with a [Case] that follows from the test:
@@ -31,7 +30,7 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 		c.Client = clientOf(client)
 	}
 	words := wordsOf(t.Name())
-	c.Name = cmp.Or(c.Name, packagename.OfTest()+"/"+strings.Join(words, "-"))
+	c.Name = cmp.Or(c.Name, built.TestPackageName()+"/"+strings.Join(words, "-"))
 	c.Claim, c.Issue = cmp.Or(c.Claim, strings.Join(words, " ")), cmp.Or(c.Issue, issue)
 	c.Broker = cmp.Or(c.Broker, c.Client.private().Built().Broker())
 	e := New(t, c)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -41,7 +40,7 @@ func schedulerLimits() scheduler.Limits {
 // It lifts the limit on all other parallel tests, such as those whose [Case] is Concurrent. Call it in
 // TestMain, before m.Run, instead of [SetParallel]. The -parallel flag of go test overrides both limits.
 func SetBrokers(tests int) {
-	maxBrokers = cmp.Or(parallel.Asked(), tests)
+	maxBrokers = cmp.Or(settings.Parallel(), tests)
 	SetParallel(unlimited)
 }
 
@@ -49,7 +48,7 @@ func SetBrokers(tests int) {
 // -parallel flag. Call it in TestMain, before m.Run. The default is the number of CPUs, although
 // scenarios mostly wait.
 func SetParallel(tests int) {
-	if parallel.Asked() > 0 {
+	if settings.Parallel() > 0 {
 		return
 	}
 	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {

@@ -13,9 +13,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
-	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // claim is a fault that a service has to withstand. Its steps run between the warm-up and the checks of the output.
@@ -141,7 +141,7 @@ func Test(t *testing.T, service Service) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	limit := cmp.Or(parallel.Asked(), 4*runtime.GOMAXPROCS(0))
+	limit := cmp.Or(settings.Parallel(), 4*runtime.GOMAXPROCS(0))
 	if fixed := s.fixed(); fixed != "" {
 		t.Logf("the claims run one at a time, because %s is fixed", fixed)
 		limit = 1
@@ -182,7 +182,7 @@ func Test(t *testing.T, service Service) {
 // test runs one claim. It calls worked when the service has handled its first messages.
 func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	t.Helper()
-	in := packagename.OfTest()
+	in := built.TestPackageName()
 	if os.Getenv(evidence.ServiceCommand) != "" {
 		in = "service"
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // execution is a process group or a container.
@@ -141,7 +141,7 @@ func (p *process) status() string {
 func (p *process) busy() bool {
 	pids := supervisor.Marked(p.marker)
 	for _, pid := range pids {
-		for _, thread := range procfs.ThreadFiles(pid, "stat") {
+		for _, thread := range platform.ThreadFiles(pid, "stat") {
 			stat, _ := os.ReadFile(thread)
 			if state := stat[bytes.LastIndexByte(stat, ')')+1:]; bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {
 				return true

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -81,7 +81,7 @@ func (j *Judge) suspect() string {
 		return "the service"
 	}
 	module, _ := j.c.Library()
-	namesLibrary := !j.c.OfSuite && (j.faults.Strict || packagename.IsUsers())
+	namesLibrary := !j.c.OfSuite && (j.faults.Strict || built.IsUsersPackage())
 	switch wrapper := j.c.Client.Built().Path; {
 	case namesLibrary && module != wrapper:
 		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))

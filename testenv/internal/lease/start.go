@@ -21,8 +21,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 const (
@@ -295,7 +295,7 @@ func turnstile(runtime string) (scheduler.Turnstile, error) {
 	if err != nil {
 		return scheduler.Turnstile{}, err
 	}
-	cpus := cgroup.CPUs()
+	cpus := platform.CPUs()
 	if runtime != auto.Process {
 		cpus = engineCPUs()
 	}

@@ -1,8 +1,9 @@
-// Package settings reads the BROKERFAULT_ environment variables.
+// Package settings reads the BROKERFAULT_ environment variables, and go test's -parallel.
 package settings
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -91,13 +93,13 @@ var Table = []Setting{
 	{"BROKERFAULT_PROFILE", "fast", "fast or full", "full runs with the timings of the original experiments",
 		oneOf(func(s *Settings) *string { return &s.Profile }, "fast", "full")},
 	{"BROKERFAULT_SCALE", "1", "a number from 1 to 100", "multiplies the budgets of waits, faults and starts, for slow machines", scale},
-	{"BROKERFAULT_REQUIRE", "0", "0 or 1", "1 fails what did not run (for CI)", flag(func(s *Settings) *bool { return &s.Require })},
+	{"BROKERFAULT_REQUIRE", "0", "0 or 1", "1 fails what did not run (for CI)", boolean(func(s *Settings) *bool { return &s.Require })},
 	{"BROKERFAULT_KEEP", "0", "0 or 1", "1 keeps a failed test's evidence also without -artifacts",
-		flag(func(s *Settings) *bool { return &s.Keep })},
+		boolean(func(s *Settings) *bool { return &s.Keep })},
 	{"BROKERFAULT_CACHE", "brokerfault in the user's cache directory", "an absolute path", "where jars are kept", cache},
 	{"BROKERFAULT_BASE_IMAGE", "eclipse-temurin:17-jre", "an image reference",
 		"the image with a Java runtime that broker images are built on; the default has Java 21 for Pulsar 5", image},
-	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it", flag(func(s *Settings) *bool { return &s.List })},
+	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it", boolean(func(s *Settings) *bool { return &s.List })},
 	{"BROKERFAULT_TRIALS", "those that the test names, else all", "names of trials, or patterns with *, separated by commas", "the trials that a sweep runs, or the schedules that Explore replays", trials},
 	{"BROKERFAULT_SWEEP_BUDGET", "0", "a duration of up to 24h, such as 10m", "how long a sweep keeps starting random sequences of faults, after the single faults", budget(func(s *Settings) *time.Duration { return &s.SweepBudget })},
 	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences", seed(func(s *Settings) *uint64 { return &s.SweepSeed })},
@@ -197,7 +199,7 @@ func release(field func(*Settings) *string) func(*Settings, string) error {
 	}
 }
 
-func flag(field func(*Settings) *bool) func(*Settings, string) error {
+func boolean(field func(*Settings) *bool) func(*Settings, string) error {
 	return func(s *Settings, value string) error {
 		if value != "0" && value != "1" {
 			return errBad
@@ -274,3 +276,18 @@ func image(s *Settings, value string) error {
 	s.BaseImage = value
 	return nil
 }
+
+// Parallel returns go test's -parallel, or zero if the command line does not have it. Call it before the flag is
+// set by the program.
+var Parallel = sync.OnceValue(func() int {
+	if !flag.Parsed() {
+		flag.Parse()
+	}
+	asked := 0
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name == "test.parallel" {
+			asked, _ = strconv.Atoi(f.Value.String())
+		}
+	})
+	return asked
+})

@@ -12,7 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -113,7 +112,7 @@ func (c *Case) IsEpisode() bool {
 // broker returns the broker that the case is about, or "" if neither the case nor its package names one.
 func (c *Case) broker() string {
 	for _, name := range brokers {
-		if c.Broker == "" && strings.HasPrefix(packagename.OfTest(), name) {
+		if c.Broker == "" && strings.HasPrefix(built.TestPackageName(), name) {
 			return name
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
 // Meter measures the CPU demand of processes between two calls of Measure.
@@ -46,7 +45,7 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 	took := now.Sub(m.since).Seconds()
 	var demand Demand
 	for _, pid := range families {
-		for _, thread := range procfs.ThreadFiles(pid, "schedstat") {
+		for _, thread := range platform.ThreadFiles(pid, "schedstat") {
 			if total, there := secondsOf(thread); there {
 				spent[thread] = total
 				demand.Used += (total.Used - m.spent[thread].Used) / took
@@ -73,7 +72,7 @@ func secondsOf(schedstat string) (total Demand, there bool) {
 
 // withDescendants adds the children of these processes, their children, and so on.
 func withDescendants(pids []int) ([]int, error) {
-	processes, err := procfs.Processes()
+	processes, err := platform.Processes()
 	if err != nil {
 		return nil, err
 	}

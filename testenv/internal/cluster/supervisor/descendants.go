@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Marked returns the processes whose environment has a [Command.Marker]. It finds none without /proc.
@@ -15,7 +15,7 @@ func Marked(marker string) (pids []int) {
 	if marker == "" {
 		return nil
 	}
-	processes, _ := procfs.Processes()
+	processes, _ := platform.Processes()
 	for _, pid := range processes {
 		if environment, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ")); bytes.Contains(environment, []byte(marker+"\x00")) {
 			pids = append(pids, pid)
@@ -31,7 +31,7 @@ func (s *Session) OwnsMarked(marker string) error { return s.send(request{Op: op
 // withDescendants adds the processes below these, which may have cleared their environment.
 func withDescendants(pids []int) []int {
 	for i := 0; i < len(pids); i++ {
-		for _, file := range procfs.ThreadFiles(pids[i], "children") {
+		for _, file := range platform.ThreadFiles(pids[i], "children") {
 			children, _ := os.ReadFile(file) // The thread may have exited.
 			for word := range bytes.FieldsSeq(children) {
 				if pid, err := strconv.Atoi(string(word)); err == nil && !slices.Contains(pids, pid) {

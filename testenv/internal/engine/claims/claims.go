@@ -15,9 +15,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
-	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -98,7 +98,7 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := packagename.OfTest()
+	in := built.TestPackageName()
 	var wanted []Claim
 	for _, c := range s.Claims {
 		if len(subject.Claims) == 0 || slices.Contains(subject.Claims, c.Name) {
@@ -106,7 +106,7 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 			wanted = append(wanted, c)
 		}
 	}
-	limit := cmp.Or(parallel.Asked(), len(s.Claims))
+	limit := cmp.Or(settings.Parallel(), len(s.Claims))
 	if s.InTurn {
 		limit = 1
 	}
@@ -156,7 +156,7 @@ func (s Suite[T]) TestClaim(t testing.TB, subject Subject, claim string, with T)
 		t.Fatal(err)
 	}
 	i := slices.IndexFunc(s.Claims, func(c Claim) bool { return c.Name == claim })
-	s.test(t, path.Join(packagename.OfTest(), claim, name), s.Claims[i], subject, with)
+	s.test(t, path.Join(built.TestPackageName(), claim, name), s.Claims[i], subject, with)
 }
 
 // test is the test of a claim, as a case with this name.

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // turnPatience is about as long as a suite keeps two CPUs busy. One that takes longer is mostly waiting.
@@ -30,7 +30,7 @@ func awaitTurn(t *testing.T) (leave func()) {
 	if err != nil {
 		return func() {}
 	}
-	among := scheduler.Turnstile{Dir: session.TurnsDir(), Places: max(1, cgroup.CPUs()/2), Run: "suites" + strconv.Itoa(os.Getppid())}
+	among := scheduler.Turnstile{Dir: session.TurnsDir(), Places: max(1, platform.CPUs()/2), Run: "suites" + strconv.Itoa(os.Getppid())}
 	return processTurn.Join(t.Context(), among, turnPatience, t.Name(), func(other scheduler.Turn) {
 		t.Logf("waits for the suite of another package (%s, running for %v)", other.Who, time.Since(other.Since).Round(time.Second))
 	})

@@ -19,8 +19,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -109,7 +109,7 @@ func (s Suite) explorer(t testing.TB) *explorer {
 func (s Suite) Explore(t *testing.T, named []string) {
 	t.Helper()
 	e := s.withLibraryBugs().explorer(t)
-	name := path.Join(packagename.OfTest(), sweep.Explore, e.client)
+	name := path.Join(built.TestPackageName(), sweep.Explore, e.client)
 	var findings []*finding
 	if e.settings.Trials != "" || e.settings.ExploreBudget > 0 {
 		named = slices.DeleteFunc(strings.Split(e.settings.Trials, ","), func(trial string) bool { return !schedule.IsNamed(trial) })
@@ -151,7 +151,7 @@ func (s Suite) Replay(t testing.TB, text string) {
 	if len(s.KnownBad) == 0 { // Otherwise an open bug of the library's claims would excuse the same check here.
 		e.knownGood = []testenv.Combination{{}}
 	}
-	e.replay(t, path.Join(packagename.OfTest(), text, e.client), e.parse(t, text), nil)
+	e.replay(t, path.Join(built.TestPackageName(), text, e.client), e.parse(t, text), nil)
 }
 
 func (e *explorer) parse(t testing.TB, text string) schedule.Schedule {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/parallel"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 const (
@@ -31,7 +31,7 @@ type pacer struct {
 func newPacer(limit int) *pacer {
 	return &pacer{
 		busy:   make(chan struct{}, min(busyPerCPU*runtime.GOMAXPROCS(0), maxTrials)),
-		open:   make(chan struct{}, cmp.Or(limit, parallel.Asked(), maxTrials)),
+		open:   make(chan struct{}, cmp.Or(limit, settings.Parallel(), maxTrials)),
 		recent: slices.Repeat([]time.Duration{usualTime}, 15),
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -48,7 +48,7 @@ func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string)
 		selectors = strings.Split(set.Trials, ",")
 	}
 	client := s.check(t, subject, selectors)
-	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(packagename.OfTest(), sweep.Claim, client), pacer: newPacer(s.Limit), listing: set.List}
+	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(built.TestPackageName(), sweep.Claim, client), pacer: newPacer(s.Limit), listing: set.List}
 	defer w.pacer.running.Wait()
 	var singles []sweep.Trial
 	names := slices.DeleteFunc(slices.Clone(selectors), sweep.IsPattern)
@@ -77,7 +77,7 @@ func (s Sweep[D]) Trial(t testing.TB, subject claims.Subject, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.test(t, path.Join(packagename.OfTest(), name, s.check(t, subject, []string{name})), subject, trial)
+	s.test(t, path.Join(built.TestPackageName(), name, s.check(t, subject, []string{name})), subject, trial)
 }
 
 // check returns the client's name. A selector or a key that can match nothing fails the test.

@@ -18,8 +18,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Examine checks this machine.
@@ -37,8 +37,8 @@ func Examine(ctx context.Context) *Report {
 	m.judgeEngineDisk(r)
 	m.judgeTemp(ctx, r)
 	m.judgeBuild(ctx, r)
-	judgeMemory(r, cgroup.Own().Memory, m.engine.Memory)
-	judgeCPUs(r, cgroup.Own().CPUs)
+	judgeMemory(r, platform.OwnLimits().Memory, m.engine.Memory)
+	judgeCPUs(r, platform.OwnLimits().CPUs)
 	judgePorts(ctx, r)
 	m.judgeSessions(ctx, r)
 	r.Fit = !slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Status == Missing })

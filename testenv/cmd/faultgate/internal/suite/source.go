@@ -20,9 +20,9 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/packagename"
 )
 
 // source is what the syntax of the tests shows before they are built: which packages are
@@ -81,7 +81,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 		return nil, err
 	}
 	src := &source{declared: map[string]declarations{}, imported: map[string]listedPackage{}, built: map[string]string{}}
-	built := src.built // dependencies come first
+	linked := src.built // dependencies come first
 	mentions, recording := map[string]bool{}, map[string]bool{}
 	conforms := map[string]bool{} // packages whose cases our own suites name
 	for d := json.NewDecoder(strings.NewReader(text)); ; {
@@ -92,9 +92,9 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 			return nil, fmt.Errorf("read what go list says: %w", err)
 		}
 		path, _, _ := strings.Cut(p.ImportPath, " ")
-		on := strings.HasSuffix(path, "/testenv") || slices.ContainsFunc(p.Imports, func(i string) bool { return built[i] != "" })
+		on := strings.HasSuffix(path, "/testenv") || slices.ContainsFunc(p.Imports, func(i string) bool { return linked[i] != "" })
 		if on {
-			built[p.ImportPath] = p.Name
+			linked[p.ImportPath] = p.Name
 		}
 		src.imported[p.ImportPath] = p
 		if p.ForTest == "" || path != p.ForTest && path != p.ForTest+"_test" {
@@ -104,7 +104,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 		names := map[string]string{}
 		for _, i := range p.Imports {
 			imported, _, _ := strings.Cut(i, " ")
-			names[imported] = built[i]
+			names[imported] = linked[i]
 		}
 		if src.declared[p.ForTest] == nil {
 			src.declared[p.ForTest] = declarations{}
@@ -128,7 +128,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 		// A name may come from a package between the test and testenv.
 		for _, i := range p.Imports {
 			switch {
-			case built[i] == "" || strings.HasSuffix(i, "/testenv"):
+			case linked[i] == "" || strings.HasSuffix(i, "/testenv"):
 			case isConformanceSuite(i):
 				conforms[p.ForTest] = true
 			case strings.Contains(i, "brokerfault/testenv/"): // another package of brokerfault, such as ledger, names no cases
@@ -146,12 +146,12 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 	slices.Sort(src.packages)
 	src.packages = slices.Compact(src.packages)
 	// Their names begin with the package's. Where no package has the wanted name, it may be a claim's.
-	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return packagename.Of(p)+"/" == s.Named })
+	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" == s.Named })
 	if isPackage && s.builtin { // Brokerfault's cases are all named after their package.
-		src.packages = slices.DeleteFunc(src.packages, func(p string) bool { return packagename.Of(p)+"/" != s.Named })
+		src.packages = slices.DeleteFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" != s.Named })
 	}
 	for p := range conforms {
-		mentions[p] = mentions[p] || !isPackage || strings.Contains(packagename.Of(p)+"/", s.Named)
+		mentions[p] = mentions[p] || !isPackage || strings.Contains(built.PackageName(p)+"/", s.Named)
 	}
 	if some := slices.DeleteFunc(slices.Clone(src.packages), func(p string) bool { return !mentions[p] }); len(some) > 0 {
 		src.packages = some
@@ -161,7 +161,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 
 // derivesName reports whether a file may have an incident whose name, which begins with its package's, has a text.
 func derivesName(file []byte, pkg, named string) bool {
-	return bytes.Contains(file, []byte("Incident(")) && strings.Contains(packagename.Of(pkg)+"/", named)
+	return bytes.Contains(file, []byte("Incident(")) && strings.Contains(built.PackageName(pkg)+"/", named)
 }
 
 // isConformanceSuite reports whether a package is one of brokerfault's own, which name the cases of their callers.
@@ -178,14 +178,14 @@ func (d declarations) parse(path string, text []byte, names map[string]string) e
 	if err != nil {
 		return err
 	}
-	built := map[string]bool{}
+	linked := map[string]bool{}
 	for _, i := range file.Imports {
 		imported, _ := strconv.Unquote(i.Path.Value)
 		name := names[imported]
 		if name != "" && i.Name != nil {
 			name = i.Name.Name
 		}
-		built[name] = name != ""
+		linked[name] = name != ""
 	}
 	for _, decl := range file.Decls {
 		names, mentions := declaredNames(decl), map[string]bool{}
@@ -193,7 +193,7 @@ func (d declarations) parse(path string, text []byte, names map[string]string) e
 			switch n := n.(type) {
 			case *ast.Ident:
 				mentions[n.Name] = true
-				mentions[usesTestenv] = mentions[usesTestenv] || built[n.Name] || built["."] || n.Name == "Attr"
+				mentions[usesTestenv] = mentions[usesTestenv] || linked[n.Name] || linked["."] || n.Name == "Attr"
 			case *ast.BasicLit:
 				mentions[n.Value] = true
 			}

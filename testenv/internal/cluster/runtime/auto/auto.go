@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/process"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/cgroup"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // The values of BROKERFAULT_BACKEND.
@@ -111,7 +111,7 @@ func (m Machine) Choose() (string, error) {
 // Capacity returns the CPUs and the bytes of memory that brokers can use with a value of
 // BROKERFAULT_BACKEND. A cgroup or an engine in a VM has less than this machine. Unknown memory is unlimited.
 func Capacity(ctx context.Context, backend string) (cpus int, memory uint64) {
-	cpus, memory = cgroup.CPUs(), cgroup.Own().Memory
+	cpus, memory = platform.CPUs(), platform.OwnLimits().Memory
 	if host, err := mem.VirtualMemoryWithContext(ctx); err == nil {
 		memory = min(memory, host.Available)
 	}

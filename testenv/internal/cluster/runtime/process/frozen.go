@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
 )
 
 // freezeLimit is ample: a thread stops when it is next scheduled.
@@ -34,7 +33,7 @@ func awaitFrozen(ctx context.Context, pid int) error {
 
 // frozen is also true without /proc, and for a process that has exited.
 func frozen(pid int) bool {
-	for _, stat := range procfs.ThreadFiles(pid, "stat") {
+	for _, stat := range platform.ThreadFiles(pid, "stat") {
 		text, err := os.ReadFile(stat)
 		// The state follows the name, which is in parentheses and may contain parentheses itself.
 		_, state, found := bytes.Cut(text[bytes.LastIndexByte(text, ')')+1:], []byte(" "))

@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/procfs"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // ticksPerSecond is the unit of times in /proc on all architectures that Go supports.
@@ -96,7 +96,7 @@ func cpuSeconds(pid int) (seconds float64) {
 		}
 	}
 
-	for _, list := range procfs.ThreadFiles(pid, "children") {
+	for _, list := range platform.ThreadFiles(pid, "children") {
 		children, _ := os.ReadFile(list)
 		for child := range strings.FieldsSeq(string(children)) {
 			id, _ := strconv.Atoi(child)

@@ -1,13 +1,12 @@
-// Package procfs lists processes and threads. It uses no glob, which would also list the directory of each of them.
-package procfs
+// Package platform reads what Linux reports about this machine: its processes and threads, and the limits of this process's
+// cgroup. The build tag brokerfault_fallbacks sets [Linux] to false, so that the code for macOS can be tested on Linux.
+package platform
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // Processes returns the IDs of all processes. It fails on a system without /proc.
@@ -24,8 +23,9 @@ func ThreadFiles(pid int, name string) (paths []string) {
 	return paths
 }
 
+// numbersIn uses no glob, which would also list the directory of each process.
 func numbersIn(dir string) (ids []int, err error) {
-	if !platform.Linux {
+	if !Linux {
 		return nil, errors.ErrUnsupported
 	}
 	entries, err := os.ReadDir(dir)

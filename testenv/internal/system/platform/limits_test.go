@@ -1,4 +1,4 @@
-package cgroup
+package platform
 
 import (
 	"math"
@@ -15,7 +15,7 @@ func limitsOf(groups string, all files) Limits {
 	for name, text := range all {
 		root["sys/fs/cgroup/"+name] = &fstest.MapFile{Data: []byte(text + "\n")}
 	}
-	return read(root)
+	return readLimits(root)
 }
 
 func TestLowestLimitsOfAllAncestorsCount(t *testing.T) {

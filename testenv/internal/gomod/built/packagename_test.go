@@ -1,4 +1,4 @@
-package packagename
+package built
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestCasesAreNamedAfterTheirPackageWhateverItsDirectory(t *testing.T) {
-	require.Equal(t, "packagename", OfTest())
+	require.Equal(t, "built", TestPackageName())
 	for path, want := range map[string]string{
 		"example.com/orders/brokertests": "brokertests",
 		"example.com/orders/cmd/bus":     "bus", // a package main
@@ -17,6 +17,6 @@ func TestCasesAreNamedAfterTheirPackageWhateverItsDirectory(t *testing.T) {
 		"":                               "",
 		"command-line-arguments":         "",
 	} {
-		require.Equal(t, want, Of(path), path)
+		require.Equal(t, want, PackageName(path), path)
 	}
 }

@@ -1,5 +1,4 @@
-// Package cgroup reads the limits of memory and CPU time that Linux sets for this process.
-package cgroup
+package platform
 
 import (
 	"io/fs"
@@ -19,15 +18,15 @@ type Limits struct {
 	CPUs float64
 }
 
-// Own returns the limits of this process. Other systems have none.
-func Own() Limits { return read(os.DirFS("/")) }
+// OwnLimits returns the limits of this process. Other systems have none.
+func OwnLimits() Limits { return readLimits(os.DirFS("/")) }
 
 // CPUs returns how many CPUs this process can keep busy, rounded up.
-func CPUs() int { return int(min(float64(runtime.NumCPU()), math.Ceil(Own().CPUs))) }
+func CPUs() int { return int(min(float64(runtime.NumCPU()), math.Ceil(OwnLimits().CPUs))) }
 
-// read knows both versions of cgroups. A container may have its own group mounted as the root, while the path is
+// readLimits knows both versions of cgroups. A container may have its own group mounted as the root, while the path is
 // still that of the machine. The walk to the root covers that too.
-func read(root fs.FS) Limits {
+func readLimits(root fs.FS) Limits {
 	limits := Limits{Memory: math.MaxInt64, CPUs: math.Inf(1)}
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
 	for line := range strings.Lines(string(groups)) {

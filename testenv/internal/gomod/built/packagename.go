@@ -1,0 +1,43 @@
+package built
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime/debug"
+	"strings"
+
+	"golang.org/x/mod/module"
+)
+
+// TestPackageName returns the last part of the import path of the package whose test runs. The directory of a
+// module's first package may have any name.
+func TestPackageName() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		if name := PackageName(strings.TrimSuffix(info.Path, ".test")); name != "" {
+			return name
+		}
+	}
+	dir, _ := os.Getwd()
+	return filepath.Base(dir)
+}
+
+// IsUsersPackage reports whether the test that runs is in another module than this one.
+func IsUsersPackage() bool {
+	type here struct{}
+	own, _, _ := strings.Cut(reflect.TypeFor[here]().PkgPath(), "testenv/internal/")
+	info, ok := debug.ReadBuildInfo()
+	return !ok || !strings.HasPrefix(info.Path, own)
+}
+
+// PackageName returns the last part of an import path, such as "example.com/orders/v2", without a major version. It
+// returns nothing for files that were named in place of a package.
+func PackageName(path string) string {
+	if path == "" || path == "command-line-arguments" {
+		return ""
+	}
+	if prefix, _, ok := module.SplitPathVersion(path); ok {
+		path = prefix
+	}
+	return path[strings.LastIndex(path, "/")+1:]
+}
