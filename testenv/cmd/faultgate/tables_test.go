@@ -22,8 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
-	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
-	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 )
 
 // The command is a main package, so only its own test can render its help.
@@ -129,13 +128,13 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 		require.NoError(t, err, regenerate)
 		assert.Equal(t, docgen.FindingsPage(p), string(page), regenerate)
 	}
-	var fixes []openbugs.Fix
-	text, err := os.ReadFile(root + "testenv/internal/knownbugs/openbugs/fixed.json")
+	var fixes []knownbugs.Fix
+	text, err := os.ReadFile(root + "testenv/internal/knownbugs/fixed.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &fixes))
 	assert.Equal(t, docgen.FixedBugs(db), fixes, regenerate)
-	var recognizable []openbugs.Recognizable
-	text, err = os.ReadFile(root + "testenv/internal/knownbugs/openbugs/recognizable.json")
+	var recognizable []knownbugs.Recognizable
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/recognizable.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &recognizable))
 	assert.Equal(t, docgen.RecognizableBugs(db), recognizable, regenerate)
@@ -143,8 +142,8 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 		_, err := regexp.Compile(bug.Signature)
 		require.NoError(t, err, bug.Finding)
 	}
-	var bugs []episodebugs.Bug
-	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs/episodebugs.json")
+	var bugs []knownbugs.EpisodeBug
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/episodebugs.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &bugs))
 	assert.Equal(t, docgen.EpisodeBugs(db), bugs, regenerate)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -108,14 +108,14 @@ func (j *Judge) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) 
 		}
 	}
 	claim, _ := subject.SplitName(j.c.Name)
-	return openbugs.Find(module, cmp.Or(j.c.BaseRelease(), version), j.leases.Version(), claim, f)
+	return knownbugs.Find(module, cmp.Or(j.c.BaseRelease(), version), j.leases.Version(), claim, f)
 }
 
 // libraryFix returns the hint that a later release of a library fixes a bug which matches a failure in a
 // conformance claim, or nothing.
 func libraryFix(caseName, module, version string, f evidence.FailedCheck) []string {
 	claim, _ := subject.SplitName(caseName)
-	if fix, found := openbugs.FixFor(module, version, claim, f); found {
+	if fix, found := knownbugs.FixFor(module, version, claim, f); found {
 		return []string{fix.String()}
 	}
 	return nil
@@ -135,7 +135,7 @@ func (j *Judge) recognizedBug(f failure) []string {
 	if _, isListed := j.listedElsewhere(f); !isListed && slices.ContainsFunc(j.c.KnownBad, evidence.Combination.NamesCheck) {
 		issue = "" // The case says how its bug fails, and this failure is another one.
 	}
-	if bug, found := openbugs.Recognize(module, cmp.Or(j.c.BaseRelease(), version), issue, observed); found {
+	if bug, found := knownbugs.Recognize(module, cmp.Or(j.c.BaseRelease(), version), issue, observed); found {
 		return []string{bug.String()}
 	}
 	return nil

@@ -9,8 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/episodebugs"
-	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/openbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 )
 
 // FindingsIndex returns the table of docs/reference/findings.md.
@@ -118,13 +117,13 @@ func fix(p *findings.Product, f *findings.Finding) string {
 }
 
 // EpisodeBugs returns the unfixed bugs that explorations excuse.
-func EpisodeBugs(db findings.Database) (bugs []episodebugs.Bug) {
+func EpisodeBugs(db findings.Database) (bugs []knownbugs.EpisodeBug) {
 	for _, p := range db {
 		for _, f := range p.Findings {
 			if f.Episode == nil || f.Fixed != "" {
 				continue
 			}
-			bug := episodebugs.Bug{
+			bug := knownbugs.EpisodeBug{
 				Module: p.Module, Finding: f.ID(), Title: f.Title, Versions: f.KnownVersions(), Report: cmp.Or(f.Reports...),
 			}
 			if f.HasWorkaround() {
@@ -132,7 +131,7 @@ func EpisodeBugs(db findings.Database) (bugs []episodebugs.Bug) {
 			}
 			for _, failure := range f.Episode.Failures {
 				if !failure.Crash {
-					bug.Failures = append(bug.Failures, episodebugs.Failure{Checks: failure.Checks, Pattern: failure.Pattern()})
+					bug.Failures = append(bug.Failures, knownbugs.EpisodeFailure{Checks: failure.Checks, Pattern: failure.Pattern()})
 				}
 			}
 			if len(bug.Failures) > 0 {
@@ -144,11 +143,11 @@ func EpisodeBugs(db findings.Database) (bugs []episodebugs.Bug) {
 }
 
 // FixedBugs returns the fixed bugs that a check of a conformance claim shows, for the tests of wrappers.
-func FixedBugs(db findings.Database) (fixes []openbugs.Fix) {
+func FixedBugs(db findings.Database) (fixes []knownbugs.Fix) {
 	for _, p := range db {
 		for _, f := range p.Findings {
 			if s := f.Seen; s != nil && s.Check != "" && f.Fixed != "" {
-				fixes = append(fixes, openbugs.Fix{
+				fixes = append(fixes, knownbugs.Fix{
 					Module: p.Module, Claim: s.Claim(), Check: s.Check, Symptom: s.Symptom, Oldest: f.OldestSuspect(),
 					Finding: f.ID(), Title: f.Title, Fixed: f.Fixed, Upgrade: p.Recommended,
 				})
@@ -159,12 +158,12 @@ func FixedBugs(db findings.Database) (fixes []openbugs.Fix) {
 }
 
 // RecognizableBugs returns the bugs of clients that the failure of a user's case can be matched with.
-func RecognizableBugs(db findings.Database) (bugs []openbugs.Recognizable) {
+func RecognizableBugs(db findings.Database) (bugs []knownbugs.Recognizable) {
 	for _, p := range db {
 		for _, f := range p.Findings {
 			if p.Module != "" && f.Reproduced() && len(f.Reports)+len(f.Signature) > 0 {
-				bugs = append(bugs, openbugs.Recognizable{
-					Fix:     openbugs.Fix{Module: p.Module, Oldest: f.OldestSuspect(), Finding: f.ID(), Title: f.Title, Fixed: f.Fixed, Upgrade: p.Recommended},
+				bugs = append(bugs, knownbugs.Recognizable{
+					Fix:     knownbugs.Fix{Module: p.Module, Oldest: f.OldestSuspect(), Finding: f.ID(), Title: f.Title, Fixed: f.Fixed, Upgrade: p.Recommended},
 					Reports: f.Reports, Signature: f.Signature,
 				})
 			}

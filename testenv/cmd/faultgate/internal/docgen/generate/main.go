@@ -65,7 +65,7 @@ func generate(ctx context.Context) error {
 	}
 	errs := []error{
 		writeRecord("internal/findings/cases.json", record),
-		writeRecord(root+"testenv/internal/knownbugs/openbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
+		writeRecord(root+"testenv/internal/knownbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
 		writeFindings(db),
 	}
 	for _, s := range slices.Concat(benchmarks, examples, docgen.SettingsSections(), docgen.ErrorCodeSections(), []docgen.Section{
@@ -90,9 +90,9 @@ func generateFindings(context.Context) error {
 
 func writeFindings(db findings.Database) error {
 	errs := []error{
-		writeRecord(root+"testenv/internal/knownbugs/openbugs/fixed.json", docgen.FixedBugs(db)),
-		writeRecord(root+"testenv/internal/knownbugs/openbugs/recognizable.json", docgen.RecognizableBugs(db)),
-		writeRecord(root+"testenv/internal/knownbugs/episodebugs/episodebugs.json", docgen.EpisodeBugs(db)),
+		writeRecord(root+"testenv/internal/knownbugs/fixed.json", docgen.FixedBugs(db)),
+		writeRecord(root+"testenv/internal/knownbugs/recognizable.json", docgen.RecognizableBugs(db)),
+		writeRecord(root+"testenv/internal/knownbugs/episodebugs.json", docgen.EpisodeBugs(db)),
 		docgen.Marked("docs/reference/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
 	}
 	for _, p := range db {

@@ -1,29 +1,16 @@
-package openbugs
+package knownbugs
 
 import (
-	_ "embed" // for recognizable.json
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
-
-//go:embed recognizable.json
-var recognizableData []byte
-
-var recognizable = sync.OnceValue(func() (bugs []Recognizable) {
-	if json.Unmarshal(recognizableData, &bugs) != nil {
-		return nil
-	}
-	return bugs
-})
 
 // Recognizable is a finding of faultgate audit that the failure of a user's case can be matched with. Fixed is empty
 // if the bug is open.

@@ -1,4 +1,4 @@
-package episodebugs
+package knownbugs
 
 import (
 	"regexp"
@@ -46,7 +46,7 @@ func TestBugExplainsOnlyItsOwnFailures(t *testing.T) {
 		{confluent, "v2.15.1", "topic/no-loss", lost + "producer_acks=idempotent_0ms.produce.response-lost.x1", ""},
 	} {
 		explanation := ""
-		for _, entry := range Of(c.module, c.release) {
+		for _, entry := range OfEpisodes(c.module, c.release) {
 			if entry.Check == c.check && regexp.MustCompile(entry.Fails).MatchString(c.failure) {
 				explanation += entry.Evidence
 			}

@@ -1,29 +1,13 @@
-// Package episodebugs has the unfixed bugs that episodes find in the supported libraries, so that neither their
-// adapters nor a wrapper need list them. go generate ./testenv/cmd/faultgate writes the data from the findings.
-package episodebugs
+package knownbugs
 
 import (
-	_ "embed" // for episodebugs.json
-	"encoding/json"
-	"sync"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
-//go:embed episodebugs.json
-var data []byte
-
-var all = sync.OnceValue(func() (bugs []Bug) {
-	if json.Unmarshal(data, &bugs) != nil {
-		return nil
-	}
-	return bugs
-})
-
-// Bug is a finding of faultgate audit, with the failures of episodes that it explains.
-type Bug struct {
+// EpisodeBug is a finding of faultgate audit, with the failures of episodes that it explains.
+type EpisodeBug struct {
 	Module string `json:"module"`
 	// Finding is the bug's ID.
 	Finding string `json:"finding"`
@@ -32,22 +16,22 @@ type Bug struct {
 	Versions   string `json:"versions"`
 	Workaround string `json:"workaround,omitempty"`
 	// Report is the URL of a public report, or empty.
-	Report   string    `json:"report,omitempty"`
-	Failures []Failure `json:"failures"`
+	Report   string           `json:"report,omitempty"`
+	Failures []EpisodeFailure `json:"failures"`
 }
 
-// Failure is one way in which a bug fails an episode.
-type Failure struct {
+// EpisodeFailure is one way in which a bug fails an episode.
+type EpisodeFailure struct {
 	// Checks are IDs, any of which may fail.
 	Checks []string `json:"checks"`
 	// Pattern is a regular expression for "CAUSE: SCHEDULE".
 	Pattern string `json:"pattern"`
 }
 
-// Of returns the bugs of a library's release as entries of episode.API.KnownBad. The entries name no version, because
+// OfEpisodes returns the bugs of a library's release as entries of episode.API.KnownBad. The entries name no version, because
 // the client under test may be a wrapper or a fork.
-func Of(module, release string) (entries []evidence.Combination) {
-	for _, b := range all() {
+func OfEpisodes(module, release string) (entries []evidence.Combination) {
+	for _, b := range episodeBugs() {
 		versions, err := versionrange.Parse(b.Versions)
 		if err == nil && b.Module == library.Current(module) && versions.Contains(release) {
 			entries = append(entries, b.entries()...)
@@ -56,7 +40,7 @@ func Of(module, release string) (entries []evidence.Combination) {
 	return entries
 }
 
-func (b Bug) entries() (entries []evidence.Combination) {
+func (b EpisodeBug) entries() (entries []evidence.Combination) {
 	entry := evidence.Combination{
 		Evidence: b.Title + " (finding " + b.Finding + " of " + evidence.LibraryName(b.Module) + ")",
 		Helps:    b.Workaround, Open: b.Report,

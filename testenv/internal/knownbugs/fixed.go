@@ -1,26 +1,13 @@
-package openbugs
+package knownbugs
 
 import (
-	_ "embed" // for fixed.json
-	"encoding/json"
 	"fmt"
-	"sync"
 
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
-
-//go:embed fixed.json
-var fixedData []byte
-
-var fixes = sync.OnceValue(func() (fixes []Fix) {
-	if json.Unmarshal(fixedData, &fixes) != nil {
-		return nil
-	}
-	return fixes
-})
 
 // Fix is a finding of faultgate audit that a release fixes, with the check of a claim that shows it.
 type Fix struct {

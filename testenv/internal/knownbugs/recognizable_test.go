@@ -1,4 +1,4 @@
-package openbugs
+package knownbugs
 
 import (
 	"testing"
