@@ -85,7 +85,7 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 	isMissing := func(v check.Violation) bool { return latest.Copies(v.ID) == 0 }
 	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(lingerLimit))
 	for slices.ContainsFunc(missing, isMissing) && time.Now().Before(deadline) {
-		workload.Sleep(t.env.Context(), time.Second)
+		poll.Sleep(t.env.Context(), time.Second)
 		latest = cmp.Or(t.readBack(t.messages.Peek), latest)
 	}
 	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), missing
@@ -319,7 +319,7 @@ func handledUpTo(topic *check.Topic) []int64 {
 
 // awaitCommits gives the consumer time to commit up to these offsets. It need not do so.
 func (t *Topic) awaitCommits(offsets []int64) {
-	workload.Sleep(t.env.Context(), settleFor)
+	poll.Sleep(t.env.Context(), settleFor)
 	t.await(hooks.Of(t.env).Settings.Scaled(commitLimit)-settleFor, func() bool { return t.group.Reaches(offsets) })
 }
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // group is what a topic has observed of its consumer group.
@@ -48,7 +48,7 @@ func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
 }
 
 func (t *Topic) watchPosition(ctx context.Context) {
-	for ; ctx.Err() == nil; workload.Sleep(ctx, commits.Interval) {
+	for ; ctx.Err() == nil; poll.Sleep(ctx, commits.Interval) {
 		if t.used.Load() && t.group.Update(ctx) == nil { // The broker may be down.
 			t.group.unresponsive.Store(false)
 		}
@@ -146,7 +146,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	ctx, stopFeeding := context.WithCancel(t.env.Context())
 	defer stopFeeding()
 	began, usual, feeding := time.Now(), owners.Settings.Scaled(commitLimit), t.feeding
-	for ; ctx.Err() == nil; workload.Sleep(ctx, time.Second) {
+	for ; ctx.Err() == nil; poll.Sleep(ctx, time.Second) {
 		debts := t.debts(since)
 		overdue := slices.IndexFunc(debts, func(d commits.Debt) bool { return d.IsOverdue(since.Add(max(budget, usual))) })
 		mayBeAtWork := func(d commits.Debt) bool {

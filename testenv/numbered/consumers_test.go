@@ -16,7 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -161,7 +161,7 @@ func TestUnhurriedKafkaConsumersPass(t *testing.T) {
 			kafka := env.StartKafka(testenv.KafkaSpec{})
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 3})
 			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) {
-				workload.Sleep(env.Context(), tt.handling)
+				poll.Sleep(env.Context(), tt.handling)
 				orders.Handled(r.Value)
 			}, kgo.AutoCommitInterval(tt.interval)))
 			orders.Feed()
@@ -260,7 +260,7 @@ func TestSlowPulsarConsumerHasToAcknowledgeAgain(t *testing.T) {
 			var stopped atomic.Bool
 			options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group}
 			require.NoError(t, consumePulsar(env, broker, options, func(m pulsar.Message) bool {
-				workload.Sleep(env.Context(), 150*time.Millisecond)
+				poll.Sleep(env.Context(), 150*time.Millisecond)
 				orders.Handled(m.Payload())
 				return !stopped.Load()
 			}))

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Feed makes the reference client append up to twenty messages a second to each partition, until the test ends. It
@@ -29,7 +30,7 @@ func (t *Topic) feed(ctx context.Context) {
 	var feeders sync.WaitGroup
 	for p := range t.messages.Partitions() {
 		feeders.Go(func() {
-			for ; ctx.Err() == nil; workload.Sleep(ctx, feedInterval) {
+			for ; ctx.Err() == nil; poll.Sleep(ctx, feedInterval) {
 				if t.pace.wants(p, time.Now()) {
 					// The broker may be down. The checks go by what is stored.
 					_ = t.messages.AppendTo(ctx, p, t.messages.Issue(history.Reference, 1))
@@ -75,7 +76,7 @@ func (t *Topic) awaitConsumer() {
 		// The case has stored these values itself.
 		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
 	}
-	workload.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
+	poll.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
 	// The backlog of Append is meant to meet the fault.
 	if !t.appended {
 		t.await(limit, t.pace.isSettled)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -81,7 +81,7 @@ func TestSendsOfTheCasesOwnGoroutineHaveToSucceedAgain(t *testing.T) {
 			require.NoError(t, p.orders.Send(p.publish))
 			env.Go(func(ctx context.Context) {
 				for ctx.Err() == nil {
-					_ = p.orders.Send(func([]byte) error { workload.Sleep(ctx, takes); return errors.New("disconnected") })
+					_ = p.orders.Send(func([]byte) error { poll.Sleep(ctx, takes); return errors.New("disconnected") })
 				}
 			})
 			env.Inject(p.kafka.Cut().For(time.Second))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // starting has a slot for each copy of a service that is starting. A start takes far more CPU time than the work
@@ -38,7 +39,7 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 	r.env.Go(func(ctx context.Context) {
 		defer func() { <-starting }()
 		// A service that waits for something else needs no slot.
-		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; sleep(ctx, pollInterval) {
+		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; poll.Sleep(ctx, pollInterval) {
 			idle++
 			if p.busy() {
 				idle = 0

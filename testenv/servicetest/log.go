@@ -18,6 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // tail keeps the end of a log. What it returns has neither secrets nor colors.
@@ -159,7 +160,7 @@ func artifactDir(t testing.TB) string {
 // mirror copies the log to a file until ctx ends, so that an interrupt loses at most its last second.
 func (t *tail) mirror(ctx context.Context, path string) {
 	defer os.Remove(path) //nolint:errcheck // The Env then writes the whole log, and reports if it cannot.
-	for copied := 0; ctx.Err() == nil; sleep(ctx, time.Second) {
+	for copied := 0; ctx.Err() == nil; poll.Sleep(ctx, time.Second) {
 		if size := t.size(); size > copied {
 			copied = size
 			if os.WriteFile(path+".new", []byte(t.String()), 0o600) == nil {

@@ -28,6 +28,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -313,7 +314,7 @@ func roundTrip(ctx context.Context, b broker, topic string) error {
 	if err := b.store(ctx, topic, 0, []message{{value: []byte(prefix.id(1))}}); err != nil {
 		return err
 	}
-	for read := b.follow(topic, 1, scanner{prefix: prefix}); ; sleep(ctx, pollInterval) {
+	for read := b.follow(topic, 1, scanner{prefix: prefix}); ; poll.Sleep(ctx, pollInterval) {
 		if seen, err := read(ctx); err != nil || len(seen.list) > 0 {
 			return cmp.Or(err, ctx.Err())
 		}

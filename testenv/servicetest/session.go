@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // heartbeatInterval is below the shortest session timeout that the broker accepts.
@@ -27,7 +28,7 @@ func (k *kafkaBroker) keepSessions(ctx context.Context, group string) (stop func
 		running.Go(func() {
 			member := reference.Member{Client: k.reference, Group: group, ID: id}
 			for err := member.FindGeneration(ctx); ctx.Err() == nil && !endsSession(err); err = member.Heartbeat(ctx) {
-				sleep(ctx, heartbeatInterval)
+				poll.Sleep(ctx, heartbeatInterval)
 			}
 		})
 	}

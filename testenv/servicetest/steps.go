@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 const (
@@ -311,7 +312,7 @@ func (r *run) killAtCommit(interval time.Duration) testenv.Fault {
 			return err
 		}
 		for began := time.Now(); commit.Bites(ctx) != nil && time.Since(began) < interval; {
-			sleep(ctx, time.Millisecond)
+			poll.Sleep(ctx, time.Millisecond)
 		}
 		return errors.Join(kill(ctx), commit.Heal(ctx))
 	}
@@ -374,7 +375,7 @@ func freeze(r *run) {
 		Apply: func(context.Context) error { return p.Signal(supervisor.Freeze) },
 		Bites: func(ctx context.Context) error {
 			before := r.broker.links().BytesFromClients()
-			if sleep(ctx, time.Second); r.broker.links().BytesFromClients() != before {
+			if poll.Sleep(ctx, time.Second); r.broker.links().BytesFromClients() != before {
 				return errors.New("the service still sends")
 			}
 			return nil

@@ -18,18 +18,11 @@ import (
 // pollInterval is the pause between two reads of the output, which may start a process.
 const pollInterval = 250 * time.Millisecond
 
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 func nothing(context.Context) error { return nil }
 
 func (r *run) scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * r.scale) }
 
-func (r *run) pause(d time.Duration) { sleep(r.env.Context(), d) }
+func (r *run) pause(d time.Duration) { poll.Sleep(r.env.Context(), d) }
 
 // allow waits for something that the service is not held to, and returns the last error if it has not happened.
 func (r *run) allow(limit time.Duration, probe testenv.Probe) error {
@@ -51,7 +44,7 @@ func (r *run) await(c check.Check, probe testenv.Probe) bool {
 	return r.report.Within(c, c.Limit, nil, func(ctx context.Context) error {
 		err := probe(ctx)
 		if err != nil {
-			sleep(ctx, pollInterval)
+			poll.Sleep(ctx, pollInterval)
 		}
 		return err
 	})

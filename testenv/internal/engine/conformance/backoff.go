@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
@@ -42,7 +42,7 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	defer cancel()
 	go func() {
 		var total, pings time.Duration
-		for ; ctx.Err() == nil; workload.Sleep(ctx, 100*time.Millisecond) {
+		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
 			if sent := time.Now(); counts && (extends || requests() >= monitor.MinLoop/4) {
 				counter.Ping(ctx)
 				total, pings = total+time.Since(sent), pings+1

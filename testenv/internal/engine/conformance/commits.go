@@ -9,9 +9,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // committed returns the group's offsets, or nil if there are none to ask for.
@@ -46,7 +46,7 @@ func (r *Run) CommitsAdvance() Goal {
 		}
 		if len(stalled) > 0 {
 			_ = r.Append(ctx, 1) // the witness reports a broker that rejects them
-			workload.Sleep(ctx, 500*time.Millisecond)
+			poll.Sleep(ctx, 500*time.Millisecond)
 		}
 		return len(stalled), check.Listing("no new commit", stalled)
 	}
@@ -76,7 +76,7 @@ func AwaitCommit(r *Run) {
 	r.Allow(check.UsualLimit, func(ctx context.Context) (int, error) {
 		offsets, err := r.committed(ctx)
 		if len(offsets) > 0 && slices.Max(offsets) <= 0 {
-			workload.Sleep(ctx, 200*time.Millisecond)
+			poll.Sleep(ctx, 200*time.Millisecond)
 			err = errors.New("nothing is committed")
 		}
 		return 0, err
@@ -96,7 +96,7 @@ func leaveAfterRecords(r *Run) bool {
 	ctx, cancel := context.WithTimeout(r.env.Context(), Period)
 	defer cancel()
 	for ctx.Err() == nil && latest != nil && r.history.Backlog() > 0 {
-		workload.Sleep(ctx, 5*time.Millisecond)
+		poll.Sleep(ctx, 5*time.Millisecond)
 	}
 	stalled := ctx.Err() != nil // other checks report that
 	LeaveAll(r)

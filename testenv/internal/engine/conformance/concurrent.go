@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // callConcurrently is for the race detector, which finds no race between goroutines that have synchronized. The usual
@@ -60,7 +61,7 @@ func (r *Run) sendConcurrently(ctx context.Context, send Send) error {
 			for i := 0; i == 0 || i < len(own) && time.Since(began) < lasts; i++ {
 				own[i].err = traffic.Call("Send", func() error { return send(ctx, own[i].values...) })
 				if own[i].err != nil {
-					workload.Sleep(ctx, lasts/calls)
+					poll.Sleep(ctx, lasts/calls)
 				}
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 const (
@@ -181,10 +182,10 @@ func (m *meter) measureIdle(ctx context.Context) {
 	requests := evidence.Trait{Name: "requests while idle", Unit: "per s"}
 	dials := evidence.Trait{Name: "new connections while idle", Unit: "per s"}
 	connections := evidence.Trait{Name: "open connections while idle", Unit: "connections"}
-	workload.Sleep(ctx, idleWindow)
+	poll.Sleep(ctx, idleWindow)
 	for range costSamples {
 		requestsBefore, madeBefore, _ := count()
-		workload.Sleep(ctx, idleWindow)
+		poll.Sleep(ctx, idleWindow)
 		sent, made, open := count()
 		requests.Samples = append(requests.Samples, float64(sent-requestsBefore)/idleWindow.Seconds())
 		dials.Samples = append(dials.Samples, float64(made-madeBefore)/idleWindow.Seconds())

@@ -8,7 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // faults are the active faults of a run.
@@ -92,10 +92,10 @@ func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, inter
 				return goal(limit)
 			}
 		})
-		workload.Sleep(ctx, interval+r.Scaled(Period))
+		poll.Sleep(ctx, interval+r.Scaled(Period))
 	})
 	// The next fault of a sequence must be active before the client retries.
-	for ; ctx.Err() == nil; workload.Sleep(ctx, 10*time.Millisecond) {
+	for ; ctx.Err() == nil; poll.Sleep(ctx, 10*time.Millisecond) {
 		if f.Bites(ctx) == nil {
 			go r.producers.ReleaseCallers()
 			return true

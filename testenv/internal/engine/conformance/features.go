@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Tapper is a driver whose requests can be decoded. The features need one.
@@ -135,7 +136,7 @@ func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) boo
 			if fatal || attempt == produceAttempts {
 				return fmt.Errorf("create a producer: %w", err)
 			}
-			workload.Sleep(ctx, time.Second)
+			poll.Sleep(ctx, time.Second)
 		}
 	})
 	closed := make(chan struct{})

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // roundTrip runs the parts of the client one after another, so that each request is known to be that part's.
@@ -86,7 +87,7 @@ func reportKeys(r *Run) {
 			if err = send(ctx, slices.Clone(values)...); err == nil {
 				break
 			}
-			workload.Sleep(ctx, time.Second)
+			poll.Sleep(ctx, time.Second)
 		}
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -106,7 +107,7 @@ func With[D Driver](step func(D, *Run)) Step {
 func (r *Run) Scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * r.scale) }
 
 // Sleep returns after a duration, or when the test ends.
-func (r *Run) Sleep(d time.Duration) { workload.Sleep(r.env.Context(), d) }
+func (r *Run) Sleep(d time.Duration) { poll.Sleep(r.env.Context(), d) }
 
 // Env returns that of the claim's case.
 func (r *Run) Env() *testenv.Env { return r.env }

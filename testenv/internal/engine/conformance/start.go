@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // suspectAfter is how long a client may take to start before the driver looks for a wrong name.
@@ -161,7 +162,7 @@ func (r *Run) storedAsSent(ctx context.Context) error {
 	}) {
 		return err
 	}
-	workload.Sleep(ctx, 500*time.Millisecond)
+	poll.Sleep(ctx, 500*time.Millisecond)
 	if foreign := check.Query(topic, check.NeverSent); len(foreign) > 0 {
 		return fmt.Errorf("%s is stored, and no value that was sent: if the client encodes values, set Client.Encode and Client.Decode", foreign[0])
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // maxLateCalls allows each worker of a pool to have taken one record when Consume returns.
@@ -104,12 +105,12 @@ func (r *Run) deliversOnce(ctx context.Context) error {
 		return err
 	}
 	for slices.ContainsFunc(round, func(id history.ID) bool { return !r.history.IsHandled(id) }) {
-		workload.Sleep(ctx, workload.PollInterval)
+		poll.Sleep(ctx, workload.PollInterval)
 		if ctx.Err() != nil {
 			return check.Listing("not all handled", round)
 		}
 	}
-	workload.Sleep(ctx, 500*time.Millisecond) // time for a second delivery
+	poll.Sleep(ctx, 500*time.Millisecond) // time for a second delivery
 	twice := history.Query(r.history, func(s *history.State) []history.ID {
 		return slices.DeleteFunc(round, func(id history.ID) bool { return len(s.Record(id).Deliveries) < 2 })
 	})

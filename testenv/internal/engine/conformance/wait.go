@@ -133,7 +133,7 @@ func (w *wait) runAhead() func() <-chan outcome {
 	w.run.env.Go(func(ctx context.Context) {
 		var o outcome
 		for !o.over && !stop.Load() && ctx.Err() == nil {
-			workload.Sleep(ctx, workload.PollInterval)
+			poll.Sleep(ctx, workload.PollInterval)
 			o.over, o.err = w.look(ctx)
 		}
 		result <- o
@@ -175,7 +175,7 @@ func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
 		}
 		over, err := look(ctx)
 		if !over {
-			workload.Sleep(ctx, workload.PollInterval)
+			poll.Sleep(ctx, workload.PollInterval)
 		}
 		return err
 	})
@@ -197,7 +197,7 @@ func (r *Run) Await(c check.Check, g Goal) bool {
 func (r *Run) Allow(limit time.Duration, g Goal) bool {
 	ctx, cancel := context.WithTimeout(r.env.Context(), limit)
 	defer cancel()
-	for ; ctx.Err() == nil && r.shared.Fatal.Load() == nil; workload.Sleep(ctx, workload.PollInterval) {
+	for ; ctx.Err() == nil && r.shared.Fatal.Load() == nil; poll.Sleep(ctx, workload.PollInterval) {
 		if _, err := g(ctx); err == nil {
 			return true
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // WholeAPIClaim returns the claim that makes all calls of a client concurrently. A comparison runs it under the race
@@ -178,7 +179,7 @@ func (c callers) guard(call func()) {
 func (c callers) repeat(n int, call func()) {
 	for range n {
 		c.all.Go(func() {
-			for ; c.ctx.Err() == nil; workload.Sleep(c.ctx, callPause) {
+			for ; c.ctx.Err() == nil; poll.Sleep(c.ctx, callPause) {
 				c.guard(call)
 			}
 		})

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -351,7 +352,7 @@ func (c *consumerRun) handle(m *member, actor int, value string) error {
 	if id == 0 {
 		return nil
 	}
-	sleep(c.ctx, max(handleTime, time.Duration(m.blocks.Swap(0))))
+	poll.Sleep(c.ctx, max(handleTime, time.Duration(m.blocks.Swap(0))))
 	if n := m.failures.Load(); n > 0 && m.failures.CompareAndSwap(n, n-1) {
 		c.history.Append(history.Event{Kind: history.Rejected, Actor: actor, Span: history.One(id)})
 		c.advance()
@@ -449,7 +450,7 @@ func (c *consumerRun) settle() bool {
 	probe, unmet := topic, check.ConsumerCommitsAll
 	for pause, waited := tick/2, time.Duration(0); waited <= c.limit(); pause, waited = min(2*pause, c.limit()/10), waited+pause {
 		began := c.now()
-		if !sleep(c.ctx, pause) || !c.await(func() bool { return c.now()-began >= pause-2*tick }) {
+		if !poll.Sleep(c.ctx, pause) || !c.await(func() bool { return c.now()-began >= pause-2*tick }) {
 			return false
 		}
 		if unmet = check.ConsumerCommitsAll; c.observeCommits() == nil || topic.Evaluate(unmet).Err() == nil {

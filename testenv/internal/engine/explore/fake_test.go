@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -294,7 +295,7 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 		defer running.Unlock()
 		for ctx.Err() == nil {
 			if r, ok := next(); !ok {
-				sleep(ctx, 5*time.Millisecond)
+				poll.Sleep(ctx, 5*time.Millisecond)
 			} else if app.Handle(r.Value) == nil || b.has("commits-failed") {
 				t.mu.Lock()
 				if at++; !b.has("never-commits") {
@@ -328,7 +329,7 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 func (b *fakeBroker) reader(s episode.Setup, app episode.Application) episode.Consumer {
 	t := b.topic(s.Topic)
 	return episode.Consumer{Reader: true, Run: func(ctx context.Context) error {
-		for at := 0; sleep(ctx, time.Millisecond); {
+		for at := 0; poll.Sleep(ctx, time.Millisecond); {
 			t.mu.Lock()
 			fresh := t.log[at:]
 			t.mu.Unlock()

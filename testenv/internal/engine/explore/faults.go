@@ -6,10 +6,10 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // OnFrames returns the fault that applies an action to the next frames of a type.
@@ -76,7 +76,7 @@ var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: 
 			defer l.StopReading()()
 		}
 		in.Hit()
-		sleep(ctx, in.For)
+		poll.Sleep(ctx, in.For)
 		return nil
 	}},
 }}
@@ -92,7 +92,7 @@ func onLinks(name string, apply func(*link.Link) int, heal func(*link.Link)) Fau
 				defer heal(l)
 			}
 		}
-		sleep(ctx, in.For)
+		poll.Sleep(ctx, in.For)
 		return nil
 	}}
 }
@@ -110,7 +110,7 @@ func onHosts(name string, set func(*link.Link, bool) error, one bool) Fault {
 			}
 			err = errors.Join(err, set(l, true))
 		}
-		sleep(ctx, in.For)
+		poll.Sleep(ctx, in.For)
 		for _, l := range links {
 			err = errors.Join(err, set(l, false))
 		}
@@ -125,15 +125,4 @@ func setDown(l *link.Link, down bool) error {
 		l.Reset()
 	}
 	return err
-}
-
-// sleep reports whether the time has passed before the context ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d > 0 {
-		select {
-		case <-time.After(d):
-		case <-ctx.Done():
-		}
-	}
-	return ctx.Err() == nil
 }

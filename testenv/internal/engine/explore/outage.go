@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -20,7 +21,7 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 		hit()
 		go func() {
 			defer end()
-			for wait := step.For; sleep(ctx, wait) && r.closing[step.Who].Load() > 0; {
+			for wait := step.For; poll.Sleep(ctx, wait) && r.closing[step.Who].Load() > 0; {
 				wait = tick
 			}
 		}()
@@ -57,5 +58,5 @@ func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 		}
 	}
 	r.markHit(step)
-	sleep(r.ctx, step.For)
+	poll.Sleep(r.ctx, step.For)
 }

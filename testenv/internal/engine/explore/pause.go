@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -23,7 +24,7 @@ func (c *consumerRun) pause(i *instance, step schedule.Step) {
 	defer i.pausing.Unlock()
 	_ = c.call("Pause", step.Who, noError(i.Pause)) // a panic is recorded
 	if !i.StaysPaused {
-		sleep(c.ctx, step.For)
+		poll.Sleep(c.ctx, step.For)
 	} else if c.keepsFetching(i, time.Now().Add(step.For)) {
 		c.fail(failure{check: check.ConsumerPauses, cause: "a paused consumer keeps fetching"})
 	}
@@ -42,7 +43,7 @@ func (c *consumerRun) keepsFetching(i *instance, until time.Time) bool {
 			until = time.Now().Add(pauseExtension)
 		}
 		for i.newest.Load() <= before {
-			if !sleep(c.ctx, lookPause) || time.Now().After(until) {
+			if !poll.Sleep(c.ctx, lookPause) || time.Now().After(until) {
 				return false
 			}
 		}

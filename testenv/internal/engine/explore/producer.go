@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -222,7 +223,7 @@ func (p *producerRun) sendAll(step schedule.Step) {
 	for i := 0; i < step.Times && p.ctx.Err() == nil; i++ {
 		_ = p.sendOne(step.Who, padding, step.Action == sendSync || p.SendAsync == nil) // the history has it
 		if p.advance(); step.Action == stream {
-			sleep(p.ctx, time.Millisecond)
+			poll.Sleep(p.ctx, time.Millisecond)
 		}
 	}
 }

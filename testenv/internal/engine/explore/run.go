@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -242,7 +243,7 @@ func (r *run) broken() bool {
 // retry calls try, with growing pauses, until it succeeds or ctx ends. It returns the last error.
 func retry(ctx context.Context, try func() error) error {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
-		if err := try(); err == nil || errors.Is(err, errors.ErrUnsupported) || !sleep(ctx, pause) {
+		if err := try(); err == nil || errors.Is(err, errors.ErrUnsupported) || !poll.Sleep(ctx, pause) {
 			return err
 		}
 	}

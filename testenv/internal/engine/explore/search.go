@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -88,14 +89,14 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 			l.until = defaults
 		}
 		if mayCrash(plan, s.crashed) {
-			sleep(drawing, time.Millisecond) // it may be all that there are
+			poll.Sleep(drawing, time.Millisecond) // it may be all that there are
 		} else if exempt || !s.avoids(plan) {
 			s.start(drawing, &episodes, plan, l, s.record)
 		}
 	}
 	episodes.Wait()
 	go func() {
-		for end := s.now() + time.Duration(float64(shrinkTime)*s.scale); s.now() < end && sleep(shrinking, tick); { // It only waits.
+		for end := s.now() + time.Duration(float64(shrinkTime)*s.scale); s.now() < end && poll.Sleep(shrinking, tick); { // It only waits.
 		}
 		stopShrinking()
 	}()
@@ -143,7 +144,7 @@ func (s *search) record(o *outcome) {
 }
 
 func (s *search) shrink(f *finding) {
-	if sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
+	if poll.Sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
 		<-s.drawing.Done()
 	}
 	if acquire(s.drawing, s.shrinkers) {

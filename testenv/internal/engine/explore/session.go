@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -85,7 +86,7 @@ func (s *session) keepTime() {
 		patience = max(shortPatience, s.Patience)
 	}
 	tolerated := patience / lagsPerPatience
-	for due := time.Now().Add(tick); sleep(s.ctx, tick); due = time.Now().Add(tick) {
+	for due := time.Now().Add(tick); poll.Sleep(s.ctx, tick); due = time.Now().Add(tick) {
 		if s.driver.Ping(s.ctx) != nil {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	guard "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -131,7 +132,7 @@ func (v *visit) slowWork() func() {
 	worker <- fillFor
 	finished := 0
 	return func() {
-		sleep(v.ctx, <-worker)
+		poll.Sleep(v.ctx, <-worker)
 		if finished++; finished <= slowRecords {
 			v.worked.Store(time.Now().UnixMilli())
 		}

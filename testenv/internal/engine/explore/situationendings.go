@@ -13,6 +13,7 @@ import (
 	guard "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logkinds"
 )
@@ -85,7 +86,7 @@ func (v *visit) play(ctx context.Context) {
 }
 
 // pause ends early at the deadline.
-func (v *visit) pause(d time.Duration) { sleep(v.ctx, min(d, time.Until(v.deadline))) }
+func (v *visit) pause(d time.Duration) { poll.Sleep(v.ctx, min(d, time.Until(v.deadline))) }
 
 // call makes a call unless an earlier one has broken the client, and reports whether it has succeeded.
 func (v *visit) call(name string, call func() error) bool {

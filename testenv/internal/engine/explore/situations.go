@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -95,7 +96,7 @@ func (s Situations) Play(ctx context.Context, scale float64) (endings []evidence
 		deadline := time.Now().Add(time.Duration(float64(visitLimit) * scale))
 		forAll(visits, func(v *visit) {
 			v.patience, v.deadline = time.Duration(float64(hangAfter)*scale), deadline
-			sleep(ctx, time.Duration(slices.Index(visits, v))*startPause)
+			poll.Sleep(ctx, time.Duration(slices.Index(visits, v))*startPause)
 			v.play(ctx)
 		})
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // unlinkedBroker has paths without links, so that situations can run on the clock of a synctest bubble.
@@ -32,7 +33,7 @@ func (b unlinkedBroker) Connect(io.Writer) (*Path, error) {
 // Ping is slow while the broker is down.
 func (b unlinkedBroker) Ping(ctx context.Context) error {
 	if b.down.Load() {
-		sleep(ctx, time.Second)
+		poll.Sleep(ctx, time.Second)
 	}
 	return nil
 }
@@ -107,7 +108,7 @@ func TestSituationsRecordWhatAConsumerDoesAfterItsHandlerFails(t *testing.T) {
 					if s.Topic == "missing" {
 						return errors.New("unknown topic")
 					}
-					for topic := b.topic(s.Topic); sleep(ctx, time.Second/10); {
+					for topic := b.topic(s.Topic); poll.Sleep(ctx, time.Second/10); {
 						partitions, _ := topic.ReadNew(ctx)
 						for _, r := range partitions[0] {
 							switch err := app.Handle(r.Value); {
@@ -134,7 +135,7 @@ func TestSlowProgressIsNoHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		produce := func(*fakeBroker, episode.Setup) (episode.Producer, error) {
 			return episode.Producer{SendAsync: func(ctx context.Context, _ string, done func(error)) {
-				sleep(ctx, time.Second)
+				poll.Sleep(ctx, time.Second)
 				done(nil)
 			}}, nil
 		}
@@ -148,7 +149,7 @@ func TestOverloadCausesNoHang(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			produce := func(b *fakeBroker, _ episode.Setup) (episode.Producer, error) {
 				b.down.Store(overloaded)
-				return episode.Producer{Send: func(ctx context.Context, _ string) error { sleep(ctx, 12*time.Second); return nil }}, nil
+				return episode.Producer{Send: func(ctx context.Context, _ string) error { poll.Sleep(ctx, 12*time.Second); return nil }}, nil
 			}
 			endings := playSituations(t, episode.API[*fakeBroker]{Producer: produce})
 			assert.Equal(t, want, endings["nothing is wrong, producer: the first Send"])

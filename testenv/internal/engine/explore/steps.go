@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -119,7 +120,7 @@ func (r *run) playSteps(steps []schedule.Step, perform func(schedule.Step)) bool
 				}
 			}
 			switch {
-			case !sleep(r.ctx, step.At):
+			case !poll.Sleep(r.ctx, step.At):
 			case step.IsFault():
 				r.inject(step)
 			default:

@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -181,7 +182,7 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 	s := newSession(env.Context(), e.Subject, d, e.Requests, e.settings.Scale)
 	go crashOnBusyLoop(s.ctx)
 	s.work.Go(func() {
-		for sleep(s.ctx, time.Second) {
+		for poll.Sleep(s.ctx, time.Second) {
 			hooks.Of(env).Leases.TrimLogs()
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 const (
@@ -74,7 +75,7 @@ func (t *sharedTopic) read(ctx context.Context, episode int64) ([][]Record, erro
 	var fresh [][]Record
 	if !t.lastRead.After(asked) {
 		if episode > 0 {
-			sleep(ctx, time.Until(t.lastRead.Add(readPause)))
+			poll.Sleep(ctx, time.Until(t.lastRead.Add(readPause)))
 		}
 		began := time.Now()
 		var err error

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -68,7 +69,7 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 		if r.now()-r.began > lingering {
 			r.idle()
 		}
-		sleep(r.ctx, lookPause)
+		poll.Sleep(r.ctx, lookPause)
 		select {
 		case <-r.changed:
 		case <-ticker.C:

@@ -14,10 +14,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // A round has many small batches, which show what a codec costs to set up, and enough bytes to show what it costs to run.
@@ -149,7 +149,7 @@ func (m *codecMeter) round(ctx context.Context, producers []feature.Producer, va
 	}
 	callers.Wait()
 	for m.consuming && m.handled.Load() < m.sent.Load() && ctx.Err() == nil {
-		workload.Sleep(ctx, time.Millisecond)
+		poll.Sleep(ctx, time.Millisecond)
 	}
 	return errors.Join(errors.Join(errs...), ctx.Err())
 }

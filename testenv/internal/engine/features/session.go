@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // session is one test of a claim.
@@ -119,7 +120,7 @@ func (s *session) produce(what string, o feature.Options, records []feature.Reco
 		err := p.Send(ctx, copies...)
 		// Clients give a missing topic about a second, which is less than a busy broker needs to create it.
 		for o.CreatesTopics && err != nil && ctx.Err() == nil {
-			workload.Sleep(ctx, 250*time.Millisecond)
+			poll.Sleep(ctx, 250*time.Millisecond)
 			err = p.Send(ctx, copies...)
 		}
 		return err

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // frameWait is how long a repeating fault waits for a matching frame, before the next fault has its turn.
@@ -63,7 +65,7 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 // awaitClient returns once clients have made more than so many connections, or ctx has ended.
 func (b *Broker) awaitClient(ctx context.Context, before int64) {
 	for b.connections() == before && ctx.Err() == nil {
-		pause(ctx, time.Millisecond)
+		poll.Sleep(ctx, time.Millisecond)
 	}
 }
 
@@ -76,7 +78,7 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	injection, err := b.Inject(ctx, r)
 	if err != nil && ctx.Err() == nil {
 		t.Missed = err
-		pause(ctx, retryPause<<min(t.misses, 4))
+		poll.Sleep(ctx, retryPause<<min(t.misses, 4))
 		t.misses++
 		return nil
 	}
@@ -88,7 +90,7 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 		return nil
 	}
 	if injection.Active {
-		pause(ctx, s.Lasts)
+		poll.Sleep(ctx, s.Lasts)
 	}
 	injection.life.NoteEnd()
 	// Any other error means that nothing is left to heal: the fault is a one-shot, or the command has healed it.
@@ -96,14 +98,7 @@ func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	if hasCode(err, NotHealed) && ctx.Err() == nil {
 		return err
 	}
-	pause(ctx, s.Gap)
+	poll.Sleep(ctx, s.Gap)
 	t.add(injection.life.Meeting().Effects) // A client may notice a fault only after its end.
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

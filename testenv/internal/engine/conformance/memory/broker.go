@@ -12,8 +12,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Request is a kind of request.
@@ -103,7 +103,7 @@ func (b *Broker) change(f func()) error {
 
 // serve passes one request of the client through the faults. A held request ends with ctx.
 func (b *Broker) serve(ctx context.Context, kind Request, apply func() error) error {
-	workload.Sleep(ctx, locked(b, func() time.Duration { return b.latency + time.Millisecond }))
+	poll.Sleep(ctx, locked(b, func() time.Duration { return b.latency + time.Millisecond }))
 	hit := locked(b, func() *rule {
 		b.requests[kind]++
 		for _, r := range b.rules {
@@ -116,7 +116,7 @@ func (b *Broker) serve(ctx context.Context, kind Request, apply func() error) er
 		return &rule{}
 	})
 	for hit.effect == Held && ctx.Err() == nil && locked(b, func() bool { return slices.Contains(b.rules, hit) }) {
-		workload.Sleep(ctx, 100*time.Millisecond)
+		poll.Sleep(ctx, 100*time.Millisecond)
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Bug is a mistake of the client. The zero value is none. "After an error" means from its first failed request on.
@@ -96,7 +96,7 @@ func (c *connection) hasFailed() bool { return c.firstError.Load() != nil }
 func (c *connection) request(ctx context.Context, kind Request, apply func() error) error {
 	b := c.broker
 	if at := c.firstError.Load(); at != nil && c.pause > 0 {
-		workload.Sleep(ctx, time.Until(at.Add(c.pause)))
+		poll.Sleep(ctx, time.Until(at.Add(c.pause)))
 	}
 	limited, cancel := ctx, func() {}
 	if c.Bug != NoRequestTimeout {
@@ -121,6 +121,6 @@ func (c *connection) request(ctx context.Context, kind Request, apply func() err
 
 func (c *connection) backOff(ctx context.Context) {
 	if c.Bug != NoBackOff {
-		workload.Sleep(ctx, backOff)
+		poll.Sleep(ctx, backOff)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // The bugs of the consumer.
@@ -67,7 +67,7 @@ func (c client) consume(ctx context.Context, handle func(string) error) error {
 		err := m.poll(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil:
-			workload.Sleep(ctx, 100*time.Millisecond)
+			poll.Sleep(ctx, 100*time.Millisecond)
 		case c.Bug == ReturnsAtError:
 			return err
 		case c.Bug == StallsAfterError:
@@ -224,7 +224,7 @@ func (m *consumer) deliver(ctx context.Context, value string) bool {
 		if m.Bug == DropsAfterRetries && failures == 3 {
 			return true
 		}
-		workload.Sleep(ctx, backOff)
+		poll.Sleep(ctx, backOff)
 		if ctx.Err() != nil {
 			return false
 		}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // The bugs of the producer.
@@ -89,7 +89,7 @@ func (p *producer) send(ctx context.Context, values ...string) error {
 			<-p.broker.ended
 			return err
 		case p.Bug == SendTimesOut:
-			workload.Sleep(ctx, 40*time.Second)
+			poll.Sleep(ctx, 40*time.Second)
 			return err
 		case p.Bug == NoRetries, ctx.Err() != nil, p.closed.Load():
 			return err

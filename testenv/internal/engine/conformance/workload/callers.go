@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 const (
@@ -58,7 +60,7 @@ func (p *Producers) ReserveCallers() { p.Reserved.Store(int64(max(0, p.Callers-2
 // ReleaseCallers lets one caller after another begin, so that new calls arrive at each stage of the client's retry.
 func (p *Producers) ReleaseCallers() {
 	for p.Reserved.Add(-1) > 0 {
-		Sleep(p.Env.Context(), Latency)
+		poll.Sleep(p.Env.Context(), Latency)
 	}
 }
 
@@ -73,7 +75,7 @@ func (p *Producers) runCallers(running, calls context.Context, one *Producer, se
 					if p.NoteFatal(err, p.hasSent.Load()) {
 						return
 					}
-					Sleep(running, 250*time.Millisecond)
+					poll.Sleep(running, 250*time.Millisecond)
 				}
 			}
 		})
@@ -84,7 +86,7 @@ func (p *Producers) runCallers(running, calls context.Context, one *Producer, se
 func (p *Producers) awaitTurn(ctx context.Context, c *caller) bool {
 	due := time.Now().Add(rand.N(time.Second))
 	for {
-		Sleep(ctx, rand.N(PollInterval))
+		poll.Sleep(ctx, rand.N(PollInterval))
 		room := !p.HasConsumer() || int64(p.Topic.History.Backlog()) < p.BurstSize.Load()
 		switch {
 		case ctx.Err() != nil:

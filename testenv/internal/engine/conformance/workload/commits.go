@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Commits observes the committed offsets of a group. One goroutine does so, which keeps the observations in order.
@@ -36,7 +37,7 @@ func (c *Commits) Run(ctx context.Context) {
 		case done := <-c.requests:
 			limited, cancel := context.WithTimeout(ctx, check.UsualLimit)
 			for limited.Err() == nil && c.observe(limited) != nil {
-				Sleep(limited, PollInterval)
+				poll.Sleep(limited, PollInterval)
 			}
 			cancel()
 			close(done)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Consume runs one consumer until ctx ends.
@@ -70,7 +71,7 @@ func (g *Group) Join() {
 	g.Env.Go(func(context.Context) {
 		defer close(m.Done)
 		for ctx.Err() == nil && g.consume(ctx, m) {
-			Sleep(ctx, restartPause)
+			poll.Sleep(ctx, restartPause)
 		}
 	})
 }
@@ -207,7 +208,7 @@ func (g *Group) Shares() Goal {
 		switch _, err := feed(ctx); {
 		case err == nil:
 			feed = g.Consumes()
-			Sleep(ctx, 300*time.Millisecond)
+			poll.Sleep(ctx, 300*time.Millisecond)
 		case evidence.IsOfHarness(err):
 			return len(members) - i, err
 		}

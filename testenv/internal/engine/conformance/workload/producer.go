@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Send returns nil once all values are acknowledged.
@@ -94,7 +95,7 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 	p.Env.Go(func(context.Context) {
 		defer close(one.Idle)
 		defer close(stops)
-		for ; running.Err() == nil; Sleep(running, restartPause) {
+		for ; running.Err() == nil; poll.Sleep(running, restartPause) {
 			attempt()
 			send, stop, err := produce()
 			if err == nil {

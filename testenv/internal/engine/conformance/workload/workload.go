@@ -76,11 +76,3 @@ func Closed(done <-chan struct{}, otherwise string) Goal {
 		}
 	}
 }
-
-// Sleep returns after a duration, or when ctx ends.
-func Sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
