@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Env owns everything that a scenario starts. When the test ends, also after a
@@ -96,7 +97,7 @@ func newEnv(t testing.TB, c Case) *Env {
 func (e *Env) begin() {
 	e.t.Helper()
 	s, err := settings.FromEnvironment()
-	if err != nil {
+	if err = errors.Join(err, sweep.CheckSettings(s)); err != nil {
 		e.endUnproven(evidence.BadSettings, "read the settings: %v", err)
 	}
 	e.settings = s

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // options are the flags that several commands have.
@@ -61,7 +62,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	// What every test would say, after it was built.
 	in, err := settings.Parse(append(os.Environ(), env...))
-	if err != nil {
+	if err = errors.Join(err, sweep.CheckSettings(in)); err != nil {
 		return nil, err
 	}
 	if o.named, err = regexp.Compile(o.pattern); err != nil {

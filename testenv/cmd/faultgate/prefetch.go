@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 type fetch struct {
@@ -59,7 +60,7 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 		return err
 	}
 	in, err := settings.FromEnvironment()
-	if err != nil {
+	if err = errors.Join(err, sweep.CheckSettings(in)); err != nil {
 		return exitEnvironment(c, err)
 	}
 	s, err := p.suite(c, goTestFlags)

@@ -30,6 +30,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -241,8 +242,8 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 		}
 		run.Env = append(run.Env, suite.Set{Brokers: []suite.Broker{{Name: name, Version: release}}}.Settings()...)
 	}
-	_, err = settings.Parse(append(os.Environ(), run.Env...))
-	return run, err
+	in, err := settings.Parse(append(os.Environ(), run.Env...))
+	return run, errors.Join(err, sweep.CheckSettings(in))
 }
 
 // report runs the claims once.

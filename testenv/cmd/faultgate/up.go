@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 type upCommand struct {
@@ -150,8 +151,8 @@ func (u *upCommand) parseSpec() (err error) {
 		}
 		variables = append(variables, suite.Set{Brokers: []suite.Broker{{Name: name, Version: release}}}.Settings()...)
 	}
-	_, err = settings.Parse(append(os.Environ(), variables...))
-	return err
+	in, err := settings.Parse(append(os.Environ(), variables...))
+	return errors.Join(err, sweep.CheckSettings(in))
 }
 
 func (u *upCommand) parseCommand(c *cobra.Command) error {

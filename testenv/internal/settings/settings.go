@@ -14,9 +14,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Prefix is the beginning of every setting's name.
@@ -46,7 +43,7 @@ type Settings struct {
 	List      bool
 	// UpgradeFrom has BROKER=VERSION entries with commas between them.
 	UpgradeFrom string
-	// Trials has selectors with commas between them.
+	// Trials has selectors with commas between them. sweep.CheckSettings validates them.
 	Trials      string
 	SweepBudget time.Duration
 	SweepSeed   uint64
@@ -54,7 +51,7 @@ type Settings struct {
 	// ExploreBudget is zero if it is not set.
 	ExploreBudget time.Duration
 	ExploreSeed   uint64
-	// ExploreAvoid has valid schedules, separated by commas.
+	// ExploreAvoid has schedules, separated by commas. sweep.CheckSettings validates them.
 	ExploreAvoid string
 }
 
@@ -100,12 +97,17 @@ var Table = []Setting{
 	{"BROKERFAULT_BASE_IMAGE", "eclipse-temurin:17-jre", "an image reference",
 		"the image with a Java runtime that broker images are built on; the default has Java 21 for Pulsar 5", image},
 	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it", boolean(func(s *Settings) *bool { return &s.List })},
-	{"BROKERFAULT_TRIALS", "those that the test names, else all", "names of trials, or patterns with *, separated by commas", "the trials that a sweep runs, or the schedules that Explore replays", trials},
+	{"BROKERFAULT_TRIALS", "those that the test names, else all", "names of trials, or patterns with *, separated by commas",
+		"the trials that a sweep runs, or the schedules that Explore replays",
+		text(func(s *Settings) *string { return &s.Trials })},
 	{"BROKERFAULT_SWEEP_BUDGET", "0", "a duration of up to 24h, such as 10m", "how long a sweep keeps starting random sequences of faults, after the single faults", budget(func(s *Settings) *time.Duration { return &s.SweepBudget })},
 	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences", seed(func(s *Settings) *uint64 { return &s.SweepSeed })},
 	{"BROKERFAULT_EXPLORE_BUDGET", "10s, unless the test names schedules", "a duration of up to 24h, such as 10m", "how long Explore keeps starting episodes", budget(func(s *Settings) *time.Duration { return &s.ExploreBudget })},
 	{"BROKERFAULT_EXPLORE_SEED", "0", "a non-negative integer", "the seed of those episodes", seed(func(s *Settings) *uint64 { return &s.ExploreSeed })},
-	{"BROKERFAULT_EXPLORE_AVOID", "none", "schedules, separated by commas", "schedules that have crashed the process; Explore skips the episodes that have all that those of their kind have in common", avoided},
+	{"BROKERFAULT_EXPLORE_AVOID", "none", "schedules, separated by commas",
+		"schedules that have crashed the process; " +
+			"Explore skips the episodes that have all that those of their kind have in common",
+		text(func(s *Settings) *string { return &s.ExploreAvoid })},
 }
 
 // FromEnvironment reads the process's environment.
@@ -130,7 +132,7 @@ func Parse(environment []string) (Settings, error) {
 			continue
 		}
 		if err := Table[i].set(&s, value); err != nil {
-			wrong = append(wrong, fmt.Errorf("%s=%q: it takes %s", name, value, Table[i].Takes))
+			wrong = append(wrong, Invalid(name, value))
 		}
 	}
 	if s.Cache == "" {
@@ -142,6 +144,12 @@ func Parse(environment []string) (Settings, error) {
 		}
 	}
 	return s, errors.Join(wrong...)
+}
+
+// Invalid returns the error for a value that a setting of the [Table] does not take.
+func Invalid(name, value string) error {
+	i := slices.IndexFunc(Table, func(t Setting) bool { return t.Name == name })
+	return fmt.Errorf("%s=%q: it takes %s", name, value, Table[i].Takes)
 }
 
 // InForce returns the entries of an environment that are settings and not empty.
@@ -209,32 +217,20 @@ func boolean(field func(*Settings) *bool) func(*Settings, string) error {
 	}
 }
 
+// text takes any value. The feature that has its grammar checks it.
+func text(field func(*Settings) *string) func(*Settings, string) error {
+	return func(s *Settings, value string) error {
+		*field(s) = value
+		return nil
+	}
+}
+
 func scale(s *Settings, value string) error {
 	f, err := strconv.ParseFloat(value, 64)
 	if err != nil || math.IsNaN(f) || f < 1 || f > 100 {
 		return errBad
 	}
 	s.Scale = f
-	return nil
-}
-
-func trials(s *Settings, value string) error {
-	for selector := range strings.SplitSeq(value, ",") {
-		if err := sweep.CheckSelector(selector); err != nil {
-			return err
-		}
-	}
-	s.Trials = value
-	return nil
-}
-
-func avoided(s *Settings, value string) error {
-	for text := range strings.SplitSeq(value, ",") {
-		if _, err := schedule.Parse(text); err != nil {
-			return err
-		}
-	}
-	s.ExploreAvoid = value
 	return nil
 }
 

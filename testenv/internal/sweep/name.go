@@ -3,6 +3,7 @@
 package sweep
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // Phase is what the client is doing when a fault is injected.
@@ -160,6 +162,24 @@ func CheckSelector(selector string) error {
 	}
 	_, err := Parse(selector)
 	return err
+}
+
+// CheckSettings returns an error if the settings name an invalid trial or schedule.
+func CheckSettings(s settings.Settings) error {
+	check := func(name, list string, parse func(string) error) error {
+		if list != "" && slices.ContainsFunc(strings.Split(list, ","), func(item string) bool { return parse(item) != nil }) {
+			return settings.Invalid(name, list)
+		}
+		return nil
+	}
+	parseSchedule := func(text string) error {
+		_, err := schedule.Parse(text)
+		return err
+	}
+	return errors.Join(
+		check("BROKERFAULT_TRIALS", s.Trials, CheckSelector),
+		check("BROKERFAULT_EXPLORE_AVOID", s.ExploreAvoid, parseSchedule),
+	)
 }
 
 // Matches reports whether one of the selectors selects the trial.

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 const (
@@ -64,5 +66,27 @@ func TestClaimAboutAReleaseIsNoKeyOfTheSweep(t *testing.T) {
 	require.False(t, IsKey("feature-protocol-3.1"))
 	for _, key := range []string{Claim, timeout, "*.produce", "producer_1ms.close"} {
 		require.True(t, IsKey(key), key)
+	}
+}
+
+func TestSettingsNameOnlyValidTrialsAndSchedules(t *testing.T) {
+	const episode = "producer_start.warm-up_0ms.produce.response-lost.x1_1ms.send.a.x3_hit0ms.flush.b"
+	for entry, isValid := range map[string]bool{
+		"BROKERFAULT_TRIALS=":                            true,
+		"BROKERFAULT_TRIALS=*.produce.*," + episode:      true,
+		"BROKERFAULT_TRIALS=nonsense":                    false,
+		"BROKERFAULT_TRIALS=*,":                          false,
+		"BROKERFAULT_EXPLORE_AVOID=" + episode:           true,
+		"BROKERFAULT_EXPLORE_AVOID=" + episode + ",none": false,
+		"BROKERFAULT_EXPLORE_AVOID=*":                    false,
+	} {
+		s, err := settings.Parse([]string{entry, "BROKERFAULT_CACHE=" + t.TempDir()})
+		require.NoError(t, err)
+		name, value, _ := strings.Cut(entry, "=")
+		if isValid {
+			require.NoError(t, CheckSettings(s))
+		} else {
+			require.ErrorContains(t, CheckSettings(s), fmt.Sprintf("%s=%q: it takes ", name, value))
+		}
 	}
 }

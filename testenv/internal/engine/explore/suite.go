@@ -99,7 +99,7 @@ func (s Suite) explorer(t testing.TB) *explorer {
 		}
 		e.patterns = append(e.patterns, pattern)
 	}
-	if err = errors.Join(settingsErr, err, generator{requests: e.Requests}.validateCauses()); err != nil {
+	if err = errors.Join(settingsErr, sweep.CheckSettings(e.settings), err, generator{requests: e.Requests}.validateCauses()); err != nil {
 		t.Fatal(err)
 	}
 	return e

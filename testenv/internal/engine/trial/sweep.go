@@ -2,6 +2,7 @@ package trial
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -39,7 +40,7 @@ type sweeper[D conformance.Driver] struct {
 func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string) {
 	t.Helper()
 	set, err := settings.FromEnvironment()
-	if err != nil {
+	if err = errors.Join(err, sweep.CheckSettings(set)); err != nil {
 		t.Fatal(err)
 	}
 	if set.List || set.Trials == "" && len(selectors) == 0 {

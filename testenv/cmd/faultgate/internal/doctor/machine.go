@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/process"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // limit is the timeout of calls to other programs. The engine has limits of its own.
@@ -47,6 +49,7 @@ func look(parent context.Context) *machine {
 	defer cancel()
 	m := &machine{}
 	m.settings, m.wrong = settings.FromEnvironment()
+	m.wrong = errors.Join(m.wrong, sweep.CheckSettings(m.settings))
 	var all sync.WaitGroup
 	all.Go(func() { m.engine, m.noEngine = container.Look(parent, m.settings.BaseImage) })
 	all.Go(func() { m.java, m.noJava = process.FindJava(ctx) })

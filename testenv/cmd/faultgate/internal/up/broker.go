@@ -22,6 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -82,7 +83,7 @@ func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, er
 		return nil, err
 	}
 	given, err := settings.FromEnvironment()
-	if err != nil {
+	if err = errors.Join(err, sweep.CheckSettings(given)); err != nil {
 		return nil, fmt.Errorf("read the settings: %w", err)
 	}
 	if err := supervisor.Supported(); err != nil {
