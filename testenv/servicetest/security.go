@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 )
 
 var inFiles = placeholders.InFiles

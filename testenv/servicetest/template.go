@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 )
 
 var placeholder, expand, placeholdersIn = placeholders.Pattern, placeholders.Expand, placeholders.In

@@ -14,7 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 )
 
 // Attach returns a checked spec with the broker that runs at these addresses in place of a new one. Files and credentials

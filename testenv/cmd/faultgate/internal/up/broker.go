@@ -15,10 +15,10 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/registry"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"

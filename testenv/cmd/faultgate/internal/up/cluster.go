@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )

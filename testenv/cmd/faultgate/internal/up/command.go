@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 )
 
 // exitGrace is how long a command may take to exit after SIGTERM.

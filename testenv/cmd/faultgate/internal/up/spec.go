@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
