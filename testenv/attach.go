@@ -48,7 +48,7 @@ func (e *Env) AttachKafka(a Attached) *Kafka {
 	e.t.Helper()
 	k, err := e.holder.AttachKafka(a)
 	e.endIf(err)
-	e.watchCommits(k)
+	watchCommits(e, k)
 	return k
 }
 

@@ -1,9 +1,7 @@
 package testenv
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -87,38 +85,8 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 		k.holder.endUnproven(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
 	}
 	target := targets[0]
-	return Fault{
-		Name: address + " leads to " + to.nodes.Name() + " at " + target.Link.Address(),
-		Apply: func(context.Context) error {
-			if from.Redirected() {
-				return fmt.Errorf("%s is already redirected: heal that fault first", address)
-			}
-			return from.Redirect(target.Link)
-		},
-		Bites: func(ctx context.Context) error {
-			want, err := target.Link.Target()
-			if err != nil {
-				return err
-			}
-			conn, err := lease.LinkPort{Name: address, Link: from}.Connect(ctx)
-			if err != nil {
-				return err
-			}
-			defer conn.Close()
-			if got := from.Upstream(conn.LocalAddr().String()); !isAddressOf(ctx, want, got) {
-				return fmt.Errorf("%s leads to %q, not to %s", address, got, want)
-			}
-			return target.Handshake(conn)
-		},
-		Heal: func(context.Context) error { return from.Redirect(nil) },
-	}
-}
-
-// isAddressOf reports whether a host:port, which may have a name if the broker is attached, resolves to an IP address and port.
-func isAddressOf(ctx context.Context, target, address string) bool {
-	host, port, _ := net.SplitHostPort(target)
-	ips, _ := net.DefaultResolver.LookupHost(ctx, host)
-	return slices.ContainsFunc(ips, func(ip string) bool { return net.JoinHostPort(ip, port) == address })
+	name := address + " leads to " + to.nodes.Name() + " at " + target.Link.Address()
+	return Fault{Name: name}.with(lease.Redirect(address, from, target))
 }
 
 // linkAtAddress returns nil for an address that does not belong to the cluster.

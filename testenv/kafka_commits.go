@@ -36,7 +36,7 @@ type groupCommits struct {
 	logs map[string]*commits.Log
 }
 
-func (e *Env) watchCommits(k *Kafka) {
+func watchCommits(e *Env, k *Kafka) {
 	if !e.judge.JudgesClient() || k.Before(0, 10, 2) { // Older brokers cannot list the offsets of a group.
 		return
 	}

@@ -29,7 +29,7 @@ func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.t.Helper()
 	k, err := e.holder.StartKafka(spec)
 	e.endIf(err)
-	e.watchCommits(k)
+	watchCommits(e, k)
 	return k
 }
 

@@ -496,3 +496,38 @@ func (at LinkPort) refuses(ctx context.Context, limit time.Duration) error {
 	defer cancel()
 	return wasRefused(at.Name, HandshakeAt(ctx, at.Link.Address(), at.Handshake))
 }
+
+// Redirect has the link at an address lead to the node behind another link.
+func Redirect(address string, from *link.Link, target LinkPort) fault.Steps {
+	return fault.Steps{
+		Apply: func(context.Context) error {
+			if from.Redirected() {
+				return fmt.Errorf("%s is already redirected: heal that fault first", address)
+			}
+			return from.Redirect(target.Link)
+		},
+		Proof: func(ctx context.Context) error {
+			want, err := target.Link.Target()
+			if err != nil {
+				return err
+			}
+			conn, err := LinkPort{Name: address, Link: from}.Connect(ctx)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			if got := from.Upstream(conn.LocalAddr().String()); !isAddressOf(ctx, want, got) {
+				return fmt.Errorf("%s leads to %q, not to %s", address, got, want)
+			}
+			return target.Handshake(conn)
+		},
+		Heal: func(context.Context) error { return from.Redirect(nil) },
+	}
+}
+
+// isAddressOf reports whether a host:port, which may have a name if the broker is attached, resolves to an IP address and port.
+func isAddressOf(ctx context.Context, target, address string) bool {
+	host, port, _ := net.SplitHostPort(target)
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host)
+	return slices.ContainsFunc(ips, func(ip string) bool { return net.JoinHostPort(ip, port) == address })
+}
