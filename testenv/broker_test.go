@@ -167,9 +167,9 @@ func officialImage(t *testing.T, broker, version string) string {
 	require.NoError(t, err)
 	rt, err := lease.RuntimeOf(t.Context(), s)
 	require.NoError(t, err)
-	bill, err := catalogue.Jars(broker, version)
+	distribution, err := catalogue.Jars(broker, version)
 	require.NoError(t, err)
-	jars, err := rt.Prepare(t.Context(), bill, t.Logf)
+	jars, err := rt.Prepare(t.Context(), distribution, t.Logf)
 	require.NoError(t, err)
 	step := official[broker]
 	if broker == "kafka" && version == "4.4.0" {

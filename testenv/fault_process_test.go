@@ -134,16 +134,16 @@ func (n *changeable) Stop(context.Context) error { n.did = append(n.did, "stoppe
 
 func (n *changeable) Start(context.Context) error {
 	n.did = append(n.did, "started")
-	return n.say("Kafka version: " + n.says(n.is.Bill.Version) + " (x)\n")
+	return n.say("Kafka version: " + n.says(n.is.Distribution.Version) + " (x)\n")
 }
 
-func (n *changeable) Fetch(_ context.Context, bill dist.Bill, _ func(string, ...any)) error {
-	n.did = append(n.did, "fetched "+bill.Version)
+func (n *changeable) Fetch(_ context.Context, distribution dist.Distribution, _ func(string, ...any)) error {
+	n.did = append(n.did, "fetched "+distribution.Version)
 	return nil
 }
 
 func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, ...any)) error {
-	n.did = append(n.did, "became "+next.Bill.Version)
+	n.did = append(n.did, "became "+next.Distribution.Version)
 	n.is = next
 	return nil
 }

@@ -88,7 +88,7 @@ func (k *Kafka) openReference() {
 }
 
 func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
-	bill, err := kafka.Jars(spec.Version)
+	distribution, err := kafka.Jars(spec.Version)
 	topology := k.control.Topology
 	topology.Config = spec.Config
 	if err == nil {
@@ -100,10 +100,10 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 	if err != nil {
 		return lease.Plan{}, err
 	}
-	bill.Image = kafka.Layout.In(spec.Image)
+	distribution.Image = kafka.Layout.In(spec.Image)
 	// Only the harness's own plaintext listener can be rewritten.
 	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
-	nodes, err := lease.LimitData(kafka.Nodes(bill, topology, k.control.Security), spec.DataLimit, spec.Config,
+	nodes, err := lease.LimitData(kafka.Nodes(distribution, topology, k.control.Security), spec.DataLimit, spec.Config,
 		"log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
 		return lease.Plan{}, err

@@ -44,7 +44,7 @@ func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
 	}
 	p.version = spec.Version
 	if spec.Proxy {
-		h.leases.Attr("proxy_version", cmp.Or(plan.Node(pulsar.Proxy).Bill.Version, spec.Version))
+		h.leases.Attr("proxy_version", cmp.Or(plan.Node(pulsar.Proxy).Distribution.Version, spec.Version))
 	}
 	if err := h.leases.Start(h.scheduler, plan); err != nil {
 		return nil, err
@@ -61,11 +61,11 @@ func newPulsar(h *holder) *Pulsar {
 }
 
 func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
-	bill, err := pulsar.Jars(spec.Version)
+	distribution, err := pulsar.Jars(spec.Version)
 	if err != nil {
 		return lease.Plan{}, err
 	}
-	bill.Image = pulsar.Layout.In(spec.Image)
+	distribution.Image = pulsar.Layout.In(spec.Image)
 	if p.security == nil {
 		p.security = pulsar.NewSecurity(spec.Security.TLS, spec.Security.Tokens)
 	}
@@ -73,16 +73,16 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 		return lease.Plan{}, err
 	}
 	p.topology.Proxy = spec.Proxy
-	nodes := p.topology.Nodes(bill, p.security, spec.Config)
+	nodes := p.topology.Nodes(distribution, p.security, spec.Config)
 	switch {
 	case spec.Proxy && spec.Security.TLS:
 		return lease.Plan{}, errors.New("a Pulsar proxy cannot be combined with TLS: unset PulsarSpec.Proxy or Security.TLS")
 	case spec.Proxy:
-		proxyBill, err := pulsar.ProxyJars(bill, spec.ProxyVersion)
+		proxyDistribution, err := pulsar.ProxyJars(distribution, spec.ProxyVersion)
 		if err != nil {
 			return lease.Plan{}, err
 		}
-		nodes = p.topology.ProxiedNodes(bill, proxyBill, p.security, spec.Config, spec.ProxyConfig)
+		nodes = p.topology.ProxiedNodes(distribution, proxyDistribution, p.security, spec.Config, spec.ProxyConfig)
 	case len(spec.ProxyConfig) > 0, spec.ProxyVersion != "":
 		return lease.Plan{}, errors.New("ProxyConfig and ProxyVersion have no effect without a proxy: set PulsarSpec.Proxy")
 	}

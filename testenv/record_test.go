@@ -135,7 +135,7 @@ func TestFailureLeavesABundle(t *testing.T) {
 	require.Contains(t, d.text(), "evidence: "+dir)
 }
 
-func TestBundleOfABrokerThatCannotTellIsMadeAllTheSame(t *testing.T) {
+func TestArtifactsAreSavedEvenIfABrokerDoesNotRespond(t *testing.T) {
 	release := make(chan struct{})
 	defer close(release)
 	n := &fakeNode{

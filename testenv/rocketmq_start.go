@@ -96,7 +96,7 @@ func (s *RocketMQSpec) pick(h *holder) error {
 
 // plan is that of a spec with both versions.
 func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
-	bill, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
+	distribution, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MostBrokers) {
 		err = fmt.Errorf("invalid number of brokers %d: want 1 to %d", spec.Brokers, rocketmq.MostBrokers)
 	}
@@ -111,9 +111,9 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers)); err != nil {
 		return lease.Plan{}, err
 	}
-	bill.Image = rocketmq.Layout.In(spec.Image)
+	distribution.Image = rocketmq.Layout.In(spec.Image)
 	topology := rocketmq.Topology{
-		Bill: bill, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated,
+		Distribution: distribution, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated,
 		Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users,
 	}
 	nodes, err := lease.LimitData(topology.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")

@@ -21,8 +21,8 @@ import (
 // repository is a runtime that has every version but 4.9.9, and starts nothing.
 type repository struct{ runtime.Runtime }
 
-func (repository) Prepare(_ context.Context, bill dist.Bill, _ func(string, ...any)) (runtime.Prepared, error) {
-	if bill.Version == "4.9.9" {
+func (repository) Prepare(_ context.Context, distribution dist.Distribution, _ func(string, ...any)) (runtime.Prepared, error) {
+	if distribution.Version == "4.9.9" {
 		return runtime.Prepared{}, dist.ErrNotThere
 	}
 	return runtime.Prepared{}, nil

@@ -37,11 +37,12 @@ func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (ve
 		return nil, exitEnvironment(c, err)
 	}
 	for _, b := range brokers {
-		bill, err := distributions.Jars(b.Name, b.Version)
+		distribution, err := distributions.Jars(b.Name, b.Version)
 		if err != nil {
 			return nil, err
 		}
-		made, err := rt.Prepare(c.Context(), bill, func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) })
+		made, err := rt.Prepare(c.Context(), distribution,
+			func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) })
 		switch {
 		case errors.Is(err, dist.ErrNotThere):
 			return nil, fmt.Errorf("%s %s is not available: %w", b.Name, b.Version, err)
@@ -50,7 +51,7 @@ func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (ve
 		case err != nil:
 			return nil, exitEnvironment(c, err)
 		}
-		versions = append(versions, cmp.Or(bill.Version, made.Version))
+		versions = append(versions, cmp.Or(distribution.Version, made.Version))
 	}
 	return versions, nil
 }
@@ -99,13 +100,13 @@ func fetchMeanwhile(ctx context.Context, s *suite.Suite, set suite.Set) (stop fu
 	var fetching sync.WaitGroup
 	in, _ := settings.Parse(slices.Concat(os.Environ(), s.Env, set.Settings())) // The command has validated them.
 	for _, b := range in.Brokers() {
-		bill, err := distributions.Jars(b.Broker, b.Version)
+		distribution, err := distributions.Jars(b.Broker, b.Version)
 		if err != nil || !strings.HasPrefix(s.Named, b.Broker) {
 			continue
 		}
 		fetching.Go(func() {
 			if rt, err := newRuntime(ctx, auto.Choice{Runtime: in.Runtime, Cache: in.Cache, BaseImage: in.BaseImage}); err == nil {
-				_, _ = rt.Prepare(ctx, bill, func(format string, args ...any) { progress.Detail(s.Stderr, format, args...) })
+				_, _ = rt.Prepare(ctx, distribution, func(format string, args ...any) { progress.Detail(s.Stderr, format, args...) })
 			}
 		})
 	}

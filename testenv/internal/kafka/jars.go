@@ -25,35 +25,35 @@ var armSnappy = dist.Coordinate{Group: "org.xerial.snappy", Artifact: "snappy-ja
 
 // Jars returns the distribution of a version, with ZooKeeper for the versions that need it. The
 // oldest version is 0.8.2: brokers before it cannot be asked whether they are ready.
-func Jars(version string) (dist.Bill, error) { return jarsFor(version, runtime.GOARCH) }
+func Jars(version string) (dist.Distribution, error) { return jarsFor(version, runtime.GOARCH) }
 
-func jarsFor(version, arch string) (dist.Bill, error) {
+func jarsFor(version, arch string) (dist.Distribution, error) {
 	if err := dist.CheckVersion("kafka", version); err != nil {
-		return dist.Bill{}, err
+		return dist.Distribution{}, err
 	}
 	before := func(release ...int) bool { return dist.Before(version, release...) }
 	if before(0, 8, 2) {
-		return dist.Bill{}, fmt.Errorf("invalid version of kafka: %q is older than 0.8.2, the first that can be tested", version)
+		return dist.Distribution{}, fmt.Errorf("invalid version of kafka: %q is older than 0.8.2, the first that can be tested", version)
 	}
-	bill := dist.Bill{
+	distribution := dist.Distribution{
 		Broker:    "kafka",
 		Version:   version,
 		Artifacts: []dist.Coordinate{{Group: "org.apache.kafka", Artifact: "kafka_" + scalaOf(version), Version: version}},
 	}
 	if !before(0, 10, 1) && before(1, 0) {
-		bill.Artifacts = append(bill.Artifacts, xmlBinding)
+		distribution.Artifacts = append(distribution.Artifacts, xmlBinding)
 	}
 	if !before(2, 0) && before(2, 4) {
-		bill.Pins = append(bill.Pins, olderZooKeeper)
+		distribution.Pins = append(distribution.Pins, olderZooKeeper)
 	}
 	if arch == "arm64" && before(3, 1) {
-		bill.Pins = append(bill.Pins, armSnappy)
+		distribution.Pins = append(distribution.Pins, armSnappy)
 	}
 	// Up to 1.0 Kafka depends on slf4j-log4j12, and two bindings would conflict.
 	if !before(1, 1) {
-		bill.Artifacts = append(bill.Artifacts, simpleLogger)
+		distribution.Artifacts = append(distribution.Artifacts, simpleLogger)
 	}
-	return bill, nil
+	return distribution, nil
 }
 
 // Layout is that of the official image. Releases before 1.0 also have jars with sources and

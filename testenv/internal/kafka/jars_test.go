@@ -31,18 +31,19 @@ func TestKafkaTakesTheScalaAndTheLoggerOfItsRelease(t *testing.T) {
 		"10.0.0":    {"kafka_2.13", []dist.Coordinate{simpleLogger}, nil},
 	} {
 		t.Run(version, func(t *testing.T) {
-			bill, err := jarsFor(version, "amd64")
+			distribution, err := jarsFor(version, "amd64")
 			require.NoError(t, err)
-			require.Equal(t, append([]dist.Coordinate{{Group: "org.apache.kafka", Artifact: want.artifact, Version: version}}, want.more...), bill.Artifacts)
-			require.Equal(t, want.pins, bill.Pins)
+			require.Equal(t, append([]dist.Coordinate{{Group: "org.apache.kafka", Artifact: want.artifact, Version: version}},
+				want.more...), distribution.Artifacts)
+			require.Equal(t, want.pins, distribution.Pins)
 		})
 	}
 }
 
 func TestOldKafkaGetsANewerSnappyOnARM(t *testing.T) {
 	for version, pins := range map[string][]dist.Coordinate{"0.8.2.1": {armSnappy}, "2.7.2": {armSnappy}, "3.9.2": nil} {
-		bill, err := jarsFor(version, "arm64")
+		distribution, err := jarsFor(version, "arm64")
 		require.NoError(t, err)
-		require.Equal(t, pins, bill.Pins, version)
+		require.Equal(t, pins, distribution.Pins, version)
 	}
 }

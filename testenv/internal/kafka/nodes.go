@@ -43,20 +43,20 @@ func BrokerID(node string) (id int, ok bool) {
 type cluster struct {
 	Topology
 
-	bill     dist.Bill
-	security *Security
+	distribution dist.Distribution
+	security     *Security
 }
 
 // Nodes returns the nodes of a cluster. Versions before 3.3, where KRaft became production-ready
 // (KIP-833), have a ZooKeeper.
-func Nodes(bill dist.Bill, t Topology, security *Security) []broker.Node {
-	c := cluster{t, bill, security}
+func Nodes(distribution dist.Distribution, t Topology, security *Security) []broker.Node {
+	c := cluster{t, distribution, security}
 	var nodes []broker.Node
 	if c.zooKeeper() {
-		nodes = append(nodes, zooKeeper(bill))
+		nodes = append(nodes, zooKeeper(distribution))
 	} else if t.DedicatedController {
 		nodes = append(nodes, broker.Node{
-			Name: controllerNode, Bill: bill, StopsLast: true,
+			Name: controllerNode, Distribution: distribution, StopsLast: true,
 			Ports:  []broker.Port{{Name: controllerPort, Inside: 9093}},
 			Launch: func(at broker.Site) broker.Launch { return c.launch(at, controllerID) },
 		})
@@ -74,24 +74,24 @@ func HasOneAddress(version string) bool { return dist.Before(version, 0, 10, 2) 
 // HasZooKeeper reports whether this version runs with a ZooKeeper.
 func HasZooKeeper(version string) bool { return dist.Before(version, 3, 3) }
 
-func (c cluster) oneAddress() bool { return HasOneAddress(c.bill.Version) }
-func (c cluster) zooKeeper() bool  { return HasZooKeeper(c.bill.Version) }
+func (c cluster) oneAddress() bool { return HasOneAddress(c.distribution.Version) }
+func (c cluster) zooKeeper() bool  { return HasZooKeeper(c.distribution.Version) }
 
 func (c cluster) node(id int) broker.Node {
 	ports := []broker.Port{{Name: ClientPort, Inside: 9092, Client: true, AsAdvertised: c.oneAddress()}}
 	if !c.oneAddress() {
 		ports = append(ports, broker.Port{Name: InternalPort, Inside: 9094})
 	}
-	if c.Combined(c.bill.Version) {
+	if c.Combined(c.distribution.Version) {
 		ports = append(ports, broker.Port{Name: controllerPort, Inside: 9093})
 	}
 	return broker.Node{
-		Name:   NodeName(id),
-		Bill:   c.bill,
-		Ports:  ports,
-		Launch: func(at broker.Site) broker.Launch { return c.launch(at, id) },
-		Data:   dataDir,
-		Spare:  id > c.Brokers,
+		Name:         NodeName(id),
+		Distribution: c.distribution,
+		Ports:        ports,
+		Launch:       func(at broker.Site) broker.Launch { return c.launch(at, id) },
+		Data:         dataDir,
+		Spare:        id > c.Brokers,
 	}
 }
 

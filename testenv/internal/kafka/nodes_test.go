@@ -9,9 +9,10 @@ import (
 )
 
 func TestSettingsOfOneBrokerAreOnTopOfThoseOfAll(t *testing.T) {
-	bill, err := Jars("3.9.2")
+	distribution, err := Jars("3.9.2")
 	require.NoError(t, err)
-	nodes := Nodes(bill, Topology{Brokers: 3, Config: map[string]string{"broker.rack": "a", "num.partitions": "7"}, BrokerConfig: map[int]map[string]string{3: {"broker.rack": "b"}}}, &Security{})
+	nodes := Nodes(distribution, Topology{Brokers: 3, Config: map[string]string{"broker.rack": "a", "num.partitions": "7"},
+		BrokerConfig: map[int]map[string]string{3: {"broker.rack": "b"}}}, &Security{})
 	require.Len(t, nodes, 3)
 	for i, rack := range []string{"a", "a", "b"} {
 		file := nodes[i].Launch(broker.Site{

@@ -26,10 +26,10 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 			"log4j.properties":  log4j1,
 		},
 	}
-	if c.bill.Image.Ref != "" {
+	if c.distribution.Image.Ref != "" {
 		l.Files[log4j2File] = broker.Log4j2
 	}
-	maps.Copy(l.Files, c.security.files(c.bill.Version))
+	maps.Copy(l.Files, c.security.files(c.distribution.Version))
 	if !c.zooKeeper() {
 		l.Setup = []broker.Program{{Class: "kafka.tools.StorageTool", Args: []string{"format", "-t", c.clusterID(), "-c", file}}}
 		l.Makes, l.MadeFrom = dataDir, c.formatInputs(id)
@@ -86,7 +86,7 @@ func (c cluster) defaults(at broker.Site, id int) map[string]string {
 		"delete.topic.enable": "true",
 	}
 	if c.Authorizer {
-		maps.Copy(set, authorizerSettings(c.bill.Version))
+		maps.Copy(set, authorizerSettings(c.distribution.Version))
 	}
 	if id == controllerID {
 		set["listeners"], set[protocolMap] = controllerListener(at), "CONTROLLER:PLAINTEXT"
@@ -172,9 +172,9 @@ func (c cluster) listen(set map[string]string, at broker.Site) {
 	set["listeners"] = "CLIENT://" + on(ClientPort) + ",INTERNAL://" + on(InternalPort)
 	set["advertised.listeners"] = "CLIENT://" + link + ",INTERNAL://" + at.Peer(at.Node, InternalPort)
 	set[protocolMap] = "CLIENT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"
-	maps.Copy(set, c.security.settings(c.bill.Version, at.Home))
+	maps.Copy(set, c.security.settings(c.distribution.Version, at.Home))
 	set["inter.broker.listener.name"] = "INTERNAL"
-	if c.Combined(c.bill.Version) {
+	if c.Combined(c.distribution.Version) {
 		set["listeners"] += "," + controllerListener(at)
 	}
 }
@@ -212,7 +212,7 @@ const log4j2File = "log4j2.xml"
 // starts all of it only to offer its log levels to administrators, unless it gets a simple context
 // factory.
 func (c cluster) log4j2() string {
-	if c.bill.Image.Ref != "" {
+	if c.distribution.Image.Ref != "" {
 		return "-Dlog4j2.configurationFile=" + log4j2File
 	}
 	return "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory"

@@ -14,13 +14,13 @@ import (
 )
 
 // zooKeeper returns the node of the ZooKeeper whose jars are part of Kafka's distribution.
-func zooKeeper(bill dist.Bill) broker.Node {
+func zooKeeper(distribution dist.Distribution) broker.Node {
 	return broker.Node{
 		Name: ZooKeeper,
 		// A broker needs ZooKeeper to hand over its partitions before it exits.
-		StopsLast: true,
-		Bill:      bill,
-		Ports:     []broker.Port{{Name: ZooKeeper, Inside: 2181}},
+		StopsLast:    true,
+		Distribution: distribution,
+		Ports:        []broker.Port{{Name: ZooKeeper, Inside: 2181}},
 		Launch: func(at broker.Site) broker.Launch {
 			file := path.Join(at.Home, "zookeeper.properties")
 			return broker.Launch{

@@ -166,7 +166,7 @@ func (s *Selection) fetch(ctx context.Context, next map[string]broker.Node) erro
 	ctx, cancel := context.WithTimeout(ctx, PlaceLimit)
 	defer cancel()
 	for _, n := range s.nodes {
-		if err := n.Fetch(ctx, next[n.Name()].Bill, s.set.prepares); err != nil {
+		if err := n.Fetch(ctx, next[n.Name()].Distribution, s.set.prepares); err != nil {
 			return err
 		}
 	}

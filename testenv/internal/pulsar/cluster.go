@@ -18,20 +18,21 @@ const ZooKeeper = "zookeeper"
 const sessionMillis = "10000"
 
 // Nodes returns the nodes in the order in which they start.
-func (t Topology) Nodes(bill dist.Bill, security *Security, config map[string]string) []broker.Node {
+func (t Topology) Nodes(distribution dist.Distribution, security *Security, config map[string]string) []broker.Node {
 	if t.Standalone() {
-		return t.standalone(bill, security, config)
+		return t.standalone(distribution, security, config)
 	}
-	nodes := []broker.Node{{Name: ZooKeeper, Bill: bill, StopsLast: true, Ports: []broker.Port{{Name: ZooKeeper, Inside: 2181}}, Launch: launchZooKeeper}}
+	nodes := []broker.Node{{Name: ZooKeeper, Distribution: distribution, StopsLast: true,
+		Ports: []broker.Port{{Name: ZooKeeper, Inside: 2181}}, Launch: launchZooKeeper}}
 	for id := 1; id <= t.Bookies; id++ {
 		nodes = append(nodes, broker.Node{
-			Name: BookieName(id), Bill: bill, Data: dataDir, Ports: []broker.Port{{Name: StoragePort, Inside: 3181}},
+			Name: BookieName(id), Distribution: distribution, Data: dataDir, Ports: []broker.Port{{Name: StoragePort, Inside: 3181}},
 			Launch: func(at broker.Site) broker.Launch { return launchBookie(at, config) },
 		})
 	}
 	for id := 1; id <= t.Brokers; id++ {
 		nodes = append(nodes, broker.Node{
-			Name: t.BrokerName(id), Bill: bill, Ports: brokerPorts(security),
+			Name: t.BrokerName(id), Distribution: distribution, Ports: brokerPorts(security),
 			Launch: func(at broker.Site) broker.Launch { return t.launchBroker(at, security, config) },
 		})
 	}

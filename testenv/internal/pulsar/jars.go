@@ -9,15 +9,15 @@ import (
 const group = "org.apache.pulsar"
 
 // Jars returns the distribution of a version, with everything that standalone needs.
-func Jars(version string) (dist.Bill, error) {
+func Jars(version string) (dist.Distribution, error) {
 	if err := dist.CheckVersion("pulsar", version); err != nil {
-		return dist.Bill{}, err
+		return dist.Distribution{}, err
 	}
 	java := 0
 	if !dist.Before(version, 5) {
 		java = 21
 	}
-	return dist.Bill{
+	return dist.Distribution{
 		Broker:  "pulsar",
 		Version: version,
 		Java:    java,

@@ -26,13 +26,13 @@ const (
 // binary lookups with "connect through the service URL", so a client whose service URL is the
 // link stays on the link, whatever the broker advertises. The broker advertises the link all the
 // same, for HTTP lookups.
-func (t Topology) standalone(bill dist.Bill, security *Security, config map[string]string) []broker.Node {
+func (t Topology) standalone(distribution dist.Distribution, security *Security, config map[string]string) []broker.Node {
 	return []broker.Node{{
-		Name:   NodeName,
-		Bill:   bill,
-		Ports:  append(brokerPorts(security), broker.Port{Name: bookiePort, Inside: 3181}),
-		Launch: func(at broker.Site) broker.Launch { return t.launch(at, security, config) },
-		Data:   dataDir,
+		Name:         NodeName,
+		Distribution: distribution,
+		Ports:        append(brokerPorts(security), broker.Port{Name: bookiePort, Inside: 3181}),
+		Launch:       func(at broker.Site) broker.Launch { return t.launch(at, security, config) },
+		Data:         dataDir,
 	}}
 }
 

@@ -18,19 +18,20 @@ var proxyOf = map[string]string{"3.0.2": "3.0.0"}
 
 // ProxyJars returns the distribution of the proxy, which tests without one need not download. An empty version is the
 // one that goes with the brokers.
-func ProxyJars(brokers dist.Bill, version string) (dist.Bill, error) {
+func ProxyJars(brokers dist.Distribution, version string) (dist.Distribution, error) {
 	if version == "" && brokers.Image.Ref != "" {
 		return brokers, nil
 	}
-	bill, err := Jars(cmp.Or(version, proxyOf[brokers.Version], brokers.Version))
-	bill.Artifacts = []dist.Coordinate{{Group: group, Artifact: "pulsar-proxy", Version: bill.Version}}
-	return bill, err
+	distribution, err := Jars(cmp.Or(version, proxyOf[brokers.Version], brokers.Version))
+	distribution.Artifacts = []dist.Coordinate{{Group: group, Artifact: "pulsar-proxy", Version: distribution.Version}}
+	return distribution, err
 }
 
 // ProxiedNodes returns the nodes with a proxy in front. Clients cannot reach the brokers, which advertise the addresses
 // at which the proxy does.
-func (t Topology) ProxiedNodes(bill, proxyBill dist.Bill, security *Security, config, proxyConfig map[string]string) []broker.Node {
-	nodes := t.Nodes(bill, security, config)
+func (t Topology) ProxiedNodes(distribution, proxyDistribution dist.Distribution, security *Security, config,
+	proxyConfig map[string]string) []broker.Node {
+	nodes := t.Nodes(distribution, security, config)
 	for i, n := range nodes {
 		if !n.Ports[0].Client {
 			continue
@@ -41,7 +42,7 @@ func (t Topology) ProxiedNodes(bill, proxyBill dist.Bill, security *Security, co
 			return n.Launch(at)
 		}
 	}
-	return append(nodes, t.proxyNode(proxyBill, security, ClusterName(config), proxyConfig))
+	return append(nodes, t.proxyNode(proxyDistribution, security, ClusterName(config), proxyConfig))
 }
 
 // behindProxy returns the further settings of a broker that has a proxy in front, or nil.
@@ -55,9 +56,9 @@ func (t Topology) behindProxy(at broker.Site) map[string]string {
 	}
 }
 
-func (t Topology) proxyNode(bill dist.Bill, security *Security, cluster string, config map[string]string) broker.Node {
+func (t Topology) proxyNode(distribution dist.Distribution, security *Security, cluster string, config map[string]string) broker.Node {
 	return broker.Node{
-		Name: Proxy, Bill: bill,
+		Name: Proxy, Distribution: distribution,
 		Ports:  []broker.Port{{Name: BinaryPort, Inside: 6650, Client: true}, {Name: HTTPPort, Inside: 8080}},
 		Launch: func(at broker.Site) broker.Launch { return t.launchProxy(at, security, cluster, config) },
 	}

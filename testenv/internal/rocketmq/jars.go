@@ -11,47 +11,47 @@ import (
 // Jars returns the distribution of name server, broker, gRPC proxy and admin tools. If
 // brokerVersion differs from version, the broker's own modules have brokerVersion, as half-way
 // through a rolling upgrade; empty means version. The oldest version is 5.1.
-func Jars(version, brokerVersion string) (dist.Bill, error) {
+func Jars(version, brokerVersion string) (dist.Distribution, error) {
 	if brokerVersion == "" {
 		brokerVersion = version
 	}
 	for _, v := range []string{version, brokerVersion} {
 		if err := dist.CheckVersion("rocketmq", v); err != nil {
-			return dist.Bill{}, err
+			return dist.Distribution{}, err
 		}
 		if dist.Before(v, 5, 1) {
-			return dist.Bill{}, fmt.Errorf("invalid version of rocketmq: %q is older than 5.1: 4 has no gRPC proxy, and the broker of 5.0 opens ports other than the configured ones", v)
+			return dist.Distribution{}, fmt.Errorf("invalid version of rocketmq: %q is older than 5.1: 4 has no gRPC proxy, and the broker of 5.0 opens ports other than the configured ones", v)
 		}
 	}
 	// RocketMQ does not need Bouncy Castle. But Netty uses it, if it is there, to read a key,
 	// which makes the proxy's start 0.6 s slower: its jars are signed, so class archives cannot
 	// include them.
-	bill := dist.Bill{Broker: "rocketmq", Version: version, Without: []string{"org.bouncycastle"}}
+	distribution := dist.Distribution{Broker: "rocketmq", Version: version, Without: []string{"org.bouncycastle"}}
 	if !dist.Before(brokerVersion, 5, 2) && dist.Before(brokerVersion, 5, 5) {
 		// These releases depend on 1.0.2, which has no library for linux/arm64.
-		bill.Pins = append(bill.Pins, module("rocksdb", "1.0.6"))
+		distribution.Pins = append(distribution.Pins, module("rocksdb", "1.0.6"))
 	}
 	if version == brokerVersion {
 		for _, name := range []string{"broker", "namesrv", "proxy", "tools"} {
-			bill.Artifacts = append(bill.Artifacts, module(name, version))
+			distribution.Artifacts = append(distribution.Artifacts, module(name, version))
 		}
-		return bill, nil
+		return distribution, nil
 	}
-	bill.Version = version + mixed + brokerVersion
+	distribution.Version = version + mixed + brokerVersion
 	for _, name := range []string{"broker", "store", "remoting", "common", "controller", "tiered-store"} {
 		c := module(name, brokerVersion)
-		bill.Pins = append(bill.Pins, c)
-		bill.Artifacts = append(bill.Artifacts, c)
+		distribution.Pins = append(distribution.Pins, c)
+		distribution.Artifacts = append(distribution.Artifacts, c)
 	}
 	// The newer broker depends on its own release of every other module. A repository may not
 	// have that release yet, and it would not be the old half of the upgrade.
 	for _, name := range []string{"acl", "auth", "client", "filter", "namesrv", "proxy", "srvutil", "tools"} {
-		bill.Pins = append(bill.Pins, module(name, version))
+		distribution.Pins = append(distribution.Pins, module(name, version))
 	}
 	for _, name := range []string{"namesrv", "proxy", "tools"} {
-		bill.Artifacts = append(bill.Artifacts, module(name, version))
+		distribution.Artifacts = append(distribution.Artifacts, module(name, version))
 	}
-	return bill, nil
+	return distribution, nil
 }
 
 func module(name, version string) dist.Coordinate {

@@ -7,16 +7,16 @@ import (
 )
 
 func TestNewerBrokerIsPinnedAndTheRestStays(t *testing.T) {
-	bill, err := Jars("5.5.0", "5.5.1")
+	distribution, err := Jars("5.5.0", "5.5.1")
 	require.NoError(t, err)
-	require.Equal(t, "5.5.0-broker-5.5.1", bill.Version)
-	require.Equal(t, []string{"org.bouncycastle"}, bill.Without)
+	require.Equal(t, "5.5.0-broker-5.5.1", distribution.Version)
+	require.Equal(t, []string{"org.bouncycastle"}, distribution.Without)
 	managed, taken := map[string]string{}, map[string]string{}
-	for _, d := range bill.Pins {
+	for _, d := range distribution.Pins {
 		require.NotContains(t, managed, d.Artifact)
 		managed[d.Artifact] = d.Version
 	}
-	for _, d := range bill.Artifacts {
+	for _, d := range distribution.Artifacts {
 		taken[d.Artifact] = d.Version
 	}
 	for _, module := range []string{"broker", "store", "remoting", "common", "controller", "tiered-store"} {
@@ -38,8 +38,8 @@ func TestNewerBrokerIsPinnedAndTheRestStays(t *testing.T) {
 
 func TestReleasesWithoutRocksDBForARM64GetANewerOne(t *testing.T) {
 	for _, version := range []string{"5.2.0", "5.4.0"} {
-		bill, err := Jars(version, "")
+		distribution, err := Jars(version, "")
 		require.NoError(t, err)
-		require.Contains(t, bill.Pins, module("rocksdb", "1.0.6"))
+		require.Contains(t, distribution.Pins, module("rocksdb", "1.0.6"))
 	}
 }

@@ -62,7 +62,7 @@ func BrokerName(id int) string { return "broker-" + string(rune('a'+id-1)) }
 
 // Topology has the parameters of a cluster's nodes.
 type Topology struct {
-	Bill dist.Bill
+	Distribution dist.Distribution
 	// Brokers is how many there are, each the master of its own queues.
 	Brokers int
 	// Proxies is how many proxies there are; zero is one.
@@ -87,10 +87,10 @@ type Topology struct {
 // interface: RocketMQ has no setting for them.
 func (c Topology) Nodes() []broker.Node {
 	nodes := []broker.Node{{
-		Name:   NameServer,
-		Bill:   c.Bill,
-		Ports:  []broker.Port{{Name: NamesPort, Inside: 9876, Client: true}},
-		Launch: forRelease(c.Bill, launchNameServer),
+		Name:         NameServer,
+		Distribution: c.Distribution,
+		Ports:        []broker.Port{{Name: NamesPort, Inside: 9876, Client: true}},
+		Launch:       forRelease(c.Distribution, launchNameServer),
 	}}
 	for id := 1; id <= c.Brokers; id++ {
 		nodes = append(nodes, c.brokerNode(NodeName(id), id))
@@ -106,13 +106,13 @@ func (c Topology) Nodes() []broker.Node {
 
 func (c Topology) proxyNode(name string) broker.Node {
 	return broker.Node{
-		Name: name,
-		Bill: c.Bill,
+		Name:         name,
+		Distribution: c.Distribution,
 		Ports: []broker.Port{
 			{Name: GRPCPort, Inside: 8081, Client: true, Everywhere: true},
 			{Name: proxyRemotingPort, Inside: 8080, Everywhere: true},
 		},
-		Launch: forRelease(c.Bill, func(at broker.Site) broker.Launch { return launchProxy(at, c.Users, c.ProxyConfig) }),
+		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch { return launchProxy(at, c.Users, c.ProxyConfig) }),
 		// The proxy exits if the name server does not answer its first request, including the
 		// connection, within three seconds. No setting changes that (DefaultAdminService).
 		GivesUp: "create system broadcast topic",
@@ -121,14 +121,14 @@ func (c Topology) proxyNode(name string) broker.Node {
 
 func (c Topology) brokerNode(name string, id int) broker.Node {
 	return broker.Node{
-		Name: name,
-		Bill: c.Bill,
+		Name:         name,
+		Distribution: c.Distribution,
 		Ports: []broker.Port{
 			// The broker also opens the port two below it, for its fast remoting server.
 			{Name: RemotingPort, Inside: 10911, Client: true, Also: []int{-2}},
 			{Name: replicaPort, Inside: 10912, Everywhere: true},
 		},
-		Launch: forRelease(c.Bill, func(at broker.Site) broker.Launch { return c.launchBroker(at, id) }),
+		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch { return c.launchBroker(at, id) }),
 		Data:   storeDir,
 	}
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // forRelease adds the access control file, without which releases before 5.3 do not start.
-func forRelease(bill dist.Bill, launch func(broker.Site) broker.Launch) func(broker.Site) broker.Launch {
+func forRelease(distribution dist.Distribution, launch func(broker.Site) broker.Launch) func(broker.Site) broker.Launch {
 	return func(at broker.Site) broker.Launch {
 		l := launch(at)
-		if !dist.Before(bill.Version, 5, 3) {
+		if !dist.Before(distribution.Version, 5, 3) {
 			return l
 		}
 		l.Files = maps.Clone(l.Files)

@@ -173,15 +173,17 @@ func (p process) end(ctx context.Context, kills bool) error {
 	return err
 }
 
-func (p process) Where() string                                                 { return p.target() }
-func (process) LogFile() string                                                 { return "" }
-func (process) Launch() broker.Launch                                           { return broker.Launch{} }
-func (process) PID() int                                                        { return 0 }
-func (process) Keep(context.Context) error                                      { return nil }
-func (process) Close(context.Context) error                                     { return nil }
-func (process) DumpThreads(context.Context) error                               { return errNotOurs }
-func (process) Rewrite(context.Context) error                                   { return errNotOurs }
-func (process) Wipe(context.Context) error                                      { return errNotOurs }
-func (process) Disk() (runtime.Disk, error)                                     { return nil, errNotOurs }
-func (process) Fetch(context.Context, dist.Bill, func(string, ...any)) error    { return errNotOurs }
+func (p process) Where() string                   { return p.target() }
+func (process) LogFile() string                   { return "" }
+func (process) Launch() broker.Launch             { return broker.Launch{} }
+func (process) PID() int                          { return 0 }
+func (process) Keep(context.Context) error        { return nil }
+func (process) Close(context.Context) error       { return nil }
+func (process) DumpThreads(context.Context) error { return errNotOurs }
+func (process) Rewrite(context.Context) error     { return errNotOurs }
+func (process) Wipe(context.Context) error        { return errNotOurs }
+func (process) Disk() (runtime.Disk, error)       { return nil, errNotOurs }
+func (process) Fetch(context.Context, dist.Distribution, func(string, ...any)) error {
+	return errNotOurs
+}
 func (process) Become(context.Context, broker.Node, func(string, ...any)) error { return errNotOurs }

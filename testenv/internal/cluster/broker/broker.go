@@ -14,8 +14,8 @@ import (
 type Node struct {
 	// Name is unique within the broker and a valid host name: "pulsar", "kafka-1".
 	Name string
-	// Bill is the distribution with the jars of the class path.
-	Bill dist.Bill
+	// Distribution has the jars of the class path.
+	Distribution dist.Distribution
 	// Ports are all ports that the node listens on.
 	Ports []Port
 	// Launch returns what to start at a site.

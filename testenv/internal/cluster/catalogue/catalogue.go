@@ -13,7 +13,7 @@ import (
 
 // Jars returns the distribution of a broker, "kafka", "pulsar" or "rocketmq". The version is in
 // the notation of the broker's setting, which may also name an image.
-func Jars(broker, version string) (dist.Bill, error) {
+func Jars(broker, version string) (dist.Distribution, error) {
 	if settings.IsImage(version) {
 		return InImage(broker, version)
 	}
@@ -25,20 +25,20 @@ func Jars(broker, version string) (dist.Bill, error) {
 	case "rocketmq":
 		return rocketmq.Jars(rocketmq.Versions(version, ""))
 	}
-	return dist.Bill{}, unknown(broker)
+	return dist.Distribution{}, unknown(broker)
 }
 
 // InImage returns the distribution of a broker that an image has. Its version is not known yet.
-func InImage(broker, ref string) (dist.Bill, error) {
+func InImage(broker, ref string) (dist.Distribution, error) {
 	if err := dist.CheckImage(ref); err != nil {
-		return dist.Bill{}, err
+		return dist.Distribution{}, err
 	}
 	layouts := map[string]dist.Layout{"kafka": kafka.Layout, "pulsar": pulsar.Layout, "rocketmq": rocketmq.Layout}
 	layout, is := layouts[broker]
 	if !is {
-		return dist.Bill{}, unknown(broker)
+		return dist.Distribution{}, unknown(broker)
 	}
-	return dist.Bill{Broker: broker, Image: layout.In(ref)}, nil
+	return dist.Distribution{Broker: broker, Image: layout.In(ref)}, nil
 }
 
 func unknown(broker string) error { return fmt.Errorf("there is no broker %q", broker) }

@@ -17,11 +17,11 @@ func TestVersionThatIsNotPlainIsRefused(t *testing.T) {
 		"", "latest", "[3,4)", "../../etc", "3/../../x", "3.0.2\n", "3.0.2</version><x>", "3 0", "3&amp;", "3\x00", "-3", ".3", "3%2e",
 		"3" + strings.Repeat("0", 64), "３.0",
 	}
-	makers := map[string]func(string) (dist.Bill, error){
+	makers := map[string]func(string) (dist.Distribution, error){
 		"pulsar":          pulsar.Jars,
 		"kafka":           kafka.Jars,
-		"rocketmq":        func(v string) (dist.Bill, error) { return rocketmq.Jars(v, "5.5.0") },
-		"rocketmq broker": func(v string) (dist.Bill, error) { return rocketmq.Jars("5.5.0", v) },
+		"rocketmq":        func(v string) (dist.Distribution, error) { return rocketmq.Jars(v, "5.5.0") },
+		"rocketmq broker": func(v string) (dist.Distribution, error) { return rocketmq.Jars("5.5.0", v) },
 	}
 	for broker, maker := range makers {
 		for _, version := range bad {
@@ -44,15 +44,15 @@ func TestVersionThatIsNotPlainIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "read the version")
 }
 
-func TestKeysTellBillsApartAndFitAnImageTag(t *testing.T) {
-	seen := map[string]dist.Bill{}
-	add := func(bill dist.Bill, err error) {
+func TestKeysTellDistributionsApartAndFitAnImageTag(t *testing.T) {
+	seen := map[string]dist.Distribution{}
+	add := func(distribution dist.Distribution, err error) {
 		require.NoError(t, err)
-		key := bill.Key()
-		require.Regexp(t, `^`+bill.Broker+`-[a-z0-9_][a-z0-9_.-]*-[0-9a-f]{12}$`, key)
+		key := distribution.Key()
+		require.Regexp(t, `^`+distribution.Broker+`-[a-z0-9_][a-z0-9_.-]*-[0-9a-f]{12}$`, key)
 		require.LessOrEqual(t, len(key), 128)
 		require.NotContains(t, seen, key)
-		seen[key] = bill
+		seen[key] = distribution
 	}
 	add(pulsar.Jars("3.0.2"))
 	add(pulsar.Jars("3.0.2+a"))
@@ -62,11 +62,11 @@ func TestKeysTellBillsApartAndFitAnImageTag(t *testing.T) {
 	add(rocketmq.Jars("5.5.0", ""))
 	add(rocketmq.Jars("5.5.0", "5.5.1"))
 	add(rocketmq.Jars("5.5.1", "5.5.0"))
-	bill, err := pulsar.Jars("3.0.2")
+	distribution, err := pulsar.Jars("3.0.2")
 	require.NoError(t, err)
-	require.Regexp(t, `^pulsar-3\.0\.2-`, bill.Key())
-	bill.Pins = append(bill.Pins, dist.Coordinate{Group: "g", Artifact: "a", Version: "1"})
-	require.NotContains(t, seen, bill.Key())
+	require.Regexp(t, `^pulsar-3\.0\.2-`, distribution.Key())
+	distribution.Pins = append(distribution.Pins, dist.Coordinate{Group: "g", Artifact: "a", Version: "1"})
+	require.NotContains(t, seen, distribution.Key())
 }
 
 func TestBrokersAreNamedAsTheirSettingsNameThem(t *testing.T) {
@@ -100,16 +100,16 @@ func TestVersionOfAnImageIsInTheNameOfAJar(t *testing.T) {
 		},
 		"rocketmq": {"rocketmq-broker-5.3.3.jar": "5.3.3", "rocketmq-namesrv-5.3.3.jar": ""},
 	} {
-		bill, err := Jars(broker, "acme/"+broker+":7")
+		distribution, err := Jars(broker, "acme/"+broker+":7")
 		require.NoError(t, err)
-		require.Equal(t, dist.Bill{Broker: broker, Image: bill.Image}, bill)
-		require.Equal(t, "acme/"+broker+":7", bill.Image.Ref)
+		require.Equal(t, dist.Distribution{Broker: broker, Image: distribution.Image}, distribution)
+		require.Equal(t, "acme/"+broker+":7", distribution.Image.Ref)
 		for jar, want := range jars {
-			version, err := bill.Image.VersionAmong([]string{"a.jar", jar})
+			version, err := distribution.Image.VersionAmong([]string{"a.jar", jar})
 			require.Equal(t, want == "", err != nil, jar)
 			require.Equal(t, want, version, jar)
 		}
-		example, err := bill.Image.VersionAmong([]string{bill.Image.Jar})
+		example, err := distribution.Image.VersionAmong([]string{distribution.Image.Jar})
 		require.NoError(t, err)
 		require.NotEmpty(t, example)
 	}

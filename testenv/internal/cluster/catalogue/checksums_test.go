@@ -15,11 +15,11 @@ import (
 )
 
 func TestRealMavenRejectsAWrongChecksumAndToleratesAMissingOne(t *testing.T) {
-	bill, err := kafka.Jars("0.8.2.1")
+	distribution, err := kafka.Jars("0.8.2.1")
 	require.NoError(t, err)
 	genuine, repository := realCache(t, t.TempDir()), t.TempDir()
 	genuine.Run = with("-Dmaven.repo.local=" + repository)
-	_, err = genuine.Jars(t.Context(), bill)
+	_, err = genuine.Jars(t.Context(), distribution)
 	require.NoError(t, err)
 
 	for name, mirror := range map[string]struct{ lacksChecksum, hasWrongChecksum bool }{
@@ -45,7 +45,7 @@ func TestRealMavenRejectsAWrongChecksumAndToleratesAMissingOne(t *testing.T) {
 			cache := realCache(t, t.TempDir())
 			cache.Run = with("-s", settings)
 
-			jars, err := cache.Jars(t.Context(), bill)
+			jars, err := cache.Jars(t.Context(), distribution)
 			if !mirror.hasWrongChecksum {
 				require.NoError(t, err)
 				require.Contains(t, jars.Names, "kafka_2.10-0.8.2.1.jar")

@@ -53,15 +53,15 @@ func TestRealMavenResolvesEveryListedBroker(t *testing.T) {
 	require.NoError(t, err)
 	// This is the suite's own cache, so the download also helps later tests.
 	cache := realCache(t, filepath.Join(user, "brokerfault"))
-	made := func(bill dist.Bill, err error) dist.Bill {
+	made := func(distribution dist.Distribution, err error) dist.Distribution {
 		require.NoError(t, err)
-		return bill
+		return distribution
 	}
 	for _, test := range []struct {
-		bill     dist.Bill
-		always   bool
-		least    int
-		contains []string
+		distribution dist.Distribution
+		always       bool
+		least        int
+		contains     []string
 	}{
 		{made(kafka.Jars("0.8.2.1")), true, 12, []string{"kafka_2.10-0.8.2.1.jar", "zookeeper-3.4.6.jar", "slf4j-log4j12-1.6.1.jar"}},
 		{made(kafka.Jars("1.0.0")), false, 12, []string{"kafka_2.12-1.0.0.jar", "zookeeper-3.4.10.jar", "slf4j-log4j12-1.7.25.jar"}},
@@ -80,7 +80,7 @@ func TestRealMavenResolvesEveryListedBroker(t *testing.T) {
 			"rocketmq-controller-5.5.1.jar", "rocketmq-tiered-store-5.5.1.jar", "rocketmq-proxy-5.5.0.jar", "rocketmq-namesrv-5.5.0.jar",
 		}},
 	} {
-		t.Run(test.bill.Key(), func(t *testing.T) {
+		t.Run(test.distribution.Key(), func(t *testing.T) {
 			// By default test one version of each broker: all versions take minutes of downloads.
 			if !test.always && os.Getenv("BROKERFAULT_PROFILE") != "full" {
 				t.Skip("only with BROKERFAULT_PROFILE=full")
@@ -88,13 +88,13 @@ func TestRealMavenResolvesEveryListedBroker(t *testing.T) {
 			cache := *cache
 			cache.Progress = t.Logf
 			start := time.Now()
-			jars, err := cache.Jars(t.Context(), test.bill)
+			jars, err := cache.Jars(t.Context(), test.distribution)
 			require.NoError(t, err)
 			first := time.Since(start)
 			require.Subset(t, jars.Names, test.contains)
 			require.GreaterOrEqual(t, len(jars.Names), test.least)
 			start = time.Now()
-			again, err := cache.Jars(t.Context(), test.bill)
+			again, err := cache.Jars(t.Context(), test.distribution)
 			require.NoError(t, err)
 			require.Equal(t, jars, again)
 			archive, err := jars.BuildContext("base")
@@ -106,10 +106,10 @@ func TestRealMavenResolvesEveryListedBroker(t *testing.T) {
 
 func TestRealMavenSaysWhichVersionIsNotThere(t *testing.T) {
 	cache := realCache(t, t.TempDir())
-	for _, maker := range []func(string) (dist.Bill, error){kafka.Jars, pulsar.Jars} {
-		bill, err := maker("9.9.9")
+	for _, maker := range []func(string) (dist.Distribution, error){kafka.Jars, pulsar.Jars} {
+		distribution, err := maker("9.9.9")
 		require.NoError(t, err)
-		_, err = cache.Jars(t.Context(), bill)
+		_, err = cache.Jars(t.Context(), distribution)
 		require.Error(t, err)
 		t.Log(err)
 		require.Regexp(t, `org\.apache\.(kafka:kafka_2\.13:jar|pulsar:pulsar:pom):9\.9\.9`, err.Error())
@@ -124,9 +124,9 @@ func TestRealMavenSaysThatNobodyAnswers(t *testing.T) {
 	require.NoError(t, os.WriteFile(settings, []byte(`<settings><mirrors><mirror><id>nobody</id><mirrorOf>*</mirrorOf>`+
 		`<url>http://127.0.0.1:1/</url></mirror></mirrors></settings>`), 0o644))
 	cache.Run = with("-s", settings, "-Dmaven.repo.local="+t.TempDir())
-	bill, err := pulsar.Jars("3.0.2")
+	distribution, err := pulsar.Jars("3.0.2")
 	require.NoError(t, err)
-	_, err = cache.Jars(t.Context(), bill)
+	_, err = cache.Jars(t.Context(), distribution)
 	require.Error(t, err)
 	t.Log(err)
 	require.ErrorContains(t, err, "Connection refused")
@@ -137,9 +137,9 @@ func TestRealMavenSaysThatNobodyAnswers(t *testing.T) {
 func TestRealMavenHandsOverADamagedJarAndItIsNamed(t *testing.T) {
 	cache, local := realCache(t, t.TempDir()), t.TempDir()
 	cache.Run = with("-Dmaven.repo.local=" + local)
-	bill, err := kafka.Jars("0.8.2.1")
+	distribution, err := kafka.Jars("0.8.2.1")
 	require.NoError(t, err)
-	jars, err := cache.Jars(t.Context(), bill)
+	jars, err := cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
 
 	paths, err := filepath.Glob(filepath.Join(local, "org/apache/kafka/kafka_2.10/0.8.2.1/*.jar"))
@@ -147,13 +147,13 @@ func TestRealMavenHandsOverADamagedJarAndItIsNamed(t *testing.T) {
 	require.Len(t, paths, 1)
 	require.NoError(t, os.Truncate(paths[0], 1000))
 	require.NoError(t, os.RemoveAll(jars.Dir))
-	_, err = cache.Jars(t.Context(), bill)
+	_, err = cache.Jars(t.Context(), distribution)
 	require.ErrorContains(t, err, `damaged jar, "kafka_2.10-0.8.2.1.jar"`)
 	t.Log(err)
 
 	// Follow the advice in the error.
 	require.NoError(t, os.Remove(paths[0]))
-	_, err = cache.Jars(t.Context(), bill)
+	_, err = cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
 	require.False(t, strings.HasSuffix(jars.Dir, ".part"))
 }

@@ -90,7 +90,7 @@ const partSuffix = ".part"
 
 // Jars returns the jars of a distribution, from the cache if they are complete there, else from
 // Maven.
-func (c *Cache) Jars(ctx context.Context, b Bill) (Jars, error) {
+func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
 	if b.Image.Ref != "" {
 		return Jars{}, fmt.Errorf("run %s from the image %q: %w", b.Broker, b.Image.Ref, ErrImageNeedsContainers)
 	}
@@ -133,7 +133,7 @@ func (c *Cache) Jars(ctx context.Context, b Bill) (Jars, error) {
 
 // remake fills a temporary directory, and moves it to its place only when every jar in it has
 // been read. The caller holds the key's lock.
-func (c *Cache) remake(ctx context.Context, b Bill, final string) (manifest, error) {
+func (c *Cache) remake(ctx context.Context, b Distribution, final string) (manifest, error) {
 	if err := c.removeAbandoned(b.Key()); err != nil {
 		return manifest{}, c.writing(err)
 	}
@@ -227,7 +227,7 @@ func (c *Cache) writing(err error) error {
 
 func (c *Cache) jarsDir() string { return filepath.Join(c.Dir, "jars") }
 
-func (c *Cache) logFile(b Bill) string {
+func (c *Cache) logFile(b Distribution) string {
 	return filepath.Join(c.jarsDir(), b.Key()+".maven.log")
 }
 

@@ -14,13 +14,13 @@ import (
 
 func TestSecondUseDoesNotRunMaven(t *testing.T) {
 	cache, fake, _ := newCache(t)
-	bill := pulsar302
-	jars, err := cache.Jars(t.Context(), bill)
+	distribution := pulsar302
+	jars, err := cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
-	require.Equal(t, Jars{Dir: filepath.Join(cache.Dir, "jars", bill.Key()), Names: fakeJars, Key: bill.Key()}, jars)
+	require.Equal(t, Jars{Dir: filepath.Join(cache.Dir, "jars", distribution.Key()), Names: fakeJars, Key: distribution.Key()}, jars)
 	require.FileExists(t, filepath.Join(jars.Dir, "b-1.jar"))
 
-	again, err := cache.Jars(t.Context(), bill)
+	again, err := cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
 	require.Equal(t, jars, again)
 	require.Equal(t, 1, fake.count(t))
@@ -31,11 +31,11 @@ func TestSecondUseDoesNotRunMaven(t *testing.T) {
 	require.NotContains(t, string(run), " -C ", "a repository may have no checksums")
 	pom, err := os.ReadFile(filepath.Join(jars.Dir, "pom.xml"))
 	require.NoError(t, err)
-	require.Equal(t, bill.POM(), pom)
+	require.Equal(t, distribution.POM(), pom)
 	require.FileExists(t, filepath.Join(jars.Dir, ".mvn", "jvm.config"), "Maven's JVM gets flags for a fast start")
 }
 
-func TestBillsDoNotShareADirectory(t *testing.T) {
+func TestDistributionsDoNotShareADirectory(t *testing.T) {
 	cache, fake, _ := newCache(t)
 	first, err := cache.Jars(t.Context(), pulsar302)
 	require.NoError(t, err)
@@ -116,26 +116,26 @@ func TestTouchedJarsAreHashedAndKept(t *testing.T) {
 
 func TestFailedMakingLeavesNothingToBeTakenForWhole(t *testing.T) {
 	cache, fake, _ := newCache(t)
-	bill := pulsar302
+	distribution := pulsar302
 	fake.before = func(_ context.Context, dir string) error {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "a-1.jar"), jarBytes("a"), 0o644))
 		return errors.New("exit status 1")
 	}
-	_, err := cache.Jars(t.Context(), bill)
+	_, err := cache.Jars(t.Context(), distribution)
 	require.ErrorContains(t, err, "exit status 1")
-	require.NoDirExists(t, filepath.Join(cache.Dir, "jars", bill.Key()))
+	require.NoDirExists(t, filepath.Join(cache.Dir, "jars", distribution.Key()))
 	requireNoParts(t, cache)
 }
 
 func TestLeftoversOfAKilledProcessAreRemoved(t *testing.T) {
 	cache, _, _ := newCache(t)
-	bill := pulsar302
+	distribution := pulsar302
 	jars := filepath.Join(cache.Dir, "jars")
-	left, other := filepath.Join(jars, "."+bill.Key()+"-123.part"), filepath.Join(jars, ".kafka-1-123.part")
+	left, other := filepath.Join(jars, "."+distribution.Key()+"-123.part"), filepath.Join(jars, ".kafka-1-123.part")
 	require.NoError(t, os.MkdirAll(left, 0o755))
 	require.NoError(t, os.MkdirAll(other, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(left, "a-1.jar"), nil, 0o644))
-	_, err := cache.Jars(t.Context(), bill)
+	_, err := cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
 	require.NoDirExists(t, left)
 	require.DirExists(t, other, "another key's lock is not held")

@@ -28,7 +28,7 @@ func lacksChecksum(out []byte) bool {
 // runWithoutSomeChecksums gets the jars from a repository that does not publish all checksums. Maven cannot
 // accept a missing checksum and reject a wrong one, so its warnings decide. It gets a temporary local
 // repository, because it would keep a wrong download and never check it again.
-func (c *Cache) runWithoutSomeChecksums(ctx context.Context, b Bill, args []string, dir string) error {
+func (c *Cache) runWithoutSomeChecksums(ctx context.Context, b Distribution, args []string, dir string) error {
 	c.progress("Maven's repository lacks checksums for %s; downloads without one are not verified", b)
 	const local = "repository" // Maven runs in dir.
 	defer os.RemoveAll(filepath.Join(dir, local))

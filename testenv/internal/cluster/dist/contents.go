@@ -42,7 +42,7 @@ func (c *Cache) Contents() []Held {
 }
 
 // Has reports whether the cache has all jars of a distribution.
-func (c *Cache) Has(b Bill) bool {
+func (c *Cache) Has(b Distribution) bool {
 	_, err := check(filepath.Join(c.jarsDir(), b.Key()))
 	return err == nil
 }

@@ -10,16 +10,16 @@ import (
 
 func TestContentsTellWhatIsThere(t *testing.T) {
 	cache, _, _ := newCache(t)
-	bill := pulsar302
+	distribution := pulsar302
 	require.Empty(t, cache.Contents())
-	require.False(t, cache.Has(bill))
-	jars, err := cache.Jars(t.Context(), bill)
+	require.False(t, cache.Has(distribution))
+	jars, err := cache.Jars(t.Context(), distribution)
 	require.NoError(t, err)
-	require.True(t, cache.Has(bill))
+	require.True(t, cache.Has(distribution))
 	size, err := jars.Size()
 	require.NoError(t, err)
 	require.Greater(t, size, int64(3*100))
 	require.Equal(t, []Held{{Name: "pulsar-3.0.2", Jars: len(fakeJars), Bytes: size}}, cache.Contents())
 	require.NoError(t, os.Remove(filepath.Join(jars.Dir, jars.Names[0])))
-	require.False(t, cache.Has(bill))
+	require.False(t, cache.Has(distribution))
 }

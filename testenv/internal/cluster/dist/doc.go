@@ -1,13 +1,13 @@
 // Package dist gets the jars that a broker consists of.
 //
-// A [Bill] describes a distribution; the package of each broker creates one for a version. Maven
+// A [Distribution] names a broker's jars; the package of each broker creates one for a version. Maven
 // resolves it, with the user's own settings, mirrors and local repository, and a [Cache] keeps
 // the result: a directory of jars for each distribution, which is either complete and verified or
 // does not exist.
 //
 //	cache := dist.Cache{Dir: dir, Run: run}
-//	bill, err := pulsar.Jars("3.0.2")
-//	jars, err := cache.Jars(ctx, bill)
+//	distribution, err := pulsar.Jars("3.0.2")
+//	jars, err := cache.Jars(ctx, distribution)
 //
 // For containers, the same jars become the context of an image build ([Jars.BuildContext]). On a
 // machine with Docker but without Maven, Maven runs in a container ([Cache.WithIsolatedMaven]).

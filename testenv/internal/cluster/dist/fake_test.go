@@ -125,13 +125,13 @@ func newCache(t *testing.T) (*Cache, *fakeMaven, *progress) {
 
 // Two distributions like those of the brokers' packages.
 var (
-	pulsar302 = Bill{
+	pulsar302 = Distribution{
 		Broker:    "pulsar",
 		Version:   "3.0.2",
 		Imports:   []Coordinate{{"org.apache.pulsar", "pulsar", "3.0.2"}},
 		Artifacts: []Coordinate{{"org.apache.pulsar", "pulsar-broker", "3.0.2"}},
 	}
-	kafka440 = Bill{
+	kafka440 = Distribution{
 		Broker:    "kafka",
 		Version:   "4.4.0",
 		Artifacts: []Coordinate{{"org.apache.kafka", "kafka_2.13", "4.4.0"}},

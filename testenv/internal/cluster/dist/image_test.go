@@ -17,7 +17,7 @@ func TestVersionCoversBuildsOfIt(t *testing.T) {
 }
 
 func TestJarsOfAnImageNeedContainers(t *testing.T) {
-	_, err := (&Cache{Dir: t.TempDir()}).Jars(t.Context(), Bill{Broker: "kafka", Image: Layout{}.In("acme/kafka:7")})
+	_, err := (&Cache{Dir: t.TempDir()}).Jars(t.Context(), Distribution{Broker: "kafka", Image: Layout{}.In("acme/kafka:7")})
 	require.EqualError(t, err, `run kafka from the image "acme/kafka:7": an image needs containers: set BROKERFAULT_BACKEND=container`)
 }
 

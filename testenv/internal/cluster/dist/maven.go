@@ -34,8 +34,8 @@ var ProjectFiles = []string{pomFile, jvmFile}
 // goal has Maven's arguments.
 var goal = []string{"-B", strictChecksums, "-Dstyle.color=never", "-f", pomFile, "dependency:copy-dependencies", "-DincludeScope=runtime"}
 
-// maven puts the jars of a bill into dir, which must be empty.
-func (c *Cache) maven(ctx context.Context, b Bill, dir string) error {
+// maven puts the jars of a distribution into dir, which must be empty.
+func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 	if c.Run == nil {
 		return errors.New("run maven: the cache has no Runner")
 	}
@@ -93,7 +93,7 @@ func (c *Cache) lockOfMaven() string {
 }
 
 // writeProject writes the files that Maven reads to dir.
-func writeProject(dir string, b Bill) error {
+func writeProject(dir string, b Distribution) error {
 	if err := os.WriteFile(filepath.Join(dir, pomFile), b.POM(), 0o644); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func findMaven(name string) (string, error) {
 }
 
 // runMaven runs Maven once within the limit. It returns Maven's output too.
-func (c *Cache) runMaven(ctx context.Context, b Bill, args []string, dir string) ([]byte, error) {
+func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir string) ([]byte, error) {
 	log, limit := c.logFile(b), c.Limit
 	if limit <= 0 {
 		limit = defaultLimit
@@ -157,7 +157,7 @@ func (c *Cache) runMaven(ctx context.Context, b Bill, args []string, dir string)
 }
 
 // mavenError returns Maven's own error message and what the user can do.
-func (c *Cache) mavenError(b Bill, out []byte, err error, log string) error {
+func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) error {
 	words := errorLines(out)
 	if words == "" {
 		words = lastLines(out)
@@ -170,7 +170,7 @@ func (c *Cache) mavenError(b Bill, out []byte, err error, log string) error {
 
 // watch reports Maven's progress until stop is called. stop waits for the last report to end, so
 // Progress is never called after Jars has returned.
-func (c *Cache) watch(b Bill, dir, log string, start time.Time) (stop func()) {
+func (c *Cache) watch(b Distribution, dir, log string, start time.Time) (stop func()) {
 	every := c.every
 	if every <= 0 {
 		every = defaultEvery

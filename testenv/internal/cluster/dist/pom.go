@@ -43,7 +43,7 @@ type pomExclusion struct {
 
 // POM returns the distribution as a Maven project without code of its own. The same distribution
 // gives the same bytes.
-func (b Bill) POM() []byte {
+func (b Distribution) POM() []byte {
 	project := pomProject{
 		Namespace:    "http://maven.apache.org/POM/4.0.0",
 		ModelVersion: "4.0.0",
@@ -92,13 +92,13 @@ func excluded(groups []string) *pomExclusions {
 // Key returns the name of the distribution in directories and image tags: broker, version and
 // twelve hex digits of the POM's SHA-256. It is lower case and a valid image tag, so a '+'
 // becomes a '_'; the digits keep such versions apart.
-func (b Bill) Key() string {
+func (b Distribution) Key() string {
 	sum := sha256.Sum256(b.POM())
 	name := strings.ToLower(strings.ReplaceAll(b.Broker+"-"+b.Version, "+", "_"))
 	return name + "-" + hex.EncodeToString(sum[:])[:12]
 }
 
 // String returns the name of the distribution in messages: "pulsar 3.0.2".
-func (b Bill) String() string {
+func (b Distribution) String() string {
 	return b.Broker + " " + b.Version
 }

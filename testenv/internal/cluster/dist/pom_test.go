@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPOMReadsBackAsTheBill(t *testing.T) {
+func TestPOMReadsBackAsTheDistribution(t *testing.T) {
 	project := parse(t, pulsar302)
 	require.Equal(t, "pom", project.Packaging)
 	require.NotContains(t, string(pulsar302.POM()), "exclusion")
@@ -19,23 +19,23 @@ func TestPOMReadsBackAsTheBill(t *testing.T) {
 }
 
 func TestPOMLeavesOutGroups(t *testing.T) {
-	bill := kafka440
-	bill.Without = []string{"org.bouncycastle"}
-	for _, d := range parse(t, bill).Dependencies {
+	distribution := kafka440
+	distribution.Without = []string{"org.bouncycastle"}
+	for _, d := range parse(t, distribution).Dependencies {
 		require.Equal(t, &pomExclusions{[]pomExclusion{{"org.bouncycastle", "*"}}}, d.Excluded)
 	}
 }
 
-func TestPOMEscapesWhatABillHolds(t *testing.T) {
+func TestPOMEscapesWhatADistributionHolds(t *testing.T) {
 	evil := "</version><scope>system</scope>"
-	project := parse(t, Bill{Broker: "x", Version: "1", Artifacts: []Coordinate{{"g", "a", evil}}})
+	project := parse(t, Distribution{Broker: "x", Version: "1", Artifacts: []Coordinate{{"g", "a", evil}}})
 	require.Equal(t, evil, project.Dependencies[0].Version)
 	require.Empty(t, project.Dependencies[0].Scope)
 }
 
-func parse(t *testing.T, bill Bill) pomProject {
+func parse(t *testing.T, distribution Distribution) pomProject {
 	t.Helper()
 	var project pomProject
-	require.NoError(t, xml.Unmarshal(bill.POM(), &project))
+	require.NoError(t, xml.Unmarshal(distribution.POM(), &project))
 	return project
 }

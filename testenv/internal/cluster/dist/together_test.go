@@ -33,11 +33,11 @@ func slowly(ctx context.Context, _ string) error {
 func TestGoroutinesAtOnceMakeItOnce(t *testing.T) {
 	cache, fake, said := newCache(t)
 	fake.before = slowly
-	bill := pulsar302
+	distribution := pulsar302
 	errs := make([]error, 8)
 	var wg sync.WaitGroup
 	for i := range errs {
-		wg.Go(func() { _, errs[i] = cache.Jars(t.Context(), bill) })
+		wg.Go(func() { _, errs[i] = cache.Jars(t.Context(), distribution) })
 	}
 	wg.Wait()
 	for _, err := range errs {
@@ -84,14 +84,14 @@ func TestChildMakesJars(t *testing.T) {
 
 func TestWaitingForAnotherProcessObeysTheContext(t *testing.T) {
 	cache, _, said := newCache(t)
-	bill := pulsar302
+	distribution := pulsar302
 	require.NoError(t, os.MkdirAll(cache.jarsDir(), 0o755))
-	unlock, err := cache.lock(t.Context(), filepath.Join(cache.jarsDir(), bill.Key()+".lock"), "nobody")
+	unlock, err := cache.lock(t.Context(), filepath.Join(cache.jarsDir(), distribution.Key()+".lock"), "nobody")
 	require.NoError(t, err)
 	defer unlock()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	_, err = cache.Jars(ctx, bill)
+	_, err = cache.Jars(ctx, distribution)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 	require.ErrorContains(t, err, "wait for another process to get the jars of pulsar 3.0.2")
 	require.Contains(t, said.text(), "waiting for another process")

@@ -20,9 +20,9 @@ type Runtime interface {
 	// Place gives the nodes of one broker their ports, directories and, in containers, their
 	// network. It also downloads jars and builds images, but starts no node.
 	Place(ctx context.Context, p Placement) ([]Node, error)
-	// Prepare downloads and builds what nodes of this bill are started from, as Place does. It
+	// Prepare downloads and builds what nodes of this distribution are started from, as Place does. It
 	// reports slow steps to progress.
-	Prepare(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (Prepared, error)
+	Prepare(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (Prepared, error)
 }
 
 // Prepared is what nodes are started from.
@@ -82,8 +82,8 @@ type Node interface {
 	// PID returns the process that all other processes of the node descend from, or 0 if the node
 	// has not been started or this machine does not see its processes.
 	PID() int
-	// Fetch downloads and builds what Become needs for a bill. The node may be running.
-	Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error
+	// Fetch downloads and builds what Become needs for a distribution. The node may be running.
+	Fetch(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) error
 	// Become changes the version or the configuration that a stopped node has from its next start
 	// on. Its data, its name and its ports stay.
 	Become(ctx context.Context, next broker.Node, progress func(format string, args ...any)) error

@@ -212,9 +212,9 @@ func TestMavenIsNotNeededForWhatIsInTheCache(t *testing.T) {
 	require.False(t, r.Fit)
 	require.Equal(t, Missing, all["maven"].Status)
 	for broker, version := range map[string]string{"kafka": "3.9.2", "pulsar": "3.0.2", "rocketmq": "5.5.1"} {
-		bill, err := catalogue.Jars(broker, version)
+		distribution, err := catalogue.Jars(broker, version)
 		require.NoError(t, err)
-		_, err = cache.Jars(t.Context(), bill)
+		_, err = cache.Jars(t.Context(), distribution)
 		require.NoError(t, err)
 	}
 	r, all = b.examine()

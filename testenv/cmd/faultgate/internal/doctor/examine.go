@@ -154,8 +154,8 @@ func (m *machine) judgeJava(r *Report) {
 		return
 	}
 	for _, wanted := range m.settings.Brokers() {
-		bill, _ := catalogue.Jars(wanted.Broker, wanted.Version) // An image has its own Java.
-		if err := m.java.Runs(bill); err != nil {
+		distribution, _ := catalogue.Jars(wanted.Broker, wanted.Version) // An image has its own Java.
+		if err := m.java.Runs(distribution); err != nil {
 			r.add("java", lacking(r.Runtime != auto.Container), err.Error(), "")
 			return
 		}
@@ -184,8 +184,8 @@ func (m *machine) judgeMaven(r *Report) {
 func (m *machine) allCached() bool {
 	cache := dist.Cache{Dir: m.settings.Cache}
 	for _, version := range m.settings.Brokers() {
-		bill, err := catalogue.Jars(version.Broker, version.Version)
-		if err != nil || !cache.Has(bill) {
+		distribution, err := catalogue.Jars(version.Broker, version.Version)
+		if err != nil || !cache.Has(distribution) {
 			return false
 		}
 	}

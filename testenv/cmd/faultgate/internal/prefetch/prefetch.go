@@ -77,11 +77,11 @@ func (f Fetcher) Brokers(ctx context.Context, w Wanted) []Item {
 		}
 		f.Progress("%s of %s %s (%d of %d)", what, b.Name, b.Version, i+1, len(w.Brokers))
 		all = append(all, timed(Item{What: what, Of: b.Name + " " + b.Version}, func(item *Item) error {
-			bill, err := catalogue.Jars(b.Name, b.Version)
+			distribution, err := catalogue.Jars(b.Name, b.Version)
 			if err != nil {
 				return err
 			}
-			made, err := rt.Prepare(ctx, bill, f.Progress)
+			made, err := rt.Prepare(ctx, distribution, f.Progress)
 			item.Where, item.Bytes = made.Name, made.Bytes
 			return err
 		}))

@@ -93,7 +93,7 @@ func (s Spec) Differences() (all []Difference) {
 
 // writtenSettings renders the nodes' files as a start would, and reads them. Where nodes differ, the last one counts.
 func (s Spec) writtenSettings() map[string]string {
-	recent := dist.Bill{Version: "9.0.0"}
+	recent := dist.Distribution{Version: "9.0.0"}
 	var nodes []broker.Node
 	switch s.Broker {
 	case "kafka":
@@ -102,7 +102,7 @@ func (s Spec) writtenSettings() map[string]string {
 		topology, _ := pulsar.NewTopology(s.pulsarTopology().Brokers, 0, nil) // The spec is checked.
 		nodes = topology.Nodes(recent, pulsar.NewSecurity(false, false), s.config())
 	default:
-		nodes = rocketmq.Topology{Bill: recent, Brokers: s.Nodes, Config: s.config()}.Nodes()
+		nodes = rocketmq.Topology{Distribution: recent, Brokers: s.Nodes, Config: s.config()}.Nodes()
 	}
 	anywhere := broker.Site{
 		Port:       func(string) int { return 0 },

@@ -25,9 +25,9 @@ func Releases(broker, good, bad string, given []string) ([]string, error) {
 		return nil, fmt.Errorf("--broker %q: want kafka, pulsar or rocketmq", broker)
 	}
 	for _, version := range append([]string{good, bad}, given...) {
-		if bill, err := catalogue.Jars(broker, version); err != nil {
+		if distribution, err := catalogue.Jars(broker, version); err != nil {
 			return nil, err
-		} else if bill.Image.Ref != "" {
+		} else if distribution.Image.Ref != "" {
 			return nil, fmt.Errorf("%q is an image, and images have no order: bisect takes versions", version)
 		}
 	}

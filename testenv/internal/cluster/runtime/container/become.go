@@ -18,8 +18,8 @@ import (
 )
 
 // Fetch implements runtime.Node.
-func (n *node) Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error {
-	plain, err := n.whole(ctx, bill, progress)
+func (n *node) Fetch(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) error {
+	plain, err := n.whole(ctx, distribution, progress)
 	if err == nil {
 		n.withClasses(ctx, plain, n.Launch().Main.Class, progress)
 	}
@@ -35,7 +35,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err := runtime.Fits(n.node, next); err != nil {
 		return fmt.Errorf("change %s: %w", n.Name(), err)
 	}
-	image, err := n.whole(ctx, next.Bill, progress)
+	image, err := n.whole(ctx, next.Distribution, progress)
 	if err != nil {
 		return err
 	}

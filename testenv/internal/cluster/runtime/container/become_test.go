@@ -12,12 +12,12 @@ func TestNodeBecomesOneOfAnotherImageWithItsDataAndWithoutItsSetup(t *testing.T)
 	nodes, d := place(t, newRuntime(t), 1)
 	n := nodes[0]
 	other := zookeeper(1, 1)
-	other.Bill.Version = "3.4.6-again" // another image of the same jars
+	other.Distribution.Version = "3.4.6-again" // another image of the same jars
 	start(t, n)
 	touch(t, n, "/broker/data/mine")
 	before := n.image.ref
 	require.EqualError(t, n.Become(t.Context(), other, t.Logf), "change zk-1: it is running")
-	require.NoError(t, n.Fetch(t.Context(), other.Bill, t.Logf))
+	require.NoError(t, n.Fetch(t.Context(), other.Distribution, t.Logf))
 	require.NoError(t, n.Stop(t.Context()))
 
 	foreign := other

@@ -66,7 +66,7 @@ func TestDataStayOnTheirDiskOverEndsAndAnotherImage(t *testing.T) {
 	kept()
 
 	other := limited()
-	other.Bill.Version = "3.4.6-again" // another image of the same jars
+	other.Distribution.Version = "3.4.6-again" // another image of the same jars
 	before := n.image.ref
 	require.NoError(t, n.Stop(t.Context()))
 	require.NoError(t, n.Become(t.Context(), other, t.Logf))

@@ -1,6 +1,6 @@
 // Package container runs the nodes of a broker as containers on Docker, or an engine with the same API.
 //
-// The image of a node is a JRE base image with the broker's jars. It is built once for a bill and
+// The image of a node is a JRE base image with the broker's jars. It is built once for a distribution and
 // a base image, and kept. A container is created at the first start of its node, and later starts
 // start the same container: the data is in its writable layer. Before each start the rendered
 // files and a start script are copied in, so a base image needs no more than /bin/sh, env and

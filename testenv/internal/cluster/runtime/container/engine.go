@@ -83,12 +83,12 @@ func (*Runtime) Name() string { return "container" }
 // listens in the container. Routes without that proxy are treated alike, so that verdicts do not depend on the route.
 func (*Runtime) Relays() bool { return true }
 
-// baseOf returns the base image for a bill. An image that the user has chosen is never replaced.
-func (r *Runtime) baseOf(bill dist.Bill) string {
+// baseOf returns the base image for a distribution. An image that the user has chosen is never replaced.
+func (r *Runtime) baseOf(distribution dist.Distribution) string {
 	if r.base != fromHub(baseWithJava(dist.OldestJava)) {
 		return r.base
 	}
-	return fromHub(baseWithJava(bill.JavaNeeded()))
+	return fromHub(baseWithJava(distribution.JavaNeeded()))
 }
 
 // containers numbers the containers of this process that are not nodes.

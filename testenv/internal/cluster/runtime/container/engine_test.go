@@ -112,7 +112,7 @@ func TestNothingHangsOnAStuckEngine(t *testing.T) {
 	for name, call := range map[string]func(context.Context) error{
 		"kill": n.Kill, "pause": n.Pause, "resume": n.Resume, "dump": n.DumpThreads, "close": n.Close, "begin": n.begin,
 		"image": func(ctx context.Context) error {
-			_, err := n.Runtime.image(ctx, zookeeperBill, t.Logf)
+			_, err := n.Runtime.image(ctx, zookeeperDistribution, t.Logf)
 			return err
 		},
 	} {
@@ -131,12 +131,12 @@ func TestMissingImagesAreNamedWithTheirSetting(t *testing.T) {
 	noMaven.maven = missing
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	_, err := noMaven.buildContext(ctx, zookeeperBill, t.Logf)
+	_, err := noMaven.buildContext(ctx, zookeeperDistribution, t.Logf)
 	t.Log(err)
 	require.ErrorContains(t, err, `get the image "`+missing+`"`)
 
 	r.base = missing
-	_, err = r.image(ctx, zookeeperBill, t.Logf)
+	_, err = r.image(ctx, zookeeperDistribution, t.Logf)
 	t.Log(err)
 	require.ErrorContains(t, err, `get the base image "`+missing+`"`)
 	require.ErrorContains(t, err, "BROKERFAULT_BASE_IMAGE")

@@ -31,34 +31,35 @@ func (g *given) flags(all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(flag string) bool { return strings.HasPrefix(flag, "--add-") })
 }
 
-// given returns the image that a bill names, and pulls it if the engine does not have it.
-func (r *Runtime) given(ctx context.Context, bill dist.Bill, report progress) (image, error) {
-	ref := bill.Image.Ref
+// given returns the image that a distribution names, and pulls it if the engine does not have it.
+func (r *Runtime) given(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
+	ref := distribution.Image.Ref
 	id, err := r.pull(ctx, ref, report)
 	if err != nil {
 		return image{}, fmt.Errorf("get the image %q: %w; check its name, log in to its registry (docker login), or load it into the engine", ref, err)
 	}
-	found, err := r.lookOnce(ctx, id, bill)
+	found, err := r.lookOnce(ctx, id, distribution)
 	if err != nil {
 		return image{}, fmt.Errorf("use the image %q: %w", ref, err)
 	}
-	if !dist.Covers(bill.Version, found.version) {
-		return image{}, fmt.Errorf("use the image %q: it has %s %s, not %s: ask for that version, or for none", ref, bill.Broker, found.version, bill.Version)
+	if !dist.Covers(distribution.Version, found.version) {
+		return image{}, fmt.Errorf("use the image %q: it has %s %s, not %s: ask for that version, or for none", ref, distribution.Broker,
+			found.version, distribution.Version)
 	}
-	key := fmt.Sprintf("%s-image-%.12s", bill.Broker, strings.TrimPrefix(id, "sha256:"))
+	key := fmt.Sprintf("%s-image-%.12s", distribution.Broker, strings.TrimPrefix(id, "sha256:"))
 	return image{ref: ref, key: key, libs: found.libs, given: found}, nil
 }
 
 // lookOnce looks into an image once a process.
-func (r *Runtime) lookOnce(ctx context.Context, id string, bill dist.Bill) (*given, error) {
+func (r *Runtime) lookOnce(ctx context.Context, id string, distribution dist.Distribution) (*given, error) {
 	if known, is := r.looked.Load(id); is {
 		return known.(*given), nil
 	}
-	said, err := r.look(ctx, bill.Image)
+	said, err := r.look(ctx, distribution.Image)
 	if err != nil {
 		return nil, err
 	}
-	found, err := said.understood(bill)
+	found, err := said.understood(distribution)
 	if err != nil {
 		return nil, err
 	}
@@ -123,13 +124,14 @@ func parseLook(output string) looked {
 	return l
 }
 
-// understood returns an error that says what the image lacks to run the broker of a bill.
-func (l looked) understood(bill dist.Bill) (*given, error) {
-	layout := bill.Image.Layout
+// understood returns an error that says what the image lacks to run the broker of a distribution.
+func (l looked) understood(distribution dist.Distribution) (*given, error) {
+	layout := distribution.Image.Layout
 	java, major, isJava := runtime.JavaVersion(l.java)
 	switch {
 	case l.java == "":
-		return nil, fmt.Errorf("it has no java in JAVA_HOME or PATH; name one that runs %s with Java, as %s does", bill.Broker, layout.Official)
+		return nil, fmt.Errorf("it has no java in JAVA_HOME or PATH; name one that runs %s with Java, as %s does", distribution.Broker,
+			layout.Official)
 	case !isJava:
 		return nil, fmt.Errorf("its java -version prints no version, but %q", tail(l.java, 3))
 	case len(l.jars) == 0:

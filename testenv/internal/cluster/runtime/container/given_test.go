@@ -41,7 +41,7 @@ func registry(t *testing.T, user, password string) string {
 func TestImageIsPulledWithTheUsersLogin(t *testing.T) {
 	r := newRuntime(t)
 	host := registry(t, "ann", "secret")
-	bill := dist.Bill{Broker: "kafka", Image: kafka.Layout.In(host + "/acme/kafka:7")}
+	distribution := dist.Distribution{Broker: "kafka", Image: kafka.Layout.In(host + "/acme/kafka:7")}
 	config := t.TempDir()
 	t.Setenv("DOCKER_CONFIG", config)
 	for login, want := range map[string]string{
@@ -50,8 +50,8 @@ func TestImageIsPulledWithTheUsersLogin(t *testing.T) {
 	} {
 		text := fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, host, base64.StdEncoding.EncodeToString([]byte(login)))
 		require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"), []byte(text), 0o600))
-		_, err := r.Prepare(t.Context(), bill, t.Logf)
-		require.ErrorContains(t, err, fmt.Sprintf("get the image %q: ", bill.Image.Ref))
+		_, err := r.Prepare(t.Context(), distribution, t.Logf)
+		require.ErrorContains(t, err, fmt.Sprintf("get the image %q: ", distribution.Image.Ref))
 		require.ErrorContains(t, err, "log in to its registry (docker login)")
 		require.Regexp(t, want, err.Error(), login)
 	}
@@ -60,7 +60,7 @@ func TestImageIsPulledWithTheUsersLogin(t *testing.T) {
 
 func TestImageWithoutJarsIsRefused(t *testing.T) {
 	r := newRuntime(t)
-	_, err := r.Prepare(t.Context(), dist.Bill{Broker: "kafka", Image: kafka.Layout.In(r.base)}, t.Logf)
+	_, err := r.Prepare(t.Context(), dist.Distribution{Broker: "kafka", Image: kafka.Layout.In(r.base)}, t.Logf)
 	require.EqualError(t, err, fmt.Sprintf("use the image %q: it has no jars in /opt/kafka/libs; it has to be laid out as apache/kafka", r.base))
 	require.NoError(t, r.engine.Close())
 }
@@ -71,7 +71,7 @@ func TestLookAtAnImageSaysWhatItLacks(t *testing.T) {
 		libs = "libs /opt/kafka/libs\n"
 		jar  = "jar kafka_2.13-3.9.2.jar\n"
 	)
-	bill := dist.Bill{Broker: "kafka", Image: kafka.Layout.In("acme/kafka:7")}
+	distribution := dist.Distribution{Broker: "kafka", Image: kafka.Layout.In("acme/kafka:7")}
 	for output, want := range map[string]string{
 		"":                            "it has no java in JAVA_HOME or PATH; name one that runs kafka with Java, as apache/kafka does",
 		libs + jar:                    "it has no java",
@@ -81,10 +81,10 @@ func TestLookAtAnImageSaysWhatItLacks(t *testing.T) {
 		java + libs + "jar x.jar\n":   "none of the 1 jars in /opt/kafka/libs is named like kafka_2.13-3.9.2.jar, which would give the version",
 		java + libs + jar + "libs /opt/kafka/old\n": "it has several directories of jars, /opt/kafka/libs and /opt/kafka/old",
 	} {
-		_, err := parseLook(output).understood(bill)
+		_, err := parseLook(output).understood(distribution)
 		require.ErrorContains(t, err, want, output)
 	}
-	found, err := parseLook(java + libs + "jar a.jar\n" + jar).understood(bill)
+	found, err := parseLook(java + libs + "jar a.jar\n" + jar).understood(distribution)
 	require.NoError(t, err)
 	require.Equal(t, &given{java: "21.0.4", major: 21, libs: "/opt/kafka/libs", version: "3.9.2"}, found)
 }
@@ -113,7 +113,7 @@ func TestImageIsBuiltDespiteAFailingCredentialHelper(t *testing.T) {
 	useDockerConfig(t, `{"credHelpers": {"cloud.example": "expired"}}`)
 	_, err := r.pull(t.Context(), r.base, t.Logf)
 	require.NoError(t, err)
-	archive, err := r.buildContext(t.Context(), zookeeperBill, t.Logf)
+	archive, err := r.buildContext(t.Context(), zookeeperDistribution, t.Logf)
 	require.NoError(t, err)
 	defer archive.Close()
 	require.NoError(t, r.build(t.Context(), "brokerfault-test/helper:"+r.session.ID, archive, t.Logf))

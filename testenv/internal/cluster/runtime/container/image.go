@@ -53,29 +53,29 @@ type image struct {
 	given *given
 }
 
-// whole returns the image of a bill: the one that it names, or one that is built.
-func (r *Runtime) whole(ctx context.Context, bill dist.Bill, report progress) (image, error) {
-	if bill.Image.Ref != "" {
-		return r.given(ctx, bill, report)
+// whole returns the image of a distribution: the one that it names, or one that is built.
+func (r *Runtime) whole(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
+	if distribution.Image.Ref != "" {
+		return r.given(ctx, distribution, report)
 	}
-	ref, err := r.image(ctx, bill, report)
+	ref, err := r.image(ctx, distribution, report)
 	if err != nil {
 		return image{}, err
 	}
-	return image{ref: ref, key: bill.Key(), libs: dist.LibDir, base: r.baseOf(bill)}, nil
+	return image{ref: ref, key: distribution.Key(), libs: dist.LibDir, base: r.baseOf(distribution)}, nil
 }
 
-// image returns the reference of a bill's image, and builds the image if it does not exist.
-func (r *Runtime) image(ctx context.Context, bill dist.Bill, report progress) (string, error) {
-	base, err := r.pull(ctx, r.baseOf(bill), report)
+// image returns the reference of a distribution's image, and builds the image if it does not exist.
+func (r *Runtime) image(ctx context.Context, distribution dist.Distribution, report progress) (string, error) {
+	base, err := r.pull(ctx, r.baseOf(distribution), report)
 	if err != nil {
 		return "", fmt.Errorf("get the base image %q: %w; load it into the engine, "+
-			"or set BROKERFAULT_BASE_IMAGE to an image that has Java %d or newer", r.baseOf(bill), err, bill.JavaNeeded())
+			"or set BROKERFAULT_BASE_IMAGE to an image that has Java %d or newer", r.baseOf(distribution), err, distribution.JavaNeeded())
 	}
-	repo := "brokerfault/" + bill.Broker
-	sum := sha256.Sum256([]byte(layout + "\n" + bill.Key() + "\n" + base))
-	tag := strings.ReplaceAll(strings.ToLower(bill.Version), "+", "_") + "-" + hex.EncodeToString(sum[:])[:12]
-	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return r.buildContext(ctx, bill, report) })
+	repo := "brokerfault/" + distribution.Broker
+	sum := sha256.Sum256([]byte(layout + "\n" + distribution.Key() + "\n" + base))
+	tag := strings.ReplaceAll(strings.ToLower(distribution.Version), "+", "_") + "-" + hex.EncodeToString(sum[:])[:12]
+	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return r.buildContext(ctx, distribution, report) })
 }
 
 // once builds an image unless it exists, and returns its reference.
@@ -102,8 +102,9 @@ func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, p
 }
 
 // Prepare implements runtime.Runtime.
-func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, report func(format string, args ...any)) (runtime.Prepared, error) {
-	made, err := r.whole(ctx, bill, report)
+func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, report func(format string, args ...any)) (runtime.Prepared,
+	error) {
+	made, err := r.whole(ctx, distribution, report)
 	if err != nil {
 		return runtime.Prepared{}, err
 	}
@@ -111,19 +112,19 @@ func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, report func(forma
 	if err != nil {
 		return runtime.Prepared{}, fmt.Errorf("inspect the image %s: %w", made.ref, err)
 	}
-	prepared := runtime.Prepared{Name: made.ref, Bytes: info.Size, Version: bill.Version}
+	prepared := runtime.Prepared{Name: made.ref, Bytes: info.Size, Version: distribution.Version}
 	if made.given != nil {
 		prepared.Version = made.given.version
 	}
 	return prepared, nil
 }
 
-func (r *Runtime) buildContext(ctx context.Context, bill dist.Bill, report progress) (*dist.Archive, error) {
-	jars, err := r.jars(ctx, bill, report)
+func (r *Runtime) buildContext(ctx context.Context, distribution dist.Distribution, report progress) (*dist.Archive, error) {
+	jars, err := r.jars(ctx, distribution, report)
 	if err != nil {
 		return nil, err
 	}
-	return jars.BuildContext(r.baseOf(bill))
+	return jars.BuildContext(r.baseOf(distribution))
 }
 
 func (r *Runtime) build(ctx context.Context, ref string, archive *dist.Archive, report progress) error {

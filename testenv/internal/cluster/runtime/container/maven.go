@@ -25,9 +25,9 @@ const MavenImage = "maven:3-eclipse-temurin-17"
 const mavenProject = "brokerfault"
 
 // jars returns the jars from the cache, from the Maven of this machine, or else from Maven in a container.
-func (r *Runtime) jars(ctx context.Context, bill dist.Bill, report progress) (dist.Jars, error) {
+func (r *Runtime) jars(ctx context.Context, distribution dist.Distribution, report progress) (dist.Jars, error) {
 	cache := r.cache.WithProgress(report)
-	jars, err := cache.Jars(ctx, bill)
+	jars, err := cache.Jars(ctx, distribution)
 	if !errors.Is(err, dist.ErrNoMaven) {
 		return jars, err
 	}
@@ -35,7 +35,7 @@ func (r *Runtime) jars(ctx context.Context, bill dist.Bill, report progress) (di
 		return dist.Jars{}, fmt.Errorf("get jars without Maven on this machine: get the image %q: %w; "+
 			"install Maven, or load that image into the engine", r.maven, err)
 	}
-	return cache.WithIsolatedMaven(r.runMaven).Jars(ctx, bill)
+	return cache.WithIsolatedMaven(r.runMaven).Jars(ctx, distribution)
 }
 
 // runMaven is a [dist.Runner]. Only the jars leave its container, so no image has the user's credentials.

@@ -70,9 +70,9 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 			}
 			shared.ports[b.Name][port.Name] = port
 		}
-		key := b.Bill.Key()
+		key := b.Distribution.Key()
 		if _, there := images[key]; !there {
-			made, err := r.whole(ctx, b.Bill, report)
+			made, err := r.whole(ctx, b.Distribution, report)
 			if err != nil {
 				return nil, err
 			}

@@ -43,10 +43,10 @@ func fakeEngine(t *testing.T) client.APIClient {
 
 func TestImageThatIsThereIsPrepared(t *testing.T) {
 	r := &Runtime{engine: fakeEngine(t), base: "base", cache: &dist.Cache{Dir: t.TempDir()}}
-	bill := dist.Bill{Broker: "kafka", Version: "3.9.2"}
-	made, err := r.Prepare(t.Context(), bill, t.Logf)
+	distribution := dist.Distribution{Broker: "kafka", Version: "3.9.2"}
+	made, err := r.Prepare(t.Context(), distribution, t.Logf)
 	require.NoError(t, err)
-	ref, err := r.image(t.Context(), bill, t.Logf)
+	ref, err := r.image(t.Context(), distribution, t.Logf)
 	require.NoError(t, err)
 	require.Equal(t, runtime.Prepared{Name: ref, Bytes: 7, Version: "3.9.2"}, made)
 	require.Contains(t, ref, "brokerfault/kafka:3.9.2-")
@@ -54,17 +54,17 @@ func TestImageThatIsThereIsPrepared(t *testing.T) {
 
 func TestDefaultBaseImageHasTheJavaOfTheBroker(t *testing.T) {
 	for version, want := range map[string]string{"4.2.4": "eclipse-temurin:17-jre", "5.0.0": "eclipse-temurin:21-jre"} {
-		bill, err := pulsar.Jars(version)
+		distribution, err := pulsar.Jars(version)
 		require.NoError(t, err)
-		require.Equal(t, fromHub(want), (&Runtime{base: fromHub("eclipse-temurin:17-jre")}).baseOf(bill))
-		require.Equal(t, "acme/java", (&Runtime{base: "acme/java"}).baseOf(bill))
+		require.Equal(t, fromHub(want), (&Runtime{base: fromHub("eclipse-temurin:17-jre")}).baseOf(distribution))
+		require.Equal(t, "acme/java", (&Runtime{base: "acme/java"}).baseOf(distribution))
 	}
 }
 
 func TestImageOfANodeHasOnlyItsOwnClassArchive(t *testing.T) {
 	r := &Runtime{engine: fakeEngine(t), base: "base", cache: &dist.Cache{Dir: t.TempDir()}, session: &supervisor.Session{}}
 	imageAfter := func(main string) string {
-		store := headstart.New(r.cache.Dir, zookeeperBill.Key(), nil)
+		store := headstart.New(r.cache.Dir, zookeeperDistribution.Key(), nil)
 		require.NoError(t, store.KeepClasses(main, []byte("A\n")))
 		for range headstart.StartsUntilArchive {
 			store.CountStart(main)

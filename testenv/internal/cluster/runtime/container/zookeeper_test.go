@@ -24,7 +24,7 @@ import (
 
 // ZooKeeper stands for a broker here: it is a Java program, starts within a second, has few jars
 // and answers four-letter commands.
-var zookeeperBill = dist.Bill{
+var zookeeperDistribution = dist.Distribution{
 	Broker: "zookeeper", Version: "3.4.6",
 	Artifacts: []dist.Coordinate{{Group: "org.apache.zookeeper", Artifact: "zookeeper", Version: "3.4.6"}},
 }
@@ -33,7 +33,7 @@ var zookeeperBill = dist.Bill{
 func zookeeper(i, n int) broker.Node {
 	name := func(i int) string { return fmt.Sprintf("zk-%d", i) }
 	return broker.Node{
-		Name: name(i), Bill: zookeeperBill,
+		Name: name(i), Distribution: zookeeperDistribution,
 		Ports: []broker.Port{{Name: "client", Inside: 2181, Client: true}, {Name: "peer", Inside: 2888}, {Name: "election", Inside: 3888}},
 		Launch: func(at broker.Site) broker.Launch {
 			config := fmt.Sprintf("tickTime=500\ninitLimit=20\nsyncLimit=10\ndataDir=%s/data\nclientPort=%d\nclientPortAddress=%s\n",

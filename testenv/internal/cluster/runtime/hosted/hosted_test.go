@@ -70,14 +70,14 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 
 func (n *fakeNode) Become(_ context.Context, next broker.Node, progress func(string, ...any)) error {
 	n.spec = next
-	progress("download %s", next.Bill.Version)
+	progress("download %s", next.Distribution.Version)
 	return nil
 }
 
 func nodeWith(flag string) broker.Node {
 	return broker.Node{
 		Name: "one", Ports: []broker.Port{{Name: "client", Client: true}},
-		Bill: dist.Bill{Version: flag, Image: dist.Layout{Version: regexp.MustCompile(`kafka-(.*)\.jar`)}.In("")},
+		Distribution: dist.Distribution{Version: flag, Image: dist.Layout{Version: regexp.MustCompile(`kafka-(.*)\.jar`)}.In("")},
 		Launch: func(at broker.Site) broker.Launch {
 			return broker.Launch{JVM: []string{flag, at.Home, strconv.Itoa(at.Port("client")), at.Peer("one", "client"), at.Advertised("client")}}
 		},

@@ -23,10 +23,11 @@ type member struct {
 // launchAs takes over a launch, and returns the node that the runtime gets.
 func (m *member) launchAs(spec nodeSpec) broker.Node {
 	m.launch.Store(&spec.Launch)
-	return broker.Node{Name: spec.Name, Bill: spec.Bill, Ports: spec.Ports, Data: spec.Data, Launch: func(at broker.Site) broker.Launch {
-		m.at.Store(&at)
-		return *m.launch.Load()
-	}}
+	return broker.Node{Name: spec.Name, Distribution: spec.Distribution, Ports: spec.Ports, Data: spec.Data,
+		Launch: func(at broker.Site) broker.Launch {
+			m.at.Store(&at)
+			return *m.launch.Load()
+		}}
 }
 
 // adopt records the placed node and its site, which a runtime reveals only to Launch.
@@ -57,7 +58,7 @@ func (m *member) do(ctx context.Context, op operation, spec nodeSpec) error {
 	n, next := m.node, m.launchAs(spec)
 	switch op {
 	case opFetch:
-		return n.Fetch(ctx, spec.Bill, m.cluster.progress)
+		return n.Fetch(ctx, spec.Distribution, m.cluster.progress)
 	case opBecome:
 		return n.Become(ctx, next, m.cluster.progress)
 	case opDisk:

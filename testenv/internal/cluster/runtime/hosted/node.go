@@ -60,9 +60,9 @@ func (n *node) Close(ctx context.Context) error       { return n.do(ctx, opClose
 // Disk returns the runtime's error: nodes that have a disk are not borrowed.
 func (n *node) Disk() (runtime.Disk, error) { return nil, n.do(context.Background(), opDisk) }
 
-func (n *node) Fetch(ctx context.Context, bill dist.Bill, _ func(string, ...any)) error {
+func (n *node) Fetch(ctx context.Context, distribution dist.Distribution, _ func(string, ...any)) error {
 	next := *n.spec.Load()
-	next.Bill = bill
+	next.Distribution = distribution
 	return n.doAs(ctx, opFetch, next)
 }
 

@@ -56,7 +56,7 @@ type request struct {
 	Loan   int
 	// IdleOnly makes opBorrow fail unless there is a running cluster.
 	IdleOnly bool
-	// Node is the node as it is to be from now on. For opFetch, it has the bill to fetch.
+	// Node is the node as it is to be from now on. For opFetch, it has the distribution to fetch.
 	Node *nodeSpec
 	// Reusable is for opLeave.
 	Reusable bool
@@ -74,15 +74,16 @@ type wanted struct {
 
 // nodeSpec is a [broker.Node] with its launch rendered.
 type nodeSpec struct {
-	Name   string
-	Bill   dist.Bill
-	Ports  []broker.Port
-	Data   string
-	Launch broker.Launch
+	Name string
+	// Distribution keeps the name under which released test binaries send it.
+	Distribution dist.Distribution `json:"Bill"`
+	Ports        []broker.Port
+	Data         string
+	Launch       broker.Launch
 }
 
 func render(n broker.Node, at broker.Site) nodeSpec {
-	return nodeSpec{Name: n.Name, Bill: n.Bill, Ports: n.Ports, Data: n.Data, Launch: n.Launch(at)}
+	return nodeSpec{Name: n.Name, Distribution: n.Distribution, Ports: n.Ports, Data: n.Data, Launch: n.Launch(at)}
 }
 
 // reply is the result of a request. After opBorrow's, the host sends one for each event, and a last one at the return.

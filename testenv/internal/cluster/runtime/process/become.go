@@ -12,8 +12,8 @@ import (
 )
 
 // Fetch implements runtime.Node.
-func (n *node) Fetch(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) error {
-	_, err := n.runtime.jars(ctx, bill, progress)
+func (n *node) Fetch(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) error {
+	_, err := n.runtime.jars(ctx, distribution, progress)
 	return err
 }
 
@@ -25,7 +25,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err := runtime.Fits(n.node, next); err != nil {
 		return fmt.Errorf("change %s: %w", n.Name(), err)
 	}
-	jars, err := n.runtime.jars(ctx, next.Bill, progress)
+	jars, err := n.runtime.jars(ctx, next.Distribution, progress)
 	if err != nil {
 		return err
 	}

@@ -25,12 +25,12 @@ type Java struct {
 }
 
 // Runs returns ErrNoJava if a distribution needs a newer Java.
-func (j Java) Runs(bill dist.Bill) error {
-	if j.Major >= bill.JavaNeeded() {
+func (j Java) Runs(distribution dist.Distribution) error {
+	if j.Major >= distribution.JavaNeeded() {
 		return nil
 	}
 	return fmt.Errorf("%w: %s needs Java %d, but %s is Java %d: put a newer one first in PATH, "+
-		"or use containers (BROKERFAULT_BACKEND=container)", ErrNoJava, bill, bill.JavaNeeded(), j.Path, j.Major)
+		"or use containers (BROKERFAULT_BACKEND=container)", ErrNoJava, distribution, distribution.JavaNeeded(), j.Path, j.Major)
 }
 
 // FindJava finds java in PATH and checks its version.

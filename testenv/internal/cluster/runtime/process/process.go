@@ -65,7 +65,7 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	nodes := make(map[string]*node, len(p.Nodes))
 	placed := make([]runtime.Node, 0, len(p.Nodes))
 	for _, n := range p.Nodes {
-		jars, err := r.jars(ctx, n.Bill, p.Progress)
+		jars, err := r.jars(ctx, n.Distribution, p.Progress)
 		if err == nil {
 			nodes[n.Name], err = r.place(n, jars, p)
 		}
@@ -85,12 +85,12 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	return placed, nil
 }
 
-// jars returns the jars of a bill, if this Java can run them.
-func (r *Runtime) jars(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (dist.Jars, error) {
-	if err := r.java.Runs(bill); err != nil {
+// jars returns the jars of a distribution, if this Java can run them.
+func (r *Runtime) jars(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (dist.Jars, error) {
+	if err := r.java.Runs(distribution); err != nil {
 		return dist.Jars{}, err
 	}
-	return r.cache.WithProgress(progress).Jars(ctx, bill)
+	return r.cache.WithProgress(progress).Jars(ctx, distribution)
 }
 
 func closeAll(ctx context.Context, nodes []runtime.Node) error {
@@ -102,13 +102,14 @@ func closeAll(ctx context.Context, nodes []runtime.Node) error {
 }
 
 // Prepare implements runtime.Runtime.
-func (r *Runtime) Prepare(ctx context.Context, bill dist.Bill, progress func(format string, args ...any)) (runtime.Prepared, error) {
-	jars, err := r.jars(ctx, bill, progress)
+func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (runtime.Prepared,
+	error) {
+	jars, err := r.jars(ctx, distribution, progress)
 	if err != nil {
 		return runtime.Prepared{}, err
 	}
 	size, err := jars.Size()
-	return runtime.Prepared{Name: jars.Dir, Bytes: size, Version: bill.Version}, err
+	return runtime.Prepared{Name: jars.Dir, Bytes: size, Version: distribution.Version}, err
 }
 
 func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*node, error) {

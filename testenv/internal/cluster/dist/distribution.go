@@ -5,9 +5,9 @@ type Coordinate struct {
 	Group, Artifact, Version string
 }
 
-// Bill describes a distribution, the jars that a broker consists of, as the dependencies of a
+// Distribution describes the jars that a broker consists of, as the dependencies of a
 // POM. Maven resolves the transitive dependencies.
-type Bill struct {
+type Distribution struct {
 	// Broker is the broker's lower-case name, "pulsar", a part of directory
 	// and image names.
 	Broker string
@@ -32,4 +32,4 @@ type Bill struct {
 const OldestJava = 17
 
 // JavaNeeded returns the oldest release of Java that the distribution can be started with.
-func (b Bill) JavaNeeded() int { return max(b.Java, OldestJava) }
+func (b Distribution) JavaNeeded() int { return max(b.Java, OldestJava) }
