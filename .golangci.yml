@@ -8,6 +8,7 @@ linters:
   enable:
     - bodyclose
     - copyloopvar
+    - depguard
     - durationcheck
     - errcheck
     - errorlint
@@ -32,6 +33,65 @@ linters:
     - usestdlibvars
     - wastedassign
   settings:
+    # These rules keep the layers of docs/internals.md. Go itself keeps everything from importing the command.
+    depguard:
+      rules:
+        api-and-below:
+          files:
+            - "**/testenv/*.go"
+            - "**/testenv/internal/**"
+            - "!**/testenv/internal/engine/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/engine, desc: the workloads lie above package testenv}
+            - {pkg: github.com/brokerfault/brokerfault/internal/tier, desc: the tiers are for this repository's tests}
+        below-api:
+          files:
+            - "**/testenv/internal/**"
+            - "!**/testenv/internal/engine/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv$, desc: a package that needs Env belongs in internal/engine}
+        brokers-and-below:
+          files:
+            - "**/testenv/internal/**"
+            - "!**/testenv/internal/{engine,hooks}/**"
+            - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,subject}/**"
+            - "!**/testenv/internal/**/{*test,tmpfs}/*.go"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/busy, desc: &owners the owners lie above this layer}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/commits, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/judge, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/lease, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/lifecycle, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/record, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/scope, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/subject, desc: *owners}
+            - {pkg: testing$, desc: return an error and let Env end the test}
+        ground:
+          files:
+            - "**/testenv/internal/{evidence,fault,gomod,history,knownbugs,network,panicking,poll,settings,system,verdict}/**"
+            - "**/testenv/internal/cluster/**"
+            - "!**/testenv/internal/cluster/{attached,catalogue}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/kafka$, desc: &ground the brokers lie above this layer}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/pulsar$, desc: *ground}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/rocketmq$, desc: *ground}
+        settings:
+          files:
+            - "**/testenv/internal/settings/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/sweep, desc: &grammar a feature checks its own settings}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/schedule, desc: *grammar}
+        store:
+          files:
+            - "**/testenv/internal/engine/store/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/engine/conformance, desc: storage must not import its users}
     forbidigo:
       analyze-types: true
       forbid:
