@@ -20,7 +20,8 @@ func Jars(version, brokerVersion string) (dist.Distribution, error) {
 			return dist.Distribution{}, err
 		}
 		if dist.Before(v, 5, 1) {
-			return dist.Distribution{}, fmt.Errorf("invalid version of rocketmq: %q is older than 5.1: 4 has no gRPC proxy, and the broker of 5.0 opens ports other than the configured ones", v)
+			return dist.Distribution{}, fmt.Errorf("invalid version of rocketmq: %q is older than 5.1: "+
+				"version 4 has no gRPC proxy, and the broker of 5.0 opens ports other than the configured ones", v)
 		}
 	}
 	// RocketMQ does not need Bouncy Castle. But Netty uses it, if it is there, to read a key,

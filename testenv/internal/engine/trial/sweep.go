@@ -49,7 +49,8 @@ func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string)
 		selectors = strings.Split(set.Trials, ",")
 	}
 	client := s.check(t, subject, selectors)
-	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: path.Join(built.TestPackageName(), sweep.Claim, client), pacer: newPacer(s.Limit), listing: set.List}
+	name := path.Join(built.TestPackageName(), sweep.Claim, client)
+	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: name, pacer: newPacer(s.Limit), listing: set.List}
 	defer w.pacer.running.Wait()
 	var singles []sweep.Trial
 	names := slices.DeleteFunc(slices.Clone(selectors), sweep.IsPattern)

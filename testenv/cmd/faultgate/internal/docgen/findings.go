@@ -163,7 +163,10 @@ func RecognizableBugs(db findings.Database) (bugs []knownbugs.Recognizable) {
 		for _, f := range p.Findings {
 			if p.Module != "" && f.Reproduced() && len(f.Reports)+len(f.Signature) > 0 {
 				bugs = append(bugs, knownbugs.Recognizable{
-					Fix:     knownbugs.Fix{Module: p.Module, Oldest: f.OldestSuspect(), Finding: f.ID(), Title: f.Title, Fixed: f.Fixed, Upgrade: p.Recommended},
+					Fix: knownbugs.Fix{
+						Module: p.Module, Oldest: f.OldestSuspect(), Finding: f.ID(), Title: f.Title,
+						Fixed: f.Fixed, Upgrade: p.Recommended,
+					},
 					Reports: f.Reports, Signature: f.Signature,
 				})
 			}
