@@ -86,12 +86,6 @@ linters:
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/sweep, desc: &grammar a feature checks its own settings}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/schedule, desc: *grammar}
-        store:
-          files:
-            - "**/testenv/internal/engine/store/**"
-            - "!$test"
-          deny:
-            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/engine/conformance, desc: storage must not import its users}
     forbidigo:
       analyze-types: true
       forbid:
