@@ -116,8 +116,8 @@ func (r *Record) Counters() iter.Seq2[string, int] {
 // ReportEvidence records what explains the verdict. faultsEnded is how often the client has had to recover.
 func (r *Record) ReportEvidence(failed, warnings []evidence.FailedCheck, faultsEnded int) {
 	r.t.Helper()
-	for name, n := range r.Counters() {
-		r.Count(name, n)
+	for _, name := range slices.Sorted(maps.Keys(r.counters)) { // The body of a loop over Counters would be no test helper.
+		r.Count(name, r.counters[name]())
 	}
 	for name, n := range r.counts {
 		r.Attr("evidence."+strings.ReplaceAll(name, " ", "_"), strconv.Itoa(n))

@@ -80,7 +80,8 @@ func (s *Scope) CloseClients() {
 	closers := s.closers
 	s.closers, s.isOver = nil, s.ctx.Err() != nil
 	s.mu.Unlock()
-	for _, c := range slices.Backward(closers) {
+	slices.Reverse(closers) // The body of a loop over an iterator would be a frame that is no test helper.
+	for _, c := range closers {
 		s.await("close "+c.name, c.close)
 	}
 }
