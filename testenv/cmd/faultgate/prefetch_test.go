@@ -118,7 +118,7 @@ func TestPrefetchGoesOnAfterAFailureAndGivesMavensWords(t *testing.T) {
 	var out, progress bytes.Buffer
 	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=3.9.9"}, &out, &progress))
 	require.Contains(t, out.String(), "jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: maven: ")
-	require.Contains(t, out.String(), "1 of 2 are there")
+	require.Contains(t, out.String(), "1 of 2 are ready")
 	require.Equal(t, exitUsage, Main([]string{"prefetch", "-broker", "redis=7"}, &out, &progress))
 	t.Setenv("BROKERFAULT_SCALE", "fast")
 	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch"}, &out, &progress))

@@ -111,7 +111,7 @@ func TestUnusableBrokerGetsOneClearError(t *testing.T) {
 		"wrong name":      {all, testenv.Attached{Addresses: secure.Addresses, TLS: wrongName}, "not another.test"},
 		"no SASL":         {"kafka", guarded, "requires SASL"},
 		"no mechanism":    {"kafka pulsar", testenv.Attached{Addresses: guarded.Addresses, Password: secret}, "SASL mechanism"},
-		"wrong password":  {"kafka", wrongPassword, "log in"},
+		"wrong password":  {"kafka", wrongPassword, "authenticate with"},
 	} {
 		for broker := range strings.FieldsSeq(tt.brokers) {
 			t.Run(name+"/"+broker, func(t *testing.T) {

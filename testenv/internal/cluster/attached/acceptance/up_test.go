@@ -39,8 +39,8 @@ func TestAttachRejectsAWrongCommandLine(t *testing.T) {
 	attach := "up -attach " + fakeKafka(t).ListenAddrs()[0] + " -broker "
 	for line, want := range map[string]string{
 		"kafka=4.0.0":                   "takes no version",
-		"kafka -nodes 3":                "does not go with --attach",
-		"kafka -set a=b":                "does not go with --attach",
+		"kafka -nodes 3":                "cannot be used with --attach",
+		"kafka -set a=b":                "cannot be used with --attach",
 		"kafka -attach localhost":       "is not HOST:PORT",
 		"kafka -auth plain":             "needs the variable FAULTGATE_USER",
 		"kafka -fault kill -- true":     "an attached broker",
