@@ -283,12 +283,14 @@ func TestImageOfAnotherVersionIsRefused(t *testing.T) {
 		New(tb, Case{Client: NoClient}).StartKafka(KafkaSpec{Image: image, Version: "4.4.0"})
 	})
 	d.requireVerdict(t, "environment")
-	require.Equal(t, "start kafka: use the image \""+image+"\": it has kafka 3.9.2, not 4.4.0: ask for that version, or for none", d.attrs["reason"])
+	require.Equal(t, "start kafka: use the image \""+image+"\": it has kafka 3.9.2, not 4.4.0: ask for that version, or for none",
+		d.attrs["reason"])
 	require.Equal(t, "4.4.0 ("+image+")", d.attrs["broker_version"])
 }
 
 func TestImageIsRefusedWhereBrokersAreProcesses(t *testing.T) {
 	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_PULSAR=acme/pulsar:7", withJava(t))
-	require.Contains(t, out, `start pulsar: run pulsar from the image "acme/pulsar:7": an image needs containers: set BROKERFAULT_BACKEND=container`)
+	require.Contains(t, out,
+		`start pulsar: run pulsar from the image "acme/pulsar:7": an image needs containers: set BROKERFAULT_BACKEND=container`)
 	require.Contains(t, out, "broker_version acme/pulsar:7\n")
 }

@@ -72,7 +72,8 @@ func TestVersionBelongsToModuleWhateverSymbolIs(t *testing.T) {
 func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
 	t.Setenv("BROKERFAULT_PROFILE", "") // it would appear in the replay command
 	version := franzClient.Version()
-	t.Setenv(evidence.ClientsSetting, "github.com/segmentio/kafka-go=v0.4.38 "+franzModule+"="+version+" "+franzModule+"/pkg/kmsg=/my%20kmsg")
+	t.Setenv(evidence.ClientsSetting,
+		"github.com/segmentio/kafka-go=v0.4.38 "+franzModule+"="+version+" "+franzModule+"/pkg/kmsg=/my%20kmsg")
 	for name, wrapper := range map[string]Client{
 		"of the service": {Module: "example.com/orders/bus", Symbol: times},
 		"with releases":  {Module: "github.com/stretchr/testify", Symbol: kgo.NewClient},
@@ -82,7 +83,8 @@ func TestEvidenceSaysWhatAWrapperWasBuiltOn(t *testing.T) {
 				New(tb, Case{Name: "testenv/double", Broker: "kafka", Client: wrapper}).Within("it sends", short, times)
 			})
 			require.Equal(t, franzModule+" "+version, d.attrs["built_on"])
-			require.Contains(t, file(t, dir, "summary.txt"), "\nbuilt on  "+franzModule+" "+version+"\nwith      "+franzModule+"/pkg/kmsg /my kmsg\n")
+			require.Contains(t, file(t, dir, "summary.txt"),
+				"\nbuilt on  "+franzModule+" "+version+"\nwith      "+franzModule+"/pkg/kmsg /my kmsg\n")
 			require.Equal(t, "go tool faultgate run -packages ./testenv -client "+franzModule+"="+version+
 				" -client '"+franzModule+"/pkg/kmsg=/my kmsg' -case '^testenv/double$'", d.attrs["replay"])
 		})
@@ -116,7 +118,8 @@ import (
 )
 
 func TestBus(t *testing.T) {
-	testenv.New(t, testenv.Case{Broker: "kafka", Client: testenv.Client{Module: "example.com/orders/bus", Symbol: bus.New}}).Unsupported("passed the check")
+	client := testenv.Client{Module: "example.com/orders/bus", Symbol: bus.New}
+	testenv.New(t, testenv.Case{Broker: "kafka", Client: client}).Unsupported("passed the check")
 }
 `
 
@@ -129,7 +132,8 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 	tests := root + "/broker tests"
 	const kafkaGo = "github.com/segmentio/kafka-go"
 	setService := func(version string) { // Its franz-go is older than the harness's, and not under test.
-		writeSettled(t, root+"/go.mod", "module example.com/orders\ngo 1.26\nrequire "+franzModule+" v1.20.6\nrequire "+franzModule+"/pkg/kmsg v1.12.0\n"+
+		writeSettled(t, root+"/go.mod", "module example.com/orders\ngo 1.26\nrequire "+franzModule+" v1.20.6\n"+
+			"require "+franzModule+"/pkg/kmsg v1.12.0\n"+
 			"require "+kafkaGo+" "+version+"\n")
 	}
 	shell := func(command string) string {

@@ -82,7 +82,9 @@ func TestKnownStallHidesNoLaterFailure(t *testing.T) {
 		"loss in topic/stored":           {within("topic/stored", NoRetry(hasRead(1, 2))), true},
 		"stall in producer/resumes":      {within("producer/resumes", times), true},
 		"panic in close-it":              {func(e *Env) { e.CloseAtEnd("it", func() { panic("closed twice") }) }, true},
-		"violation in later":             {func(e *Env) { e.Check("later", func(context.Context) error { return errors.New("wrong") }) }, true},
+		"violation in later": {func(e *Env) {
+			e.Check("later", func(context.Context) error { return errors.New("wrong") })
+		}, true},
 	} {
 		d, labels := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
 			stallConsumer(e)
@@ -341,10 +343,12 @@ func TestEachRecoveryIsReported(t *testing.T) {
 
 func TestWrapperFailureNamesBothSuspects(t *testing.T) {
 	for _, name := range []string{"bus", "franz-go-bus"} {
-		d, _ := afterFault(t, Case{Name: "orders/leader-killed/" + name, Client: franzClient, Help: "https://example.com/help"}, func(e *Env) {
+		c := Case{Name: "orders/leader-killed/" + name, Client: franzClient, Help: "https://example.com/help"}
+		d, _ := afterFault(t, c, func(e *Env) {
 			e.c.OfSuite = true
 			stallConsumer(e)
 		})
-		require.Regexp(t, `responsible: the wrapper or its library.*\n.*hint: .*faultgate run -case /leader-killed/ -client `+franzModule, d.text())
+		require.Regexp(t, `responsible: the wrapper or its library.*\n.*hint: .*faultgate run -case /leader-killed/ -client `+franzModule,
+			d.text())
 	}
 }

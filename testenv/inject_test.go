@@ -40,13 +40,15 @@ func TestProofThatFailsItselfIsNotCalledAFaultWithoutEffect(t *testing.T) {
 		proof      Probe
 		kind, says string
 	}{
-		"admin call refused":  {asks(refusing), "proof-failed", unknown},
-		"RocketMQ rejects it": {func(context.Context) error { return fmt.Errorf("pull: %w", &rocketmq.Rejection{}) }, "proof-failed", unknown},
-		"Kafka rejects it":    {func(context.Context) error { return kerr.TopicAuthorizationFailed }, "proof-failed", unknown},
-		"nobody to ask":       {asks(gone), "proof-failed", unknown},
-		"waits for its end":   {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, "proof-failed", unknown},
-		"panics":              {func(context.Context) error { panic("no such topic") }, "proof-failed", unknown},
-		"has seen no effect":  {func(context.Context) error { return errors.New("it still answers") }, "fault-failed", none},
+		"admin call refused": {asks(refusing), "proof-failed", unknown},
+		"RocketMQ rejects it": {
+			func(context.Context) error { return fmt.Errorf("pull: %w", &rocketmq.Rejection{}) }, "proof-failed", unknown,
+		},
+		"Kafka rejects it":   {func(context.Context) error { return kerr.TopicAuthorizationFailed }, "proof-failed", unknown},
+		"nobody to ask":      {asks(gone), "proof-failed", unknown},
+		"waits for its end":  {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, "proof-failed", unknown},
+		"panics":             {func(context.Context) error { panic("no such topic") }, "proof-failed", unknown},
+		"has seen no effect": {func(context.Context) error { return errors.New("it still answers") }, "fault-failed", none},
 		"has seen another end": {func(context.Context) error {
 			return fault.Found("it is silent, not gone: %w", net.ErrClosed)
 		}, "fault-failed", none},

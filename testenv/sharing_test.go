@@ -276,7 +276,9 @@ func addressesOf(t *testing.T, c Case, start func(e *Env) (*Broker, Probe)) (b *
 
 func TestConcurrentTestMustNotHarmTheBrokerOfOthers(t *testing.T) {
 	b := fakeBroker(nil, "kafka", lease.Plan{})
-	for name, fault := range map[string]Fault{"kill": b.Kill(), "stop": b.Stop(), "restart": b.Restart(), "pause": b.Pause(), "disk": b.FillDisk()} {
+	for name, fault := range map[string]Fault{
+		"kill": b.Kill(), "stop": b.Stop(), "restart": b.Restart(), "pause": b.Pause(), "disk": b.FillDisk(),
+	} {
 		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{Concurrent: true}).Inject(fault) })
 		d.requireVerdict(t, "environment")
 		require.Contains(t, d.attrs["reason"], "the case is Concurrent", name)

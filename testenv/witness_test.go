@@ -101,7 +101,9 @@ func TestRejectedClientIsAVerdictWithoutAFault(t *testing.T) {
 }
 
 func TestErrorOfAnUnsupportedRequestIsAVerdict(t *testing.T) {
-	for text, want := range map[string]evidence.Verdict{"UNSUPPORTED_VERSION: too old": evidence.NotRecovered, "EOF": evidence.Environment} {
+	for text, want := range map[string]evidence.Verdict{
+		"UNSUPPORTED_VERSION: too old": evidence.NotRecovered, "EOF": evidence.Environment,
+	} {
 		d, _ := onKafka(t, "", func(e *Env, _ *Broker) {
 			e.Check("it reads", func(context.Context) error { return errors.New(text) })
 		})
@@ -132,7 +134,8 @@ func TestHealthyBrokerIsNotBlamedAfterItsUpgrade(t *testing.T) {
 		})
 		assert.Equal(t, string(evidence.Unknown), d.attrs["at_fault"])
 		assert.Equal(t, tt.to != "4.0.0", d.attrs["broker_upgraded_to"] == tt.to)
-		assert.Equal(t, tt.named, strings.Contains(d.attrs["reason"], "does not work with kafka 4.4.0, which is healthy, after the upgrade from 4.0.0"))
+		assert.Equal(t, tt.named,
+			strings.Contains(d.attrs["reason"], "does not work with kafka 4.4.0, which is healthy, after the upgrade from 4.0.0"))
 	}
 }
 

@@ -149,7 +149,10 @@ func TestOverloadCausesNoHang(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			produce := func(b *fakeBroker, _ episode.Setup) (episode.Producer, error) {
 				b.down.Store(overloaded)
-				return episode.Producer{Send: func(ctx context.Context, _ string) error { poll.Sleep(ctx, 12*time.Second); return nil }}, nil
+				return episode.Producer{Send: func(ctx context.Context, _ string) error {
+					poll.Sleep(ctx, 12*time.Second)
+					return nil
+				}}, nil
 			}
 			endings := playSituations(t, episode.API[*fakeBroker]{Producer: produce})
 			assert.Equal(t, want, endings["nothing is wrong, producer: the first Send"])

@@ -43,9 +43,11 @@ func TestCaseInTheServicesModuleFailsIfBrokerfaultHasRaisedItsClient(t *testing.
 		build        Build
 		chosen, want string
 	}{
-		"raised":                {committed: files{"go.mod": orders}, want: raised + ", and " + kmsg + " from v1.12.0 to v1.15.2."},
-		"remedy: tests module":  {committed: files{"go.mod": orders}, want: "faultgate new -client franz-go "},
-		"remedy: upgrade":       {committed: files{"go.mod": orders}, want: "go get " + franz + "@v1.22.4 " + kmsg + "@v1.15.2, and commit"},
+		"raised":               {committed: files{"go.mod": orders}, want: raised + ", and " + kmsg + " from v1.12.0 to v1.15.2."},
+		"remedy: tests module": {committed: files{"go.mod": orders}, want: "faultgate new -client franz-go "},
+		"remedy: upgrade": {
+			committed: files{"go.mod": orders}, want: "go get " + franz + "@v1.22.4 " + kmsg + "@v1.15.2, and commit",
+		},
 		"upgrade committed":     {committed: files{"go.mod": current}},
 		"upgrade only staged":   {committed: files{"go.mod": orders}, git: "add .", want: raised},
 		"downgraded":            {committed: files{"go.mod": current + requires(franz+" v1.23.0")}},

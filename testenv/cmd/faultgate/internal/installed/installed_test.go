@@ -96,7 +96,8 @@ func TestNewGivesAServiceATestsModuleWithItsVersions(t *testing.T) {
 	require.Contains(t, shell(t, 0, "cd cmd; "+newCase), "\n  cd ../brokertests\n  export GOWORK=off ")
 	const versions = "go list -m -f '{{(or .Replace .).Version}}' github.com/twmb/franz-go github.com/pierrec/lz4/v4"
 	require.Equal(t, shell(t, 0, versions), shell(t, 0, "cd brokertests; GOWORK=off "+versions))
-	require.Equal(t, shell(t, 0, "cat brokertests/go.mod"), shell(t, 0, "faultgate pin brokertests >/dev/null 2>&1; cat brokertests/go.mod"))
+	require.Equal(t, shell(t, 0, "cat brokertests/go.mod"),
+		shell(t, 0, "faultgate pin brokertests >/dev/null 2>&1; cat brokertests/go.mod"))
 
 	require.Contains(t, shell(t, 2, newCase), "brokertests/incident")
 	shell(t, 0, newCase+" -name second")
