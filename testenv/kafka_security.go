@@ -59,7 +59,7 @@ func (k *Kafka) Authority() string { return k.control.Security.Authority() }
 
 // RenewCertificates is a one-shot fault: every broker gets a new certificate of the same authority
 // while it runs (KIP-226); brokers before 2.7 are restarted for it. It takes effect once each shows
-// it. Open connections go on with the old one: [Broker.ResetConnections] has clients see the new one.
+// it. Open connections keep the old one, and [Broker.ResetConnections] makes clients see the new one.
 func (k *Kafka) RenewCertificates() Fault {
 	k.requireOwn("RenewCertificates")
 	f := Fault{Name: "the certificates of " + k.nodes.Name() + " are renewed", BitesWithin: changeLimit}

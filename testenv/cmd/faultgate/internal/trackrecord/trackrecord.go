@@ -196,7 +196,7 @@ func locked(path string, do func() error) error {
 		return fmt.Errorf("find the track record: %w", err)
 	}
 	lock := flock.New(filepath.Dir(file), flock.SetFlag(os.O_RDONLY))
-	// Some network file systems cannot lock a directory. Go on without the lock then, because two
+	// Some network file systems cannot lock a directory. Continue without the lock then, because two
 	// runs rarely end at the same moment.
 	if err := lock.Lock(); err == nil {
 		defer func() { _ = lock.Unlock() }()
