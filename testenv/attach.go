@@ -63,7 +63,7 @@ func (h *holder) AttachKafka(a Attached) (*Kafka, error) {
 	isMutual := spec.TLS != nil && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
 	k.control.Security.Require(spec.TLS != nil, isMutual, "")
 	faults := func(l *link.Link) link.Inspector {
-		return h.leases.Tap(kafkaframes.Tally, k.sent.at(l).Watch(k.control.Wire.Inspect))
+		return h.leases.Tap(kafkaframes.Tally, k.sent.at(l).Watch(k.control.Wire.At(l)))
 	}
 	err = h.leases.Attach(spec, attached.Kafka(spec, k.control.Security, faults), lease.Plan{
 		Name:      "kafka",

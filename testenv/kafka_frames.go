@@ -26,6 +26,8 @@ type KafkaFrames struct {
 	Nth int
 	// Topic picks only those that list this topic. Empty is all.
 	Topic string
+	// Node picks only those of the broker with this ID. Nil is all.
+	Node *int
 }
 
 // KafkaRequests picks all requests with an API key: KafkaRequests(kmsg.Produce.Int16()).
@@ -46,6 +48,12 @@ func (f KafkaFrames) Only(n int) KafkaFrames {
 // A Fetch request is of all topics in its session (KIP-227), and an error of the session hits them all.
 func (f KafkaFrames) Of(topic string) KafkaFrames {
 	f.Topic = topic
+	return f
+}
+
+// At returns only those of these frames that one broker receives or sends. [KafkaFrames.Only] then counts only those.
+func (f KafkaFrames) At(id int) KafkaFrames {
+	f.Node = &id
 	return f
 }
 
@@ -115,6 +123,10 @@ func (k *Kafka) Answers(key int16) int { return int(k.control.Wire.Seen(int(key)
 
 // String says it in words: "response 2 to Metadata".
 func (f KafkaFrames) String() string {
+	if id := f.Node; id != nil {
+		f.Node = nil
+		return fmt.Sprintf("%v at %s", f, kafka.NodeName(*id))
+	}
 	if topic := f.Topic; topic != "" {
 		return fmt.Sprintf("%v for %q", f.Of(""), topic)
 	}

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
@@ -91,4 +94,30 @@ func TestThenStartsOnceApplied(t *testing.T) {
 	require.ErrorIs(t, Fault{Apply: note("applied", broken)}.Then(note("started", nil)).Apply(t.Context()), broken)
 	require.Equal(t, []string{"applied"}, order)
 	require.Nil(t, Fault{}.Then(note("started", nil)).Apply, "a fault that cannot be applied stays one")
+}
+
+func TestFrameFaultAtOneBrokerSparesTheOthers(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient, Concurrent: true, NoFault: true})
+	k := e.StartKafka(KafkaSpec{Brokers: 2})
+	lookups := KafkaRequests(kmsg.FindCoordinator.Int16())
+	lookUpAt := func(id int) error {
+		_, err := kafka.FindCoordinator(t.Context(), k.Addresses()[id-1], kafka.GroupCoordinator, "billing")
+		return err
+	}
+	for _, f := range []Fault{
+		k.Lose(lookups.At(2)),
+		k.Lose(lookups.Only(1).At(2)),
+		k.Truncate(KafkaResponses(lookups.Key).At(2)),
+		k.Fail(lookups.At(2), kerr.CoordinatorNotAvailable.Code),
+	} {
+		require.Contains(t, f.Name, " at kafka-2 ")
+		require.NoError(t, f.Apply(t.Context()), f.Name)
+		require.NoError(t, lookUpAt(1), f.Name)
+		require.Error(t, f.Bites(t.Context()), f.Name)
+		require.Error(t, lookUpAt(2), f.Name)
+		require.NoError(t, f.Heal(t.Context()), f.Name)
+	}
+	require.EqualError(t, k.Drop(lookups.At(3)).Apply(t.Context()), "broker 3 is not among the brokers [1 2]")
 }

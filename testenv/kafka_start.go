@@ -173,7 +173,7 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 // because they have to rewrite.
 func (k *Kafka) inspect(_ string, l *link.Link) {
 	c, leases := k.control, k.holder.leases
-	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(c.Wire.Inspect), rewrite.Kafka(k.nodes.Routes()))
+	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(c.Wire.At(l)), rewrite.Kafka(k.nodes.Routes()))
 	layers = leases.Tap(frames.Tally, k.sent.at(l).Watch(layers))
 	switch {
 	case !c.Protocol.TLS():

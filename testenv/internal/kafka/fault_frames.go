@@ -20,6 +20,7 @@ type Frames struct {
 	Answers bool
 	Nth     int
 	Topic   string
+	Node    *int
 }
 
 // OnFrames applies an action to frames. become says what the action does to them: "dropped".
@@ -61,7 +62,7 @@ func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Ste
 		if topic, err = c.topicOf(ctx, f); err != nil {
 			return m, err
 		}
-		return c.Match(Frames{Key: f.Key, Nth: f.Nth}) // the editor follows a request to its response
+		return c.Match(Frames{Key: f.Key, Nth: f.Nth, Node: f.Node}) // the editor follows a request to its response
 	}
 	var skipped frames.Skipped
 	editor := sync.OnceValue(func() framing.Editor { return skipped.Editor(failure, topic, partition) })
@@ -104,6 +105,11 @@ func (c *Cluster) Match(f Frames) (framing.Match, error) {
 	m := framing.Match{Type: int(f.Key), Nth: int64(f.Nth)}
 	if f.Answers {
 		m.Direction = link.Down
+	}
+	if f.Node != nil {
+		if m.Link = c.Link(*f.Node); m.Link == nil {
+			return m, fmt.Errorf("broker %d is not among the brokers %v", *f.Node, c.IDs())
+		}
 	}
 	return m, nil
 }

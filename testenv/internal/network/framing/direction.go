@@ -14,6 +14,7 @@ import (
 type connection struct {
 	link.Conn
 	rules *Rules
+	link  *link.Link
 	// foreign is set once one direction has seen bytes that are not the protocol's.
 	foreign atomic.Bool
 	// mu guards the followers and replies of both directions.
@@ -104,6 +105,7 @@ func (d *direction) Pass(data []byte) {
 		case err != nil:
 			d.conn.foreign.Store(true)
 		default:
+			frame.link = d.conn.link
 			d.beginFrame(frame, flush)
 		}
 	}

@@ -1,6 +1,10 @@
 package framing
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
 
 // SizeBytes is the length of the size that a frame begins with, which does not count itself.
 const SizeBytes = 4
@@ -28,6 +32,9 @@ type Frame struct {
 	Version int
 	// Reauthenticates says that the frame belongs to a second or later authentication of its connection.
 	Reauthenticates bool
+
+	// link is the one that carries the frame, or nil if the rules were not told.
+	link *link.Link
 }
 
 // What a Reader returns instead of a frame.

@@ -38,6 +38,8 @@ type Match struct {
 	First int64
 	// Where selects only the frames that meet a condition, so they are collected before they pass. Nil selects all.
 	Where Condition
+	// Link selects only the frames of one link, whose inspector is [Rules.At]. Nil selects all.
+	Link *link.Link
 }
 
 // Condition gets a whole frame, which it must not change, and what its beginning has said.
@@ -50,9 +52,9 @@ func (r *Rules) inspects(f Frame, d link.Direction) bool {
 	})
 }
 
-// admits reports whether a frame meets the match's condition. whole is nil if the frame began before the rule did.
+// admits reports whether a frame has the match's link and meets its condition. whole is nil if the frame began before the rule did.
 func (m Match) admits(whole []byte, f Frame) bool {
-	return m.Where == nil || whole != nil && m.Where(whole, f)
+	return (m.Link == nil || m.Link == f.link) && (m.Where == nil || whole != nil && m.Where(whole, f))
 }
 
 // last returns the number of the last frame that is selected, or zero if there is no last one.
@@ -160,7 +162,17 @@ func (r *Rules) Total(d link.Direction) (n int64) {
 
 // Inspect is the inspector of a link whose connections these rules apply to.
 func (r *Rules) Inspect(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
-	shared := &connection{Conn: c, rules: r}
+	return r.inspect(&connection{Conn: c, rules: r}, nextUp, nextDown)
+}
+
+// At returns [Rules.Inspect] for a link that [Match.Link] can select.
+func (r *Rules) At(l *link.Link) link.Inspector {
+	return func(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
+		return r.inspect(&connection{Conn: c, rules: r, link: l}, nextUp, nextDown)
+	}
+}
+
+func (r *Rules) inspect(shared *connection, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 	readUp, readDown := r.protocol()
 	u := &direction{conn: shared, is: link.Up, read: readUp, next: nextUp}
 	u.opposite = &direction{conn: shared, is: link.Down, read: readDown, next: nextDown, opposite: u}
