@@ -90,6 +90,13 @@ func (k *Kafka) Truncate(f KafkaFrames) Fault { return k.frames(f, "truncated", 
 // comes, the fault's error says why they were skipped. Fail needs Kafka 0.10.
 func (k *Kafka) Fail(f KafkaFrames, code int16) Fault { return k.fail(f, code, nil) }
 
+// OmitLeaderEpochs gives every partition the leader epoch -1 in Metadata responses, as Redpanda does while it knows no
+// leader. The leaders stay, and there is no error. A client needs that epoch to detect a truncated log (KIP-320). The
+// fault takes effect when a response has lost an epoch, which needs Kafka 2.1 and a client that refreshes its metadata.
+func (k *Kafka) OmitLeaderEpochs() Fault {
+	return k.frames(KafkaRequests(kmsg.Metadata.Int16()), "served without leader epochs", framing.Edit(frames.OmitLeaderEpochs))
+}
+
 // AnyPartition is, for [Kafka.FailPartition], whichever partition the error can hit first.
 const AnyPartition = frames.FirstPartition
 

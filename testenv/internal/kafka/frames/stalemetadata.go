@@ -91,6 +91,19 @@ func FormerLeaders(frame []byte, take func() bool) *framing.Outcome {
 	})
 }
 
+// OmitLeaderEpochs edits Metadata requests. Their response has the leader epoch -1 for each partition, and no error.
+func OmitLeaderEpochs(frame []byte, take func() bool) *framing.Outcome {
+	return editResponse(frame, take, func(response *kmsg.MetadataResponse) (changed bool) {
+		for _, t := range response.Topics {
+			for i := range t.Partitions {
+				changed = changed || t.Partitions[i].LeaderEpoch >= 0
+				t.Partitions[i].LeaderEpoch = -1
+			}
+		}
+		return changed
+	})
+}
+
 // FormerCoordinator returns an editor of FindCoordinator requests. Their response names the broker that former returns
 // for the coordinator. That broker rejects the client's requests until the client asks again.
 func FormerCoordinator(former func(coordinator int32) (id, port int32)) framing.Editor {

@@ -77,6 +77,21 @@ func TestOnlyAPartitionThatHasMovedHasAFormerLeader(t *testing.T) {
 	require.Equal(t, partitions, got.Topics[0].Partitions)
 }
 
+func TestLeaderEpochsAreOmittedOnlyFromResponsesThatHaveThem(t *testing.T) {
+	for version, hasEpochs := range map[int16]bool{6: false, 7: true, 12: true} {
+		request := encode(&kmsg.MetadataRequest{Version: version})
+		metadata := func(epoch int32) []byte {
+			partitions := []kmsg.MetadataResponseTopicPartition{{Leader: 1, LeaderEpoch: epoch}, {Partition: 1, LeaderEpoch: epoch}}
+			topics := []kmsg.MetadataResponseTopic{{Topic: new("t"), Partitions: partitions}}
+			return decodeRequest(request).encodeResponse(&kmsg.MetadataResponse{Version: version, Topics: topics})
+		}
+		taken := false
+		got, _ := OmitLeaderEpochs(request, func() bool { taken = true; return true }).Opposite(metadata(0))
+		require.Equal(t, metadata(-1), got, "v%d", version)
+		require.Equal(t, hasEpochs, taken, "v%d", version)
+	}
+}
+
 func TestFormerCoordinatorIsNamedInSingleAndBatchedResponses(t *testing.T) {
 	edit := FormerCoordinator(func(coordinator int32) (id, port int32) { return coordinator + 1, 7 })
 	single := editedResponse(edit, &kmsg.FindCoordinatorRequest{Version: 3}, &kmsg.FindCoordinatorResponse{NodeID: 1})
