@@ -86,6 +86,14 @@ func (k *Kafka) ElectUnclean(topic string, partition int, write func(ctx context
 	return Fault{Name: name, ofBroker: true, BitesWithin: 2 * changeLimit}.with(k.control.ElectUnclean(topic, partition, write))
 }
 
+// ExpireRecords returns a one-shot fault: all records of a topic are deleted, as by retention. It takes effect if the
+// start of a partition has moved. Only a consumer that is behind meets it, so hold the consumer up first, as with
+// [Broker.Cut]. A numbered topic then requires only the later messages. It needs Kafka 2.4.
+func (k *Kafka) ExpireRecords(topic string) Fault {
+	k.requireOwn("ExpireRecords")
+	return k.withErrors(fmt.Sprintf("the records of %q expire", topic), k.control.ExpireRecords(topic))
+}
+
 // withErrors returns a fault that clients notice by an error response.
 func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
 	return Fault{Name: name + k.nodes.Suffix(), causesErrors: !k.control.Opaque()}.with(steps)

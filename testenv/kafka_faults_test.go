@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
@@ -144,6 +145,24 @@ func TestUncleanElectionLosesRecordsAndAnEmptyDiskDoesNot(t *testing.T) {
 	e.Inject(k.ElectPreferred("orders"))
 	requireNextOffset(t, k, 2)
 	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
+}
+
+func TestExpiryTakesEffectOnlyIfItDeletesARecord(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient, Concurrent: true, NoFault: true})
+	k, topic := e.StartKafka(KafkaSpec{Brokers: 2}), e.UniqueName("orders")
+	require.NoError(t, k.CreateTopic(t.Context(), topic, 3))
+	_, err := k.control.Reference.Append(t.Context(), topic, 1, []reference.Record{{Value: []byte("order")}})
+	require.NoError(t, err)
+	expiry := k.ExpireRecords(topic)
+	require.NoError(t, expiry.Apply(t.Context()))
+	require.NoError(t, expiry.Bites(t.Context()))
+	left, err := k.control.Reference.Read(t.Context(), topic, 1, 0)
+	require.NoError(t, err)
+	require.Empty(t, left)
+	require.NoError(t, expiry.Apply(t.Context()))
+	require.ErrorContains(t, expiry.Bites(t.Context()), "had no records")
 }
 
 // Broker 1 wins the first election. A voter that returns empty while the others still take it for their leader exits.

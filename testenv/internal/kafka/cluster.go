@@ -45,6 +45,8 @@ type Cluster struct {
 		Has(topic string) bool
 		Forget(topic string)
 	}
+	// OnExpiry maps a topic to a func(), which [Cluster.ExpireRecords] calls once it has deleted records.
+	OnExpiry sync.Map
 
 	// groups has the latest reference.Group of each group that was seen with a subscription.
 	groups sync.Map

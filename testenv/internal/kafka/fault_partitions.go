@@ -67,6 +67,34 @@ func (c *Cluster) ElectPreferred(topic string) fault.Steps {
 	}
 }
 
+// ExpireRecords deletes all records of a topic.
+func (c *Cluster) ExpireRecords(topic string) fault.Steps {
+	var deleted bool
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			all, err := c.Partitions(ctx, topic)
+			deleted = false
+			for p := 0; p < len(all) && err == nil; p++ {
+				before, errBefore := c.Reference.Start(ctx, topic, p)
+				errExpire := c.Reference.Expire(ctx, topic, p)
+				after, errAfter := c.Reference.Start(ctx, topic, p)
+				deleted = deleted || after > before
+				err = errors.Join(errBefore, errExpire, errAfter)
+			}
+			return err
+		},
+		Proof: func(context.Context) error {
+			if !deleted {
+				return poll.Stop(fmt.Errorf("%q had no records", topic))
+			}
+			if notify, is := c.OnExpiry.Load(topic); is {
+				notify.(func())()
+			}
+			return nil
+		},
+	}
+}
+
 // ElectUnclean elects a follower that lacks the records which write appends, so that the partition is truncated.
 func (c *Cluster) ElectUnclean(topic string, partition int, write func(ctx context.Context) error) fault.Steps {
 	u := &uncleanElection{c: c, write: write, old: Partition{Topic: topic, Index: int32(partition)}}

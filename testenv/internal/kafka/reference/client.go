@@ -42,7 +42,6 @@ type Client struct {
 	producers []kmsg.RecordBatch
 	closed    bool
 	routes    sync.Map // from target to broker ID
-	starts    sync.Map // from a partition's target to its first offset, after Expire
 }
 
 // target is what a request is routed by. The zero value is any broker.

@@ -43,9 +43,6 @@ func (l *log) add(b batch) {
 // fetch, it reads past a transaction that the client under test has left open.
 func (c *Client) Read(ctx context.Context, topic string, partition int, markerWait time.Duration) ([]Record, error) {
 	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
-	if start, ok := c.starts.Load(target{leader, topic, partition}); ok {
-		l.next = start.(int64)
-	}
 	isOpen := func() bool {
 		for _, records := range l.open {
 			if first(records).Offset < end {
@@ -77,6 +74,11 @@ func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log,
 		results := first(r.Topics).Partitions
 		if len(results) == 0 {
 			return errNoPartition
+		}
+		if results[0].ErrorCode == kerr.OffsetOutOfRange.Code { // The retry begins after the deleted records.
+			start, _ := c.Start(ctx, topic, partition)
+			l.next = max(l.next, start)
+			request.Topics[0].Partitions[0].FetchOffset = l.next
 		}
 		watermark = results[0].HighWatermark
 		batches, err := decode(results[0].RecordBatches, false)

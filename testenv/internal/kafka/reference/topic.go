@@ -52,21 +52,35 @@ func (c *Client) Elect(ctx context.Context, topic string, partitions ...int32) e
 	return errors.Join(err, rejected)
 }
 
-// Expire deletes all records of a partition, as retention does. Later reads begin after them.
+// Expire deletes all records of a partition, as retention does.
 func (c *Client) Expire(ctx context.Context, topic string, partition int) error {
 	const highWatermark = -1
-	to := target{leader, topic, partition}
 	request := &kmsg.DeleteRecordsRequest{TimeoutMillis: int32(requestLimit.Milliseconds()), Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: int32(partition), Offset: highWatermark}},
 	}}}
-	return retry(ctx, c, to, request, func(r *kmsg.DeleteRecordsResponse) error {
+	return retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.DeleteRecordsResponse) error {
 		results := first(r.Topics).Partitions
 		if len(results) == 0 {
 			return errNoPartition
 		}
-		if results[0].ErrorCode == 0 {
-			c.starts.Store(to, results[0].LowWatermark)
-		}
 		return kerr.ErrorForCode(results[0].ErrorCode)
 	})
+}
+
+// Start returns the offset of a partition's first record that is not deleted.
+func (c *Client) Start(ctx context.Context, topic string, partition int) (offset int64, err error) {
+	const earliest = -2
+	from := kmsg.NewListOffsetsRequestTopicPartition()
+	from.Partition, from.Timestamp = int32(partition), earliest
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{from}}}
+	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.ListOffsetsResponse) error {
+		results := first(r.Topics).Partitions
+		if len(results) == 0 {
+			return errNoPartition
+		}
+		offset = results[0].Offset
+		return kerr.ErrorForCode(results[0].ErrorCode)
+	})
+	return offset, err
 }
