@@ -28,6 +28,9 @@ type holder struct {
 
 func init() {
 	hooks.NewHolder = func(o lease.Options, end func(error)) any { return newHolder(o, end) }
+	hooks.OnExpiry = func(k hooks.PublicBroker, topic string, notify func()) {
+		k.(*Kafka).control.OnExpiry.Store(topic, notify)
+	}
 }
 
 func newHolder(o lease.Options, end func(error)) *holder {

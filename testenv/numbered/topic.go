@@ -115,6 +115,9 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.history = history.New(history.Promises{Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0})
+	if kafka, is := any(broker).(*testenv.Kafka); is {
+		hooks.OnExpiry(kafka, t.Name, func() { t.history.Append(history.Event{Kind: history.Expired}) })
+	}
 	t.pace = newPace(t.backend.partitions)
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)

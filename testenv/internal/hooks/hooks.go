@@ -75,3 +75,7 @@ func OfBroker(b PublicBroker) *lease.Selection { return b.private() }
 // NewHolder returns what starts the brokers of package testenv without a test. That package sets it, and its type
 // holder has the methods. end is called for a mistake in a call that has no error result, and must not return.
 var NewHolder func(o lease.Options, end func(error)) any
+
+// OnExpiry makes the fault ExpireRecords of a *testenv.Kafka call notify once it has deleted records of a topic.
+// Package testenv sets it.
+var OnExpiry func(kafka PublicBroker, topic string, notify func())
