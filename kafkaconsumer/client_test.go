@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"reflect"
 	"sync"
 	"testing"
 	"time"
@@ -21,6 +22,33 @@ func TestMain(m *testing.M) {
 
 // underTest is the client of this package.
 var underTest = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}
+
+// newerOption returns the option that sets a field of franz-go's configuration, and skips the case if the release lacks
+// that field. It uses reflection, because the package has to compile with such releases.
+func newerOption(env *testenv.Env, field string, value any) kgo.Opt {
+	settable := func(v reflect.Value) reflect.Value { return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() }
+	option := reflect.New(reflect.TypeOf(kgo.ConsumerGroup(""))).Elem()
+	apply := settable(option.Field(0))
+	if _, exists := apply.Type().In(0).Elem().FieldByName(field); !exists {
+		env.Unsupported("this release of franz-go has no option for %s", field)
+	}
+	apply.Set(reflect.MakeFunc(apply.Type(), func(config []reflect.Value) []reflect.Value {
+		settable(config[0].Elem().FieldByName(field)).Set(reflect.ValueOf(value))
+		return nil
+	}))
+	return option.Interface().(kgo.Opt)
+}
+
+// startKafkaFrom starts Kafka 4.4.0, unless BROKERFAULT_KAFKA names another one. It skips the case before a release.
+func startKafkaFrom(env *testenv.Env, spec testenv.KafkaSpec, major, minor int) *testenv.Kafka {
+	versions := testenv.KafkaVersions("4.4.0")
+	spec.Version = versions[len(versions)-1]
+	kafka := env.StartKafka(spec)
+	if kafka.Before(major, minor) {
+		env.Unsupported("the case needs Kafka %d.%d", major, minor)
+	}
+	return kafka
+}
 
 // orders is a topic of a Kafka.
 type orders struct {

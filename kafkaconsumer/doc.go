@@ -18,4 +18,7 @@
 //
 // With AutoCommitMarks, a service may mark a record after its partition was revoked. Releases before v1.22.3 commit that
 // mark, which takes the group's position back (redpanda-data/connect#4477).
+//
+// The other cases describe their incidents in their own files. Four are bugs of the broker: fenced_test.go,
+// oversizedcommit_test.go, staticmember_test.go and retentionreset_test.go.
 package kafkaconsumer

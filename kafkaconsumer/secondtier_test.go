@@ -8,4 +8,9 @@ var secondTier = []func(*testing.T){
 	TestLateMarkDoesNotRewindTheGroup,
 	TestConsumerReadsOnWithoutItsNearestBroker,
 	TestConsumerReadsWhatRetentionHasLeft,
+	TestFencedMemberRejoins,
+	TestConsumerStartsAfterAnOversizedCommit,
+	TestGroupResumesAfterItsFirstStaticMemberJoins,
+	TestRetentionOutlastsAChangeOfAnotherSetting,
+	TestConsumerDetectsATruncationWhileMetadataHasNoEpoch,
 }

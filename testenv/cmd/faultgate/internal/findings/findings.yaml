@@ -972,6 +972,21 @@
         Stop the group's consumers before you delete the topic. Kafka 4.4.0 rejects the stale commit of v1.21.5 and newer,
         which send the topic ID.
 
+    - title: A consumer misses a log truncation after metadata without a leader epoch
+      cases: [kafkaconsumer/leaderless-epoch]
+      formerly: [franz-go/leaderless-epoch]
+      impact: loss
+      introduced: v1.3.0
+      description: >-
+        More than five metadata responses have the leader epoch -1 and no error, as Redpanda sends them while it knows no
+        leader. The client accepts that epoch, and does not check the next leader's log. If that log was truncated and has
+        grown again, the consumer skips the new records at the offsets that it had read, and reports no error.
+      workaround: >-
+        Keep unclean leader elections off, so that no record that a consumer has read is truncated.
+      reports:
+        - https://github.com/twmb/franz-go/issues/1331
+        - https://github.com/twmb/franz-go/pull/1332
+
 - name: sarama
   module: github.com/IBM/sarama
   compiles: ">=v1.26.1"
@@ -1173,6 +1188,19 @@
         Every broker reports `LEADER_NOT_AVAILABLE` for a partition, but `Client.RefreshMetadata` returns nil.
       workaround: >-
         None is known.
+
+    - title: A group never resumes after its offset has expired
+      cases: [kafkaclients/offset-expired]
+      impact: stall
+      introduced: v1.36.0
+      description: >-
+        Retention deletes the records at a group's position. `Consumer.Group.ResetInvalidOffsets` is false by default, so
+        each session of the group ends with `ErrOffsetOutOfRange`, and the partition is not read again.
+      workaround: >-
+        Set `Consumer.Group.ResetInvalidOffsets` to true.
+      reports:
+        - https://github.com/IBM/sarama/issues/2342
+        - https://github.com/IBM/sarama/pull/2345
 
 - name: kafka-go
   module: github.com/segmentio/kafka-go
@@ -1546,8 +1574,60 @@
 
 - name: Kafka
   broker: Kafka
-  recommended: 3.9.2
+  recommended: 4.4.0
   findings:
+    - title: A dynamic change of a setting resets the retention to seven days
+      cases: [kafkaconsumer/retention-reset]
+      impact: loss
+      introduced: 2.6.0
+      fixed: 3.8.1
+      backports: [3.7.2]
+      description: >-
+        A broker's retention is set with `log.retention.hours` or `log.retention.minutes`, and an operator changes another
+        default of the logs, such as `message.max.bytes`, without a restart. The broker then applies the default retention
+        of seven days, and deletes older records from the topics that have no `retention.ms` of their own.
+      workaround: >-
+        Set `log.retention.ms` in place of the other two settings.
+      reports:
+        - https://github.com/apache/kafka/pull/17258
+        - https://github.com/apache/kafka/pull/17696
+
+    - title: A fenced member of a KIP-848 group cannot rejoin
+      cases: [kafkaconsumer/fenced-member]
+      impact: stall
+      feature: 3.7.0
+      since: 4.0.1
+      fixed: 4.2.0
+      description: >-
+        A member with `group.protocol=consumer` misses heartbeat responses while the group's epoch rises twice, and is
+        fenced. It gives up its partitions and rejoins with the epoch 0, as the protocol demands. The coordinator rejects
+        that with `FENCED_MEMBER_EPOCH` too, and nobody reads those partitions until the member's session expires.
+      workaround: >-
+        Use the classic protocol, or lower `group.consumer.session.timeout.ms`, which is 45 s by default.
+
+    - title: A commit with too much metadata blocks the partition's next consumer
+      cases: [kafkaconsumer/oversized-commit]
+      impact: stall
+      introduced: 2.5.0
+      fixed: 3.7.1
+      description: >-
+        A commit exceeds `offset.metadata.max.bytes` for some of its partitions, but not for all. The coordinator rejects
+        those offsets, and still keeps them as pending. The next consumer that asks for stable offsets, as franz-go does,
+        gets `UNSTABLE_OFFSET_COMMIT` again and again, and reads nothing.
+      workaround: >-
+        Keep the metadata below the limit, which is 4096 bytes by default. A successful commit of the partition ends the stall.
+
+    - title: A rebalance never ends after the first static member joins
+      cases: [kafkaconsumer/static-member]
+      impact: stall
+      introduced: 2.3.0
+      fixed: 3.3.2
+      description: >-
+        A consumer with a `group.instance.id` joins a group whose leader sends `JoinGroup` in a version before 5, as older
+        clients do. The coordinator cannot encode its response to that leader, so no member gets its partitions.
+      workaround: >-
+        Upgrade the clients of all members first, and turn on static membership in a second deployment.
+
     - title: A hanging transaction blocks consumers forever
       cases: [kafkatxn/late-abort, kafkatxn/hanging]
       impact: stall

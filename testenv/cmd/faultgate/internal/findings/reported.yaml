@@ -196,12 +196,6 @@ franz-go:
       introduced: v1.21.0
       fixed: v1.21.3
       reports: [https://github.com/twmb/franz-go/commit/f520e8208e]
-    - id: franz-go/leaderless-epoch
-      title: A consumer misses a log truncation after its partition was long without a leader
-      impact: stall
-      introduced: v1.3.0
-      fixed: v1.21.3
-      reports: [https://github.com/twmb/franz-go/commit/7ca4b9712d]
     - id: franz-go/false-commit
       title: "`GroupTransactSession.End` reports a commit after `UNKNOWN_SERVER_ERROR`"
       impact: loss

@@ -1,0 +1,59 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var fencedMember = testenv.Case{
+	Name: "kafkaconsumer/fenced-member", Claim: "a member of a KIP-848 group that was fenced after lost heartbeat responses rejoins",
+	Concurrent: true,
+	KnownBad: []testenv.Combination{
+		{Broker: "4.1.0", Check: "consumer/complete", Symptom: testenv.Stall, Evidence: staysFenced},
+		{Broker: "4.1.2", Check: "consumer/complete", Symptom: testenv.Stall, Evidence: staysFenced},
+	},
+	KnownGood: []testenv.Combination{{Broker: "4.2.0"}, {Broker: "4.4.0"}},
+}
+
+const (
+	staysFenced            = "each attempt to rejoin gets FENCED_MEMBER_EPOCH, until the session expires after 45 s"
+	consumerGroupHeartbeat = 68 // Older releases of kmsg lack this API key.
+)
+
+// A member that has missed two new epochs is fenced, and has to rejoin with the epoch 0. A coordinator with the bug
+// (KAFKA-19233) rejects that epoch too, as long as it knows the member.
+func TestFencedMemberRejoins(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/kafka/pull/21305", kgo.NewClient, fencedMember)
+	kip848 := newerOption(env, "serverSideBalancer", true)
+	kafka := startKafkaFrom(env, testenv.KafkaSpec{}, 4, 0)
+	orders, other := numbered.NewTopic(env, kafka, numbered.Spec{}), env.UniqueName("other")
+	require.NoError(t, kafka.CreateTopic(env.Context(), other, 1))
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+		kip848)
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", client.Close)
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+		}
+	})
+	orders.Feed()
+	lost := env.Inject(kafka.Lose(testenv.KafkaResponses(consumerGroupHeartbeat)))
+	for range 4 { // Members of another topic raise the group's epoch, and take no partition away.
+		member, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]),
+			kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(other), kip848)
+		require.NoError(t, err)
+		lost.Last(2 * time.Second)
+		member.Close()
+	}
+	lost.Heal()
+	orders.RequireHandled(20 * time.Second)
+}

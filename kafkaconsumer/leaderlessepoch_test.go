@@ -1,0 +1,73 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+var leaderlessEpoch = testenv.Case{
+	Name: "kafkaconsumer/leaderless-epoch", Claim: "a consumer detects that its log was truncated while metadata had no leader epoch",
+	KnownBad: []testenv.Combination{
+		{Client: "v1.21.2", Check: "consumer/detects-truncation", Symptom: testenv.Loss, Evidence: "it resumes at its former offset"},
+	},
+	KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.4"}},
+}
+
+// After five metadata responses with the leader epoch -1, a client with the bug accepts that epoch. It then does not ask
+// the next leader where its log has diverged (KIP-320), and skips the new records at the offsets that it has read before.
+func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1331", kgo.NewClient, leaderlessEpoch)
+	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+	o := orders{env, kafka, "orders"}
+	require.NoError(t, kafka.CreateTopicOn(env.Context(), o.topic, []int{2, 3}))
+	send := func(ctx context.Context, value string) error { // This producer bypasses the links.
+		producer, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.DefaultProduceTopic(o.topic))
+		if err != nil {
+			return err
+		}
+		defer producer.Close()
+		return producer.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
+	}
+	client, err := o.connect("client", kgo.ConsumeTopics(o.topic),
+		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(200*time.Millisecond))
+	require.NoError(t, err)
+	c := &consumer{read: map[string]bool{}}
+	reads := func(value string) testenv.Probe {
+		return func(ctx context.Context) error {
+			for c.hasRead(value)(ctx) != nil && ctx.Err() == nil {
+				c.poll(ctx, client)
+			}
+			return c.hasRead(value)(ctx)
+		}
+	}
+	require.NoError(t, send(env.Context(), "kept"))
+	env.Within("the consumer reads", 10*time.Second, reads("kept"))
+
+	omitted := env.Inject(kafka.OmitLeaderEpochs())
+	omitted.Last(2 * time.Second)
+	env.Inject(kafka.ElectUnclean(o.topic, 0, func(ctx context.Context) error {
+		if err := send(ctx, "truncated"); err != nil {
+			return err
+		}
+		// A consumer that saw the shorter log would find its offset out of range, and rewind by luck.
+		defer client.PauseFetchTopics(o.topic)
+		return reads("truncated")(ctx)
+	}))
+	require.NoError(t, send(env.Context(), "reuses the offset"))
+	require.NoError(t, send(env.Context(), "later"))
+	client.ResumeFetchTopics(o.topic)
+	omitted.Last(2 * time.Second)
+	omitted.Heal()
+	env.Witness("a fresh consumer reads the topic", o.freshReads())
+	env.Recovers("the same consumer reads again", 30*time.Second, reads("later"))
+	env.Named("consumer/detects-truncation").Check("it has read the record that reuses an offset", func(ctx context.Context) error {
+		return testenv.WithSymptom(testenv.Loss, c.hasRead("reuses the offset")(ctx))
+	})
+}

@@ -1,0 +1,47 @@
+package kafkaclients
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/IBM/sarama"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var offsetExpired = testenv.Case{
+	Name: "kafkaclients/offset-expired", Claim: "a group whose next records have expired reads those that remain", Concurrent: true,
+	KnownBad: []testenv.Combination{
+		{Client: "v1.36.0", Check: "consumer/complete", Symptom: testenv.Stall, Evidence: "each session ends with OFFSET_OUT_OF_RANGE"},
+	},
+	KnownGood: []testenv.Combination{{Client: "v1.37.0"}, {Client: "v1.62.0"}},
+}
+
+// Retention deletes the records at a group's position during an outage. In the releases with the bug, ResetInvalidOffsets
+// is false by default, so the group never moves to the start of the log.
+func TestSaramaGroupResumesAfterItsOffsetHasExpired(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/IBM/sarama/issues/2342", saramaClient, offsetExpired)
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+	config := saramaConfig(clusterOf(env, kafka))
+	config.Consumer.Offsets.Initial = sarama.OffsetOldest
+	group, err := sarama.NewConsumerGroup(kafka.Addresses(), orders.Group, config)
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", func() { _ = group.Close() })
+	env.Go(func(ctx context.Context) {
+		for ; ctx.Err() == nil; pause(ctx, 200*time.Millisecond) {
+			_ = group.Consume(ctx, []string{orders.Name}, saramaHandler(func(value string) { orders.Handled([]byte(value)) }))
+		}
+	})
+	orders.Feed()
+	outage := env.Inject(kafka.Cut())
+	orders.Append(50)
+	env.Inject(kafka.ExpireRecords(orders.Name))
+	orders.Append(10)
+	outage.Heal()
+	orders.RequireHandled(20 * time.Second)
+}
