@@ -13,4 +13,7 @@ var secondTier = []func(*testing.T){
 	TestGroupResumesAfterItsFirstStaticMemberJoins,
 	TestRetentionOutlastsAChangeOfAnotherSetting,
 	TestConsumerDetectsATruncationWhileMetadataHasNoEpoch,
+	TestShareConsumerFollowsItsCoordinator,
+	TestShareConsumerOutlastsAKilledLeader,
+	TestShareConsumerOutlastsALostAcknowledgement,
 }

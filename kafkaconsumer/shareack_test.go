@@ -1,0 +1,45 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var shareAcknowledgement = testenv.Case{
+	Name:       "kafkaconsumer/share-acknowledgement-lost",
+	Claim:      "a share consumer whose acknowledgement is lost gets every record, and none again that it had accepted",
+	Concurrent: true,
+	KnownGood:  []testenv.Combination{{Client: "v1.22.4"}},
+}
+
+// First the response to an acknowledgement is lost, and then an acknowledgement itself. Each loss ends the share session. The
+// broker has to deliver the records that the member had acquired again, but none that it had accepted before the fault.
+func TestShareConsumerOutlastsALostAcknowledgement(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "", kgo.NewClient, shareAcknowledgement)
+	group := env.UniqueName("billing")
+	shareGroup := newerOption(env, "shareGroup", group)
+	kafka := startKafkaFrom(env, testenv.KafkaSpec{}, 4, 2)
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", client.Close)
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil { // Each poll accepts the records of the previous one.
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+		}
+	})
+	orders.Feed()
+	const shareFetch = 78 // This request carries the acknowledgements. Older releases of kmsg lack its API key.
+	env.Inject(kafka.Lose(testenv.KafkaResponses(shareFetch).Only(1))).Heal()
+	orders.RequireHandled(30 * time.Second)
+	env.Inject(kafka.Lose(testenv.KafkaRequests(shareFetch).Only(1))).Heal()
+	orders.RequireHandled(30 * time.Second)
+}

@@ -1,0 +1,41 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var shareCoordinator = testenv.Case{
+	Name: "kafkaconsumer/share-coordinator", Claim: "a share consumer finds its group's new coordinator, and loses no record",
+	Shares:    true,
+	KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.4"}},
+}
+
+// A client with the bug keeps sending its heartbeats to the former coordinator, which rejects them with NOT_COORDINATOR. It
+// still gets records, so nothing shows the failure until its session expires.
+func TestShareConsumerFollowsItsCoordinator(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1333", kgo.NewClient, shareCoordinator)
+	group := env.UniqueName("billing")
+	shareGroup := newerOption(env, "shareGroup", group)
+	kafka := startKafkaFrom(env, testenv.KafkaSpec{Brokers: 2}, 4, 2)
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", client.Close)
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil { // Each poll accepts the records of the previous one.
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+		}
+	})
+	orders.Feed()
+	env.Inject(kafka.MoveCoordinator(group))
+	orders.RequireHandled(30 * time.Second)
+}

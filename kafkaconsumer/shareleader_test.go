@@ -1,0 +1,47 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var shareLeader = testenv.Case{
+	Name:   "kafkaconsumer/share-leader-killed",
+	Claim:  "a share consumer resumes at the next leader, and gets no record again that it had accepted",
+	Shares: true,
+	KnownBad: []testenv.Combination{
+		{Client: "v1.21.3", Check: "consumer/complete", Symptom: testenv.Stall, Evidence: "it keeps dialing the dead leader"},
+	},
+	KnownGood: []testenv.Combination{{Client: "v1.21.4"}, {Client: "v1.22.4"}},
+}
+
+// The leader of a partition holds the share session and the acquired records. The next leader has only the state that the
+// share coordinator has stored. A client with the bug does not look for that leader until its metadata is five minutes old.
+func TestShareConsumerOutlastsAKilledLeader(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/commit/84a709c28b", kgo.NewClient, shareLeader)
+	group := env.UniqueName("billing")
+	shareGroup := newerOption(env, "shareGroup", group)
+	kafka := startKafkaFrom(env, testenv.KafkaSpec{Brokers: 3}, 4, 2)
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", client.Close)
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil { // Each poll accepts the records of the previous one.
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+		}
+	})
+	orders.Feed()
+	leader, err := kafka.Leader(env.Context(), orders.Name, 0)
+	require.NoError(t, err)
+	env.Inject(kafka.Node(leader).Kill().Lasting())
+	orders.RequireHandled(30 * time.Second)
+}
