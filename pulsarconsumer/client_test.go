@@ -3,6 +3,7 @@ package pulsarconsumer
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"testing"
 	"time"
@@ -10,9 +11,11 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/apache/pulsar-client-go/pulsar/log"
 	"github.com/sirupsen/logrus"
+	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // underTest is the client of this package.
@@ -55,6 +58,44 @@ func (s subscriptions) connect(client string) (pulsar.Client, error) {
 	}
 	s.env.CloseAtEnd(client, c.Close)
 	return c, nil
+}
+
+// adminPath returns the path of one of the topic's resources in the admin API.
+func (s subscriptions) adminPath(resource string) string {
+	return "/admin/v2/persistent/public/default/" + s.topic + "/" + resource
+}
+
+// compact compacts the topic, and returns when the broker has finished.
+func (s subscriptions) compact(t *testing.T) {
+	t.Helper()
+	require.NoError(t, s.broker.Admin(s.env.Context(), http.MethodPut, s.adminPath("compaction"), nil, nil))
+	s.env.Within("the topic is compacted", 30*time.Second, func(ctx context.Context) error {
+		var run struct{ Status, LastError string }
+		if err := s.broker.Admin(ctx, http.MethodGet, s.adminPath("compaction"), nil, &run); err != nil || run.Status == "SUCCESS" {
+			return err
+		}
+		return fmt.Errorf("the compaction has the status %s, and the error %q", run.Status, run.LastError)
+	})
+}
+
+// handleNext receives a message, passes it to the numbered topic, and acknowledges it.
+func handleNext(ctx context.Context, consumer pulsar.Consumer, orders *numbered.Topic) error {
+	m, err := consumer.Receive(ctx)
+	if err != nil {
+		return err
+	}
+	orders.Handled(m.Payload())
+	_ = consumer.Ack(m) // The broker delivers the message again if this fails.
+	return nil
+}
+
+// handleAll handles messages until the context ends or the consumer is closed.
+func handleAll(ctx context.Context, consumer pulsar.Consumer, orders *numbered.Topic) {
+	for {
+		if err := handleNext(ctx, consumer, orders); err != nil {
+			return
+		}
+	}
 }
 
 // subscribe makes a consumer that acknowledges cumulatively what it receives.

@@ -24,4 +24,19 @@
 //
 // A reader resubscribes at its latest message. With StartMessageIDInclusive it then returns that message a second
 // time (apache/pulsar-client-go#605).
+//
+// # Bugs of the broker
+//
+// Pulsar 3.0.2 has three bugs that 3.0.3 fixes. A consumer of a compacted topic gets its acknowledged messages again
+// after a reconnect (apache/pulsar#21074). A compacted topic loses its keys when its messages expire
+// (apache/pulsar#21865). And a consumer skips its backlog once an operator has analyzed that (apache/pulsar#22019).
+//
+// The fix of the first bug takes a subscription at the start of a ledger for a new one. Pulsar 4.2.4 moves a
+// subscription there once it has acknowledged all of the previous ledger, so a consumer without a backlog still gets
+// the compacted messages again.
+//
+// # Delayed messages
+//
+// A broker keeps the due times of delayed messages in memory. After a kill it has to rebuild them from the topic,
+// without losing a message or delivering one early.
 package pulsarconsumer

@@ -12,4 +12,9 @@ var secondTier = []func(*testing.T){
 	TestConsumerSkipsNothingWhenItsReconnectIsInterrupted,
 	TestConsumerIsUnblockedByItsAcknowledgements,
 	TestWaitingZeroQueueConsumerGoesOnAfterBrokerWasKilled,
+	TestCompactedTopicRepeatsNoAcknowledgedMessageAfterAnUnload,
+	TestCompactedTopicRepeatsNothingForAConsumerThatHasCaughtUp,
+	TestCompactedTopicKeepsItsKeysWhenMessagesExpire,
+	TestConsumerGetsItsBacklogAfterThatWasAnalyzed,
+	TestDelayedMessagesArriveWhenDueAfterTheBrokerWasKilled,
 }

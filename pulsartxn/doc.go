@@ -1,8 +1,12 @@
-// Package pulsartxn tests whether a Go client commits transactions again after its Pulsar broker was away.
+// Package pulsartxn tests whether a Go client commits transactions again after its Pulsar broker was away, and whether a
+// reader reaches the end of a topic with transactions.
 //
-// # The incident
+// # The incidents
 //
 // A client has connections of its own to the coordinators of transactions. Before v0.13.0 pulsar-client-go
 // does not renew them: after a restart of the broker its producers send again, but each new transaction fails
 // with "connection closed" until the client is replaced (apache/pulsar-client-go#1227).
+//
+// A broker stores the end of a transaction as a marker in the topic, and delivers no markers.
+// Before 3.0.5 it still names a marker as the topic's last message, so a reader waits for it (apache/pulsar#22572).
 package pulsartxn

@@ -12,4 +12,5 @@ func TestMain(m *testing.M) { os.Exit(tier.Cases(m, secondTier...)) }
 // secondTier has the tests that plain go test leaves out.
 var secondTier = []func(*testing.T){
 	TestClientCommitsTransactionsAfterItsBrokerWasKilled,
+	TestReaderReachesTheEndOfATopicWithTransactions,
 }

@@ -162,7 +162,7 @@ func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 
 func TestBrokerWithABackportedFixNeedsNoUpgrade(t *testing.T) {
 	t.Chdir(t.TempDir())
-	assert.Equal(t, "3.0.10", auditReport(t, results.ExitFailed, "-broker", "pulsar=3.0.2").Brokers[0].Findings[0].FixedIn)
+	assert.Equal(t, "3.0.10", auditReport(t, results.ExitFailed, "-broker", "pulsar=3.0.7").Brokers[0].Findings[0].FixedIn)
 	assert.Nil(t, auditReport(t, results.ExitOK, "-broker", "pulsar=3.0.10").Brokers[0].Upgrade)
 }
 

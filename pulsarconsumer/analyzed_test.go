@@ -1,0 +1,74 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestConsumerGetsItsBacklogAfterThatWasAnalyzed(t *testing.T) {
+	t.Parallel()
+	const (
+		issue   = "https://github.com/apache/pulsar/pull/22019"
+		backlog = 200
+	)
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/backlog-analyzed",
+		Claim:      "a consumer gets its whole backlog after an operator has analyzed it",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "consumer/complete", Symptom: testenv.Loss, Open: issue,
+			Evidence: "the analysis moves the subscription's read position, so the consumer gets only prefetched and later messages",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.7"}, {Broker: "4.2.4"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{})
+	orders.Append(backlog)
+	s := subscriptions{env, broker, orders.Name}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{
+		Topic: orders.Name, SubscriptionName: orders.Group,
+		SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest, ReceiverQueueSize: 10,
+	})
+	require.NoError(t, err)
+	env.Within("the consumer handles its first message", 10*time.Second, func(ctx context.Context) error {
+		return handleNext(ctx, consumer, orders)
+	})
+
+	// The consumer is slow: it handles nothing more until the analysis is over.
+	var analysis struct{ Entries int64 }
+	var delivered int64
+	env.Inject(testenv.Fault{
+		Name: "the backlog is analyzed",
+		Apply: func(ctx context.Context) error {
+			return broker.Admin(ctx, http.MethodPost, s.adminPath("subscription/"+orders.Group+"/analyzeBacklog"), nil, &analysis)
+		},
+		Bites: func(ctx context.Context) error {
+			if analysis.Entries < backlog-1 {
+				return fmt.Errorf("only %d entries were analyzed", analysis.Entries)
+			}
+			stats, err := broker.TopicStats(ctx, orders.Name)
+			delivered = stats.Subscriptions[orders.Group].MsgOutCounter
+			return err
+		},
+		Met: func(context.Context) error {
+			if delivered >= backlog {
+				return fmt.Errorf("the consumer had prefetched all %d messages", delivered)
+			}
+			return nil
+		},
+	})
+	env.Go(func(ctx context.Context) { handleAll(ctx, consumer, orders) })
+	orders.RequireHandled(10 * time.Second)
+}

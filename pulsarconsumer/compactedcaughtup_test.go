@@ -1,0 +1,48 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestCompactedTopicRepeatsNothingForAConsumerThatHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "", pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/compacted-caught-up",
+		Claim:      "a consumer that has acknowledged all of a compacted topic gets no message again after an unload",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: "https://github.com/apache/pulsar/issues/21074",
+			Evidence: "after the reconnect, the broker delivers the compacted ledger from its start, whatever the subscription's position",
+		}, {
+			Broker: "4.2.4", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: "no public report was found",
+			Evidence: "the broker moves the subscription to the start of a new ledger, and then takes it for one that has read nothing",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.7"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	// No key is used twice, so the compaction removes no message.
+	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: 1000})
+	s := subscriptions{env, broker, orders.Name}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReadCompacted: true})
+	require.NoError(t, err)
+	orders.Append(50)
+	env.Within("the consumer handles all messages", 10*time.Second, testenv.InARow(50, func(ctx context.Context) error {
+		return handleNext(ctx, consumer, orders)
+	}))
+	env.Go(func(ctx context.Context) { handleAll(ctx, consumer, orders) })
+	s.compact(t)
+
+	env.Inject(broker.Unload(orders.Name))
+	orders.RequireHandled(30 * time.Second)
+}

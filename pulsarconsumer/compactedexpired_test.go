@@ -1,0 +1,101 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+func TestCompactedTopicKeepsItsKeysWhenMessagesExpire(t *testing.T) {
+	t.Parallel()
+	const issue = "https://github.com/apache/pulsar/pull/21865"
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/compacted-expired",
+		Claim:      "a compacted topic keeps the latest value of each key when its messages expire",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "topic/latest-values", Symptom: testenv.Loss, Open: issue,
+			Evidence: "the broker expires the compactor's subscription too; after an unload, a reader gets no key from before the expiry",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.7"}, {Broker: "4.2.4"}},
+	})
+	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("prices")}
+	require.NoError(t, s.broker.CreateSubscription(env.Context(), s.topic, "idle"))
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
+	require.NoError(t, err)
+	prices := map[string]string{}
+	sets := func(key, price string) testenv.Probe {
+		return func(ctx context.Context) error {
+			prices[key] = price
+			_, err := producer.Send(ctx, &pulsar.ProducerMessage{Key: key, Payload: []byte(price)})
+			return err
+		}
+	}
+	readsUpTo := func(lastKey string) testenv.Probe {
+		return func(ctx context.Context) error {
+			got, err := readCompacted(ctx, client, s.topic, lastKey)
+			if err != nil || maps.Equal(got, prices) {
+				return err
+			}
+			return testenv.WithSymptom(testenv.Loss, fmt.Errorf("a reader gets %v, not %v", got, prices))
+		}
+	}
+	hasBacklog := func(want int64) testenv.Probe {
+		return func(ctx context.Context) error {
+			stats, err := s.broker.TopicStats(ctx, s.topic)
+			if got := stats.Subscriptions["idle"].MsgBacklog; err == nil && got != want {
+				return fmt.Errorf("the backlog has %d messages, not %d", got, want)
+			}
+			return err
+		}
+	}
+	require.NoError(t, sets("tea", "3")(env.Context()))
+	require.NoError(t, sets("milk", "1")(env.Context()))
+	s.compact(t)
+	require.NoError(t, sets("milk", "2")(env.Context()))
+	require.NoError(t, sets("salt", "1")(env.Context()))
+	env.Within("a reader gets the latest values before the fault", 10*time.Second, readsUpTo("salt"))
+	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(4))
+
+	// A namespace's TTL has the same effect, but the broker applies it at most once a minute.
+	env.Inject(testenv.Fault{
+		Name: "the messages older than a second expire",
+		Apply: func(ctx context.Context) error {
+			return s.broker.Admin(ctx, http.MethodPost, s.adminPath("all_subscription/expireMessages/1"), nil, nil)
+		},
+		Bites: hasBacklog(0),
+	})
+	env.Inject(s.broker.Unload(s.topic))
+	env.Recovers("the same producer sends again", 30*time.Second, sets("rice", "4"))
+	// The broker deletes expired ledgers in the background, so one read is not enough.
+	env.Named("topic/latest-values").Holds("a reader gets the latest value of each key", 3*time.Second, readsUpTo("rice"))
+}
+
+// readCompacted returns the latest value of each key, from the start of a topic up to the first message with lastKey.
+func readCompacted(ctx context.Context, client pulsar.Client, topic, lastKey string) (map[string]string, error) {
+	reader, err := client.CreateReader(pulsar.ReaderOptions{Topic: topic, StartMessageID: pulsar.EarliestMessageID(), ReadCompacted: true})
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	values := map[string]string{}
+	for values[lastKey] == "" {
+		m, err := reader.Next(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("read after %v: %w", values, err)
+		}
+		values[m.Key()] = string(m.Payload())
+	}
+	return values, nil
+}

@@ -1,0 +1,46 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestCompactedTopicRepeatsNoAcknowledgedMessageAfterAnUnload(t *testing.T) {
+	t.Parallel()
+	const issue = "https://github.com/apache/pulsar/issues/21074"
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/compacted-replay",
+		Claim:      "a consumer with a backlog on a compacted topic gets no acknowledged message again after an unload",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: issue,
+			Evidence: "after the reconnect, the broker delivers the compacted ledger from its start, whatever the subscription's position",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.7"}, {Broker: "4.2.4"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	// No key is used twice, so the compaction removes no message.
+	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: 1000})
+	s := subscriptions{env, broker, orders.Name}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReadCompacted: true})
+	require.NoError(t, err)
+	orders.Append(100)
+	env.Within("the consumer handles half of the messages", 10*time.Second, testenv.InARow(50, func(ctx context.Context) error {
+		return handleNext(ctx, consumer, orders)
+	}))
+	s.compact(t)
+
+	env.Inject(broker.Unload(orders.Name))
+	env.Go(func(ctx context.Context) { handleAll(ctx, consumer, orders) })
+	orders.RequireHandled(30 * time.Second)
+}

@@ -1,0 +1,79 @@
+package pulsartxn
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/apache/pulsar-client-go/pulsar/log"
+	"github.com/sirupsen/logrus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+func TestReaderReachesTheEndOfATopicWithTransactions(t *testing.T) {
+	const issue = "https://github.com/apache/pulsar/pull/22572"
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsartxn/reader-at-end",
+		Claim:      "a reader reaches the end of a topic that ends with a committed transaction",
+		About:      testenv.AboutBroker,
+		NoFault:    true,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "reader/ends", Symptom: testenv.Stall, Open: issue,
+			Evidence: "the broker names a marker as the last message and never delivers it, so HasNext is true and Next blocks",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.7"}, {Broker: "4.2.4"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{Config: map[string]string{"transactionCoordinatorEnabled": "true"}})
+	topic := env.UniqueName("orders")
+	// A reader alone does not keep the broker from deleting messages.
+	require.NoError(t, broker.CreateSubscription(env.Context(), topic, "retention"))
+	logger := logrus.New()
+	logger.SetOutput(env.Log("client"))
+	client, err := pulsar.NewClient(pulsar.ClientOptions{
+		URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger), EnableTransaction: true,
+	})
+	require.NoError(t, err)
+	env.CloseAtEnd("the client", client.Close)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true})
+	require.NoError(t, err)
+
+	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("plain")})
+	require.NoError(t, err)
+	env.Within("a reader reaches the end of a topic without transactions", 30*time.Second, readsToEnd(client, topic, "plain"))
+	txn, err := client.NewTransaction(time.Minute)
+	require.NoError(t, err)
+	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("committed"), Transaction: txn})
+	require.NoError(t, err)
+	require.NoError(t, txn.Commit(env.Context()))
+	env.Named("reader/ends").Within("a reader gets both messages and reaches the end", 10*time.Second,
+		readsToEnd(client, topic, "plain", "committed"))
+}
+
+// readsToEnd returns the probe "a new reader gets these messages, and then has no next one".
+func readsToEnd(client pulsar.Client, topic string, want ...string) testenv.Probe {
+	return func(ctx context.Context) error {
+		reader, err := client.CreateReader(pulsar.ReaderOptions{Topic: topic, StartMessageID: pulsar.EarliestMessageID()})
+		if err != nil {
+			return err
+		}
+		defer reader.Close()
+		var got []string
+		for reader.HasNext() {
+			m, err := reader.Next(ctx)
+			if err != nil {
+				return fmt.Errorf("after %q, HasNext is true, but no message arrives: %w", got, err)
+			}
+			got = append(got, string(m.Payload()))
+		}
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("the reader gets %q, not %q", got, want)
+		}
+		return nil
+	}
+}
