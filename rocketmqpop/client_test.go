@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	rmq.ResetLogger()
-	os.Exit(tier.Cases(m))
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
 // keepLog adds the client's log, from now on, to the evidence.

@@ -52,6 +52,11 @@
 // listed as known-bad of the broker. If the refresh interval is longer than an outage, the order
 // is kept. One test covers that, and the tests of other outages use such an interval.
 //
+// # Further bugs of PopKv
+//
+// Four cases of the second tier each show a bug that a later broker has fixed, and explain it in
+// their own file: samedeadline_test.go, recreated_test.go, afterpull_test.go and reset_test.go.
+//
 // # Limits
 //
 // Sixteen concurrent retries, as in the check of the fix itself, do not collide on every machine;

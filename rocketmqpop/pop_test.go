@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
 // popRequest has the parameters of a pop. The zero value pops up to 32 messages with a new attempt
@@ -93,7 +94,7 @@ func (p *popper) ack(ctx context.Context, messages ...*v2.Message) error {
 	return nil
 }
 
-// changeInvisible makes a message visible again after this time.
+// changeInvisible makes a message visible again after this time, and gives it its new receipt handle.
 func (p *popper) changeInvisible(ctx context.Context, m *v2.Message, after time.Duration) error {
 	ctx, cancel := context.WithTimeout(p.withClientID(ctx), 10*time.Second)
 	defer cancel()
@@ -104,7 +105,41 @@ func (p *popper) changeInvisible(ctx context.Context, m *v2.Message, after time.
 	if err := statusError(response.GetStatus(), err); err != nil {
 		return fmt.Errorf("change the invisible time: %w", err)
 	}
+	m.SystemProperties.ReceiptHandle = &response.ReceiptHandle
 	return nil
+}
+
+// consume pops, handles and acknowledges messages until the test ends. It pauses between two pops, because a broker
+// that repeats a batch would otherwise keep a CPU busy.
+func (f *fixture) consume(p *popper, o popRequest, handle func(*v2.Message)) {
+	f.env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			got, err := p.pop(ctx, o)
+			for _, m := range got {
+				handle(m)
+			}
+			if len(got) > 0 {
+				err = p.ack(ctx, got...)
+			}
+			if err != nil {
+				_, _ = fmt.Fprintln(f.env.Log("consumer"), err)
+			}
+			pause(ctx, 100*time.Millisecond)
+		}
+	})
+}
+
+// consumesAll begins to consume, and returns the probe "each of these messages has arrived".
+func (f *fixture) consumesAll(p *popper, want ...int) testenv.Probe {
+	var sent ledger.Ledger
+	for _, n := range want {
+		sent.Acknowledged("", n)
+	}
+	read := sent.Reader()
+	f.consume(p, popRequest{}, func(m *v2.Message) { read.Read("", numbers([]*v2.Message{m})[0]) })
+	return func(context.Context) error {
+		return read.Check(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: true})
+	}
 }
 
 // numbers returns the numbers in the messages.

@@ -1,0 +1,55 @@
+package rocketmqpop
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+const getsAfterReset = "the group gets the message at its new offset"
+
+var offsetReset = testenv.Case{
+	Name:       "rocketmqpop/reset-while-blocked",
+	Claim:      "a reset of an orderly group's offset takes effect while an unacknowledged message blocks its queue",
+	Concurrent: true,
+	KnownBad: []testenv.Combination{
+		{Broker: "5.3.3", Fails: getsAfterReset, Symptom: testenv.Stall, Evidence: staysBlocked},
+		{Broker: "5.4.0", Fails: getsAfterReset, Symptom: testenv.Stall, Evidence: staysBlocked},
+	},
+	KnownGood: []testenv.Combination{{Broker: "5.5.0"}, {Broker: "5.5.1"}},
+}
+
+const staysBlocked = "the broker confirms the reset, but every pop is empty for the 15 s that were watched"
+
+// A handler hangs on a message, which blocks its FIFO queue, so an operator resets the group past that message. Up to
+// 5.4.0, PopKv applies a reset only in a pop that finds the queue unblocked, so the group waits for the invisible time.
+func TestOffsetResetUnblocksOrderlyGroup(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10229", testenv.NoClient, offsetReset)
+	f := newFixture(t, env, fixtureSpec{})
+	p := newPopper(t, f, f.broker.Endpoint())
+	f.sends(p, 0, 1)
+	env.Inject(f.abandonPop(p, popRequest{batch: 1, invisible: time.Hour}, 0))
+
+	const resetOffset = 222 // INVOKE_BROKER_TO_RESET_OFFSET
+	env.Inject(testenv.Fault{
+		Name: "the group is reset to message 1",
+		Apply: func(ctx context.Context) error {
+			_, err := f.broker.Admin(ctx, resetOffset, testenv.RocketMQCommand{Fields: map[string]string{
+				"topic": f.topic, "group": f.group, "queueId": "0", "offset": "1", "timestamp": "0", "isForce": "true",
+			}})
+			return err
+		},
+		Bites: func(ctx context.Context) error {
+			at, err := f.broker.ConsumerOffset(ctx, f.group, f.topic, 0)
+			if err == nil && at != 1 {
+				return fmt.Errorf("the group is at offset %d", at)
+			}
+			return err
+		},
+	})
+	env.Recovers(getsAfterReset, 15*time.Second, f.consumesAll(p, 1))
+}
