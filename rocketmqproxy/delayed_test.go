@@ -1,0 +1,91 @@
+package rocketmqproxy
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/apache/rocketmq-clients/golang/v5/credentials"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
+)
+
+var delayedKilled = testenv.Case{
+	Name:      "rocketmqproxy/delayed-broker-killed",
+	Claim:     "after a broker was killed, no delayed message is lost, and none arrives early",
+	Shares:    true,
+	Cohort:    "broker killed",
+	KnownGood: []testenv.Combination{{Client: "v5.1.4", Broker: "5.5.1"}},
+}
+
+// Each message has its delay in seconds as its body. They become due before the kill, during the outage and after the
+// restart. The last is due in an hour, so it is still pending however long the restart takes.
+func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
+	t.Parallel()
+	const hour = 3600
+	env := testenv.Incident(t, "", rmq.NewSimpleConsumer, delayedKilled)
+	broker := env.StartRocketMQ(frequentChecks) // It shares the cluster of the transactions.
+	topic, group := env.UniqueName("reminders"), env.UniqueName("mailer")
+	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Type: "DELAY"}))
+	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
+	config := rmq.Config{Endpoint: broker.Endpoint(), ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
+	producer, err := rmq.NewProducer(&config, rmq.WithTopics(topic))
+	require.NoError(t, err)
+	consumer, err := rmq.NewSimpleConsumer(&config, rmq.WithSimpleAwaitDuration(5*time.Second),
+		rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: rmq.SUB_ALL}))
+	require.NoError(t, err)
+	env.Within("the producer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return producer.Start() }))
+	env.CloseAtEnd("the producer", func() { _ = producer.GracefulStop() })
+	env.Within("the consumer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return consumer.Start() }))
+	env.CloseAtEnd("the consumer", func() { _ = consumer.GracefulStop() })
+
+	var sent ledger.Ledger
+	var early atomic.Pointer[error]
+	read, began := sent.Reader(), time.Now().Truncate(time.Millisecond)
+	due := func(delay int) time.Time { return began.Add(time.Duration(delay) * time.Second) }
+	env.Go(func(ctx context.Context) {
+		for pace := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-pace {
+			messages, _ := consumer.Receive(ctx, 16, 10*time.Second) // An empty poll is an error too.
+			for _, m := range messages {
+				delay, _ := strconv.Atoi(string(m.GetBody()))
+				if left := time.Until(due(delay)); left > 0 {
+					early.Store(new(fmt.Errorf("the message with a delay of %d s arrived %v early", delay, left)))
+				}
+				read.Read("", delay)
+				_ = consumer.Ack(ctx, m)
+			}
+		}
+	})
+	for _, delay := range []int{1, 3, 5, 7, 9, 12, 15, 18, 21, 24, hour} {
+		m := &rmq.Message{Topic: topic, Body: []byte(strconv.Itoa(delay))}
+		m.SetDelayTimestamp(due(delay))
+		sent.Sent("", delay)
+		_, err := producer.Send(env.Context(), m)
+		if require.NoError(t, err); delay != hour {
+			sent.Acknowledged("", delay)
+		}
+	}
+	env.Within("the first message arrives", 10*time.Second, func(context.Context) error {
+		if read.Distinct() == 0 {
+			return fmt.Errorf("the group %q has got no message", group)
+		}
+		return nil
+	})
+
+	env.Inject(broker.BrokerNode().Kill().For(3 * time.Second))
+	env.Recovers("each message that is due arrives", time.Minute, func(context.Context) error {
+		return read.Check(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: true})
+	})
+	env.Holds("no message arrives early", 2*time.Second, func(context.Context) error {
+		if err := early.Load(); err != nil {
+			return *err
+		}
+		return nil
+	})
+}
