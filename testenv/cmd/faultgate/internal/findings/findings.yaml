@@ -1852,6 +1852,17 @@
           - checks: [consumer/complete]
             schedule: '\.send-back\.(system-|no-permission)'
 
+    - title: A failed message is lost if its retry request times out and the consumer stops
+      cases: [rocketmqclients/send-back-lost]
+      impact: loss
+      since: v2.0.0
+      description: >-
+        A handler returns `ConsumeRetryLater`, and the request that sends the message back to the broker gets no response.
+        The consumer keeps the message in memory for another attempt, but commits past it. If the consumer stops before
+        an attempt succeeds, no other consumer gets the message.
+      workaround: >-
+        Retry inside the handler instead of returning `ConsumeRetryLater`.
+
     - title: SendAsync panics when a send times out
       cases: [rocketmqclients/async-outage]
       impact: panic
@@ -1916,6 +1927,52 @@
   broker: RocketMQ
   recommended: 5.5.1
   findings:
+    - title: A message is never redelivered after a renewal to the same deadline
+      cases: [rocketmqpop/same-deadline]
+      impact: loss
+      introduced: 5.3.2
+      description: >-
+        The broker runs with `popConsumerKVServiceEnable=true`. A consumer of an unordered group changes a message's
+        invisible time so that it ends in the same millisecond as before, which soon happens if it renews up to a fixed
+        deadline. The broker then forgets the message, and does not deliver it again if the consumer fails.
+      workaround: >-
+        Renew by a constant duration, so that each renewal moves the deadline.
+
+    - title: A group skips the first messages of a recreated topic
+      cases: [rocketmqpop/topic-recreated]
+      impact: loss
+      introduced: 5.3.2
+      fixed: 5.3.4
+      description: >-
+        The broker runs with `popConsumerKVServiceEnable=true`. A topic is deleted and created again, and gets messages
+        before an unordered group receives from it. The group continues at its position in the old topic, and skips the
+        messages below that position.
+      workaround: >-
+        Consume the new topic with a new group.
+
+    - title: A FIFO group skips messages and repeats one batch after a move from pull to pop
+      cases: [rocketmqpop/pop-after-pull]
+      impact: loss
+      introduced: 5.3.2
+      fixed: 5.3.4
+      description: >-
+        The broker runs with `popConsumerKVServiceEnable=true`. A FIFO group moves from a pull consumer of the remoting
+        protocol to a consumer of the proxy. The group skips the messages that the old consumer had only prefetched. Each
+        receive then returns the next batch again, although it was acknowledged, and no later message arrives.
+      workaround: >-
+        Restart the broker between the two consumers. It keeps the pull consumer's position only in memory.
+
+    - title: An offset reset does not unblock a FIFO group
+      cases: [rocketmqpop/reset-while-blocked]
+      impact: stall
+      introduced: 5.3.2
+      description: >-
+        The broker runs with `popConsumerKVServiceEnable=true`. An unacknowledged message blocks a FIFO queue, and an
+        operator resets the group's offset past it. The broker confirms the reset, but delivers nothing while that message
+        is invisible.
+      workaround: >-
+        Stop the consumer that holds the message, so that its invisible time is no longer renewed, and wait for that time.
+
     - title: A retry after a lost response returns nothing and the queue is blocked
       cases: [rocketmqpop/lost-answer-collides, rocketmqpop/contention]
       impact: stall
