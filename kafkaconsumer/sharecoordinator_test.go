@@ -14,7 +14,10 @@ import (
 
 var shareCoordinator = testenv.Case{
 	Name: "kafkaconsumer/share-coordinator", Claim: "a share consumer finds its group's new coordinator, and loses no record",
-	Shares:    true,
+	Shares: true,
+	KnownBad: []testenv.Combination{
+		{Client: "v1.21.2", Check: "requests/work-again", Evidence: "each ShareGroupHeartbeat gets NOT_COORDINATOR"},
+	},
 	KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.4"}},
 }
 

@@ -1048,6 +1048,28 @@
         - https://github.com/twmb/franz-go/issues/1331
         - https://github.com/twmb/franz-go/pull/1332
 
+    - title: A share consumer never finds its group's new coordinator
+      cases: [kafkaconsumer/share-coordinator]
+      impact: stall
+      introduced: v1.21.0
+      description: >-
+        The coordinator of a share group moves, and its former broker stays up. The consumer keeps sending its heartbeats
+        there, and each gets `NOT_COORDINATOR`. It still gets records at first, but the new coordinator removes it from the
+        group when its session expires.
+      workaround: >-
+        Restart the consumer when its log repeats `NOT_COORDINATOR`.
+
+    - title: A share consumer waits up to five minutes after its leader dies
+      cases: [kafkaconsumer/share-leader-killed]
+      formerly: [franz-go/share-leader-lost]
+      impact: stall
+      introduced: v1.21.0
+      description: >-
+        The leader of a partition dies, and another broker takes over. The share consumer keeps dialing the dead broker,
+        and finds the new leader only at its next periodic refresh of the metadata.
+      workaround: >-
+        Lower `MetadataMaxAge`, which is five minutes by default.
+
 - name: sarama
   module: github.com/IBM/sarama
   compiles: ">=v1.26.1"

@@ -311,12 +311,6 @@ franz-go:
       introduced: v1.19.0
       fixed: v1.21.4
       reports: [https://github.com/twmb/franz-go/commit/20fe6ee242]
-    - id: franz-go/share-leader-lost
-      title: A share consumer waits up to five minutes after its leader dies
-      impact: stall
-      introduced: v1.21.0
-      fixed: v1.21.4
-      reports: [https://github.com/twmb/franz-go/commit/84a709c28b]
     - id: franz-go/share-new-partitions
       title: A share consumer can skip newly added partitions
       impact: stall
