@@ -263,7 +263,8 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 		owners.Judge.NotChecked(stale.ID, "the fault may have undone commits, so the group may go back")
 		return true
 	}
-	if t.backend.hidesDelivered() && wentBack == nil {
+	// A share group's position waits for its acknowledgements, but that of a group on RocketMQ runs ahead of them.
+	if t.backend.hidesDelivered() && t.backend.members == nil && wentBack == nil {
 		const why = "the group's position does not follow its acknowledgements"
 		if owners.Judge.NotChecked(stale.ID, why); !t.spec.ExactlyOnce {
 			owners.Judge.NotChecked(replay.ID, why)

@@ -70,6 +70,44 @@ func TestGroupFaultsHitBothProtocolsOfKafka4(t *testing.T) {
 	}
 }
 
+func TestShareGroupMustNotHandleAnAcceptedRecordAgain(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, want := range map[string]expectation{"once": {}, "again": {check: "consumer/no-replay", symptom: testenv.Duplicates}} {
+		want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
+			kafka := env.StartKafka(kafka4)
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+			client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ShareGroup(orders.Group), kgo.ConsumeTopics(orders.Name))
+			require.NoError(t, err)
+			env.CloseAtEnd("the consumer", client.Close)
+			var latest atomic.Pointer[kgo.Record]
+			env.Go(func(ctx context.Context) {
+				for ctx.Err() == nil {
+					client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value); latest.Store(r) })
+				}
+			})
+			orders.Feed()
+			env.Inject(kafka.Cut().For(time.Second))
+			orders.RequireHandled(time.Minute)
+			// The record is younger than the first fault, so only its acknowledgement says that it must not come again.
+			orders.Append(1)
+			orders.RequireHandled(time.Minute)
+			accepted := latest.Load()
+			env.Within("the record is accepted", 30*time.Second, testenv.InARow(20, func(ctx context.Context) error {
+				if starts, err := orders.Committed(ctx); err != nil || starts[0] <= accepted.Offset {
+					return errors.Join(err, errors.New("the start offset has not passed it"))
+				}
+				return nil
+			}))
+			env.Inject(kafka.Cut().For(time.Second))
+			if want.check != "" {
+				orders.Handled(accepted.Value)
+			}
+			orders.RequireHandled(time.Minute)
+		})
+	}
+}
+
 func TestRebalanceThatMovesNoPartitionOnKafka4IsNotProven(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
