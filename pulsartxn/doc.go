@@ -1,5 +1,5 @@
-// Package pulsartxn tests whether a Go client commits transactions again after its Pulsar broker was away, and whether a
-// reader reaches the end of a topic with transactions.
+// Package pulsartxn tests whether a Go client commits transactions again after its Pulsar broker was away, and what the
+// consumers and readers of a topic with transactions get.
 //
 // # The incidents
 //
@@ -9,4 +9,7 @@
 //
 // A broker stores the end of a transaction as a marker in the topic, and delivers no markers.
 // Before 3.0.5 it still names a marker as the topic's last message, so a reader waits for it (apache/pulsar#22572).
+//
+// A producer of pulsar-client-go leaves the transaction's ID out of a message's metadata, so the broker delivers the
+// message even after an abort (apache/pulsar-client-go#1498).
 package pulsartxn

@@ -30,7 +30,7 @@ func TestClientCommitsTransactionsAfterItsBrokerWasKilled(t *testing.T) {
 		},
 		KnownGood: []testenv.Combination{{Client: "v0.13.0"}, {Client: "v0.21.0"}},
 	})
-	broker := env.StartPulsar(testenv.PulsarSpec{Config: map[string]string{"transactionCoordinatorEnabled": "true"}})
+	broker := env.StartPulsar(withTransactions)
 	topic := env.UniqueName("orders")
 	// connect makes a client, and returns the probe "it commits a transaction".
 	connect := func(name string) (testenv.Probe, error) {

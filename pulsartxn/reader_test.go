@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestReaderReachesTheEndOfATopicWithTransactions(t *testing.T) {
+	t.Parallel()
 	const issue = "https://github.com/apache/pulsar/pull/22572"
 	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
 		Name:       "pulsartxn/reader-at-end",
@@ -29,17 +28,11 @@ func TestReaderReachesTheEndOfATopicWithTransactions(t *testing.T) {
 		}},
 		KnownGood: []testenv.Combination{{Broker: "3.0.7"}, {Broker: "4.2.4"}},
 	})
-	broker := env.StartPulsar(testenv.PulsarSpec{Config: map[string]string{"transactionCoordinatorEnabled": "true"}})
+	broker := env.StartPulsar(withTransactions)
 	topic := env.UniqueName("orders")
 	// A reader alone does not keep the broker from deleting messages.
 	require.NoError(t, broker.CreateSubscription(env.Context(), topic, "retention"))
-	logger := logrus.New()
-	logger.SetOutput(env.Log("client"))
-	client, err := pulsar.NewClient(pulsar.ClientOptions{
-		URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger), EnableTransaction: true,
-	})
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
+	client := connect(t, env, broker)
 	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true})
 	require.NoError(t, err)
 

@@ -202,6 +202,17 @@
             cause: 'ConsumerClosed|consumer state is closed'
             schedule: '\.subscribe\.consumer-busy'
 
+    - title: Consumers get the messages of an aborted transaction
+      cases: [pulsartxn/aborted-delivered]
+      impact: duplicates
+      introduced: v0.11.0
+      description: >-
+        A producer sends a message in a transaction, and aborts that. It has put the transaction's ID only into the
+        command, and not into the message's metadata, by which the broker filters. Consumers get the aborted message as
+        soon as a later one is sent, so a transaction that is retried takes effect twice.
+      workaround: >-
+        Do not rely on an abort: give each message a key by which its consumers recognize one that must not count.
+
     - title: No transaction can begin after a broker restart
       cases: [pulsartxn/killed]
       impact: stall
