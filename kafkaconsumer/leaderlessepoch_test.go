@@ -13,6 +13,7 @@ import (
 
 var leaderlessEpoch = testenv.Case{
 	Name: "kafkaconsumer/leaderless-epoch", Claim: "a consumer detects that its log was truncated while metadata had no leader epoch",
+	Shares: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v1.21.2", Check: "consumer/detects-truncation", Symptom: testenv.Loss, Evidence: "it resumes at its former offset"},
 	},
@@ -25,7 +26,7 @@ func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1331", kgo.NewClient, leaderlessEpoch)
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
-	o := orders{env, kafka, "orders"}
+	o := orders{env, kafka, env.UniqueName("orders")}
 	require.NoError(t, kafka.CreateTopicOn(env.Context(), o.topic, []int{2, 3}))
 	send := func(ctx context.Context, value string) error { // This producer bypasses the links.
 		producer, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.DefaultProduceTopic(o.topic))

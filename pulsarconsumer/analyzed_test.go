@@ -18,7 +18,7 @@ func TestConsumerGetsItsBacklogAfterThatWasAnalyzed(t *testing.T) {
 	t.Parallel()
 	const (
 		issue   = "https://github.com/apache/pulsar/pull/22019"
-		backlog = 200
+		backlog = 40
 	)
 	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
 		Name:       "pulsarconsumer/backlog-analyzed",

@@ -79,7 +79,8 @@ func TestCompactedTopicKeepsItsKeysWhenMessagesExpire(t *testing.T) {
 	env.Inject(s.broker.Unload(s.topic))
 	env.Recovers("the same producer sends again", 30*time.Second, sets("rice", "4"))
 	// The broker deletes expired ledgers in the background, so one read is not enough.
-	env.Named("topic/latest-values").Holds("a reader gets the latest value of each key", 3*time.Second, readsUpTo("rice"))
+	env.Named("topic/latest-values").Within("ten readers get the latest value of each key", 30*time.Second,
+		testenv.NoRetry(testenv.InARow(10, readsUpTo("rice"))))
 }
 
 // readCompacted returns the latest value of each key, from the start of a topic up to the first message with lastKey.

@@ -62,14 +62,18 @@ func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 			}
 		}
 	})
-	for _, delay := range []int{1, 3, 5, 7, 9, 12, 15, 18, 21, 24, hour} {
+	schedule := func(ctx context.Context, delay int) error {
 		m := &rmq.Message{Topic: topic, Body: []byte(strconv.Itoa(delay))}
 		m.SetDelayTimestamp(due(delay))
 		sent.Sent("", delay)
-		_, err := producer.Send(env.Context(), m)
-		if require.NoError(t, err); delay != hour {
+		_, err := producer.Send(ctx, m)
+		if err == nil && delay < hour {
 			sent.Acknowledged("", delay)
 		}
+		return err
+	}
+	for _, delay := range []int{1, 3, 5, 7, 9, 12, 15, 18, 21, 24, hour} {
+		require.NoError(t, schedule(env.Context(), delay))
 	}
 	env.Within("the first message arrives", 10*time.Second, func(context.Context) error {
 		if read.Distinct() == 0 {
@@ -79,6 +83,7 @@ func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 	})
 
 	env.Inject(broker.BrokerNode().Kill().For(3 * time.Second))
+	env.Recovers("the same producer sends again", time.Minute, func(ctx context.Context) error { return schedule(ctx, 2*hour) })
 	env.Recovers("each message that is due arrives", time.Minute, func(context.Context) error {
 		return read.Check(ledger.Limits{Repeats: ledger.Anywhere, AnyOrder: true})
 	})

@@ -21,13 +21,14 @@ import (
 // time as by default.
 var frequentChecks = testenv.RocketMQSpec{Config: map[string]string{"transactionCheckInterval": "1000", "transactionCheckMax": "450"}}
 
-// transactions are four transactions of one producer, each with one message that has its number. Those with even
+// transactions are those of one producer, each with one message that has its number. Those with even
 // numbers commit, and the others roll back.
 type transactions struct {
-	env    *testenv.Env
-	broker *testenv.RocketMQ
-	topic  string
-	open   []rmq.Transaction
+	env      *testenv.Env
+	broker   *testenv.RocketMQ
+	producer rmq.Producer
+	topic    string
+	open     []rmq.Transaction
 	// decided says that the service's local transactions have ended, so that the checker knows their outcomes.
 	decided atomic.Bool
 	// returned counts the calls of Commit and RollBack that have returned.
@@ -38,7 +39,7 @@ type transactions struct {
 
 func commits(number int) bool { return number%2 == 0 }
 
-// beginTransactions starts a producer and sends the messages, without ending their transactions.
+// beginTransactions starts a producer and sends four messages, without ending their transactions.
 func beginTransactions(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ) *transactions {
 	t.Helper()
 	x := &transactions{env: env, broker: broker, topic: env.UniqueName("orders")}
@@ -48,17 +49,19 @@ func beginTransactions(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ)
 	require.NoError(t, err)
 	env.Within("the producer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return p.Start() }))
 	env.CloseAtEnd("the producer", func() { _ = p.GracefulStop() })
-	env.Within("the messages are sent", 10*time.Second, func(ctx context.Context) error {
-		for n := len(x.open); n < 4; n++ {
-			transaction := p.BeginTransaction()
-			if _, err := p.SendWithTransaction(ctx, &rmq.Message{Topic: x.topic, Body: []byte(strconv.Itoa(n))}, transaction); err != nil {
-				return err
-			}
-			x.open = append(x.open, transaction)
-		}
-		return nil
-	})
+	x.producer = p
+	env.Within("the messages are sent", 10*time.Second, testenv.InARow(4, x.begin))
 	return x
+}
+
+// begin sends the next message in a new transaction.
+func (x *transactions) begin(ctx context.Context) error {
+	transaction, m := x.producer.BeginTransaction(), &rmq.Message{Topic: x.topic, Body: []byte(strconv.Itoa(len(x.open)))}
+	_, err := x.producer.SendWithTransaction(ctx, m, transaction)
+	if err == nil {
+		x.open = append(x.open, transaction)
+	}
+	return err
 }
 
 func (x *transactions) check(m *rmq.MessageView) rmq.TransactionResolution {
@@ -89,7 +92,7 @@ func (x *transactions) end(context.Context) error {
 }
 
 // requireResolved heals the fault once it has hit every call of end, and requires that the broker's checks then
-// resolve each transaction.
+// resolve each transaction, and a later one too.
 func (x *transactions) requireResolved(fault *testenv.Injected, budget time.Duration) {
 	x.env.Within("Commit and RollBack return", 15*time.Second, func(context.Context) error {
 		if pending := len(x.open) - int(x.returned.Load()); pending > 0 {
@@ -107,6 +110,7 @@ func (x *transactions) requireResolved(fault *testenv.Injected, budget time.Dura
 		}
 		return nil
 	})
+	x.env.Recovers("the same producer begins another transaction", budget, x.begin)
 	x.env.Within("the committed messages arrive", 15*time.Second, x.hasOnlyCommitted)
 	x.env.Holds("no message that was rolled back arrives", 5*time.Second, x.hasOnlyCommitted)
 }
