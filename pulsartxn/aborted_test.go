@@ -34,28 +34,26 @@ func TestMessageOfAnAbortedTransactionIsNotDelivered(t *testing.T) {
 	require.NoError(t, err)
 	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
 	require.NoError(t, err)
+	send := func(value string, txn pulsar.Transaction) {
+		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(value), Transaction: txn})
+		require.NoError(t, err)
+	}
+	getsNext := func(want string) testenv.Probe {
+		return testenv.NoRetry(func(ctx context.Context) error {
+			m, err := consumer.Receive(ctx)
+			if err == nil && string(m.Payload()) != want {
+				return testenv.WithSymptom(testenv.Phantom, fmt.Errorf("the consumer gets %q", m.Payload()))
+			}
+			return err
+		})
+	}
+	send("before", nil)
+	env.Within("the consumer gets a message without a transaction", 10*time.Second, getsNext("before"))
 
 	txn, err := client.NewTransaction(time.Minute)
 	require.NoError(t, err)
-	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("aborted"), Transaction: txn})
-	require.NoError(t, err)
+	send("aborted", txn)
 	require.NoError(t, txn.Abort(env.Context()))
-
-	// Pulsar 3.0.2 can hold back a message that immediately follows an abort, so the producer keeps sending.
-	var first pulsar.Message
-	env.Within("the consumer gets a message", 10*time.Second, func(ctx context.Context) error {
-		if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("plain")}); err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		first, err = consumer.Receive(ctx)
-		return err
-	})
-	env.Named("topic/no-aborted").Check("its first message is one without a transaction", func(context.Context) error {
-		if string(first.Payload()) != "plain" {
-			return testenv.WithSymptom(testenv.Phantom, fmt.Errorf("the consumer gets %q", first.Payload()))
-		}
-		return nil
-	})
+	send("after", nil)
+	env.Named("topic/no-aborted").Within("its next message is the one after the abort", 10*time.Second, getsNext("after"))
 }
