@@ -92,6 +92,14 @@ func (c *Conn) DeliverRecords() {
 	c.update(func(t *Tally, now time.Time) { t.summary.Delivered = now })
 }
 
+// DeliverBatch notes a response with messages that are not followed singly, and counts it as one.
+func (c *Conn) DeliverBatch(source Source) {
+	c.update(func(t *Tally, now time.Time) {
+		t.summary.Delivered = now
+		t.stream(source).Delivered.add(now, 1)
+	})
+}
+
 // Deliver notes a message. hidden is the time after which the broker delivers it again, or zero.
 func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duration) {
 	c.update(func(t *Tally, now time.Time) {

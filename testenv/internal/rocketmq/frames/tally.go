@@ -31,16 +31,17 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 }
 
 func noteRequest(c *tally.Conn, frame []byte) {
-	name, _ := Request(frame)
-	if name == "" {
+	h, _, _ := readHeader(frame)
+	frameType, isKnown := types[h.Code]
+	if !isKnown || h.Flag&isResponse != 0 {
 		return
 	}
+	name := names[frameType]
 	kind := tally.Kind{Name: name, Role: roles[name]}
 	confirm := func() {}
 	if name == pullMessage || name == "UPDATE_CONSUMER_OFFSET" {
 		confirm = noteProgress(c, name, Fields(frame))
 	}
-	h, _, _ := readHeader(frame)
 	if h.Flag&isOneWay != 0 {
 		c.Tell(kind)
 		confirm()
@@ -66,7 +67,7 @@ func noteProgress(c *tally.Conn, request string, fields map[string]string) (conf
 	offset, err := strconv.ParseInt(fields["commitOffset"], 10, 64)
 	switch {
 	case source.Topic != "" && request == pullMessage:
-		return func() { c.Deliver(source, 0, nil, 0) }
+		return func() { c.DeliverBatch(source) }
 	case source.Topic != "" && err == nil:
 		return c.Commit(source, fields["queueId"], offset)
 	}
