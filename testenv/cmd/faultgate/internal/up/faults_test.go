@@ -21,6 +21,8 @@ var onlyInCases = []string{
 	"ElectUnclean", "ExpireToken",
 	// They are narrower forms of Fail.
 	"FailPartition", "FailTopic",
+	// They need a consumer that a case has brought into a certain state.
+	"ExpireRecords", "OmitLeaderEpochs",
 }
 
 func TestEachFaultOfTestenvIsInTheTableOrLeftOutOnPurpose(t *testing.T) {
