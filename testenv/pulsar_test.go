@@ -31,6 +31,32 @@ func TestUnloadedTopicIsOpenedAgain(t *testing.T) {
 	e.Recovers("it takes a subscription", 10*time.Second, asks)
 }
 
+// A full chunk and its headers exceed the bookie's built-in frame size, which the files that Pulsar ships raise.
+func TestPulsarStoresAMessageInChunksOfTheLargestSize(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := New(t, Case{Name: "testenv/chunks", Claim: "a message above the size limit is stored in chunks", Shares: true, NoFault: true})
+	p := e.StartPulsar(PulsarSpec{})
+	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: p.ServiceURL(), Logger: log.DefaultNopLogger()})
+	require.NoError(t, err)
+	e.CloseAtEnd("the client", client.Close)
+	topic := e.UniqueName("orders")
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true, EnableChunking: true})
+	require.NoError(t, err)
+
+	ctx, cancel := context.WithTimeout(e.Context(), time.Minute)
+	defer cancel()
+	const size = 6 << 20
+	_, err = producer.Send(ctx, &pulsar.ProducerMessage{Payload: make([]byte, size)})
+	require.NoError(t, err)
+	message, err := consumer.Receive(ctx)
+	require.NoError(t, err)
+	received := len(message.Payload()) // A failure of require.Len would print the payload.
+	require.Equal(t, size, received)
+}
+
 // A client that reconnects at once met its own old connection in some of 40 resets, which releases of
 // Pulsar before 3.0.7 may never get over.
 func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) {

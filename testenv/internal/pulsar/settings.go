@@ -21,6 +21,8 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 	// The bookie listens on the loopback interface only, and on the configured port: without
 	// these settings it takes any free port, and needs the same port at its next start.
 	settings["listeningInterface"], settings["allowEphemeralPorts"] = loopback(at.Bind), "true"
+	// standalone.conf sets this quota with backlogQuotaDefaultLimitGB, which would override a user's setting in bytes.
+	settings["backlogQuotaDefaultLimitBytes"] = "10737418240"
 	secrets, files := security.settings(at)
 	maps.Copy(settings, secrets)
 	cluster := ClusterName(config)
@@ -119,13 +121,10 @@ func brokerDefaults(at broker.Site) map[string]string {
 		"numHttpServerThreads":              "8",
 		"numOrderedExecutorThreads":         "2",
 		"loadBalancerEnabled":               "false",
-		"functionsWorkerEnabled":            "false",
 		"systemTopicEnabled":                "false",
 		"topicLevelPoliciesEnabled":         "false",
-		"transactionCoordinatorEnabled":     "false",
 		"webSocketServiceEnabled":           "false",
 		"brokerDeleteInactiveTopicsEnabled": "false",
-		"allowAutoTopicCreation":            "true",
 		"brokerShutdownTimeoutMs":           "2000",
 	}
 }
@@ -133,7 +132,6 @@ func brokerDefaults(at broker.Site) map[string]string {
 func bookieDefaults() map[string]string {
 	return map[string]string{
 		"allowLoopback":                     "true",
-		"httpServerEnabled":                 "false",
 		"dbStorage_writeCacheMaxSizeMb":     "16",
 		"dbStorage_readAheadCacheMaxSizeMb": "8",
 		"dbStorage_rocksDB_blockCacheSize":  "8388608",
@@ -143,11 +141,13 @@ func bookieDefaults() map[string]string {
 		"diskUsageThreshold":                "0.99",
 		"diskUsageWarnThreshold":            "0.98",
 		"diskUsageLwmThreshold":             "0.97",
+		// Pulsar ships this value. The built-in one has no room for the headers of a message of the largest size, or of a chunk.
+		"nettyMaxFrameSizeBytes": "5253120",
 	}
 }
 
 // jvmFlags are the flags of every JVM. The serial collector and the first compiler give the
-// fastest start; the --add-opens are those of Pulsar's own start script. The web service takes
+// fastest start; the --add-opens and the size limit of ZooKeeper's nodes are those of Pulsar's own start script. The web service takes
 // two fifths of a start, so features that no test uses are off: its own description (WADL), the
 // validation of its classes and a search of the jars for extensions. The initial heap is large
 // enough for everything that a start keeps, since a full collection takes a tenth of a second.
@@ -157,7 +157,7 @@ func bookieDefaults() map[string]string {
 var jvmFlags = []string{
 	"-Xms96m", "-Xmn16m", "-Xmx384m", "-XX:MaxDirectMemorySize=256m", "-Xss512k",
 	"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError",
-	"-Djava.net.preferIPv4Stack=true",
+	"-Djava.net.preferIPv4Stack=true", "-Djute.maxbuffer=10485760",
 	"-Dio.netty.tryReflectionSetAccessible=true", "-Dpulsar.allocator.exit_on_oom=true",
 	"-Dunlogged=messaging.service.is.ready.*", "-Dlog4j2.configurationFile=log4j2.xml", "-Dlog4j2.disableJmx=true",
 	// The broker sets these itself, but the tools do not.

@@ -138,7 +138,7 @@ func UpFaultsSection() Section {
 	return Marked("docs/reference/up.md", "faults", Table(rows))
 }
 
-// UpSettingsSection has the settings of up's brokers that differ from their built-in defaults.
+// UpSettingsSection has the settings of up's brokers that differ from those of the distributions.
 func UpSettingsSection() Section {
 	rows := [][]string{{"broker", "setting", "stock", "one node", "three nodes", "can fail a test because"}}
 	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
@@ -146,7 +146,7 @@ func UpSettingsSection() Section {
 		for column, nodes := range map[int]int{3: 1, 4: 3} {
 			for _, d := range (up.Spec{Broker: broker, Nodes: nodes}).Differences() {
 				if byName[d.Name] == nil {
-					byName[d.Name] = []string{broker, "`" + d.Name + "`", d.Stock, d.Stock, d.Stock, d.Risk}
+					byName[d.Name] = []string{broker, "`" + d.Name + "`", d.Stock, "", "", d.Risk}
 				}
 				byName[d.Name][column] = d.Value
 			}

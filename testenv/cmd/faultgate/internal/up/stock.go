@@ -27,7 +27,7 @@ var stockMemory = map[string][]string{
 
 // config returns the user's settings, on top of the stock features that the brokers of cases lack.
 func (s Spec) config() map[string]string {
-	const stock = "" // An empty value removes that of the harness.
+	const builtIn = "" // An empty value removes that of the harness.
 	all := map[string]string{}
 	switch {
 	case s.Broker == "kafka":
@@ -41,8 +41,9 @@ func (s Spec) config() map[string]string {
 		all["autoCreateTopicEnable"] = "true"
 		all["autoCreateSubscriptionGroup"] = "true"
 	case s.Nodes == 1: // The brokers of a cluster would read system topics through the links, and count as clients.
-		all["systemTopicEnabled"] = stock
-		all["topicLevelPoliciesEnabled"] = stock
+		all["systemTopicEnabled"] = builtIn
+		all["topicLevelPoliciesEnabled"] = builtIn
+		all["webSocketServiceEnabled"] = "true"
 	}
 	maps.Copy(all, s.Settings)
 	return all
@@ -51,10 +52,10 @@ func (s Spec) config() map[string]string {
 //go:embed stock.tsv
 var stockTable string
 
-// Difference is a setting that the broker of up has with another value than its built-in default.
+// Difference is a setting that the broker of up has with another value than the distribution, when started with the files that it ships.
 type Difference struct {
 	Name, Value string
-	// Stock is empty if stock.tsv lacks the setting.
+	// Stock is empty if stock.tsv lacks the setting. It is "1 / 2" where Pulsar ships 1 for standalone, and 2 for a cluster.
 	Stock string
 	// Risk says how the value can fail a user's test. It is empty for most.
 	Risk string
@@ -84,7 +85,8 @@ func (s Spec) Differences() (all []Difference) {
 	for _, name := range slices.Sorted(maps.Keys(written)) {
 		d := known[name]
 		d.Name, d.Value = name, written[name]
-		if _, isChosen := s.Settings[name]; !isChosen && d.Value != d.Stock && !wiring.MatchString(name) {
+		stock := strings.Split(d.Stock, " / ")
+		if _, isChosen := s.Settings[name]; !isChosen && d.Value != stock[min(s.Nodes, len(stock))-1] && !wiring.MatchString(name) {
 			all = append(all, d)
 		}
 	}
