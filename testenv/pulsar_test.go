@@ -46,14 +46,19 @@ func TestPulsarStoresAMessageInChunksOfTheLargestSize(t *testing.T) {
 	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true, EnableChunking: true})
 	require.NoError(t, err)
 
-	ctx, cancel := context.WithTimeout(e.Context(), time.Minute)
-	defer cancel()
 	const size = 6 << 20
-	_, err = producer.Send(ctx, &pulsar.ProducerMessage{Payload: make([]byte, size)})
-	require.NoError(t, err)
-	message, err := consumer.Receive(ctx)
-	require.NoError(t, err)
-	received := len(message.Payload()) // A failure of require.Len would print the payload.
+	e.Within("the message is stored", time.Minute, func(ctx context.Context) error {
+		_, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: make([]byte, size)})
+		return err
+	})
+	var received int
+	e.Within("the message is received", time.Minute, func(ctx context.Context) error {
+		message, err := consumer.Receive(ctx)
+		if err == nil {
+			received = len(message.Payload())
+		}
+		return err
+	})
 	require.Equal(t, size, received)
 }
 
