@@ -3,6 +3,7 @@ package numbered
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -83,7 +84,27 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 		g, _ := client.Describe(ctx, spec.Group)
 		return g.Clients
 	}
+	if hooks.OfBroker(k).IsAttached() {
+		if err := tryReference(env, k, s.Kafka); err != nil {
+			return b, fmt.Errorf("the attached broker rejects the harness's own client: %w", err)
+		}
+	}
 	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
+}
+
+// tryReference appends twice to a temporary topic. A case may not need the reference client until after its fault.
+func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka) error {
+	s.Topic, s.Keys = env.UniqueName(s.Topic+"-trial"), nil
+	if k.CreateTopic(env.Context(), s.Topic, 1) != nil {
+		return nil //nolint:nilerr // The broker's ACLs may allow only the case's own topic.
+	}
+	defer func() { _ = k.DeleteTopic(env.Context(), s.Topic) }() // The clean-up tries again.
+	ctx, cancel := context.WithTimeout(env.Context(), hooks.Of(env).Settings.Scaled(10*time.Second))
+	defer cancel()
+	if err := s.Append(ctx, 0, []string{"1"}); err != nil {
+		return err
+	}
+	return s.Append(ctx, 0, []string{"2"})
 }
 
 // kafkaStore also reads the position of a share group.

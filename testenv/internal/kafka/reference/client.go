@@ -38,8 +38,8 @@ type Client struct {
 
 	mu   sync.Mutex
 	idle map[string][]*conn
-	// producers has the batch headers of idle producer IDs.
-	producers []kmsg.RecordBatch
+	// producers are those that no call uses.
+	producers []producer
 	closed    bool
 	routes    sync.Map // from target to broker ID
 }
@@ -90,12 +90,17 @@ func once[R kmsg.Response](ctx context.Context, c *Client, to target, request km
 	return nil
 }
 
-// retry repeats a request until its response passes the check.
+// retry repeats a request until its response passes the check, or fails it with [poll.Stop].
 func retry[R kmsg.Response](ctx context.Context, c *Client, to target, request kmsg.Request, check func(R) error) error {
 	ctx, cancel := context.WithTimeout(ctx, retryLimit)
 	defer cancel()
+	var last error
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 400*time.Millisecond) {
-		if err := once(ctx, c, to, request, check); err == nil || !poll.Sleep(ctx, pause) {
+		err := once(ctx, c, to, request, check)
+		if last != nil && err != nil && ctx.Err() != nil {
+			return fmt.Errorf("%w; before that: %w", err, last)
+		}
+		if last = err; err == nil || poll.IsStopped(err) || !poll.Sleep(ctx, pause) {
 			return err
 		}
 	}

@@ -3,11 +3,13 @@ package reference
 import (
 	"context"
 	"errors"
-	"math"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 var errNoPartition = errors.New("the response lacks the partition")
@@ -34,37 +36,55 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 	if !c.Idempotent {
 		return c.produce(ctx, topic, partition, nil, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}, records)
 	}
-	header, err := c.acquireProducer(ctx, target{leader, topic, partition})
-	if err != nil {
-		return 0, err
+	at := target{leader, topic, partition}
+	for {
+		p, err := c.acquireProducer(ctx, at)
+		if err != nil {
+			return 0, err
+		}
+		header := kmsg.RecordBatch{ProducerID: p.id, ProducerEpoch: p.epoch, FirstSequence: p.next[at]}
+		throttle, err = c.produce(ctx, topic, partition, nil, header, records)
+		if p.next[at] += int32(len(records)); err != nil {
+			p.next[at] = -1 // The batch may be stored, now or later, so no sequence number is safe.
+		}
+		c.mu.Lock()
+		c.producers = append(c.producers, p)
+		c.mu.Unlock()
+		if !lacksEarlierBatches(header, err) {
+			return throttle, err
+		}
 	}
-	defer c.releaseProducer(header)
-	return c.produce(ctx, topic, partition, nil, header, records)
 }
 
-// acquireProducer returns a producer that no other call uses. Each use has a new epoch, which starts at sequence
-// number zero, so a partition that was truncated or recreated accepts it too.
-func (c *Client) acquireProducer(ctx context.Context, at target) (header kmsg.RecordBatch, err error) {
+// producer is an idempotent producer. It never raises its own epoch (KIP-360), which not every implementation of the protocol allows.
+type producer struct {
+	id    int64
+	epoch int16
+	// next has the next sequence number of each partition. It is negative where another producer has to take over.
+	next map[target]int32
+}
+
+// lacksEarlierBatches reports whether a partition has rejected a batch because it was truncated or recreated.
+func lacksEarlierBatches(header kmsg.RecordBatch, err error) bool {
+	return header.FirstSequence > 0 && (errors.Is(err, kerr.OutOfOrderSequenceNumber) || errors.Is(err, kerr.UnknownProducerID))
+}
+
+// acquireProducer returns a producer for a partition that no other call uses.
+func (c *Client) acquireProducer(ctx context.Context, at target) (producer, error) {
 	c.mu.Lock()
-	if len(c.producers) > 0 {
+	if i := slices.IndexFunc(c.producers, func(p producer) bool { return p.next[at] >= 0 }); i >= 0 {
 		defer c.mu.Unlock()
-		header, c.producers = c.producers[0], c.producers[1:]
-		return header, nil
+		p := c.producers[i]
+		c.producers = slices.Delete(c.producers, i, i+1)
+		return p, nil
 	}
 	c.mu.Unlock()
-	err = retry(ctx, c, at, kmsg.NewPtrInitProducerIDRequest(), func(r *kmsg.InitProducerIDResponse) error {
-		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
+	p := producer{next: map[target]int32{}}
+	err := retry(ctx, c, at, kmsg.NewPtrInitProducerIDRequest(), func(r *kmsg.InitProducerIDResponse) error {
+		p.id, p.epoch = r.ProducerID, r.ProducerEpoch
 		return kerr.ErrorForCode(r.ErrorCode)
 	})
-	return header, err
-}
-
-func (c *Client) releaseProducer(header kmsg.RecordBatch) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if header.ProducerEpoch++; header.ProducerEpoch < math.MaxInt16 {
-		c.producers = append(c.producers, header)
-	}
+	return p, err
 }
 
 func (c *Client) produce(ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record) (throttle time.Duration, err error) {
@@ -78,7 +98,11 @@ func (c *Client) produce(ctx context.Context, topic string, partition int, id *s
 			return errNoPartition
 		}
 		throttle = time.Duration(r.ThrottleMillis) * time.Millisecond
-		return kerr.ErrorForCode(results[0].ErrorCode)
+		err := kerr.ErrorForCode(results[0].ErrorCode)
+		if lacksEarlierBatches(header, err) {
+			return poll.Stop(err)
+		}
+		return err
 	})
 	return throttle, err
 }
