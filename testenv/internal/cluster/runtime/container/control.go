@@ -11,12 +11,10 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-const (
-	freezeLimit = 5 * time.Second
-	freezePause = 50 * time.Millisecond
-)
+const freezeLimit = 20 * time.Second
 
 func (n *node) Stop(ctx context.Context) error {
 	if !n.running() {
@@ -30,9 +28,7 @@ func (n *node) Stop(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return fmt.Errorf("stop %s: %w", n.Name(), err)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-	defer cancel()
-	return n.Kill(ctx)
+	return tidy(ctx, n.Kill)
 }
 
 func (n *node) Kill(ctx context.Context) error {
@@ -69,28 +65,21 @@ func (n *node) Pause(ctx context.Context) error {
 	if !n.running() {
 		return fmt.Errorf("pause %s: %w", n.Name(), runtime.ErrNotRunning)
 	}
-	if err := n.freeze(ctx, n.container); err != nil {
+	if err := Freeze(ctx, n.engine, n.container); err != nil {
 		return fmt.Errorf("pause %s: %w", n.Name(), err)
 	}
 	n.paused = true
 	return nil
 }
 
-// freeze retries for a while: with cgroup v1, runc 1.1 was seen to give up on a busy machine
+// Freeze pauses a container. It retries for a while: with cgroup v1, runc 1.1 was seen to give up on a busy machine
 // ("unable to freeze") before all threads had stopped. It thaws the container then.
-func (r *Runtime) freeze(ctx context.Context, container string) error {
-	limit := time.After(freezeLimit)
-	for {
-		_, err := r.engine.ContainerPause(ctx, container, client.ContainerPauseOptions{})
-		if err == nil || !strings.Contains(err.Error(), "unable to freeze") {
+func Freeze(ctx context.Context, engine client.APIClient, container string) error {
+	for began := time.Now(); ; {
+		_, err := engine.ContainerPause(ctx, container, client.ContainerPauseOptions{})
+		isTransient := err != nil && strings.Contains(err.Error(), "unable to freeze")
+		if !isTransient || time.Since(began) > freezeLimit || !poll.Sleep(ctx, 50*time.Millisecond) {
 			return err
-		}
-		select {
-		case <-time.After(freezePause):
-		case <-limit:
-			return err
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 	}
 }
@@ -152,6 +141,11 @@ func (n *node) remove(ctx context.Context) error {
 	}
 	n.made = false
 	return nil
+}
+
+// discard removes a container, whether or not its user's context has ended. The supervisor removes it if this fails.
+func (r *Runtime) discard(name string) error {
+	return tidy(context.Background(), func(ctx context.Context) error { return r.removeContainer(ctx, name) })
 }
 
 func (r *Runtime) removeContainer(ctx context.Context, name string) error {

@@ -68,9 +68,7 @@ func (n *node) makeDisk(ctx context.Context) error {
 		_, err = n.engine.ContainerStart(ctx, n.keeper(), client.ContainerStartOptions{})
 	}
 	if err != nil {
-		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-		defer cancel()
-		return errors.Join(err, n.removeDisk(tidy))
+		return errors.Join(err, tidy(ctx, n.removeDisk))
 	}
 	n.disk = d
 	return nil

@@ -14,11 +14,7 @@ import (
 // startShell starts a container that does nothing but wait for exec.
 func (r *Runtime) startShell(ctx context.Context, image string, network container.NetworkMode) (name string, remove func(), err error) {
 	shell := r.containerName("shell")
-	remove = func() {
-		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-		defer cancel()
-		_ = r.removeContainer(tidy, shell) // The supervisor removes it if this fails.
-	}
+	remove = func() { _ = r.discard(shell) }
 	err = r.create(ctx, client.ContainerCreateOptions{
 		Name:       shell,
 		Config:     &container.Config{Image: image, Entrypoint: []string{"/bin/sh"}, OpenStdin: true, User: "0"},
@@ -38,18 +34,18 @@ func (r *Runtime) startShell(ctx context.Context, image string, network containe
 func (r *Runtime) exec(ctx context.Context, container, script string) (output string, status int, err error) {
 	var said bytes.Buffer
 	command := client.ExecCreateOptions{Cmd: []string{"/bin/sh", "-c", script}, Env: []string{"LC_ALL=C"}}
-	status, err = r.stream(ctx, container, command, &said)
+	status, err = Exec(ctx, r.engine, container, command, &said)
 	return said.String(), status, err
 }
 
-// stream runs a command in a container, and returns its exit status.
-func (r *Runtime) stream(ctx context.Context, container string, command client.ExecCreateOptions, output io.Writer) (int, error) {
+// Exec runs a command in a container, and returns its exit status.
+func Exec(ctx context.Context, engine client.APIClient, container string, command client.ExecCreateOptions, output io.Writer) (int, error) {
 	command.AttachStdout, command.AttachStderr = true, true
-	made, err := r.engine.ExecCreate(ctx, container, command)
+	made, err := engine.ExecCreate(ctx, container, command)
 	if err != nil {
 		return 0, fmt.Errorf("run a script in %s: %w", container, err)
 	}
-	attached, err := r.engine.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
+	attached, err := engine.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
 	if err != nil {
 		return 0, fmt.Errorf("run a script in %s: %w", container, err)
 	}
@@ -58,7 +54,7 @@ func (r *Runtime) stream(ctx context.Context, container string, command client.E
 	if _, err := stdcopy.StdCopy(output, output, attached.Reader); err != nil {
 		return 0, fmt.Errorf("read the output of a script in %s: %w", container, err)
 	}
-	ended, err := r.engine.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
+	ended, err := engine.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
 	if err != nil {
 		return 0, fmt.Errorf("get the exit status of a script in %s: %w", container, err)
 	}

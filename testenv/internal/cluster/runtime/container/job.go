@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -25,7 +27,27 @@ func findJob(ctx context.Context, engine client.APIClient) *container.InspectRes
 	if err != nil || own.Container.HostConfig == nil || own.Container.NetworkSettings == nil {
 		return nil
 	}
-	return &own.Container
+	namespace, _ := os.Readlink("/proc/self/ns/mnt")
+	return findSharer(ctx, engine, &own.Container, namespace)
+}
+
+// findSharer returns the container with the mount namespace mounts, if that shares the network of owner, and otherwise
+// owner. Such a container, as with network_mode: service:db in Compose, has the owner's host name and its file.
+// The result has the owner's network.
+func findSharer(ctx context.Context, engine client.APIClient, owner *container.InspectResponse, mounts string) *container.InspectResponse {
+	running, _ := engine.ContainerList(ctx, client.ContainerListOptions{}) // Without the list, the owner is the best guess.
+	for _, c := range running.Items {
+		if mode := c.HostConfig.NetworkMode; mode != "container:"+owner.ID && mode != "container:"+path.Base(owner.Name) {
+			continue
+		}
+		var output strings.Builder
+		_, _ = Exec(ctx, engine, c.ID, client.ExecCreateOptions{Cmd: []string{"readlink", "/proc/self/ns/mnt"}}, &output)
+		if job, err := engine.ContainerInspect(ctx, c.ID, client.ContainerInspectOptions{}); err == nil && output.String() == mounts+"\n" {
+			job.Container.NetworkSettings, job.Container.HostConfig.NetworkMode = owner.NetworkSettings, owner.HostConfig.NetworkMode
+			return &job.Container
+		}
+	}
+	return owner
 }
 
 // inContainer reports whether this process runs in a container of Docker or podman.

@@ -57,7 +57,8 @@ func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) 
 	if err := r.upload(ctx, name, files); err != nil {
 		return fmt.Errorf("copy the project into the container: %w", err)
 	}
-	status, err := r.stream(ctx, name, client.ExecCreateOptions{Cmd: args, Env: mavenEnv(settings), WorkingDir: "/" + mavenProject}, output)
+	command := client.ExecCreateOptions{Cmd: args, Env: mavenEnv(settings), WorkingDir: "/" + mavenProject}
+	status, err := Exec(ctx, r.engine, name, command, output)
 	if err != nil {
 		return err
 	}

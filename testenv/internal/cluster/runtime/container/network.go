@@ -27,9 +27,8 @@ func (p *placement) connect(ctx context.Context, nodes []broker.Node) error {
 	subnet, err := p.makeNetwork(ctx, name)
 	if err != nil {
 		// A network of an earlier attempt may still exist.
-		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-		defer cancel()
-		return errors.Join(fmt.Errorf("make a network: %w", err), p.removeNetwork(tidy, name))
+		left := tidy(ctx, func(ctx context.Context) error { return p.removeNetwork(ctx, name) })
+		return errors.Join(fmt.Errorf("make a network: %w", err), left)
 	}
 	p.network = name
 	p.fixed = map[string]netip.Addr{}

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 type node struct {
@@ -110,7 +111,7 @@ func (n *node) start(ctx context.Context) error {
 		return err
 	}
 	n.begun = true
-	if err := n.locate(ctx); err != nil {
+	if err := n.awaitPorts(ctx); err != nil {
 		n.abandon()
 		return err
 	}
@@ -156,9 +157,7 @@ func (n *node) make(ctx context.Context) error {
 	}
 	if err != nil {
 		// The container may exist all the same, half created.
-		tidy, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
-		defer cancel()
-		return errors.Join(fmt.Errorf("create its container: %w", err), n.remove(tidy))
+		return errors.Join(fmt.Errorf("create its container: %w", err), tidy(ctx, n.remove))
 	}
 	n.made = true
 	return nil
@@ -209,12 +208,18 @@ func (n *node) published() (network.PortSet, network.PortMap) {
 	return ports, bindings
 }
 
+// awaitPorts gives an engine in a virtual machine time to report the ports of a container that it has started.
+func (n *node) awaitPorts(ctx context.Context) error {
+	_, err := poll.Until(ctx, poll.Options{Budget: controlLimit}, n.locate)
+	return err
+}
+
 // locate reads which addresses the engine chose, and the PID of the container. A
 // container that has exited by now has neither; the watch reports its exit.
 func (n *node) locate(ctx context.Context) error {
 	found, err := n.engine.ContainerInspect(ctx, n.container, client.ContainerInspectOptions{})
 	if err != nil {
-		return fmt.Errorf("find its ports: %w", err)
+		return poll.Stop(fmt.Errorf("find its ports: %w", err))
 	}
 	if found.Container.NetworkSettings == nil || found.Container.State == nil || !found.Container.State.Running {
 		return nil

@@ -102,7 +102,7 @@ func (i *Image) Start(program Program) (*Process, error) {
 		err = p.begin(ctx, program)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start a container: %w", err), p.remove())
+		return nil, errors.Join(fmt.Errorf("start a container: %w", err), r.discard(p.name))
 	}
 	return p, nil
 }
@@ -136,7 +136,7 @@ func (p *Process) begin(ctx context.Context, program Program) error {
 		<-copied
 		late.Stop()
 		output.Close()
-		_ = p.remove() // The supervisor removes it if this fails.
+		_ = p.image.runtime.discard(p.name)
 	}()
 	if _, err = engine.ContainerStart(ctx, p.name, client.ContainerStartOptions{}); err != nil {
 		end()
@@ -144,12 +144,6 @@ func (p *Process) begin(ctx context.Context, program Program) error {
 		<-p.done
 	}
 	return err
-}
-
-func (p *Process) remove() error {
-	ctx, cancel := context.WithTimeout(context.Background(), tidyLimit)
-	defer cancel()
-	return p.image.runtime.removeContainer(ctx, p.name)
 }
 
 // Done is closed once the container has exited and its output is written.
@@ -178,7 +172,7 @@ func (p *Process) send(ctx context.Context, signal syscall.Signal) error {
 		name = cmp.Or(p.image.stopSignal, name)
 	}
 	if signal == supervisor.Freeze {
-		return r.freeze(ctx, p.name)
+		return Freeze(ctx, r.engine, p.name)
 	}
 	if signal == supervisor.Resume {
 		_, err := r.engine.ContainerUnpause(ctx, p.name, client.ContainerUnpauseOptions{})

@@ -11,6 +11,8 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 	"github.com/testcontainers/testcontainers-go/log"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 )
 
 // namedEngine connects to nothing. Each of its networks is named after its driver.
@@ -26,6 +28,28 @@ func (namedEngine) NetworkInspect(_ context.Context, name string, _ client.Netwo
 	var found client.NetworkInspectResult
 	found.Network.Driver = name
 	return found, nil
+}
+
+// lateEngine reports the ports of a container from its third inspection on.
+type lateEngine struct {
+	client.APIClient
+	inspections int
+}
+
+func (e *lateEngine) ContainerInspect(context.Context, string, client.ContainerInspectOptions) (client.ContainerInspectResult, error) {
+	var found client.ContainerInspectResult
+	found.Container.State, found.Container.NetworkSettings = &container.State{Running: true}, &container.NetworkSettings{}
+	if e.inspections++; e.inspections > 2 {
+		found.Container.NetworkSettings.Ports = network.PortMap{network.MustParsePort("9092/tcp"): {{HostIP: loopback, HostPort: "32768"}}}
+	}
+	return found, nil
+}
+
+func TestPortsThatTheEngineReportsLateAreAwaited(t *testing.T) {
+	n := &node{placement: &placement{Runtime: &Runtime{engine: new(lateEngine), route: Route{host: loopback}}}, run: new(run)}
+	n.node.Ports = []broker.Port{{Name: "client", Inside: 9092}}
+	require.NoError(t, n.awaitPorts(t.Context()))
+	require.Equal(t, map[string]string{"client": "127.0.0.1:32768"}, n.addresses)
 }
 
 func jobIn(mode container.NetworkMode, networks ...string) *container.InspectResponse {

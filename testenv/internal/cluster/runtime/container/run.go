@@ -20,6 +20,13 @@ const (
 	tidyLimit = 10 * time.Second
 )
 
+// tidy runs a clean-up, also if the context has ended.
+func tidy(ctx context.Context, step func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
+	defer cancel()
+	return step(ctx)
+}
+
 // run is one run of a container, from its start to its exit.
 type run struct {
 	// asked is set once the node is stopped or killed on purpose.
