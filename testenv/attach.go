@@ -27,7 +27,8 @@ type Attached struct {
 	// Further nodes are found in the broker's responses, also if they appear later.
 	Addresses []string
 	// Container is the one that runs the broker, or nil. It adds the faults Pause, Kill, PowerOff, Stop and Restart.
-	// It runs again when the test has ended, but a restart may have changed its mapped ports.
+	// It runs again when the test has ended, but a restart may have changed its mapped ports. Before the first fault that
+	// stops it, a copy of it is started. If the broker does not come up there, asking for the fault ends the test.
 	Container testcontainers.Container
 	// TLS is how the links connect to the broker and verify its certificate. Nil means no TLS. The links decrypt what they
 	// forward, so clients need [Kafka.TLSConfig] or [Pulsar.TLSConfig] in its place.
@@ -40,6 +41,8 @@ type Attached struct {
 	// Admin is the URL of Pulsar's admin interface, such as http://localhost:8080. Without it, [Pulsar.Admin] and the
 	// methods that use it return an error.
 	Admin string
+	// ListenerName is the advertised listener of Pulsar that clients name in their lookups. Empty means the broker's default.
+	ListenerName string
 }
 
 // AttachKafka puts links in front of a running broker that has the protocol of Kafka 1.0 or newer. [Kafka.Node] takes that

@@ -102,7 +102,7 @@ func (s *Selection) CheckControl(method string, stops bool) error {
 	if !s.IsAttached() {
 		return nil
 	}
-	if err := s.attached.CheckControl(s.Present().nodeNames(), stops); err != nil {
+	if err := s.attached.CheckControl(s.set.ctx(), s.Present().nodeNames(), stops, s.Scaled(ReadyLimit)); err != nil {
 		return evidence.Unproven(evidence.BadScenario, "%s: %v", method, err)
 	}
 	return nil

@@ -7,7 +7,6 @@ package attached
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"sync"
@@ -26,7 +25,9 @@ type Protocol struct {
 	Handshake func(net.Conn) error
 
 	// title completes "does not respond like".
-	title    string
+	title string
+	// advice ends the error about an advertised address that cannot be used.
+	advice   string
 	nodeName func(id int) string
 	// alpn has the protocols that a TLS handshake must offer.
 	alpn []string
@@ -82,7 +83,7 @@ func Open(ctx context.Context, s Spec, p Protocol, o Options) (_ *Cluster, err e
 		}
 	}()
 	if s.Container != nil {
-		if c.container, err = openContainer(ctx, s.Container); err != nil {
+		if c.container, err = openContainer(ctx, s); err != nil {
 			return nil, err
 		}
 	}
@@ -91,15 +92,17 @@ func Open(ctx context.Context, s Spec, p Protocol, o Options) (_ *Cluster, err e
 	if err != nil {
 		return nil, err
 	}
+	if c.container != nil {
+		if err := c.container.findBroker(ctx, found); err != nil {
+			return nil, err
+		}
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range found {
 		if _, err := c.add(e); err != nil {
 			return nil, err
 		}
-	}
-	if c.container != nil && !slices.ContainsFunc(c.nodes, (*Node).inContainer) {
-		return nil, fmt.Errorf("the container %.12s is not the broker's: it does not publish %s", c.container.id, found[0].address)
 	}
 	return c, nil
 }
@@ -157,7 +160,8 @@ func (c *Cluster) add(e endpoint) (*Node, error) {
 	if len(c.nodes) < len(c.options.Ports) {
 		port = c.options.Ports[len(c.nodes)]
 	}
-	n := &Node{ID: e.id, cluster: c, inside: c.container.locate(e.address)}
+	n := &Node{ID: e.id, cluster: c}
+	n.inside, _ = c.container.locate(e.address)
 	n.at.Store(&e)
 	if err := n.openLinks(port); err != nil {
 		n.closeLinks()

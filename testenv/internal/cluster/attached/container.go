@@ -1,9 +1,12 @@
 package attached
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -13,11 +16,13 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/pkg/stdcopy"
 	api "github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	containers "github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -34,6 +39,12 @@ type container struct {
 	engine   client.APIClient
 	// latest has the ports and addresses of the latest start.
 	latest atomic.Pointer[api.InspectResponse]
+	// ports are those of the nodes, inside the container. first has its processes, and age its age, when it was attached.
+	ports []int
+	first processes
+	age   time.Duration
+	// secrets are left out of its output.
+	secrets []string
 
 	// mu is held during a change.
 	mu              sync.Mutex
@@ -42,40 +53,77 @@ type container struct {
 	forgetPause func()
 }
 
-func openContainer(ctx context.Context, given testcontainers.Container) (_ *container, err error) {
+func openContainer(ctx context.Context, s Spec) (_ *container, err error) {
 	ctx, cancel := context.WithTimeout(ctx, engineLimit)
 	defer cancel()
-	c := &container{id: given.GetContainerID()}
-	if c.host, err = given.Host(ctx); err != nil {
+	c := &container{id: s.Container.GetContainerID(), secrets: []string{s.Password, s.Token}}
+	if c.host, err = s.Container.Host(ctx); err != nil {
 		return nil, fmt.Errorf("find the host of the container: %w", err)
 	}
 	if c.engine, err = testcontainers.NewDockerClientWithOpts(ctx); err != nil {
 		return nil, fmt.Errorf("reach the engine of the container: %w", err)
 	}
-	if err := c.inspect(ctx); err != nil {
+	if err := c.refresh(ctx); err != nil {
 		c.engine.Close()
 		return nil, err
 	}
+	started, _ := time.Parse(time.RFC3339, c.latest.Load().State.StartedAt) // Without a time, it counts as old.
+	c.age = time.Since(started)
 	return c, nil
 }
 
-func (c *container) inspect(ctx context.Context) error {
-	result, err := c.engine.ContainerInspect(ctx, c.id, client.ContainerInspectOptions{})
-	if err != nil {
-		return fmt.Errorf("inspect the container: %w", err)
+// refresh notes the present ports and addresses. An engine in a virtual machine may report them some time after a start.
+func (c *container) refresh(ctx context.Context) error {
+	now, err := c.inspect(ctx, c.id)
+	if err == nil {
+		c.latest.Store(now)
 	}
-	if status := result.Container.State.Status; status != api.StateRunning {
-		return fmt.Errorf("the container %.12s is %s", c.id, status)
-	}
-	c.latest.Store(&result.Container)
-	return nil
+	return err
 }
 
-// locate returns a function that follows an address of the container over restarts. It returns nil for any other
-// address, and if c is nil.
-func (c *container) locate(address string) func() string {
+// inspect returns an error that ends any wait if the container, or its copy, does not run.
+func (c *container) inspect(ctx context.Context, id string) (*api.InspectResponse, error) {
+	result, err := c.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("inspect the container: %w", err)
+	}
+	switch state := result.Container.State; state.Status {
+	case api.StateRunning:
+		return &result.Container, nil
+	case api.StateExited, api.StateRestarting:
+		return nil, poll.Stop(fmt.Errorf("the container %.12s has exited with status %d; %s", id, state.ExitCode, c.lastLines(ctx, id)))
+	default:
+		return nil, fmt.Errorf("the container %.12s is %s", id, state.Status)
+	}
+}
+
+// lastLines may include those of an earlier run, because the engine notes the time of a start only after the first lines.
+func (c *container) lastLines(ctx context.Context, id string) string {
+	logs, err := c.engine.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: "20"})
+	if err != nil {
+		return "read its last lines: " + err.Error()
+	}
+	defer logs.Close()
+	raw, _ := io.ReadAll(logs) // A part is better than nothing.
+	text := string(raw)
+	// Only the output of a terminal is not multiplexed.
+	if plain := new(strings.Builder); len(raw) > 0 && raw[0] <= byte(stdcopy.Stderr) {
+		_, _ = stdcopy.StdCopy(plain, plain, bytes.NewReader(raw))
+		text = plain.String()
+	}
+	for _, secret := range c.secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "***")
+		}
+	}
+	return "its last lines:\n" + cmp.Or(strings.TrimSpace(text), "(none)")
+}
+
+// locate returns a function that follows an address of the container over restarts, and the port inside the container.
+// It returns nil for any other address, and if c is nil.
+func (c *container) locate(address string) (follow func() string, innerPort int) {
 	if c == nil {
-		return nil
+		return nil, 0
 	}
 	now := c.latest.Load()
 	host, port := split(address)
@@ -86,14 +134,14 @@ func (c *container) locate(address string) func() string {
 					return join(network.IPAddress.String(), port)
 				}
 				return nowhere
-			}
+			}, port
 		}
 	}
 	if !isLoopback(host) && host != c.host {
-		return nil
+		return nil, 0
 	}
 	if now.HostConfig.NetworkMode.IsHost() {
-		return func() string { return address }
+		return func() string { return address }, port
 	}
 	for inside, bindings := range now.NetworkSettings.Ports {
 		for i, binding := range bindings {
@@ -103,17 +151,35 @@ func (c *container) locate(address string) func() string {
 						return net.JoinHostPort(host, bindings[i].HostPort)
 					}
 					return nowhere
-				}
+				}, int(inside.Num())
 			}
 		}
+	}
+	return nil, 0
+}
+
+// findBroker finds the processes of the nodes that the container runs.
+func (c *container) findBroker(ctx context.Context, nodes []endpoint) error {
+	for _, e := range nodes {
+		if follow, port := c.locate(e.address); follow != nil {
+			c.ports = append(c.ports, port)
+		}
+	}
+	if len(c.ports) == 0 {
+		return fmt.Errorf("the container %.12s is not the broker's: it does not publish %s", c.id, nodes[0].address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, engineLimit)
+	defer cancel()
+	if c.first = c.look(ctx); ctx.Err() != nil {
+		return fmt.Errorf("look at the processes of the container: %w", ctx.Err())
 	}
 	return nil
 }
 
 func (c *container) isDown() bool { return c.stopped.Load() || c.paused.Load() }
 
-// CheckControl returns an error unless exactly these nodes can be paused or, with stops, also stopped.
-func (c *Cluster) CheckControl(nodes []string, stops bool) error {
+// CheckControl returns an error unless exactly these nodes can be paused or, with stops, also stopped. limit bounds a start.
+func (c *Cluster) CheckControl(ctx context.Context, nodes []string, stops bool, limit time.Duration) error {
 	if c.container == nil {
 		return errors.New("the broker is attached without its container: set Attached.Container, or use a network fault")
 	}
@@ -126,8 +192,11 @@ func (c *Cluster) CheckControl(nodes []string, stops bool) error {
 	if !slices.Equal(nodes, inside) {
 		return fmt.Errorf("the fault is for %s, but the attached container runs %s", strings.Join(nodes, ", "), strings.Join(inside, ", "))
 	}
-	if stops && c.container.latest.Load().HostConfig.AutoRemove {
-		return errors.New("the attached container has AutoRemove, so it would be removed when it stops")
+	if !stops {
+		return nil
+	}
+	if err := c.checkRestart(ctx, limit); err != nil {
+		return fmt.Errorf("the attached container takes only Pause and the faults of the network, of frames and of groups: %w", err)
 	}
 	return nil
 }
@@ -164,12 +233,7 @@ func (c *container) pause(ctx context.Context) error {
 		return err
 	}
 	c.paused.Store(true) // A request that times out may still take effect.
-	// On a busy machine, runc may give up before all threads have stopped.
-	_, err = poll.Until(ctx, poll.Options{Budget: engineLimit}, func(ctx context.Context) error {
-		_, err := c.engine.ContainerPause(ctx, c.id, client.ContainerPauseOptions{})
-		return err
-	})
-	return err
+	return containers.Freeze(ctx, c.engine, c.id)
 }
 
 func (c *container) resume(ctx context.Context) error {
@@ -197,14 +261,14 @@ func (c *container) unpause(ctx context.Context) error {
 func (c *container) end(ctx context.Context, kills bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	grace := engineLimit
-	if deadline, has := ctx.Deadline(); has {
-		grace = max(0, time.Until(deadline))
+	deadline, has := ctx.Deadline()
+	if !has {
+		deadline = time.Now().Add(engineLimit)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+engineLimit)
+	grace := ctx
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(0, time.Until(deadline))+engineLimit)
 	defer cancel()
-	c.stopped.Store(true)
-	options := client.ContainerStopOptions{Timeout: new(int(grace.Seconds()) + 1)}
+	wasStopped := c.stopped.Swap(true)
 	if kills {
 		_, err := c.engine.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: "KILL"})
 		if err != nil && !errdefs.IsConflict(err) {
@@ -214,8 +278,19 @@ func (c *container) end(ctx context.Context, kills bool) error {
 	if err := c.unpause(ctx); err != nil {
 		return err
 	}
-	if _, err := c.engine.ContainerStop(ctx, c.id, options); err != nil {
+	isReached := kills || wasStopped
+	if !isReached {
+		p := c.look(grace)
+		if isReached = slices.Contains(p.brokers, "1"); !isReached && c.terminate(grace, p) {
+			isReached, deadline = true, time.Now() // The other processes get a second.
+		}
+	}
+	seconds := max(0, int(time.Until(deadline).Seconds())) + 1
+	if _, err := c.engine.ContainerStop(ctx, c.id, client.ContainerStopOptions{Timeout: &seconds}); err != nil {
 		return fmt.Errorf("stop the container: %w", err)
+	}
+	if !isReached && grace.Err() != nil {
+		return errors.New("the stop was not graceful: the container has ignored SIGTERM, and the broker's process was not found; use Kill")
 	}
 	return nil
 }
@@ -230,5 +305,5 @@ func (c *container) start(ctx context.Context) error {
 		return fmt.Errorf("start the container: %w", err)
 	}
 	c.stopped.Store(false)
-	return c.inspect(ctx)
+	return c.refresh(ctx)
 }

@@ -63,7 +63,8 @@ func (c *Cluster) discover(ctx context.Context) (found []endpoint, err error) {
 		case errs[i] != nil && c.isBehindMappedPort(e):
 			return []endpoint{{e.id, e.advertised, c.Addresses[0]}}, nil
 		case errs[i] != nil:
-			return nil, fmt.Errorf("%s advertises an address that clients on this machine cannot use: %w", c.Addresses[0], errs[i])
+			return nil, fmt.Errorf("%s advertises an address that clients on this machine cannot use: %w%s",
+				c.Addresses[0], errs[i], c.Protocol.advice)
 		case c.Protocol.hasIDs || !slices.ContainsFunc(found, func(given endpoint) bool { return isSame(given.address, e.address) }):
 			found = append(found, e)
 		}
@@ -82,7 +83,8 @@ func (c *Cluster) isBehindMappedPort(e endpoint) bool {
 	givenHost, _ := split(c.Addresses[0])
 	isAlone := len(c.first.nodes) == 1 && len(c.Addresses) == 1
 	isSameHost := isLoopback(host) || host == givenHost
-	hasLostPort := slices.Contains(c.options.Ports, port) || c.container.locate(c.Addresses[0]) != nil
+	inContainer, _ := c.container.locate(c.Addresses[0])
+	hasLostPort := slices.Contains(c.options.Ports, port) || inContainer != nil
 	return isAlone && isSameHost && hasLostPort
 }
 
@@ -110,7 +112,13 @@ func (c *Cluster) Ready(ctx context.Context) error {
 			errs[i] = fmt.Errorf("%s does not serve clients yet", n.Name())
 		}
 	}
-	return cmp.Or(errs...)
+	err := cmp.Or(errs...)
+	if err != nil && c.container != nil && !c.container.isDown() {
+		if cause := c.container.refresh(ctx); cause != nil {
+			return fmt.Errorf("%w: %w", err, cause)
+		}
+	}
+	return err
 }
 
 func (c *Cluster) surveyAll(ctx context.Context, addresses []string) ([]listing, []error) {

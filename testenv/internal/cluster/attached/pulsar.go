@@ -21,6 +21,7 @@ const anyTopic = "persistent://public/default/brokerfault-is-it-ready"
 func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
 	usesTLS := s.TLS != nil
 	p := Protocol{Port: pulsar.BinaryPort, Handshake: security.Handshake, title: "Pulsar", nodeName: pulsar.Topology{}.BrokerName}
+	p.advice = "; if they name a listener, set Attached.ListenerName, or FAULTGATE_LISTENER_NAME for faultgate up"
 	var asBroker *tls.Config
 	if usesTLS {
 		p.Handshake, asBroker = tlsHandshake, security.ServerTLS()
@@ -50,19 +51,22 @@ func surveyPulsar(conn net.Conn, s Spec) (listing, error) {
 	if err != nil {
 		return listing{}, err
 	}
-	return lookUpAnyTopic(conn, s.TLS != nil), nil
+	return lookUpAnyTopic(conn, s), nil
 }
 
 // lookUpAnyTopic lists nothing if the lookup fails: the namespace may be missing or forbidden.
-func lookUpAnyTopic(conn net.Conn, usesTLS bool) listing {
+func lookUpAnyTopic(conn net.Conn, s Spec) listing {
 	lookup := wire.Fields{}.WithText(wire.Topic, anyTopic).WithUint(wire.RequestID[wire.Lookup], 1)
+	if s.ListenerName != "" {
+		lookup = lookup.WithText(wire.LookupListener, s.ListenerName)
+	}
 	_, _ = conn.Write(wire.Command{Type: wire.Lookup, Fields: lookup}.Frame()) // The read fails too.
 	found, err := wire.Read(conn)
 	if err != nil || found.Type != wire.LookupResponse || found.Uint(wire.LookupResponseKind) == wire.LookupFailed {
 		return listing{}
 	}
 	field := wire.LookupResponseURL
-	if usesTLS {
+	if s.TLS != nil {
 		field = wire.LookupResponseTLSURL
 	}
 	_, address, hasURL := strings.Cut(found.Text(field), "://")

@@ -94,7 +94,7 @@ func (c *Cluster) deleteNamespace(ctx context.Context, namespace string) error {
 func (c *Cluster) followAdmin() func() string {
 	given := strings.TrimSuffix(c.Admin, "/")
 	if u, err := url.Parse(given); err == nil {
-		if inside := c.container.locate(u.Host); inside != nil {
+		if inside, _ := c.container.locate(u.Host); inside != nil {
 			return func() string { return strings.Replace(given, u.Host, inside(), 1) }
 		}
 	}

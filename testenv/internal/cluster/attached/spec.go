@@ -24,7 +24,7 @@ type Spec struct {
 	TLS                   *tls.Config
 	SASL                  string
 	User, Password, Token string
-	Admin                 string
+	Admin, ListenerName   string
 }
 
 // Checked returns the spec for a kind of broker with each address as host:port, or what is wrong with it.
@@ -58,11 +58,11 @@ func (s Spec) Checked(broker string) (Spec, error) {
 }
 
 func (s Spec) checkAdmin(broker string) error {
+	if broker != "pulsar" && s.Admin+s.ListenerName != "" {
+		return errors.New("only Pulsar has an admin URL or a listener name")
+	}
 	if s.Admin == "" {
 		return nil
-	}
-	if broker != "pulsar" {
-		return errors.New("only Pulsar has an admin URL")
 	}
 	if u, err := url.Parse(s.Admin); err != nil || u.Host == "" || !slices.Contains([]string{"http", "https"}, u.Scheme) {
 		return fmt.Errorf("the admin URL %q is not like http://localhost:8080", s.Admin)

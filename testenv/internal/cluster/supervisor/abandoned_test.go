@@ -111,22 +111,24 @@ func TestAbandonedSessionIsRemovedWithItsOwnTLSSettings(t *testing.T) {
 	require.NoDirExists(t, abandoned)
 }
 
-// fakeEngine has a container and a volume, each of which is gone once its removal was requested.
+// fakeEngine has a container, an image and a volume, each of which is gone once its removal was requested.
 func fakeEngine(t *testing.T, l net.Listener) {
 	t.Helper()
-	left := map[string]string{"containers": `{"Id":"c1"}`, "volumes": `{"Name":"v1"}`}
+	left := map[string]string{"containers": `{"Id":"c1"}`, "images": `{"Id":"i1"}`, "volumes": `{"Name":"v1"}`}
 	s := &http.Server{ReadHeaderTimeout: time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/containers/json"):
 			_, _ = io.WriteString(w, "["+left["containers"]+"]")
+		case strings.HasSuffix(r.URL.Path, "/images/json"):
+			_, _ = io.WriteString(w, "["+left["images"]+"]")
 		case strings.HasSuffix(r.URL.Path, "/networks"):
 			_, _ = io.WriteString(w, "[]")
 		case strings.HasSuffix(r.URL.Path, "/volumes"):
 			_, _ = io.WriteString(w, `{"Volumes":[`+left["volumes"]+"]}")
 		case r.Method == http.MethodDelete:
 			delete(left, path.Base(path.Dir(r.URL.Path)))
-			w.WriteHeader(http.StatusNoContent)
+			_, _ = io.WriteString(w, "[]")
 		default: // a ping
 			w.Header().Set("Api-Version", "1.44")
 		}

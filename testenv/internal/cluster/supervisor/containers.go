@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// Label is on every container, network and volume of a session; its value is the session's id.
+// Label is on every container, image, network and volume of a session; its value is the session's id.
 const Label = "io.brokerfault.session"
 
 const (
@@ -42,7 +42,7 @@ func (s *Session) Guard(host string) Guard {
 	}
 }
 
-// removeContainers removes the containers, networks and volumes with the session's label. A
+// removeContainers removes the containers, images, networks and volumes with the session's label. A
 // request to create a container may still be in flight when its sender is killed, so the engine
 // has to list nothing several times in a row. After an error, something may be left.
 func removeContainers(engine Engine, session string, pingLimit time.Duration) error {
@@ -90,6 +90,13 @@ func removeOnce(ctx context.Context, cli *client.Client, session string) (found 
 	for _, c := range containers.Items {
 		found = true
 		_, e := cli.ContainerRemove(ctx, c.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		err = errors.Join(err, e)
+	}
+	images, e := cli.ImageList(ctx, client.ImageListOptions{Filters: filters})
+	err = errors.Join(err, e)
+	for _, i := range images.Items {
+		found = true
+		_, e := cli.ImageRemove(ctx, i.ID, client.ImageRemoveOptions{})
 		err = errors.Join(err, e)
 	}
 	networks, e := cli.NetworkList(ctx, client.NetworkListOptions{Filters: filters})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
@@ -25,6 +26,9 @@ func PulsarClient(holder interface{ CloseAtEnd(string, func()) }, p *testenv.Pul
 	client := &reference.Client{
 		Brokers: strings.Split(hosts, ","), Resolve: p.Bypass,
 		Credentials: func() (*tls.Config, string) { return p.TLSConfig(), p.Token(TokenLife) },
+	}
+	if attached := hooks.OfBroker(p).Attached(); attached != nil {
+		client.Listener = attached.ListenerName
 	}
 	holder.CloseAtEnd("the reference client", client.Disconnect)
 	return client

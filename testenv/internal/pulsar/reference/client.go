@@ -24,6 +24,8 @@ type Client struct {
 	Resolve func(broker string) (string, error)
 	// Credentials is called for each connection. Nil and "" mean no TLS and no authentication.
 	Credentials func() (config *tls.Config, token string)
+	// Listener is the advertised listener that lookups name. Empty means the broker's default.
+	Listener string
 
 	producers sync.Map // topic to chan *producer, which holds the producer while it is not in use
 }

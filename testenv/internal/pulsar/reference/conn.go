@@ -72,6 +72,9 @@ func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
 			return nil, err
 		}
 		lookup := wire.Fields{}.WithText(wire.Topic, topic).WithUint(wire.LookupAuthoritative, authoritative)
+		if c.Listener != "" {
+			lookup = lookup.WithText(wire.LookupListener, c.Listener)
+		}
 		found, err := to.call(ctx, wire.Command{Type: wire.Lookup, Fields: lookup}, wire.LookupResponse)
 		if err != nil {
 			to.Close()

@@ -55,6 +55,7 @@ const (
 	CloseAssignedTLSURL Field = 4
 
 	LookupAuthoritative Field = 3
+	LookupListener      Field = 7
 
 	LookupResponseURL           Field = 1
 	LookupResponseTLSURL        Field = 2

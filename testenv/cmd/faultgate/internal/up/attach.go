@@ -37,7 +37,7 @@ func (s Spec) Attach(addresses []string) (_ Spec, err error) {
 		a.SASL, a.User, a.Password = s.Auth, given("user"), given("password")
 	}
 	if s.Broker == "pulsar" {
-		a.Admin = given("admin")
+		a.Admin, a.ListenerName = given("admin"), given("listener_name")
 	}
 	if a, err = a.Checked(s.Broker); err != nil {
 		return s, fmt.Errorf("--attach: %w", err)

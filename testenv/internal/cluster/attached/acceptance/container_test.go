@@ -20,6 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	containers "github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
@@ -27,11 +28,10 @@ import (
 
 const (
 	// The broker advertises the mapped port of its first start, like the Kafka module of testcontainers-go.
-	startScript = `while [ ! -s /tmp/server.properties ]; do sleep 0.1; done
-java="java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp ` + dist.LibDir + `/*"
+	startScript = awaitGiven + `java="java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp ` + dist.LibDir + `/*"
 set -f
-[ -d /tmp/data ] || $java kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c /tmp/server.properties
-exec $java kafka.Kafka /tmp/server.properties`
+[ -d /tmp/data ] || $java kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c /tmp/given
+exec $java kafka.Kafka /tmp/given`
 	properties = `process.roles=broker,controller
 node.id=7
 log.dirs=/tmp/data
@@ -45,34 +45,50 @@ listener.security.protocol.map=OUTER:PLAINTEXT,CONTROLLER:PLAINTEXT,INNER:PLAINT
 	containerVariable, addressVariable = "ATTACHED_CONTAINER", "ATTACHED_ADDRESS"
 )
 
-// runKafka starts a container with testcontainers-go alone. The harness only provides an image with Kafka's jars.
-func runKafka(t *testing.T) *testcontainers.DockerContainer {
+// requireEngine skips a test on a machine without a container engine, whichever runtime the harness's own brokers use.
+func requireEngine(t *testing.T) settings.Settings {
 	tier.Harness(t)
-	if !newOwner(t).InContainers() {
-		t.Skip("it needs the container runtime")
-	}
 	s, err := settings.FromEnvironment()
 	require.NoError(t, err)
+	if err := containers.Answers(t.Context()); err != nil {
+		require.False(t, s.Require, err)
+		t.Skip(err)
+	}
+	return s
+}
+
+// runKafka starts a container with testcontainers-go alone. The harness only provides an image with Kafka's jars.
+func runKafka(t *testing.T) *testcontainers.DockerContainer {
+	s := requireEngine(t)
 	engine, err := auto.New(t.Context(), auto.Choice{Runtime: auto.Container, Cache: s.Cache, BaseImage: s.BaseImage})
 	require.NoError(t, err)
 	jars, err := kafka.Jars("3.9.2")
 	require.NoError(t, err)
 	image, err := engine.Prepare(t.Context(), jars, t.Logf)
 	require.NoError(t, err)
+	return runContainer(t, image.Name, startScript, properties)
+}
 
-	onLoopback := func(c *container.HostConfig) {
-		c.PortBindings = network.PortMap{network.MustParsePort("9092/tcp"): {{HostIP: netip.MustParseAddr("127.0.0.1")}}}
+func publishOnLoopback(c *container.HostConfig) {
+	c.PortBindings = network.PortMap{network.MustParsePort("9092/tcp"): {{HostIP: netip.MustParseAddr("127.0.0.1")}}}
+}
+
+// runContainer starts a script, writes its mapped address to /tmp/given in a format, and waits until it serves Kafka's clients.
+func runContainer(t *testing.T, image, script, format string, more ...testcontainers.ContainerCustomizer) *testcontainers.DockerContainer {
+	all := options{
+		testcontainers.WithEntrypoint("sh", "-c", script), testcontainers.WithExposedPorts("9092/tcp"),
+		testcontainers.WithHostConfigModifier(publishOnLoopback),
 	}
-	ctr, err := testcontainers.Run(t.Context(), image.Name, testcontainers.WithEntrypoint("sh", "-c", startScript),
-		testcontainers.WithExposedPorts("9092/tcp"), testcontainers.WithHostConfigModifier(onLoopback))
+	ctr, err := testcontainers.Run(t.Context(), image, append(all, more...)...)
 	testcontainers.CleanupContainer(t, ctr, testcontainers.StopTimeout(0))
 	require.NoError(t, err)
-	require.NoError(t, ctr.CopyToContainer(t.Context(), fmt.Appendf(nil, properties, addressOf(t, ctr)), "/tmp/server.properties", 0o644))
+	address := addressOf(t, ctr)
+	require.NoError(t, ctr.CopyToContainer(t.Context(), fmt.Appendf(nil, format, address), "/tmp/given", 0o644))
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		known, err := kafka.Metadata(t.Context(), addressOf(t, ctr))
+		known, err := kafka.Metadata(t.Context(), address)
 		require.NoError(c, err)
 		require.NotEmpty(c, known.Brokers)
-	}, 3*time.Minute, time.Second)
+	}, 3*time.Minute, moment)
 	return ctr
 }
 

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,7 +18,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -139,8 +143,53 @@ func TestRealPulsarTakesFaultsAndIsLeftAsItWas(t *testing.T) {
 	runCase(t, pulsar.NewClient, func(env *testenv.Env) { env.AttachPulsar(a) }).requireVerdict("environment", "requires a valid token")
 }
 
+func TestLookupsNameTheListener(t *testing.T) {
+	t.Parallel()
+	listener := listen(t)
+	urls := map[string]string{"": "pulsar://" + closedPort(t), "external": "pulsar://" + listener.Addr().String()}
+	var producers atomic.Int32
+	serve := func(conn net.Conn) {
+		defer conn.Close()
+		for request, err := wire.Read(conn); err == nil; request, err = wire.Read(conn) {
+			response := wire.Command{Type: wire.Connected}
+			switch request.Type {
+			case wire.Lookup:
+				const connect = 1
+				id := request.Uint(wire.RequestID[wire.Lookup])
+				fields := wire.Fields{}.WithText(wire.LookupResponseURL, urls[request.Text(wire.LookupListener)])
+				fields = fields.WithUint(wire.LookupResponseKind, connect).WithUint(wire.RequestID[wire.LookupResponse], id)
+				response = wire.Command{Type: wire.LookupResponse, Fields: fields}
+			case wire.Producer:
+				producers.Add(1)
+			}
+			_, _ = conn.Write(response.Frame())
+		}
+	}
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go serve(conn)
+		}
+	}()
+	a := at(listener.Addr().String())
+	runCase(t, pulsar.NewClient, func(env *testenv.Env) { env.AttachPulsar(a) }).requireVerdict("environment", "Attached.ListenerName")
+
+	a.ListenerName = "external"
+	env := newOwner(t)
+	client := store.PulsarClient(env, env.AttachPulsar(a))
+	env.Go(func(ctx context.Context) { _ = client.Append(ctx, "orders", wire.Entry{Payloads: [][]byte{nil}}) })
+	require.Eventually(t, func() bool { return producers.Load() > 0 }, budget, moment, "the reference client reaches the topic's owner")
+}
+
 func TestSecondBrokerOfARealPulsarGetsALink(t *testing.T) {
 	t.Setenv("BROKERFAULT_BACKEND", "process") // The admin interface of containers redirects to their inner names.
 	_, a := startPulsar(t, "pulsar-1", testenv.PulsarSpec{Brokers: 2})
+	a.ListenerName = "missing"
+	runCase(t, pulsar.NewClient, func(env *testenv.Env) {
+		ctx, cancel := context.WithTimeout(env.Context(), 10*time.Second)
+		defer cancel()
+		err := store.PulsarClient(env, env.AttachPulsar(a)).Append(ctx, wire.FullName("orders"), wire.Entry{Payloads: [][]byte{nil}})
+		assert.ErrorContains(t, err, "missing", "a real broker reads the listener's name")
+	})
+	a.ListenerName = "link"
 	testPulsarFaults(t, a, 16, func(p *testenv.Pulsar) { assert.Positive(t, p.Node(2).BytesFromClients()) })
 }

@@ -128,7 +128,7 @@ func TestUnusableBrokerGetsOneClearError(t *testing.T) {
 // harmless are the faults that change nothing on a broker but the members of a group.
 var harmless = strings.Fields(`Cut CutToBroker CutToClients Unreachable Latency Throttle Redirect
 	ResetConnections CloseConnections SilenceConnections RefuseConnections
-	Hold Delay Drop Lose Truncate Fail FailPartition FailTopic RejectReauthentication
+	Hold Delay Drop Lose Truncate Fail FailPartition FailTopic RejectReauthentication OmitLeaderEpochs
 	Rebalance KeepRebalancing EvictMembers`)
 
 // A new fault fails this test until it either calls requireOwn or is listed as harmless.

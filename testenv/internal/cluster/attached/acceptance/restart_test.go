@@ -1,0 +1,174 @@
+package acceptance
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/testcontainers/testcontainers-go"
+	"github.com/testcontainers/testcontainers-go/network"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// Each container gets the file /tmp/given after its start, with a comment and the address to advertise.
+const (
+	awaitGiven = "until [ -s /tmp/given ]; do sleep 0.1; done\n"
+	serve      = `/bin/broker "$(tail -n 1 /tmp/given)" /data $PEER`
+
+	// The Redpanda module of testcontainers-go waits for a comment in the configuration, which the broker's launcher
+	// then rewrites without comments.
+	likeRedpandaModule = `echo "awaiting the configuration"
+while [ "$(head -c 1 /tmp/given)" != "#" ]; do sleep 0.1; done 2>/dev/null
+sed -i 1d /tmp/given
+exec ` + serve
+	// Its Kafka module formats the storage with a random ID at each start. Kafka 3.7 and newer reject another ID than
+	// the stored one. The image's launcher keeps the broker in the background, and forwards no signal.
+	likeKafkaModule = awaitGiven + `id=$(cat /proc/sys/kernel/random/uuid)
+[ -s /data/id ] || echo "$id" >/data/id
+if [ "$STRICT" ] && [ "$id" != "$(cat /data/id)" ]; then echo "the storage has another cluster ID"; exit 1; fi
+sh -c '` + serve + ` & wait $!'
+exit $?`
+)
+
+type options = []testcontainers.ContainerCustomizer
+
+// buildImage returns an image with testdata/broker. As in the vendors' images, the data are in a volume, which a commit leaves out.
+func buildImage(t *testing.T) string {
+	dir := t.TempDir()
+	dockerfile := "FROM " + requireEngine(t).BaseImage + "\nCOPY broker /bin/broker\nVOLUME /data\n"
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "Dockerfile"), []byte(dockerfile), 0o644))
+	build := exec.Command("go", "build", "-ldflags=-s", "-o", dir, "./testdata/broker")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	output, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	// The image is removed with this container.
+	holder, err := testcontainers.Run(t.Context(), "", testcontainers.WithDockerfile(testcontainers.FromDockerfile{Context: dir}),
+		testcontainers.WithCmd("true"), testcontainers.WithNoStart())
+	testcontainers.CleanupContainer(t, holder)
+	require.NoError(t, err)
+	return holder.Image
+}
+
+func withEnv(name, value string) testcontainers.ContainerCustomizer {
+	return testcontainers.WithEnv(map[string]string{name: value})
+}
+
+func withHost(change func(*container.HostConfig)) options {
+	return options{testcontainers.WithHostConfigModifier(func(h *container.HostConfig) { publishOnLoopback(h); change(h) })}
+}
+
+// survive runs a case in which a client meets the faults of a container.
+func survive(t *testing.T, ctr testcontainers.Container, faults ...func(*testenv.Broker) testenv.Fault) *outcome {
+	return runCase(t, kgo.NewClient, func(env *testenv.Env) {
+		k := env.AttachKafka(testenv.Attached{Addresses: []string{addressOf(t, ctr)}, Container: ctr})
+		busy := env.Busy(func() (testenv.Probe, io.Closer, error) {
+			c, err := newClient(t, k)
+			return c.Ping, testenv.Closer(c.Close), err
+		}).Rounds(1)
+		for _, fault := range faults {
+			busy.Survives(budget, fault(k.Broker))
+		}
+	})
+}
+
+func kill(b *testenv.Broker) testenv.Fault  { return b.Kill().For(moment) }
+func pause(b *testenv.Broker) testenv.Fault { return b.Pause().For(moment) }
+
+func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
+	t.Parallel()
+	image := buildImage(t)
+	run := func(t *testing.T, script string, more ...testcontainers.ContainerCustomizer) testcontainers.Container {
+		return runContainer(t, image, script, "# given\n%s\n", more...)
+	}
+	plain := awaitGiven + "exec " + serve
+	shared, err := network.New(t.Context())
+	require.NoError(t, err)
+	testcontainers.CleanupNetwork(t, shared)
+	run(t, plain, network.WithNetwork([]string{"peer"}, shared))
+	t.Cleanup(func() { requireNoCopyIsLeft(t) })
+
+	for name, tt := range map[string]struct {
+		script  string
+		options options
+		// rejected is the reason, or empty if the broker comes back.
+		rejected string
+	}{
+		"Redpanda module":       {likeRedpandaModule, nil, "(?s)has not started the broker.*awaiting the configuration"},
+		"Kafka module with 3.7": {likeKafkaModule, options{withEnv("STRICT", "1")}, "(?s)status 1.*another cluster ID"},
+		"Kafka module with 3.5": {likeKafkaModule, nil, ""},
+		"one-shot set-up":       {"mkdir /etc/once || exit 3\n" + plain, nil, "(?s)status 3.*File exists"},
+		"AutoRemove":            {plain, withHost(func(h *container.HostConfig) { h.AutoRemove = true }), "AutoRemove"},
+		"data on a tmpfs":       {plain, options{testcontainers.WithTmpfs(map[string]string{"/data": ""})}, "/data/segment .*tmpfs"},
+		"log on a tmpfs":        {plain + " >/run/log", options{testcontainers.WithTmpfs(map[string]string{"/run": ""})}, ""},
+		"shell that exits on SIGTERM, and another user": {
+			"trap exit TERM; [ -e /data/segment ] || chown 1234 /data\n" + awaitGiven +
+				"setpriv --reuid 1234 --regid 0 --clear-groups " + serve + " & wait", nil, "",
+		},
+		"script that resolves its alias": {
+			"getent hosts own || exit 1\n" + plain, options{network.WithNetwork([]string{"own"}, shared)}, "",
+		},
+		"broker that needs another container": {plain, options{network.WithNetwork(nil, shared), withEnv("PEER", "peer:9092")}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctr := run(t, tt.script, tt.options...)
+			first := startOf(t, ctr)
+			o := survive(t, ctr, kill, (*testenv.Broker).Restart)
+			if tt.rejected != "" {
+				o.requireVerdict("environment", "Pause")
+				assert.Regexp(t, tt.rejected, o.text.String())
+				assert.Equal(t, first, startOf(t, ctr), "the container was left alone")
+				survive(t, ctr, pause).requireVerdict("recovered", "")
+				return
+			}
+			o.requireVerdict("recovered", "")
+			assert.NotContains(t, o.text.String(), "after SIGTERM")
+			segment, err := ctr.CopyFileFromContainer(t.Context(), "/data/segment")
+			require.NoError(t, err)
+			defer segment.Close()
+			shutdowns, err := io.ReadAll(segment)
+			require.NoError(t, err)
+			assert.Equal(t, "graceful\n", string(shutdowns), "SIGTERM has reached the broker, and SIGKILL has not let it shut down")
+		})
+	}
+
+	t.Run("exit that the copy does not show", func(t *testing.T) {
+		t.Parallel()
+		const twice = `echo >>/data/starts; [ "$(wc -l </data/starts)" -le 2 ] || { echo "no third start"; exit 7; }` + "\n"
+		o := survive(t, run(t, twice+plain), kill, kill)
+		o.requireVerdict("environment", "status 7")
+		assert.Contains(t, o.text.String(), "no third start")
+	})
+}
+
+// startOf returns when a running container was started.
+func startOf(t *testing.T, ctr testcontainers.Container) string {
+	state, err := ctr.State(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, container.StateRunning, state.Status)
+	return state.StartedAt
+}
+
+func requireNoCopyIsLeft(t *testing.T) {
+	ctx := context.WithoutCancel(t.Context())
+	engine, err := testcontainers.NewDockerClientWithOpts(ctx)
+	require.NoError(t, err)
+	defer engine.Close()
+	session, err := supervisor.Current()
+	require.NoError(t, err)
+	ours := make(client.Filters).Add("label", supervisor.Label+"="+session.ID)
+	// The image of a container cannot be removed before it.
+	images, err := engine.ImageList(ctx, client.ImageListOptions{All: true, Filters: ours})
+	require.NoError(t, err)
+	require.Empty(t, images.Items)
+}
