@@ -29,11 +29,7 @@ func DropDependencies(f *modfile.File) {
 func (m *Module) PinDependencies(all []Dependency) (written []string, err error) {
 	DropDependencies(m.file)
 	for _, d := range all {
-		directive, err := m.replace(d)
-		if err != nil {
-			return nil, err
-		}
-		written = append(written, directive)
+		written = append(written, m.replace(d))
 		for _, r := range m.file.Replace {
 			if r.Old.Path == d.Module {
 				r.Syntax.Suffix = []modfile.Comment{{Token: dependencyMark, Suffix: true}}

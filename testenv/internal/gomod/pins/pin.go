@@ -3,7 +3,6 @@ package pins
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -35,38 +34,30 @@ func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, e
 		if d.Module == m.Path || slices.ContainsFunc(m.peers, func(peer *Module) bool { return peer.Path == d.Module }) {
 			continue // The workspace provides it.
 		}
-		directive, err := m.replace(d)
+		written = append(written, m.replace(d))
 		if d.Module == s.Path && !m.dependsOn(s) {
 			_, major, _ := module.SplitPathVersion(s.Path)
-			err = errors.Join(err, m.file.AddRequire(s.Path, cmp.Or(module.PathMajorPrefix(major), "v0")+".0.0"))
+			_ = m.file.AddRequire(s.Path, cmp.Or(module.PathMajorPrefix(major), "v0")+".0.0") // It never fails.
 		}
-		if err != nil {
-			return nil, err
-		}
-		written = append(written, directive)
 	}
 	return written, m.save()
 }
 
 // RequireHarness adds brokerfault, from a release or a directory, and its command to the module's go.mod.
 func (m *Module) RequireHarness(from Source) error {
-	err := errors.Join(m.file.AddRequire(Harness, cmp.Or(from.Version, "v0.0.0")), m.file.AddTool(Harness+"/testenv/cmd/faultgate"))
+	_ = m.file.AddRequire(Harness, cmp.Or(from.Version, "v0.0.0")) // None of these edits fails.
+	_ = m.file.AddTool(Harness + "/testenv/cmd/faultgate")
 	if from.Dir != "" {
-		err = errors.Join(err, m.file.AddReplace(Harness, "", from.Dir, ""))
-	}
-	if err != nil {
-		return fmt.Errorf("require %s: %w", Harness, err)
+		_ = m.file.AddReplace(Harness, "", from.Dir, "")
 	}
 	return m.save()
 }
 
 // replace adds a replace directive, and returns it as "OLD => NEW".
-func (m *Module) replace(d Dependency) (string, error) {
+func (m *Module) replace(d Dependency) string {
 	to := m.target(d)
-	if err := m.file.AddReplace(d.Module, "", to.Path, to.Version); err != nil {
-		return "", fmt.Errorf("pin %s: %w", d.Module, err)
-	}
-	return strings.TrimSpace(d.Module + " => " + to.Path + " " + to.Version), nil
+	_ = m.file.AddReplace(d.Module, "", to.Path, to.Version) // It never fails.
+	return strings.TrimSpace(d.Module + " => " + to.Path + " " + to.Version)
 }
 
 func (m *Module) save() error {

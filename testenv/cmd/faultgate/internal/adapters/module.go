@@ -1,7 +1,6 @@
 package adapters
 
 import (
-	"errors"
 	"fmt"
 	"path"
 
@@ -48,19 +47,17 @@ func requireOnly(gomod []byte, module string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	// None of these edits fails.
 	for _, tool := range f.Tool {
-		err = errors.Join(err, f.DropTool(tool.Path))
+		_ = f.DropTool(tool.Path)
 	}
 	for _, lib := range library.All {
 		if lib.Package != "" && lib.Module != module {
-			err = errors.Join(err, f.DropRequire(lib.Module))
+			_ = f.DropRequire(lib.Module)
 		}
 	}
 	if version, former := lastRelease[module]; former {
-		err = errors.Join(err, f.AddRequire(module, version))
-	}
-	if err != nil {
-		return nil, err
+		_ = f.AddRequire(module, version)
 	}
 	f.Cleanup()
 	return f.Format()

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,21 +54,16 @@ func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]st
 	if err != nil {
 		return nil, err
 	}
-	copied := filepath.Join(dir, "go.mod")
-	if err := copyFile(gomod, copied); err != nil {
-		return nil, err
-	}
-	sum := filepath.Join(filepath.Dir(gomod), "go.sum")
-	if err := copyFile(sum, filepath.Join(dir, "go.sum")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if err := provideHarness(copied, filepath.Dir(gomod)); err != nil {
-		return nil, err
-	}
-	outvoted, err := isOutvoted(copied, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
+	f, err := parse(gomod)
 	if err != nil {
 		return nil, err
 	}
+	provideHarness(f, filepath.Dir(gomod))
+	copied := filepath.Join(dir, "go.mod")
+	if err := cmp.Or(write(copied, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
+		return nil, err
+	}
+	outvoted := isOutvoted(f, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
 	outvoted = outvoted || s.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {
@@ -173,12 +169,13 @@ func (s *Suite) hasVersions(ctx context.Context, gomod string, clients []Client,
 	return nil
 }
 
-func copyFile(from, to string) error {
-	b, err := os.ReadFile(from)
-	if err != nil {
-		return fmt.Errorf("copy a module file: %w", err)
+// copySum copies a file of checksums if it exists.
+func copySum(from, to string) error {
+	text, err := os.ReadFile(from)
+	if err == nil {
+		err = os.WriteFile(to, text, 0o644)
 	}
-	if err := os.WriteFile(to, b, 0o644); err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("copy a module file: %w", err)
 	}
 	return nil

@@ -16,38 +16,26 @@ import (
 
 // isOutvoted reports whether a go.mod cannot choose its clients by requiring them: it has them
 // replaced, or requires the module of testenv, which wants those that it has cases for.
-func isOutvoted(gomod string, clients []Client) (bool, error) {
-	f, err := parse(gomod)
-	if err != nil {
-		return false, err
-	}
+func isOutvoted(f *modfile.File, clients []Client) bool {
 	replaced := func(r *modfile.Replace) bool { return oneOf(clients, r.Old.Path) }
 	ours := func(r *modfile.Require) bool { return r.Mod.Path == rootModule }
-	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours), nil
+	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours)
 }
 
 // provideHarness edits the copy of the go.mod in dir, if it replaces brokerfault by a directory that this machine
 // lacks, as a CI runner lacks a developer's clone. The checkout that this command was built from takes its place.
-func provideHarness(gomod, dir string) error {
-	f, err := parse(gomod)
-	if err != nil {
-		return err
-	}
+func provideHarness(f *modfile.File, dir string) {
 	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == rootModule && r.New.Version == "" })
 	if i < 0 {
-		return nil
+		return
 	}
 	named, source := f.Replace[i].New.Path, checkout(rootModule)
 	if !filepath.IsAbs(named) {
 		named = filepath.Join(dir, named)
 	}
-	if _, err := os.Stat(named); !errors.Is(err, fs.ErrNotExist) || source == "" {
-		return nil
+	if _, err := os.Stat(named); errors.Is(err, fs.ErrNotExist) && source != "" {
+		_ = f.AddReplace(rootModule, "", source, "") // It never fails.
 	}
-	if err := f.AddReplace(rootModule, "", source, ""); err != nil {
-		return fmt.Errorf("change the copy of go.mod: %w", err)
-	}
-	return write(gomod, f)
 }
 
 // replace has a go.mod replace each client by the version that is asked for, whatever is
@@ -61,11 +49,8 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 		pins.DropDependencies(f)
 	}
 	for _, r := range f.Replace {
-		if !overrides(clients, r.Old.Path) {
-			continue
-		}
-		if err := f.DropReplace(r.Old.Path, r.Old.Version); err != nil {
-			return fmt.Errorf("change the copy of go.mod: %w", err)
+		if overrides(clients, r.Old.Path) {
+			_ = f.DropReplace(r.Old.Path, r.Old.Version) // It never fails.
 		}
 	}
 	// Else any version would be found, as what replaces it.
@@ -77,9 +62,7 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 		if err != nil {
 			return err
 		}
-		if err := f.AddReplace(c.Module, "", to.Path, to.Version); err != nil {
-			return fmt.Errorf("change the copy of go.mod: %w", err)
-		}
+		_ = f.AddReplace(c.Module, "", to.Path, to.Version) // It never fails.
 	}
 	return write(gomod, f)
 }

@@ -16,9 +16,9 @@ func TestOwnCheckoutStandsInOnlyForACloneThatIsMissing(t *testing.T) {
 	for named, want := range map[string]string{"./clone": "./clone", "./missing": source, dir + "/missing": source} {
 		gomod := filepath.Join(t.TempDir(), "go.mod")
 		require.NoError(t, os.WriteFile(gomod, []byte("module tests\n\nreplace "+rootModule+" => "+named+"\n"), 0o600))
-		require.NoError(t, provideHarness(gomod, dir))
 		f, err := parse(gomod)
 		require.NoError(t, err)
+		provideHarness(f, dir)
 		require.Equal(t, want, f.Replace[0].New.Path)
 	}
 }

@@ -1,10 +1,9 @@
 package suite
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,24 +51,19 @@ func (s *Suite) workfile(ctx context.Context, dir, work string, clients []Client
 		return nil, err
 	}
 	for _, r := range f.Replace {
-		if _, replaced := releases[r.Old.Path]; !replaced {
-			continue
-		}
-		if err := f.DropReplace(r.Old.Path, r.Old.Version); err != nil {
-			return nil, fmt.Errorf("change the copy of go.work: %w", err)
+		if _, replaced := releases[r.Old.Path]; replaced {
+			_ = f.DropReplace(r.Old.Path, r.Old.Version) // It never fails.
 		}
 	}
 	for module, to := range releases {
-		if err := f.AddReplace(module, "", to.Path, to.Version); err != nil {
-			return nil, fmt.Errorf("change the copy of go.work: %w", err)
-		}
+		_ = f.AddReplace(module, "", to.Path, to.Version) // It never fails.
 	}
 	f.Cleanup()
 	copied := filepath.Join(dir, "go.work")
 	if err := os.WriteFile(copied, modfile.Format(f.Syntax), 0o600); err != nil {
 		return nil, fmt.Errorf("write the copy of go.work: %w", err)
 	}
-	if err := copyFile(work+".sum", copied+".sum"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := copySum(work+".sum", copied+".sum"); err != nil {
 		return nil, err
 	}
 	flags, err := s.goCommand(ctx, "env", "GOFLAGS")
@@ -99,10 +93,7 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 	}
 	alone := Suite{Dir: dir, Stderr: s.Stderr}
 	copied := filepath.Join(dir, "go.mod")
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("copy the suite's go.mod: %w", err)
-	}
-	if err := os.WriteFile(copied, text, 0o600); err != nil {
+	if err := cmp.Or(os.Mkdir(dir, 0o700), os.WriteFile(copied, text, 0o600)); err != nil {
 		return nil, fmt.Errorf("copy the suite's go.mod: %w", err)
 	}
 	f, err := parse(copied)
@@ -110,11 +101,8 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 		return nil, err
 	}
 	for _, r := range f.Replace {
-		if !used[r.Old.Path] && !oneOf(clients, r.Old.Path) {
-			continue
-		}
-		if err := f.DropReplace(r.Old.Path, r.Old.Version); err != nil {
-			return nil, fmt.Errorf("change the copy of go.mod: %w", err)
+		if used[r.Old.Path] || oneOf(clients, r.Old.Path) {
+			_ = f.DropReplace(r.Old.Path, r.Old.Version) // It never fails.
 		}
 	}
 	selected, err := s.selected(ctx, f, used)
@@ -123,12 +111,9 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 	}
 	for _, r := range f.Require {
 		if version := selected[r.Mod.Path]; version != "" {
-			err = f.AddRequire(r.Mod.Path, version)
+			_ = f.AddRequire(r.Mod.Path, version) // Neither of these fails.
 		} else {
-			err = f.DropRequire(r.Mod.Path)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("change the copy of go.mod: %w", err)
+			_ = f.DropRequire(r.Mod.Path)
 		}
 	}
 	if err := write(copied, f); err != nil {
@@ -140,8 +125,8 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 			return nil, err
 		}
 	}
-	if outvoted, err := isOutvoted(copied, clients); outvoted || err != nil {
-		return releases, err
+	if isOutvoted(f, clients) {
+		return releases, nil
 	}
 	required, _ := splitByDirective(clients, false)
 	if err := alone.require(ctx, copied, required); err != nil {
