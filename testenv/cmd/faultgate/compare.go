@@ -27,6 +27,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/core"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -182,7 +183,7 @@ func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err e
 // openHead takes one module for both sides, which differ only in their brokers. An operator may have no module at all.
 func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
 	if _, err := os.Stat(p.head); errors.Is(err, fs.ErrNotExist) && !c.Flags().Changed("head") {
-		root, err := new(suite.Suite).Root()
+		root, err := workspace.Root(".")
 		if root == "" && !p.own {
 			return err
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -326,7 +327,7 @@ func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenT
 		pkg = "./" + pkg
 	}
 	var steps []string
-	if here, err := new(suite.Suite).Root(); err != nil || here != dir {
+	if here, err := workspace.Root("."); err != nil || here != dir {
 		steps = append(steps, "cd "+shellescape.Quote(pkg))
 		pkg = "."
 	}

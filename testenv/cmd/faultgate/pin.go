@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 func newPin() *cobra.Command {
@@ -38,7 +39,7 @@ func pin(c *cobra.Command, args []string) error {
 	if at, err := os.Stat(dir); err != nil || !at.IsDir() {
 		return fmt.Errorf("%q is not a directory", dir)
 	}
-	root, err := (&suite.Suite{Dir: dir}).Root()
+	root, err := workspace.Root(dir)
 	if err != nil || root == "" {
 		return errors.Join(errors.New("there is no go.mod in the directory or above it"), err)
 	}

@@ -1,6 +1,7 @@
 package built
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // origin is the module of the test, with what its versions are compared with.
@@ -24,7 +26,8 @@ type origin struct {
 }
 
 var loadOrigin = sync.OnceValues(func() (origin, error) {
-	m, err := pins.Load(pins.Root(Dir))
+	root, _ := workspace.Root(Dir) // Dir is absolute.
+	m, err := pins.Load(cmp.Or(root, Dir))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && pins.IsBrokerfault(m.Path) {
 		return origin{}, nil // A compiled test may run away from its source.
 	} else if err != nil {

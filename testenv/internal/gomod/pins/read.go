@@ -12,18 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// Root returns the nearest directory at or above dir that has a go.mod, or dir itself if there is none.
-func Root(dir string) string {
-	for at := dir; ; at = filepath.Dir(at) {
-		if exists(at, "go.mod") {
-			return at
-		}
-		if at == filepath.Dir(at) {
-			return dir
-		}
-	}
-}
-
 // Load reads the tests module whose go.mod is in dir.
 func Load(dir string) (*Module, error) {
 	dir, err := filepath.Abs(dir)

@@ -69,6 +69,22 @@ func Find(dir, named string, read Read) (path string, text []byte, err error) {
 	}
 }
 
+// Root returns the nearest directory at or above dir that has a go.mod, as an absolute path, or "".
+func Root(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", fmt.Errorf("find the directory of the module: %w", err)
+	}
+	for ; ; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir, nil
+		}
+		if dir == filepath.Dir(dir) {
+			return "", nil
+		}
+	}
+}
+
 // Same reports whether two paths lead to the same directory.
 func Same(a, b string) bool {
 	if a == b {

@@ -10,12 +10,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // MoveToRevision makes the sets of a run use the current tests with the service's code and client versions of a git
 // revision. They run in a copy, which remove deletes. The working tree is only read.
 func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revision string) (remove func(), err error) {
-	root, err := new(suite.Suite).Root()
+	root, err := workspace.Root(".")
 	if err != nil {
 		return nil, err
 	}

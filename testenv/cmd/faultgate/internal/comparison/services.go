@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // servicesOf returns the directories of the services that a module tests. Their versions count, not the module's
@@ -103,7 +104,7 @@ type Deployed [][]suite.Client
 // ServiceHere returns the clients of the service that the command runs in. It returns nothing outside a module, and
 // where the suite's go.mod is the service's. own says that the suite has the user's cases.
 func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error) {
-	dir, err := new(suite.Suite).Root()
+	dir, err := workspace.Root(".")
 	if dir == "" || err != nil || !own && !s.Builtin() {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Clients returns the modules that ClientTest takes.
@@ -123,31 +124,20 @@ func checkPath(dir string) error {
 	if err != nil {
 		return fmt.Errorf("find the package: %w", err)
 	}
-	for root := at; ; root = filepath.Dir(root) {
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err != nil {
-			if root == filepath.Dir(root) {
-				return nil
-			}
-			continue
-		}
-		below, err := filepath.Rel(root, at)
-		if err != nil {
-			return fmt.Errorf("find the package: %w", err)
-		}
-		if below == "." {
-			return nil
-		}
-		below = filepath.ToSlash(below)
-		if gomodule.CheckImportPath("example.com/"+below) != nil {
-			return fmt.Errorf("go cannot import a package from the directory %q: take a name of ASCII letters, digits and hyphens", below)
-		}
-		for _, name := range strings.Split(below, "/") {
-			if name == "vendor" || name == "testdata" || strings.ContainsAny(name[:1], "_.-") {
-				return fmt.Errorf("go finds no package of the module in the directory %q, because of %q: take another name", below, name)
-			}
-		}
-		return nil
+	root, err := workspace.Root(at)
+	if root == "" || root == at {
+		return err
 	}
+	below := filepath.ToSlash(strings.TrimPrefix(at[len(root):], string(filepath.Separator)))
+	if gomodule.CheckImportPath("example.com/"+below) != nil {
+		return fmt.Errorf("go cannot import a package from the directory %q: take a name of ASCII letters, digits and hyphens", below)
+	}
+	for _, name := range strings.Split(below, "/") {
+		if name == "vendor" || name == "testdata" || strings.ContainsAny(name[:1], "_.-") {
+			return fmt.Errorf("go finds no package of the module in the directory %q, because of %q: take another name", below, name)
+		}
+	}
+	return nil
 }
 
 // noName are characters that the name of a package does not have.

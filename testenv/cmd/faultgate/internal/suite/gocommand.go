@@ -18,33 +18,17 @@ import (
 // workspace returns the go.work that the suite's module is built in, or nothing. All go commands
 // are run so: in a workspace that leaves the module out they would not find its packages.
 func (s *Suite) workspace() (string, error) {
-	root, err := s.Root()
+	root, err := workspace.Root(s.Dir)
 	if root == "" || err != nil {
 		return "", err
 	}
 	return workspace.Of(root, os.ReadFile)
 }
 
-// Root returns the directory of the suite's go.mod, or nothing.
-func (s *Suite) Root() (string, error) {
-	dir, err := filepath.Abs(s.Dir)
-	if err != nil {
-		return "", fmt.Errorf("find the directory of the suite: %w", err)
-	}
-	for root := dir; ; root = filepath.Dir(root) {
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil {
-			return root, nil
-		}
-		if root == filepath.Dir(root) {
-			return "", nil
-		}
-	}
-}
-
 // ownVendor is the setting that keeps the go command from looking for a vendor folder that the suite does not have:
 // GOFLAGS may ask for that of the service.
 func (s *Suite) ownVendor() []string {
-	root, err := s.Root()
+	root, err := workspace.Root(s.Dir)
 	if err != nil || !strings.Contains(goFlags(), vendorFlag) {
 		return nil
 	}
