@@ -156,11 +156,7 @@ const raceFlag = "-race"
 const raceOptions = "GORACE=halt_on_error=0"
 
 // WithRace returns the suite built with the race detector.
-func (s *Suite) WithRace() *Suite {
-	one := *s
-	one.Flags = withFlags(s.Flags, raceFlag)
-	return &one
-}
+func (s *Suite) WithRace() *Suite { return s.withFlags(raceFlag) }
 
 // CanRace reports whether the race detector is available, which takes a C compiler.
 func (s *Suite) CanRace(ctx context.Context) bool {

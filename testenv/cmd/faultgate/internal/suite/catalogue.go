@@ -170,20 +170,19 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 // listsAll are the flags with which GOFLAGS leaves no test out.
 var listsAll = []string{"-run=.", "-skip="}
 
-// picked returns those flags of go test that have one of these names, with their values.
-func picked(flags []string, names ...string) []string {
-	var some []string
+// picked returns those flags of go test that have one of these names, each in the form -NAME=VALUE.
+func picked(flags []string, names ...string) (some []string) {
 	for i, f := range flags {
-		name, _, whole := strings.Cut(strings.TrimLeft(f, "-"), "=")
-		name = strings.TrimPrefix(name, "test.")
-		if name == "args" {
-			break
-		} else if !slices.Contains(names, name) || !strings.HasPrefix(f, "-") {
-			continue
-		}
-		some = append(some, f)
+		name, value, whole := strings.Cut(strings.TrimLeft(f, "-"), "=")
 		if !whole && i+1 < len(flags) {
-			some = append(some, flags[i+1])
+			value = flags[i+1]
+		}
+		switch plain := strings.TrimPrefix(name, "test."); {
+		case !strings.HasPrefix(f, "-"):
+		case plain == "args":
+			return some
+		case slices.Contains(names, plain):
+			some = append(some, "-"+name+"="+value)
 		}
 	}
 	return some

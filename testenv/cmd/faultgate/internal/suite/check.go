@@ -89,16 +89,10 @@ func (s *Suite) CheckPackages() error {
 // checkPattern refuses a value of -run or -skip that is no regular expression, which each test would
 // say after it was built.
 func checkPattern(flags []string) error {
-	for i, flag := range flags {
-		name, value, has := strings.Cut(strings.TrimLeft(flag, "-"), "=")
-		if !strings.HasPrefix(flag, "-") || !slices.Contains([]string{"run", "skip"}, strings.TrimPrefix(name, "test.")) {
-			continue
-		}
-		if !has && i+1 < len(flags) {
-			value = flags[i+1]
-		}
+	for _, flag := range picked(flags, "run", "skip") {
+		name, value, _ := strings.Cut(flag, "=")
 		if _, err := regexp.Compile(value); err != nil {
-			return fmt.Errorf("-%s %q after --: %w", name, value, err)
+			return fmt.Errorf("%s %q after --: %w", name, value, err)
 		}
 	}
 	return nil

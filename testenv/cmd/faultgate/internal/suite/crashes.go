@@ -70,14 +70,12 @@ func (s *Suite) skipping(tests []string) string {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
 	if flags := picked(slices.Concat(strings.Fields(goFlags()), s.selects, s.Flags), "skip"); len(flags) > 0 {
-		if own := skipFlag.ReplaceAllString(flags[len(flags)-1], ""); own != "" {
+		if _, own, _ := strings.Cut(flags[len(flags)-1], "="); own != "" {
 			patterns = append(patterns, own)
 		}
 	}
 	return strings.Join(patterns, "|")
 }
-
-var skipFlag = regexp.MustCompile(`^--?(test\.)?skip=`)
 
 // keepCrash does what a crashed case could not: it names the replay command, and keeps the log and the stack.
 func (s *Suite) keepCrash(cell *results.Cell, set Set) error {

@@ -42,24 +42,22 @@ func (s *Suite) MaxSides(ctx context.Context) int {
 
 // BesideAnother returns the suite for a run that shares the machine with an equal one. It tests half as many
 // packages at a time, unless -p is set: more would only keep clusters waiting for a CPU.
-func (s *Suite) BesideAnother() *Suite {
-	one := *s
-	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), "p")) == 0 {
-		one.Flags = withFlags(s.Flags, "-p="+strconv.Itoa(max(1, runtime.GOMAXPROCS(0)/2)))
-	}
-	return &one
-}
+func (s *Suite) BesideAnother() *Suite { return s.withDefault("p", max(1, runtime.GOMAXPROCS(0)/2)) }
 
 // trialsPerCPU is how many trials of a sweep one CPU serves without delaying them.
 const trialsPerCPU = 12
 
 // WithFewTrials returns the suite with no more concurrent trials than the CPUs can serve, unless -parallel is set.
 func (s *Suite) WithFewTrials() *Suite {
-	one := *s
-	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), "parallel")) == 0 {
-		one.Flags = withFlags(s.Flags, "-parallel="+strconv.Itoa(trialsPerCPU*runtime.GOMAXPROCS(0)))
+	return s.withDefault("parallel", trialsPerCPU*runtime.GOMAXPROCS(0))
+}
+
+// withDefault returns a copy of the suite with a flag of go test, unless the user has set that.
+func (s *Suite) withDefault(flag string, value int) *Suite {
+	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), flag)) > 0 {
+		return s.withFlags()
 	}
-	return &one
+	return s.withFlags("-" + flag + "=" + strconv.Itoa(value))
 }
 
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets.

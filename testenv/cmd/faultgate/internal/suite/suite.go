@@ -178,9 +178,12 @@ func (s *Suite) in(set Set) *Suite {
 }
 
 // Times returns the suite with each test run n times, whatever -count says.
-func (s *Suite) Times(n int) *Suite {
+func (s *Suite) Times(n int) *Suite { return s.withFlags("-count=" + strconv.Itoa(n)) }
+
+// withFlags returns a copy of the suite with flags of go test that override its own.
+func (s *Suite) withFlags(more ...string) *Suite {
 	one := *s
-	one.Flags = withFlags(s.Flags, "-count="+strconv.Itoa(n))
+	one.Flags = withFlags(s.Flags, more...)
 	return &one
 }
 
