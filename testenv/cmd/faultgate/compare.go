@@ -205,10 +205,9 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 	if err := fetchUpgrades(c, s, sc.Brokers); err != nil {
 		return err
 	}
-	baseFiles, headFiles := sc.Base.Export(), sc.Head.Export()
-	defer baseFiles.Close()
-	defer headFiles.Close()
-	if err := sc.Find(c.Context(), headFiles); errors.As(err, new(explained)) {
+	defer sc.Base.Close()
+	defer sc.Head.Close()
+	if err := sc.Find(c.Context()); errors.As(err, new(explained)) {
 		return err
 	} else if err != nil {
 		return unresolved(c, err)
@@ -225,7 +224,7 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 		}
 		return p.unchanged(c, sc, *at)
 	}
-	plan, err := sc.Plan(c.Context(), baseFiles, headFiles)
+	plan, err := sc.Plan(c.Context())
 	if err != nil {
 		return exitEnvironment(c, err)
 	}

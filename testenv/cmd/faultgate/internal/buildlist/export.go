@@ -11,28 +11,19 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// Export has the files of one side of a comparison in a place where they can be built. For a git revision that is
-// a temporary copy, made at the first use; the repository is only read.
-type Export struct {
-	side   *Module
-	dir    string
-	remove func()
-}
-
-// Export returns the files of the module's side. The caller has to close it.
-func (m *Module) Export() *Export { return &Export{side: m} }
-
-// Close removes the copy.
-func (e *Export) Close() {
-	if e.remove != nil {
-		e.remove()
+// Close removes the copy that [Module.Export] has made. m may be nil.
+func (m *Module) Close() {
+	if m != nil && m.removeCopy != nil {
+		m.removeCopy()
+		m.copy, m.removeCopy = "", nil
 	}
 }
 
-// Dir returns where this side has a directory of the working tree. A directory that the commit does not have is
-// returned unchanged.
-func (e *Export) Dir(ctx context.Context, dir string) (string, error) {
-	c := e.side.commit
+// Export returns where this side has a directory of the working tree, so that it can be built. For a git revision that is
+// in a temporary copy, made at the first use; the repository is only read. A directory that the commit does not have is
+// returned unchanged. The caller has to close the module.
+func (m *Module) Export(ctx context.Context, dir string) (string, error) {
+	c := m.commit
 	if c == nil {
 		return dir, nil
 	}
@@ -40,50 +31,53 @@ func (e *Export) Dir(ctx context.Context, dir string) (string, error) {
 	if !inside {
 		return dir, nil
 	}
-	if e.dir == "" {
-		if err := e.write(ctx); err != nil {
-			return "", unresolved("copy the files of %s: %w", e.side.Name, err)
+	if m.copy == "" {
+		if err := m.copyCommit(ctx); err != nil {
+			m.Close() // A later call must not find a partial copy.
+			return "", unresolved("copy the files of %s: %w", m.Name, err)
 		}
 	}
-	copied := filepath.Join(e.dir, rel)
+	copied := filepath.Join(m.copy, rel)
 	if _, err := os.Stat(copied); errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
 	}
 	return copied, nil
 }
 
-func (e *Export) write(ctx context.Context) error {
+func (m *Module) copyCommit(ctx context.Context) error {
 	temp, remove, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
 		return err
 	}
-	c := e.side.commit
-	e.dir, e.remove = filepath.Join(temp, "tree"), remove
-	if err := c.checkOut(ctx, filepath.Join(temp, "index"), e.dir); err != nil {
+	c := m.commit
+	m.copy, m.removeCopy = filepath.Join(temp, "tree"), remove
+	if err := c.checkOut(ctx, filepath.Join(temp, "index"), m.copy); err != nil {
 		return err
 	}
 	for name, file := range c.files {
 		if base := filepath.Base(name); file.mode != symlink && file.mode != submodule && (base == "go.mod" || base == "go.work") {
-			if err := e.relocate(ctx, filepath.Join(c.top, name), filepath.Join(e.dir, name)); err != nil {
+			if err := m.relocate(ctx, filepath.Join(c.top, name), filepath.Join(m.copy, name)); err != nil {
 				return err
 			}
 		}
 	}
-	if work := e.side.UntrackedWorkspace(); work != "" {
-		return e.relocate(ctx, work, filepath.Join(temp, "go.work"))
+	if work := m.UntrackedWorkspace(); work != "" {
+		return m.relocate(ctx, work, filepath.Join(temp, "go.work"))
 	}
 	return nil
 }
 
 // relocate copies a go.mod or go.work so that its directories inside the commit lead into the copy, and relative
 // ones outside of it still resolve.
-func (e *Export) relocate(ctx context.Context, from, to string) error {
-	text, err := e.side.commit.read(ctx, from)
+func (m *Module) relocate(ctx context.Context, from, to string) error {
+	text, err := m.commit.read(ctx, from)
 	if err != nil {
 		return err
 	}
 	// An invalid file, as in test data, is left to the go command, which may never read it.
-	if moved, err := workspace.Relocate(from, text, func(d workspace.Directory) (string, error) { return e.Dir(ctx, d.Path) }); err == nil {
+	if moved, err := workspace.Relocate(from, text, func(d workspace.Directory) (string, error) {
+		return m.Export(ctx, d.Path)
+	}); err == nil {
 		text = moved
 	}
 	return write(to, text)

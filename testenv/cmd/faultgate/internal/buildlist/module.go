@@ -45,6 +45,9 @@ type Module struct {
 	gomod  *modfile.File
 	work   string // the go.work that it is built in, or empty
 	commit *commit
+
+	copy       string // the files of the commit, once they are exported
+	removeCopy func()
 }
 
 // Open finds the modules that base and head name: each a go.mod, the directory of one, or a git

@@ -36,15 +36,15 @@ func OpenRevision(ctx context.Context, revision, dir string) (*Module, error) {
 // WithTests puts the current tests of the module in dir into the copy of a revision, and returns their directory there.
 // If the module has nothing but tests, all its files are the current ones. Otherwise those are its go.mod, its test files
 // and test data, and the packages that the revision lacks.
-func (e *Export) WithTests(ctx context.Context, dir string, onlyTests bool) (string, error) {
-	if _, err := e.Dir(ctx, filepath.Dir(e.side.file)); err != nil { // It makes the copy.
+func (m *Module) WithTests(ctx context.Context, dir string, onlyTests bool) (string, error) {
+	if _, err := m.Export(ctx, filepath.Dir(m.file)); err != nil { // It makes the copy.
 		return "", err
 	}
 	dir = throughLinks(dir)
-	rel, inside := e.side.commit.rel(dir)
-	copied := filepath.Join(e.dir, rel)
+	rel, inside := m.commit.rel(dir)
+	copied := filepath.Join(m.copy, rel)
 	if !inside {
-		copied = filepath.Join(filepath.Dir(e.dir), "tests")
+		copied = filepath.Join(filepath.Dir(m.copy), "tests")
 	}
 	isCurrent := func(path string) bool {
 		parts := strings.Split(filepath.ToSlash(path), "/")
@@ -70,20 +70,21 @@ func (e *Export) WithTests(ctx context.Context, dir string, onlyTests bool) (str
 	if err != nil {
 		return "", fmt.Errorf("copy the current tests: %w", err)
 	}
-	return copied, errors.Join(e.relocateCurrent(ctx, filepath.Join(dir, "go.mod"), filepath.Join(copied, "go.mod")), e.relocateWorkspace(ctx, dir, copied))
+	err = m.relocateCurrent(ctx, filepath.Join(dir, "go.mod"), filepath.Join(copied, "go.mod"))
+	return copied, errors.Join(err, m.relocateWorkspace(ctx, dir, copied))
 }
 
 // relocateWorkspace puts the current go.work of a module in the place of the revision's, which may not use the module.
-func (e *Export) relocateWorkspace(ctx context.Context, dir, copied string) error {
+func (m *Module) relocateWorkspace(ctx context.Context, dir, copied string) error {
 	work, err := workspace.Of(dir, os.ReadFile)
 	if work == "" || err != nil {
 		return err
 	}
-	return e.relocateCurrent(ctx, work, filepath.Join(copied, "go.work"))
+	return m.relocateCurrent(ctx, work, filepath.Join(copied, "go.work"))
 }
 
 // relocateCurrent copies a go.mod or go.work of the working tree, so that its directories lead into the copy.
-func (e *Export) relocateCurrent(ctx context.Context, from, to string) error {
+func (m *Module) relocateCurrent(ctx context.Context, from, to string) error {
 	text, err := os.ReadFile(from)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (e *Export) relocateCurrent(ctx context.Context, from, to string) error {
 		if pins.IsBrokerfault(d.Module) { // The current tests need the current harness.
 			return d.Path, nil
 		}
-		return e.Dir(ctx, d.Path)
+		return m.Export(ctx, d.Path)
 	})
 	if err != nil {
 		return err

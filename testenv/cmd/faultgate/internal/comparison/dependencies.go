@@ -143,12 +143,10 @@ func (sc *Scope) casesOfImporters() (cases results.Catalogue) {
 
 // keepBuildableImports drops and names the changed modules that the tests cannot be built with. The harness shares
 // many of them with the clients, and may need newer versions than a service has.
-func (sc *Scope) keepBuildableImports(ctx context.Context, headFiles *buildlist.Export) error {
+func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 	if len(sc.imports) == 0 || sc.IsBlocked() {
 		return nil
 	}
-	baseFiles := sc.Base.Export()
-	defer baseFiles.Close()
 	drop := func(ch importChange, reason any) { sc.Note(fmt.Sprintf("not tested: %v: %v", ch, reason)) }
 	sc.imports = slices.DeleteFunc(sc.imports, func(ch importChange) bool {
 		lacksCases := len(sc.cases.Of(ch.clients...)) == 0
@@ -161,13 +159,13 @@ func (sc *Scope) keepBuildableImports(ctx context.Context, headFiles *buildlist.
 		_, _ = fmt.Fprintln(sc.Suite.Stderr, "changed:", ch)
 	}
 	_, _ = fmt.Fprintln(sc.Suite.Stderr, "compile the tests with each side's versions of the modules that the clients import")
-	if sc.compile(ctx, sc.imports, baseFiles, headFiles) == nil {
+	if sc.compile(ctx, sc.imports) == nil {
 		return nil
 	}
 	_, _ = fmt.Fprintln(sc.Suite.Stderr, "the tests do not compile, so try those modules one at a time")
 	var kept []importChange
 	for _, ch := range sc.imports {
-		if err := sc.compile(ctx, append(slices.Clone(kept), ch), baseFiles, headFiles); err == nil {
+		if err := sc.compile(ctx, append(slices.Clone(kept), ch)); err == nil {
 			kept = append(kept, ch)
 		} else if ctx.Err() == nil {
 			drop(ch, err)
@@ -178,17 +176,17 @@ func (sc *Scope) keepBuildableImports(ctx context.Context, headFiles *buildlist.
 }
 
 // compile builds both sides with some changed modules, for each client that would be tested.
-func (sc *Scope) compile(ctx context.Context, imports []importChange, baseFiles, headFiles *buildlist.Export) error {
+func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 	var base, head suite.Set
-	if err := sc.setImports(ctx, imports, &base, &head, baseFiles, headFiles); err != nil {
+	if err := sc.setImports(ctx, imports, &base, &head); err != nil {
 		return err
 	}
 	tested := slices.DeleteFunc(slices.Concat(sc.changed, sc.same), func(client clientChange) bool {
 		return !client.differs() && !slices.ContainsFunc(imports, func(ch importChange) bool { return slices.Contains(ch.clients, client.module()) })
 	})
 	for _, ch := range tested {
-		before, errBase := sideClients(ctx, ch.base, sc.Base, baseFiles)
-		after, errHead := sideClients(ctx, ch.head, sc.Head, headFiles)
+		before, errBase := sideClients(ctx, ch.base, sc.Base)
+		after, errHead := sideClients(ctx, ch.head, sc.Head)
 		if err := cmp.Or(errBase, errHead); err != nil {
 			return err
 		}
@@ -213,13 +211,13 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange, baseFiles,
 }
 
 // setImports gives each side its versions of the changed modules.
-func (sc *Scope) setImports(ctx context.Context, imports []importChange, base, head *suite.Set, baseFiles, headFiles *buildlist.Export) error {
+func (sc *Scope) setImports(ctx context.Context, imports []importChange, base, head *suite.Set) error {
 	var before, after build
 	for _, ch := range imports {
 		before, after = append(before, ch.base), append(after, ch.head)
 	}
 	var errBase, errHead error
-	base.Dependencies, errBase = sideClients(ctx, before, sc.Base, baseFiles)
-	head.Dependencies, errHead = sideClients(ctx, after, sc.Head, headFiles)
+	base.Dependencies, errBase = sideClients(ctx, before, sc.Base)
+	head.Dependencies, errHead = sideClients(ctx, after, sc.Head)
 	return cmp.Or(errBase, errHead)
 }

@@ -36,17 +36,16 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
-	files := former.Export()
 	defer func() {
 		if err != nil {
-			files.Close()
+			former.Close()
 		}
 	}()
-	copied, err := files.WithTests(ctx, root, onlyTests)
+	copied, err := former.WithTests(ctx, root, onlyTests)
 	if err != nil {
 		return nil, err
 	}
-	s.FollowService(shippedBy(services, former, files))
+	s.FollowService(shippedBy(services, former))
 	deployed, err := deployedIn(ctx, s, true, tests, services, former)
 	if err != nil {
 		return nil, err
@@ -63,7 +62,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	for i := range sets {
 		sets[i].Dir, sets[i].Code = filepath.Join(copied, below), former.Label()
 	}
-	return files.Close, nil
+	return former.Close, nil
 }
 
 // openServiceAt returns the first service that a revision has. The others may be in other repositories.

@@ -68,17 +68,17 @@ type Scope struct {
 
 // Find determines what changed. Most changes touch no client, so brokerfault's cases are built only if they
 // are needed.
-func (sc *Scope) Find(ctx context.Context, headFiles *buildlist.Export) (err error) {
+func (sc *Scope) Find(ctx context.Context) (err error) {
 	s := sc.Suite
 	if sc.Own && sc.Head.Commit != "" {
 		here, err := filepath.Abs(".")
 		if err != nil {
 			return err
 		}
-		if s.Dir, err = headFiles.Dir(ctx, here); err != nil {
+		if s.Dir, err = sc.Head.Export(ctx, here); err != nil {
 			return err
 		}
-		if err := sc.followHead(headFiles); err != nil {
+		if err := sc.followHead(); err != nil {
 			return err
 		}
 	}
@@ -94,29 +94,18 @@ func (sc *Scope) Find(ctx context.Context, headFiles *buildlist.Export) (err err
 	if err == nil {
 		err = sc.classify(changes)
 	}
-	if err == nil {
-		err = sc.findKnown(ctx)
+	for _, step := range []func(context.Context) error{
+		sc.findKnown, sc.findHiddenChanges, sc.findImports, sc.findChangedCode, sc.listCases, sc.keepBuildableImports,
+	} {
+		if err == nil {
+			err = step(ctx)
+		}
 	}
-	if err == nil {
-		err = sc.findHiddenChanges(ctx)
-	}
-	if err == nil {
-		err = sc.findImports(ctx)
-	}
-	if err == nil && sc.OwnCode {
-		sc.code, err = sc.codeChanged(ctx, headFiles)
-	}
-	if err == nil {
-		err = sc.listCases()
-	}
-	if err != nil {
-		return err
-	}
-	return sc.keepBuildableImports(ctx, headFiles)
+	return err
 }
 
 // listCases lists those of the changed clients and brokers, unless the decision needs none.
-func (sc *Scope) listCases() (err error) {
+func (sc *Scope) listCases(context.Context) (err error) {
 	switch s := sc.Suite; {
 	case sc.cases != nil, sc.IsBlocked():
 	case len(sc.changed)+len(sc.imports)+len(sc.Brokers) > 0:
@@ -263,38 +252,42 @@ func (sc *Scope) noCase(module string) string {
 	return fmt.Sprintf("no selected case tests it: %s, or accept the change with --ignore %s", remedy, module)
 }
 
-// codeChanged reports whether the source of the user's own cases differs between the sides.
-func (sc *Scope) codeChanged(ctx context.Context, headFiles *buildlist.Export) (bool, error) {
+// findChangedCode sets sc.code if the source of the user's own cases differs between the sides.
+func (sc *Scope) findChangedCode(ctx context.Context) error {
+	isAnotherCheckout := func() bool {
+		return sc.Base.Commit == "" && sc.Base.InPlace() && sc.Base.Dir() != sc.Head.Dir() && sc.Base.Path() == sc.Head.Path()
+	}
 	switch {
-	case sc.Base.IsNew:
-		return true, nil
-	case sc.Base.Commit == "" && sc.Base.InPlace() && sc.Base.Dir() != sc.Head.Dir() && sc.Base.Path() == sc.Head.Path():
-		return true, nil // It is another checkout.
+	case !sc.OwnCode:
+		return nil
+	case sc.Base.IsNew, isAnotherCheckout():
+		sc.code = true
+		return nil
 	case sc.Base.Commit == "" && sc.Head.Commit == "":
 		sc.Note("only versions are compared; name a git revision as --base to compare your own code too")
-		return false, nil
+		return nil
 	}
 	files, err := buildlist.ChangedFiles(ctx, sc.Base, sc.Head)
 	if err != nil {
-		return false, err
+		return err
 	}
 	for i, file := range files {
-		dir, err := headFiles.Dir(ctx, filepath.Dir(file))
+		dir, err := sc.Head.Export(ctx, filepath.Dir(file))
 		if err != nil {
-			return false, err
+			return err
 		}
 		files[i] = filepath.Join(dir, filepath.Base(file))
 	}
 	if files, err = sc.Suite.Inputs(ctx, sc.cases, files); len(files) == 0 {
-		return false, err
+		return err
 	}
 	names := filepath.Base(files[0])
 	if len(files) > 1 {
 		names += fmt.Sprintf(" and %d more", len(files)-1)
 	}
-	sc.codeFiles = files
+	sc.code, sc.codeFiles = true, files
 	sc.Note("the code under test changed: " + names)
-	return true, nil
+	return nil
 }
 
 // pathsOf returns the module paths of clients.

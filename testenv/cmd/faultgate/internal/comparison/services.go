@@ -125,13 +125,13 @@ func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deplo
 		dirs = []string{dir}
 	}
 	if own {
-		s.FollowService(shippedBy(dirs, here, here.Export()))
+		s.FollowService(shippedBy(dirs, here))
 	}
 	return deployedIn(ctx, s, own, here, dirs, here)
 }
 
 // shippedBy looks up versions in the services in dirs, as the side of a module has them.
-func shippedBy(dirs []string, side *buildlist.Module, files *buildlist.Export) suite.ServiceVersions {
+func shippedBy(dirs []string, side *buildlist.Module) suite.ServiceVersions {
 	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
 		versions, unknown := map[string]string{}, map[string]error{}
 		for _, dir := range dirs {
@@ -146,7 +146,7 @@ func shippedBy(dirs []string, side *buildlist.Module, files *buildlist.Export) s
 			for module, v := range found {
 				version := cmp.Or(v.Release, v.Source)
 				if v.IsDirectory() {
-					version, v.Err = files.Dir(ctx, v.Source)
+					version, v.Err = side.Export(ctx, v.Source)
 				}
 				switch other := versions[module]; {
 				case v.Err != nil:
@@ -163,10 +163,10 @@ func shippedBy(dirs []string, side *buildlist.Module, files *buildlist.Export) s
 }
 
 // followHead makes the user's cases follow the services as the head's commit has them, not as the working tree does.
-func (sc *Scope) followHead(files *buildlist.Export) error {
+func (sc *Scope) followHead() error {
 	dirs, err := servicesOf(sc.Head, true)
 	if dirs != nil {
-		sc.Suite.FollowService(shippedBy(dirs, sc.Head, files))
+		sc.Suite.FollowService(shippedBy(dirs, sc.Head))
 	}
 	return err
 }

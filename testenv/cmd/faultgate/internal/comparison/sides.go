@@ -13,18 +13,18 @@ import (
 
 // Plan selects the cases, and puts directories of git revisions where they can be built. It moves the clients
 // that turn out to be untestable to sc.untested.
-func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Export) (*Plan, error) {
+func (sc *Scope) Plan(ctx context.Context) (*Plan, error) {
 	s := sc.Suite
 	t := &Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
 	t.Head.Unlisted = s.Unlisted()
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
-	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set, baseFiles, headFiles); err != nil {
+	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set); err != nil {
 		return nil, err
 	}
 	var testable []clientChange
 	for _, ch := range slices.Concat(sc.changed, sc.same) {
-		before, errBase := sideClients(ctx, ch.base, sc.Base, baseFiles)
-		after, errHead := sideClients(ctx, ch.head, sc.Head, headFiles)
+		before, errBase := sideClients(ctx, ch.base, sc.Base)
+		after, errHead := sideClients(ctx, ch.head, sc.Head)
 		switch err := cmp.Or(errBase, errHead); {
 		case err != nil:
 			return nil, err
@@ -56,7 +56,7 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 		t.Head.Code, onBase = sc.Head.Label(), nil
 		if !sc.Base.IsNew {
 			var err error
-			if onBase, err = sc.listBase(ctx, &t.Base, baseFiles); err != nil {
+			if onBase, err = sc.listBase(ctx, &t.Base); err != nil {
 				return nil, err
 			}
 		}
@@ -71,13 +71,13 @@ func (sc *Scope) Plan(ctx context.Context, baseFiles, headFiles *buildlist.Expor
 }
 
 // listBase has the base run its own source, and returns the cases that it has.
-func (sc *Scope) listBase(ctx context.Context, base *Side, files *buildlist.Export) (cases results.Catalogue, err error) {
+func (sc *Scope) listBase(ctx context.Context, base *Side) (cases results.Catalogue, err error) {
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err
 	}
 	here = sc.Base.Counterpart(sc.Head, here)
-	dir, err := files.Dir(ctx, here)
+	dir, err := sc.Base.Export(ctx, here)
 	if err != nil || sc.Base.Commit != "" && dir == here { // The commit lacks the tests.
 		return nil, err
 	}
@@ -87,13 +87,13 @@ func (sc *Scope) listBase(ctx context.Context, base *Side, files *buildlist.Expo
 }
 
 // sideClients returns a build with its directories as one side has them.
-func sideClients(ctx context.Context, b build, side *buildlist.Module, files *buildlist.Export) ([]suite.Client, error) {
+func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.Client, error) {
 	clients := b.clients()
 	for i, d := range b {
 		if !d.IsDirectory() {
 			continue
 		}
-		dir, err := files.Dir(ctx, d.Source)
+		dir, err := side.Export(ctx, d.Source)
 		if err != nil {
 			return nil, err
 		}
