@@ -14,20 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// Dirs returns the absolute directories of the services that a tests module belongs to. See [Module.Services].
-func Dirs(testsModuleDir string) ([]string, error) {
-	tests, err := Load(testsModuleDir)
-	if err != nil {
-		return nil, err
-	}
-	services, err := tests.Services()
-	var dirs []string
-	for _, s := range services {
-		dirs = append(dirs, s.Dir)
-	}
-	return dirs, err
-}
-
 // Services returns the services that a tests module belongs to:
 //
 //  1. the modules that it takes from directories outside itself, and the enclosing module if that requires one of them;

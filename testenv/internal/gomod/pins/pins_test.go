@@ -80,8 +80,12 @@ func TestDirsFindsTheServices(t *testing.T) {
 			for dir := range strings.FieldsSeq(tt.want) {
 				want = append(want, filepath.Join(tests.Dir, "..", dir))
 			}
-			dirs, err := Dirs(tests.Dir)
+			services, err := tests.Services()
 			require.NoError(t, err)
+			var dirs []string
+			for _, s := range services {
+				dirs = append(dirs, s.Dir)
+			}
 			require.Equal(t, want, dirs)
 		})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -59,18 +60,8 @@ func (sc *Scope) services(ctx context.Context) ([]service, error) {
 	if err != nil || dirs == nil || !sc.Base.InPlace() {
 		return []service{{sc.Base, sc.Head}}, err
 	}
-	var all []service
-	for _, dir := range dirs {
-		base, errBase := sc.Base.In(ctx, sc.Base.Counterpart(sc.Head, dir))
-		head, errHead := sc.Head.In(ctx, dir)
-		if err := cmp.Or(errBase, errHead); err != nil {
-			return nil, err
-		}
-		if base != nil && head != nil {
-			all = append(all, service{base, head})
-		}
-	}
-	return all, nil
+	all, err := pairServices(ctx, dirs, sc.Base, sc.Head)
+	return seq.Filter(all, func(s service) bool { return s.base != nil }), err
 }
 
 // addImports adds those of the candidates that a client imports and that differ.

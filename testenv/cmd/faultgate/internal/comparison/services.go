@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -22,13 +23,11 @@ func servicesOf(m *buildlist.Module, own bool) ([]string, error) {
 		return nil, nil
 	}
 	tests, err := pins.Load(m.Dir())
-	if err != nil {
+	if err != nil || tests.HasProductionCode() {
 		return nil, err
 	}
-	if tests.HasProductionCode() {
-		return nil, nil
-	}
-	return pins.Dirs(m.Dir())
+	services, err := tests.Services()
+	return seq.Map(services, func(s *pins.Module) string { return s.Dir }), err
 }
 
 // changesIn returns the broker clients of one module on both sides. base is nil if only the head has it.
@@ -59,23 +58,35 @@ func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts
 	return pairClients(clients, parts, before, after), err
 }
 
-// serviceChanges returns the broker clients of the services in dirs, each once. Where services have different
-// versions, the one that changed counts. base is nil if only the head is of interest.
-func serviceChanges(ctx context.Context, own bool, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
-	var all []clientChange
+// pairServices returns the services in dirs that the head has. Their base is nil if it lacks them, or if base is nil.
+func pairServices(ctx context.Context, dirs []string, base, head *buildlist.Module) (all []service, err error) {
 	for _, dir := range dirs {
-		after, err := head.In(ctx, dir)
-		var before *buildlist.Module
-		if base != nil && err == nil {
-			before, err = base.In(ctx, base.Counterpart(head, dir))
+		var s service
+		if s.head, err = head.In(ctx, dir); base != nil && err == nil {
+			s.base, err = base.In(ctx, base.Counterpart(head, dir))
 		}
 		if err != nil {
 			return nil, err
 		}
-		if after == nil {
-			continue
+		if s.head != nil {
+			all = append(all, s)
 		}
-		changes, err := changesIn(ctx, own, tested, parts, before, after)
+	}
+	return all, nil
+}
+
+// serviceChanges returns the broker clients of the services in dirs, each once. Where services have different
+// versions, the one that changed counts. base is nil if only the head is of interest.
+func serviceChanges(
+	ctx context.Context, own bool, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module,
+) ([]clientChange, error) {
+	services, err := pairServices(ctx, dirs, base, head)
+	if err != nil {
+		return nil, err
+	}
+	var all []clientChange
+	for _, s := range services {
+		changes, err := changesIn(ctx, own, tested, parts, s.base, s.head)
 		if err != nil {
 			return nil, err
 		}
@@ -134,12 +145,12 @@ func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deplo
 func shippedBy(dirs []string, side *buildlist.Module) suite.ServiceVersions {
 	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
 		versions, unknown := map[string]string{}, map[string]error{}
-		for _, dir := range dirs {
-			service, err := side.In(ctx, dir)
-			var found map[string]buildlist.Version
-			if service != nil && err == nil {
-				found, err = service.Versions(ctx, modules)
-			}
+		services, err := pairServices(ctx, dirs, nil, side)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, s := range services {
+			found, err := s.head.Versions(ctx, modules)
 			if err != nil {
 				return nil, nil, err
 			}

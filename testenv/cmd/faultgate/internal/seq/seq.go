@@ -1,4 +1,4 @@
-// Package seq has the predicates on slices that the standard library lacks.
+// Package seq has the functions on slices that the standard library lacks.
 package seq
 
 // Count returns how many items satisfy is.
@@ -24,4 +24,12 @@ func Filter[S ~[]T, T any](items S, is func(T) bool) S {
 		}
 	}
 	return some
+}
+
+// Map returns what convert makes of each item. It is nil for no items.
+func Map[T, R any](items []T, convert func(T) R) (converted []R) {
+	for _, item := range items {
+		converted = append(converted, convert(item))
+	}
+	return converted
 }
