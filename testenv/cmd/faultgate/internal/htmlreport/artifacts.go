@@ -1,7 +1,6 @@
 package htmlreport
 
 import (
-	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -124,28 +123,7 @@ func shown(log string) string {
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// trace is the events of one record that violates a check.
-type trace struct {
-	Check, Record string
-	Events        []traceEvent
-}
-
-type traceEvent struct{ Time, Kind, Text string }
-
-// Traces returns one for each failure and warning that has it.
-func (c *cell) Traces() (all []trace) {
-	for _, f := range slices.Concat(c.FailedChecks, c.Warnings) {
-		if f.Trace != nil {
-			all = append(all, traceOf(f))
-		}
-	}
-	return all
-}
-
-func traceOf(f evidence.FailedCheck) trace {
-	t := trace{Check: f.Check, Record: f.Trace.Record}
-	for _, e := range f.Trace.Events {
-		t.Events = append(t.Events, traceEvent{fmt.Sprintf("%.3f", float64(e.MS)/1000), e.Kind, e.Text})
-	}
-	return t
+// Traces returns the failures and warnings that have the events of a record which violates their check.
+func (c *cell) Traces() []evidence.FailedCheck {
+	return seq.Filter(slices.Concat(c.FailedChecks, c.Warnings), func(f evidence.FailedCheck) bool { return f.Trace != nil })
 }

@@ -2,7 +2,6 @@ package htmlreport
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -54,30 +53,11 @@ type cell struct {
 	// Versions are the client and the broker, in words.
 	Versions  string
 	Recovery  *meter
-	Elapsed   string
-	Times     []part
-	Counts    []count
+	Times     []render.Spent
 	Artifacts artifacts
 	Timeline  *timeline
 	// TimelineText has all its entries, or why it cannot be read.
 	TimelineText string
-}
-
-// part is a part of the time that tests took.
-type part struct{ What, Time string }
-
-func partsOf(spent []render.Spent) []part {
-	var all []part
-	for _, s := range spent {
-		all = append(all, part{s.What, duration(s.MS)})
-	}
-	return all
-}
-
-// count is a piece of evidence.
-type count struct {
-	Name string
-	N    int64
 }
 
 // meter is a recovery against its budget.
@@ -101,19 +81,13 @@ func versionsOf(c results.Cell) string {
 }
 
 func cellOf(c results.Cell, number int) *cell {
-	v := &cell{Cell: c, rank: rankOf(c), Versions: versionsOf(c), Recovery: meterOf(c), Times: partsOf(render.SpentBy(c))}
+	v := &cell{Cell: c, rank: rankOf(c), Versions: versionsOf(c), Recovery: meterOf(c), Times: render.SpentBy(c)}
 	v.Mood = moods[v.rank].Mood
 	if !render.IsQuietTrial(c) {
 		v.ID = fmt.Sprintf("cell-%d", number)
 	}
 	if render.NeedsExplanation(c) {
 		v.Explanation = new(render.Explain(c))
-	}
-	if c.ElapsedMS > 0 {
-		v.Elapsed = duration(c.ElapsedMS)
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Evidence)) {
-		v.Counts = append(v.Counts, count{strings.ReplaceAll(name, "_", " "), c.Evidence[name]})
 	}
 	return v
 }

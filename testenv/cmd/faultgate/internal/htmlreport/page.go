@@ -42,7 +42,12 @@ var (
 	//go:embed page.css
 	style string
 
-	layout = template.Must(template.New("page").Funcs(template.FuncMap{"fragments": fragments}).Parse(source))
+	layout = template.Must(template.New("page").Funcs(template.FuncMap{
+		"fragments": fragments,
+		"duration":  duration,
+		"seconds":   func(ms int64) string { return fmt.Sprintf("%.3f", float64(ms)/1000) },
+		"spaced":    strings.NewReplacer("_", " ").Replace,
+	}).Parse(source))
 )
 
 // Write writes the page.
@@ -66,23 +71,18 @@ func (w visibleWriter) Write(p []byte) (int, error) {
 
 // view is what the template is given.
 type view struct {
-	Style       template.CSS
-	Title, Lead string
-	Notes       []string
-	Sections    []render.Section
-	Times       []part
-	Made        time.Time
-	Mood        mood
-	Interrupted bool
-	Origins     []results.Origin
-	Tiles       []tile
-	Cards       []failure
-	MoreCards   int
-	Sweeps      []matrix
-	Grids       []grid
-	Cases       []section
-	Failures    []results.Failure
-	Environment []results.Failure
+	Page
+	Style     template.CSS
+	Notes     []string
+	Sections  []render.Section
+	Times     []render.Spent
+	Mood      mood
+	Tiles     []tile
+	Cards     []failure
+	MoreCards int
+	Sweeps    []matrix
+	Grids     []grid
+	Cases     []section
 }
 
 // tile is a count of the summary.
@@ -116,10 +116,7 @@ func viewOf(p Page, dir string) view {
 		p.Code = r.ExitCode()
 	}
 	end := conclusions[p.Code]
-	v := view{
-		Style: template.CSS(style), Title: p.Title, Mood: end.mood, Lead: p.Lead, Made: p.Made, Times: partsOf(render.TotalSpent(r)),
-		Interrupted: r.Interrupted, Origins: r.Origins, Failures: r.Failures, Environment: r.Environment,
-	}
+	v := view{Page: p, Style: template.CSS(style), Mood: end.mood, Times: render.TotalSpent(r)}
 	counts := map[results.Outcome]int{}
 	var cells []*cell
 	for i, c := range r.Cells {
