@@ -211,25 +211,10 @@ func (d *Display) print(message string) error {
 	width := d.width()
 	d.drawn = width > 1 && d.active > 0 && !d.midLine
 	if d.drawn {
-		b.WriteString(fit(d.status(), width-1))
+		b.WriteString(text.Snip(d.status(), width-1, "…")) // A line that wraps could not be erased.
 	}
 	_, err := io.WriteString(d.out, b.String())
 	return err
-}
-
-// fit shortens a line to a number of columns. A line that wraps could not be erased.
-func fit(line string, width int) string {
-	if text.StringWidth(line) <= width {
-		return line
-	}
-	used := 0
-	for i, r := range line {
-		used += text.RuneWidth(r)
-		if used >= width {
-			return line[:i] + "…"
-		}
-	}
-	return line
 }
 
 // status returns the counts, and the longest wait or else the phase.
