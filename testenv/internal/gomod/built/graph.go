@@ -58,29 +58,13 @@ var load = sync.OnceValues(func() (graph, error) {
 	return decode([]byte(out))
 })
 
-type listedModule struct {
-	Path, Version, Dir string
-	Replace            *listedModule
-}
-
-func (m *listedModule) source() pins.Source {
-	from := m
-	if m.Replace != nil {
-		from = m.Replace
-	}
-	if from.Version == "" {
-		return pins.Source{Dir: from.Dir}
-	}
-	return pins.Release(m.Path, from.Path, from.Version)
-}
-
 func decode(listing []byte) (graph, error) {
 	g := graph{imports: map[string][]string{}, modules: map[string]string{}, sources: map[string]pins.Source{}, replaced: map[string]string{}}
 	for d := json.NewDecoder(bytes.NewReader(listing)); d.More(); {
 		var p struct {
 			ImportPath string
 			Imports    []string
-			Module     *listedModule
+			Module     *pins.Listed
 			DepOnly    bool
 		}
 		if err := d.Decode(&p); err != nil {
@@ -96,7 +80,7 @@ func decode(listing []byte) (graph, error) {
 		for _, imported := range p.Imports {
 			g.imports[path] = append(g.imports[path], withoutVariant(imported))
 		}
-		g.modules[path], g.sources[p.Module.Path] = p.Module.Path, p.Module.source()
+		g.modules[path], g.sources[p.Module.Path] = p.Module.Path, p.Module.Source()
 		if p.Module.Replace != nil {
 			g.replaced[p.Module.Path] = p.Module.Version
 		}

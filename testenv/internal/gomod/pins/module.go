@@ -1,6 +1,7 @@
 package pins
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -141,4 +142,21 @@ func PartOf(path, client string) bool {
 
 func isClientPart(path string) bool {
 	return slices.ContainsFunc(library.Paths(), func(client string) bool { return PartOf(path, client) })
+}
+
+// Listed is a module as go list -json prints it. It is zero for the standard library.
+type Listed struct {
+	Path, Version, Dir, GoMod string
+	Main                      bool
+	Replace                   *Listed
+	Error                     *struct{ Err string }
+}
+
+// Source returns what the module is built from.
+func (m Listed) Source() Source {
+	from := cmp.Or(m.Replace, &m)
+	if from.Version == "" {
+		return Source{Dir: from.Dir}
+	}
+	return Release(m.Path, from.Path, from.Version)
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
@@ -41,18 +42,9 @@ func (v Version) Same(other Version) bool {
 // whole module graph, and it fails if a part could not be read.
 const nowhere = "faultgate.invalid/nowhere"
 
-// listed is the output of go list -m -json.
-type listed struct {
-	Path, Version string
-	Dir           string
-	Main          bool
-	Replace       *struct{ Path, Version string }
-	Error         *struct{ Err string }
-}
-
 // selected names the version of a module that cannot be downloaded, such as a private one, so that it is still known
 // to be the same on both sides.
-func (a listed) selected() string {
+func selected(a pins.Listed) string {
 	switch {
 	case a.Replace == nil:
 		return a.Version
@@ -82,9 +74,9 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 	if err != nil {
 		return nil, unresolved("read the versions of %s: %w", m.Name, err)
 	}
-	answers := map[string]listed{}
+	answers := map[string]pins.Listed{}
 	for d := json.NewDecoder(strings.NewReader(out)); d.More(); {
-		var a listed
+		var a pins.Listed
 		if err := d.Decode(&a); err != nil {
 			return nil, fmt.Errorf("read the versions of %s: %w", m.Name, err)
 		}
@@ -123,14 +115,15 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 }
 
 // versionOf returns the zero value for a module that is not in the build list.
-func (m *Module) versionOf(ctx context.Context, a listed) Version {
+func (m *Module) versionOf(ctx context.Context, a pins.Listed) Version {
 	switch {
 	case a.Main:
 		return Version{Source: a.Dir, Instead: m.stateOf(ctx, a.Dir)}
 	case a.Error != nil && a.Version == "" && strings.Contains(a.Error.Err, "not a known dependency"):
 		return Version{}
 	case a.Error != nil:
-		return Version{Instead: a.selected(), Err: unresolved("resolve %s in %s: %s", strings.TrimSpace(a.Path+" "+a.Version), m.Name, a.Error.Err)}
+		err := unresolved("resolve %s in %s: %s", strings.TrimSpace(a.Path+" "+a.Version), m.Name, a.Error.Err)
+		return Version{Instead: selected(a), Err: err}
 	case a.Replace != nil && a.Replace.Path == a.Path:
 		return Version{Release: a.Replace.Version} // a replace that fixes the release, whatever other modules require
 	case a.Replace != nil && a.Replace.Version == "":

@@ -68,7 +68,7 @@ func (src *source) packagesBelow(client string) (found []listedPackage) {
 		seen[path] = true
 		p := src.imported[path]
 		next = append(next, p.Imports...)
-		if p.Module != nil && !pins.Within(p.Module.Path, client) {
+		if p.Module.Path != "" && !pins.Within(p.Module.Path, client) {
 			found = append(found, p)
 		}
 	}

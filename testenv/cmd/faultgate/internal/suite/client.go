@@ -151,13 +151,10 @@ func (p Parts) WithCarriers() Parts {
 func (src *source) parts() Parts {
 	all := Parts{}
 	for _, p := range src.imported {
-		if p.Module == nil {
-			continue
-		}
 		client := p.Module.Path
 		for _, path := range p.Imports {
 			m := src.imported[path].Module
-			if m != nil && m.Path != client && pins.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
+			if client != "" && m.Path != client && pins.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
 				all[client] = append(all[client], m.Path)
 			}
 		}

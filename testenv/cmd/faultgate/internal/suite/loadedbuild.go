@@ -16,54 +16,40 @@ import (
 )
 
 // loadedBuild has the packages of the tests and all that they import, also those that fail, by import path.
-type loadedBuild map[string]loadedPackage
+type loadedBuild map[string]listedPackage
 
-type loadedPackage struct {
-	ImportPath, Name string
-	Imports, Deps    []string
-	Module           loadedModule
-	Error            *struct{ Err string }
-}
-
-type loadedModule struct {
-	Path, Version, Dir, GoMod string
-	Replace                   *loadedModule
-}
-
-func (m loadedModule) source() pins.Source {
-	from := m
-	if m.Replace != nil {
-		from = *m.Replace
+// listPackages returns the packages of the tests and all that they import, dependencies first. A flag -json names the fields.
+func (s *Suite) listPackages(ctx context.Context, env []string, flags ...string) (all []listedPackage, err error) {
+	text, err := s.goCommandIn(ctx, env, slices.Concat([]string{"list"}, flags, picked(s.Flags, "tags"), s.Packages)...)
+	if err != nil {
+		return nil, err
 	}
-	if from.Version == "" {
-		return pins.Source{Dir: from.Dir}
+	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
+		var p listedPackage
+		if err := d.Decode(&p); err != nil {
+			return nil, fmt.Errorf("read the output of go list: %w", err)
+		}
+		all = append(all, p)
 	}
-	return pins.Release(m.Path, from.Path, from.Version)
+	return all, nil
 }
 
 // loadBuild lists the packages. With the flag -export, it compiles them too.
 func (s *Suite) loadBuild(ctx context.Context, env []string, flags ...string) (loadedBuild, error) {
-	list := []string{"list", "-e", "-deps", "-test", "-json=ImportPath,Name,Imports,Deps,Module,Error,Export"}
-	text, err := s.goCommandIn(ctx, env, slices.Concat(list, flags, picked(s.Flags, "tags"), s.Packages)...)
-	if err != nil {
-		return nil, err
-	}
+	flags = append([]string{"-e", "-deps", "-test", "-json=ImportPath,Name,Imports,Deps,Module,Error,Export"}, flags...)
+	packages, err := s.listPackages(ctx, env, flags...)
 	build := loadedBuild{}
-	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
-		var p loadedPackage
-		if err := d.Decode(&p); err != nil {
-			return nil, fmt.Errorf("read the output of go list: %w", err)
-		}
+	for _, p := range packages {
 		build[p.ImportPath] = p
 	}
-	return build, nil
+	return build, err
 }
 
 // versions returns that of each module, in the form of [Client.Version].
 func (b loadedBuild) versions() map[string]string {
 	all := map[string]string{}
 	for _, p := range b {
-		all[p.Module.Path] = p.Module.source().String()
+		all[p.Module.Path] = p.Module.Source().String()
 	}
 	return all
 }
@@ -100,7 +86,7 @@ func (b loadedBuild) requirementsOf(module string) map[string]string {
 	return required
 }
 
-func (b loadedBuild) failed() (all []loadedPackage) {
+func (b loadedBuild) failed() (all []listedPackage) {
 	for _, path := range slices.Sorted(maps.Keys(b)) {
 		if b[path].Error != nil {
 			all = append(all, b[path])
@@ -113,7 +99,7 @@ func (b loadedBuild) failed() (all []loadedPackage) {
 var position = regexp.MustCompile(`^# .*\n(.*?:\d+:\d+: )?`)
 
 // failure returns the first error of a package that has failed.
-func (p loadedPackage) failure() string {
+func (p listedPackage) failure() string {
 	path, _, _ := strings.Cut(p.ImportPath, " ")
 	first, _, _ := strings.Cut(position.ReplaceAllString(p.Error.Err, ""), "\n")
 	return path + ": " + first
@@ -123,7 +109,7 @@ func (p loadedPackage) failure() string {
 var qualifier = regexp.MustCompile(`(\w+)"?\.\p{Lu}`)
 
 // suspects returns those of the replaced modules that most likely make a package fail.
-func (b loadedBuild) suspects(p loadedPackage, replaced []Client) []Client {
+func (b loadedBuild) suspects(p listedPackage, replaced []Client) []Client {
 	if p.Module.Path == "" { // No module, or more than one, has the package.
 		return Set{Clients: replaced}.where(func(c Client) bool { return pins.Within(p.ImportPath, c.Module) }).Clients
 	}
@@ -136,7 +122,7 @@ func (b loadedBuild) suspects(p loadedPackage, replaced []Client) []Client {
 	}
 	// The service builds a replaced module. If that fails here, it does not go with a module that has stayed newer.
 	circles := [][]string{{p.ImportPath}, named(p.Imports), named(p.Deps), p.Imports}
-	if p.Module.source().Dir == "" { // A release, unlike a working tree, has no typing errors.
+	if p.Module.Source().Dir == "" { // A release, unlike a working tree, has no typing errors.
 		circles = append(circles, p.Deps)
 	}
 	for _, paths := range circles {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -49,18 +48,15 @@ const usesTestenv = "testenv."
 // listedPackage is a package in the words of go list.
 type listedPackage struct {
 	ImportPath, ForTest, Name, Dir string
-	GoFiles, Imports               []string
-	Module                         *struct {
-		Path, Dir string
-		Main      bool
-		Replace   *struct{ Version string }
-	}
+	GoFiles, Imports, Deps         []string
+	Module                         pins.Listed
+	Error                          *struct{ Err string }
 }
 
 // isLocal reports whether a package is built from a directory, not from the module cache.
 func (p listedPackage) isLocal() bool {
 	m := p.Module
-	return m != nil && (m.Main || m.Replace != nil && m.Replace.Version == "")
+	return m.Main || m.Replace != nil && m.Replace.Version == ""
 }
 
 // harnessPackage matches the packages whose tests use testenv to test the harness, and have no cases.
@@ -75,7 +71,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 		return nil, err
 	}
 	defer done()
-	text, err := quiet.goCommandIn(ctx, env, slices.Concat([]string{"list", "-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, picked(s.Flags, "tags"), s.Packages)...)
+	packages, err := quiet.listPackages(ctx, env, "-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module")
 	if err != nil {
 		return nil, err
 	}
@@ -83,11 +79,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 	linked := src.built // dependencies come first
 	mentions, recording := map[string]bool{}, map[string]bool{}
 	conforms := map[string]bool{} // packages whose cases our own suites name
-	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
-		var p listedPackage
-		if err := d.Decode(&p); err != nil {
-			return nil, fmt.Errorf("read what go list says: %w", err)
-		}
+	for _, p := range packages {
 		path, _, _ := strings.Cut(p.ImportPath, " ")
 		on := strings.HasSuffix(path, "/testenv") || slices.ContainsFunc(p.Imports, func(i string) bool { return linked[i] != "" })
 		if on {
@@ -289,7 +281,7 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 	}
 	imported := map[string]bool{}
 	for _, p := range src.imported {
-		if p.Module != nil && !p.Module.Main {
+		if p.Module.Path != "" && !p.Module.Main {
 			imported[p.Module.Path] = true
 		}
 	}
@@ -306,7 +298,7 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 	var ofIncidents []string
 	for _, path := range src.incidents {
 		switch p := src.imported[path]; {
-		case p.Module == nil || pins.IsBrokerfault(p.Module.Path):
+		case p.Module.Path == "" || pins.IsBrokerfault(p.Module.Path):
 		case p.isLocal(): // It may be the service's wrapper.
 			ofIncidents = append(ofIncidents, src.builtOn(path)...)
 		case IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
