@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
@@ -156,12 +157,7 @@ func flagFor(c *cobra.Command, argument string) string {
 	case strings.HasPrefix(argument, "./") && !strings.HasSuffix(argument, ".mod"):
 		candidates = []string{"packages"}
 	}
-	for _, candidate := range candidates {
-		if f := c.Flags().Lookup(candidate); f != nil && !f.Changed {
-			return candidate
-		}
-	}
-	return ""
+	return seq.Find(candidates, func(name string) bool { return c.Flags().Lookup(name) != nil && !c.Flags().Changed(name) })
 }
 
 // arguments requires from least to most arguments, none of them empty. what describes them in the error.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/shard"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
@@ -189,8 +190,7 @@ func args(g shard.Grid, cases results.Catalogue, clients int) string {
 			names = append(names, regexp.QuoteMeta(e.Case))
 		}
 	}
-	slices.Sort(packages)
-	words := []string{"-packages", strings.Join(slices.Compact(packages), ","), "-case", "^(" + strings.Join(names, "|") + ")$"}
+	words := []string{"-packages", strings.Join(seq.Set(packages), ","), "-case", "^(" + strings.Join(names, "|") + ")$"}
 	for i, a := range g.Axes {
 		flag := "-broker"
 		if i < clients {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
@@ -165,7 +166,7 @@ func (m *Module) list(ctx context.Context, dir, work string, args ...string) (st
 // MayDiffer returns the listed modules whose code may differ between two sides, without running the go command.
 // [Module.Versions] decides.
 func MayDiffer(base, head *Module) []string {
-	modules := slices.Compact(slices.Sorted(slices.Values(slices.Concat(base.Requires(), head.Requires()))))
+	modules := seq.Set(base.Requires(), head.Requires())
 	if base.work != "" || head.work != "" {
 		return modules
 	}

@@ -31,16 +31,9 @@ func (r *runner) build(ctx context.Context) bool {
 // compile on the base.
 func (r *runner) setAside(onBase, onHead []results.Failure) {
 	errorsOf := func(side []results.Failure, pkg string) string {
-		if i := slices.IndexFunc(side, func(f results.Failure) bool { return f.Package == pkg }); i >= 0 {
-			return side[i].Output
-		}
-		return ""
+		return seq.Find(side, func(f results.Failure) bool { return f.Package == pkg }).Output
 	}
-	var packages []string
-	for _, f := range slices.Concat(onBase, onHead) {
-		packages = append(packages, f.Package)
-	}
-	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
+	for _, pkg := range seq.Set(seq.Map(slices.Concat(onBase, onHead), func(f results.Failure) string { return f.Package })) {
 		isIn := func(e results.Entry) bool { return e.Package == pkg }
 		u := gate.Uncompiled{Package: pkg, Base: errorsOf(onBase, pkg), Head: errorsOf(onHead, pkg)}
 		cases := seq.Filter(slices.Concat(r.Cases, r.Added), isIn)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -32,12 +33,7 @@ func (b build) same(other build) bool {
 
 // err returns why a version is unknown.
 func (b build) err() error {
-	for _, d := range b {
-		if d.Err != nil {
-			return d.Err
-		}
-	}
-	return nil
+	return seq.Find(b, func(d dependency) bool { return d.Err != nil }).Err
 }
 
 // clients returns the build as the suite takes it, with directories as they are in the working tree.
@@ -124,12 +120,7 @@ func pairClients(clients []string, parts suite.Parts, base, head map[string]buil
 
 // ownerOf returns the client whose repository has a module, as franz-go has pkg/kadm, or "".
 func ownerOf(module string, clients []string) string {
-	for _, client := range clients {
-		if pins.Within(module, client) && family(module) != family(client) {
-			return client
-		}
-	}
-	return ""
+	return seq.Find(clients, func(client string) bool { return pins.Within(module, client) && family(module) != family(client) })
 }
 
 // releaseOf returns the release of a client on one side, or that which its fork or directory replaces. It is empty

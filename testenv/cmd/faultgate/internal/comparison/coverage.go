@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -35,7 +36,7 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 			coverage.Packages = append(coverage.Packages, f.Package())
 		}
 	}
-	coverage.Packages = slices.Compact(slices.Sorted(slices.Values(coverage.Packages)))
+	coverage.Packages = seq.Set(coverage.Packages)
 	return changed
 }
 

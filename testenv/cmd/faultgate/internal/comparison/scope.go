@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -111,7 +112,7 @@ func (sc *Scope) listCases(context.Context) (err error) {
 	case len(sc.changed)+len(sc.imports)+len(sc.Brokers) > 0:
 		s.Libraries = pathsOf(slices.Concat(sc.changed, sc.importers()))
 		if s.Builtin() {
-			s.Libraries = slices.Compact(slices.Sorted(slices.Values(append(s.Libraries, sc.findBrokerClients()...))))
+			s.Libraries = seq.Set(s.Libraries, sc.findBrokerClients())
 		}
 		s.ListWith = sc.builtAnyway()
 		sc.cases, err = sc.List(nil)

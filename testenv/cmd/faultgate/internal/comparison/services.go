@@ -37,9 +37,8 @@ func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts
 	if base != nil {
 		required = append(required, base.Requires()...)
 	}
-	slices.Sort(required)
 	clients, parts := slices.Clone(known), parts.WithCarriers()
-	for _, module := range slices.Compact(required) {
+	for _, module := range seq.Set(required) {
 		switch owner := ownerOf(module, known); {
 		case slices.Contains(parts[owner], module), pins.IsBrokerfault(module):
 		case own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
@@ -48,8 +47,7 @@ func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts
 			clients = append(clients, module)
 		}
 	}
-	slices.Sort(clients)
-	clients = slices.Compact(clients)
+	clients = seq.Set(clients)
 	after, err := head.Versions(ctx, parts.With(clients))
 	var before map[string]buildlist.Version
 	if base != nil && err == nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -45,11 +46,7 @@ func (sc *Scope) Subject() string {
 // changedModules returns a transition for each module that has another version on the head.
 func changedModules(base, head []suite.Client) (parts []string) {
 	versionIn := func(side []suite.Client, module string) string {
-		i := slices.IndexFunc(side, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(module) })
-		if i < 0 {
-			return ""
-		}
-		return side[i].Version
+		return seq.Find(side, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(module) }).Version
 	}
 	for _, c := range slices.Concat(head, base) {
 		from, to := versionIn(base, c.Module), versionIn(head, c.Module)

@@ -1,7 +1,6 @@
 package comparison
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -83,5 +82,5 @@ func (r *runner) wouldDisturb(e results.Entry) bool {
 
 // aloneGroupOf returns the group of a case if that runs alone, and otherwise nil.
 func (r *runner) aloneGroupOf(e results.Entry) *group {
-	return cmp.Or(seq.Filter(r.planned, func(g *group) bool { return g.alone && g.cases.Named(e.Case) })...)
+	return seq.Find(r.planned, func(g *group) bool { return g.alone && g.cases.Named(e.Case) })
 }

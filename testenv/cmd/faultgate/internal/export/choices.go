@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -40,10 +41,7 @@ func newChoices(plan schedule.Schedule, checks []string) *choices {
 func (c *choices) isCovered() bool { return len(c.unwritten) == 0 && !c.plan.Defaults }
 
 func (c *choices) value(name string) string {
-	if i := slices.IndexFunc(c.plan.Settings, func(s schedule.Setting) bool { return s.Name == name }); i >= 0 {
-		return c.plan.Settings[i].Value
-	}
-	return ""
+	return seq.Find(c.plan.Settings, func(s schedule.Setting) bool { return s.Name == name }).Value
 }
 
 // Is reports whether a setting has a value.

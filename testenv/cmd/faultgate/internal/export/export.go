@@ -23,6 +23,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
@@ -106,7 +107,7 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	folder.expected, folder.failure = cmp.Or(expectation(f, findings.Case{}), folder.expected), caseFailure
 	switch {
 	case len(checks) > 0:
-		folder.failure = "With the bug, `TestBug` fails and names the check `" + strings.Join(slices.Compact(slices.Sorted(slices.Values(checks))), "` or `") + "`."
+		folder.failure = "With the bug, `TestBug` fails and names the check `" + strings.Join(seq.Set(checks), "` or `") + "`."
 		folder.failure += " It replays the schedule many times, and prints how many replays have failed."
 	case strings.Contains(f.Episode.Failures[0].Cause, panicking.BusyLoop):
 		folder.failure = loopFailure
@@ -207,14 +208,11 @@ func (f *Folder) describeLoop(failure Failure) {
 
 // explaining returns the finding of an episode's failure, or nil.
 func explaining(p *findings.Product, f Failure) *findings.Finding {
-	for _, known := range p.Findings {
+	return seq.Find(p.Findings, func(known *findings.Finding) bool {
 		explains := func(failed evidence.FailedCheck) bool { return known.Episode.Explains(failed, f.Trial()) }
 		affected := known.Episode != nil && known.Affects(f.ClientVersion).Known()
-		if affected && schedule.IsNamed(f.Trial()) && slices.ContainsFunc(f.FailedChecks, explains) {
-			return known
-		}
-	}
-	return nil
+		return affected && schedule.IsNamed(f.Trial()) && slices.ContainsFunc(f.FailedChecks, explains)
+	})
 }
 
 func (f *Folder) useStandalone() (found bool, err error) {

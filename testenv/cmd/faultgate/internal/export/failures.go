@@ -3,11 +3,11 @@ package export
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -30,23 +30,13 @@ func Failures(path string) ([]Failure, error) {
 		return nil, err
 	}
 	var all []Failure
-	index := map[[3]string]int{}
-	for _, c := range report.Cells {
-		key := [3]string{c.Case, c.ClientVersion, c.BrokerVersion}
-		if _, seen := index[key]; !seen {
-			index[key], all = len(all), append(all, Failure{})
+	versions := func(c results.Cell) [3]string { return [3]string{c.Case, c.ClientVersion, c.BrokerVersion} }
+	for _, runs := range seq.Group(report.Cells, versions) {
+		if failed := seq.Filter(runs, func(c results.Cell) bool { return c.Verdict == evidence.NotRecovered }); failed != nil {
+			all = append(all, Failure{failed[0], len(failed), len(runs)})
 		}
-		f := &all[index[key]]
-		f.Runs++
-		if c.Verdict != evidence.NotRecovered {
-			continue
-		}
-		if f.Failed == 0 {
-			f.Cell = c
-		}
-		f.Failed++
 	}
-	return slices.DeleteFunc(all, func(f Failure) bool { return f.Failed == 0 }), nil
+	return all, nil
 }
 
 func failuresOfHead(text []byte) (all []Failure, err error) {

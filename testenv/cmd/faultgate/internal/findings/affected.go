@@ -8,6 +8,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // Confidence is how certain it is that a version has a bug.
@@ -79,12 +80,7 @@ func (f *Finding) FixedBy(version string) bool {
 
 // FixFor returns the nearest release with the fix: the backport to the version's line, or else Fixed.
 func (f *Finding) FixFor(version string) string {
-	for _, backport := range f.Backports {
-		if line(backport) == line(version) {
-			return backport
-		}
-	}
-	return f.Fixed
+	return cmp.Or(seq.Find(f.Backports, func(backport string) bool { return line(backport) == line(version) }), f.Fixed)
 }
 
 // On returns a client's bug as it applies on one broker version, or nil if it does not occur there.
@@ -122,12 +118,8 @@ func (f *Finding) firstFixed() string {
 		return ""
 	}
 	last := slices.MaxFunc(failing, results.ByVersion)
-	for _, v := range slices.SortedFunc(slices.Values(f.passing()), results.ByVersion) {
-		if !module.IsPseudoVersion(v) && results.ByVersion(v, last) > 0 {
-			return v
-		}
-	}
-	return ""
+	passing := slices.SortedFunc(slices.Values(f.passing()), results.ByVersion)
+	return seq.Find(passing, func(v string) bool { return !module.IsPseudoVersion(v) && results.ByVersion(v, last) > 0 })
 }
 
 func (f *Finding) knownBad() (all []results.Combination) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -126,7 +127,7 @@ func (f *Finding) Failures() (checks []string, symptoms []evidence.Symptom) {
 	if s := f.Seen; s != nil && s.Check != "" {
 		checks, symptoms = append(checks, s.Check), append(symptoms, s.Symptom)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(checks))), slices.Compact(slices.Sorted(slices.Values(symptoms)))
+	return seq.Set(checks), seq.Set(symptoms)
 }
 
 // Sighting is a failed check of a conformance case.
@@ -146,12 +147,12 @@ func (s *Sighting) Claim() string { return path.Base(path.Dir(s.Case)) }
 
 // Client returns the library that has or had a module path, or nil.
 func (db Database) Client(module string) *Product {
-	return db.find(func(p *Product) bool { return p.Module != "" && p.Module == library.Current(module) })
+	return seq.Find(db, func(p *Product) bool { return p.Module != "" && p.Module == library.Current(module) })
 }
 
 // Broker returns the broker "kafka", "pulsar" or "rocketmq", or nil.
 func (db Database) Broker(name string) *Product {
-	return db.find(func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
+	return seq.Find(db, func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
 }
 
 // Has reports whether a finding has or had this ID.
@@ -165,13 +166,6 @@ func (db Database) Finding(id string) *Finding {
 				return f
 			}
 		}
-	}
-	return nil
-}
-
-func (db Database) find(matches func(*Product) bool) *Product {
-	if i := slices.IndexFunc(db, matches); i >= 0 {
-		return db[i]
 	}
 	return nil
 }

@@ -82,23 +82,13 @@ func (f *Finding) Range() string {
 		}
 		notes = append(notes, inferredEdges(!read && !f.isEdge(first, first-1), f.Fixed != "" && !f.isEdge(last, last+1))...)
 	}
-	switch oldest := slices.Index(releases, f.oldestSuspect()); {
+	switch oldest := slices.IndexFunc(releases, func(v string) bool { return f.Affects(v) != Unaffected }); {
 	case oldest == 0 && first > 0:
 		notes = append(notes, "older versions possible")
 	case oldest < first:
 		notes = append(notes, "possible from "+releases[oldest])
 	}
 	return annotate(text, notes)
-}
-
-// oldestSuspect returns the oldest release of a client that may have the bug.
-func (f *Finding) oldestSuspect() string {
-	for _, v := range f.product.releases {
-		if f.Affects(v) != Unaffected {
-			return v
-		}
-	}
-	return ""
 }
 
 // KnownVersions returns the range of a client's releases that have the bug, such as ">=v1.2.0 <v1.4.1". It is open at

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // Results is what a comparison has run so far.
@@ -119,7 +120,7 @@ func (c *Comparison) needs(r Results, p Policy) Needs {
 			sweeps = append(sweeps, cell.SweepCase())
 		}
 	}
-	n.Base = sortedSet(n.Base, nil)
+	n.Base = seq.Set(n.Base)
 	for _, ch := range c.lackingTrials() {
 		n.Sweeps = append(n.Sweeps, ch.Case)
 	}

@@ -42,11 +42,7 @@ type suspect struct {
 
 // compareFamilies lists at most one difference for each client and family of traits.
 func (c *Comparison) compareFamilies(paired []Change) {
-	var clients []string
-	for _, ch := range paired {
-		clients = append(clients, ch.Head.Client)
-	}
-	for _, client := range sortedSet(clients, nil) {
+	for _, client := range seq.Set(seq.Map(paired, func(ch Change) string { return ch.Head.Client })) {
 		own := seq.Filter(paired, func(ch Change) bool { return ch.Head.Client == client && ch.Base.Holds() && ch.Head.Holds() })
 		counted := seq.Filter(own, func(ch Change) bool { return ch.BaseRuns.haveCounts() && ch.HeadRuns.haveCounts() })
 		c.listWorst(own, requestLoops(counted))
@@ -66,12 +62,9 @@ func (c *Comparison) compareFamilies(paired []Change) {
 func (c *Comparison) listWorst(cases []Change, suspects []suspect) {
 	slices.SortStableFunc(suspects, func(a, b suspect) int { return cmp.Or(b.runs()-a.runs(), cmp.Compare(b.weight, a.weight)) })
 	if confirmed := seq.Filter(suspects, func(s suspect) bool { return s.isCertain || s.runs() >= traitRuns }); len(confirmed) > 0 {
-		var traits []string
-		for _, s := range confirmed {
-			traits = append(traits, s.trait)
-		}
+		traits := seq.Set(seq.Map(confirmed, func(s suspect) string { return s.trait }))
 		worst := confirmed[0]
-		if others := len(sortedSet(traits, nil)) - 1; others > 0 {
+		if others := len(traits) - 1; others > 0 {
 			worst.name += fmt.Sprintf(" (and %d more like it)", others)
 		}
 		c.addDifference(worst.Change, worst.name, worst.base, worst.head)

@@ -126,8 +126,7 @@ func (c *Comparison) unsettled() []string {
 			names = append(names, ch.Case)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return seq.Set(names)
 }
 
 func (ch Change) runsLeft() int { return maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All) }

@@ -80,7 +80,7 @@ func (c *Comparison) compareTraits() {
 		}
 	}
 	for _, ch := range paired {
-		for _, name := range sortedSet(ch.BaseRuns.traitNames(), ch.HeadRuns.traitNames()) {
+		for _, name := range seq.Set(ch.BaseRuns.traitNames(), ch.HeadRuns.traitNames()) {
 			id := clientTrait{ch.Head.Client, name}
 			base, head := ch.BaseRuns.traits(name), ch.HeadRuns.traits(name)
 			switch {
@@ -111,10 +111,6 @@ func (r Runs) traitNames() (names []string) {
 		}
 	}
 	return names
-}
-
-func sortedSet(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
 func (c *Comparison) compareTrait(ch Change, base, head []evidence.Trait) {

@@ -8,6 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // maxFailures is how many failures open the page. The others are among the cases.
@@ -44,9 +45,7 @@ func failuresOf(p Page, cases []section) (cards []failure, more int) {
 				card.Class = bad // also for a warning, which blocks if only the head has it
 			}
 		}
-		if i := slices.IndexFunc(cases, func(s section) bool { return s.Name == f.Cell.Case }); i >= 0 {
-			card.Section = cases[i].ID
-		}
+		card.Section = seq.Find(cases, func(s section) bool { return s.Name == f.Cell.Case }).ID
 		cards = append(cards, card)
 	}
 	return cards, len(all) - len(cards)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // Page is what the page shows.
@@ -153,23 +153,16 @@ func (v *view) addComparison(c *gate.Comparison) {
 	}
 }
 
-func sections(cells []*cell) []section {
-	byName := map[string]*section{}
-	for _, c := range cells {
-		s := byName[c.Case]
-		if s == nil {
-			s = &section{ID: "case-of-" + c.ID, Name: c.Case}
-			byName[c.Case] = s
+func sections(cells []*cell) (all []section) {
+	for _, own := range seq.Group(cells, func(c *cell) string { return c.Case }) {
+		s := section{ID: "case-of-" + own[0].ID, Name: own[0].Case, Cells: own}
+		for _, c := range own {
+			s.Claim = cmp.Or(s.Claim, c.Claim, c.claim())
+			if strings.HasPrefix(c.Issue, "https://") {
+				s.Issue = c.Issue
+			}
 		}
-		s.Cells = append(s.Cells, c)
-		s.Claim = cmp.Or(s.Claim, c.Claim, c.claim())
-		if strings.HasPrefix(c.Issue, "https://") {
-			s.Issue = c.Issue
-		}
+		all = append(all, s)
 	}
-	var all []section
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		all = append(all, *byName[name])
-	}
-	return all
+	return slices.SortedFunc(slices.Values(all), func(a, b section) int { return cmp.Compare(a.Name, b.Name) })
 }

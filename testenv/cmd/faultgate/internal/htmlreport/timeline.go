@@ -1,6 +1,7 @@
 package htmlreport
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -216,13 +218,7 @@ func kindOf(e evidence.Entry, injected bool, lasting [][2]int64) string {
 // ticks are four to eight round numbers of seconds, and the axis's beginning.
 func ticks(end int64) []tick {
 	steps := []int64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000, 3_600_000}
-	step := steps[len(steps)-1]
-	for _, s := range steps {
-		if end/s <= 6 {
-			step = s
-			break
-		}
-	}
+	step := cmp.Or(seq.Find(steps, func(s int64) bool { return end/s <= 6 }), steps[len(steps)-1])
 	step = max(step, end/8)
 	var all []tick
 	for at := int64(0); at >= 0 && at <= end; at += step {

@@ -22,7 +22,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	var total int64
 	for _, ch := range c.Changes {
 		tests[ch.Case]++
-		total += elapsed(ch)
+		total += elapsedOnBoth(ch)
 	}
 	for _, ch := range c.Changes {
 		t := change(ch, c.Strict)
@@ -79,7 +79,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 }
 
 func change(ch gate.Change, strict bool) junit.Testcase {
-	t := junit.Testcase{Name: ch.Case, Time: seconds(elapsed(ch))}
+	t := junit.Testcase{Name: ch.Case, Time: seconds(elapsedOnBoth(ch))}
 	var details strings.Builder
 	fmt.Fprintf(&details, "test: %s\nchange: %s\n", ch.Test, ch.Label())
 	for _, side := range []struct {
@@ -114,13 +114,7 @@ func change(ch gate.Change, strict bool) junit.Testcase {
 	return t
 }
 
-// elapsed returns how long both runs took together.
-func elapsed(ch gate.Change) int64 {
-	var ms int64
-	for _, c := range []*results.Cell{ch.Base, ch.Head} {
-		if c != nil {
-			ms += c.ElapsedMS
-		}
-	}
-	return ms
+// elapsedOnBoth returns how long both runs took together.
+func elapsedOnBoth(ch gate.Change) int64 {
+	return cmp.Or(ch.Base, &results.Cell{}).ElapsedMS + cmp.Or(ch.Head, &results.Cell{}).ElapsedMS
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // Write writes the report.
@@ -43,23 +44,10 @@ func together(total int64, suites ...junit.Testsuite) *junit.Testsuites {
 }
 
 func suites(r *results.Report) *junit.Testsuites {
-	var names []string
-	cells := map[string][]results.Cell{}
-	for _, c := range r.Cells {
-		name := suiteName(c)
-		if cells[name] == nil {
-			names = append(names, name)
-		}
-		cells[name] = append(cells[name], c)
-	}
-	var total int64
 	var all []junit.Testsuite
 	apart := versionsApart(r.Cells)
-	for _, name := range names {
-		all = append(all, suite(name, cells[name], apart))
-		for _, c := range cells[name] {
-			total += c.ElapsedMS
-		}
+	for _, cells := range seq.Group(r.Cells, suiteName) {
+		all = append(all, suite(cells, apart))
 	}
 	others := beside(r.Failures, r.Environment)
 	if r.Interrupted {
@@ -67,7 +55,7 @@ func suites(r *results.Report) *junit.Testsuites {
 		t.Error = &junit.Result{Message: "the run was interrupted, so the results are incomplete"}
 		others.AddTestcase(t)
 	}
-	return together(total, append(all, others)...)
+	return together(elapsed(r.Cells), append(all, others)...)
 }
 
 // suiteName returns package, client, broker and runtime, and the requested versions.
@@ -87,8 +75,8 @@ func suiteName(c results.Cell) string {
 	return b.String()
 }
 
-func suite(name string, cells []results.Cell, apart map[ranAs]string) junit.Testsuite {
-	s := junit.Testsuite{Name: name, Package: cells[0].Package}
+func suite(cells []results.Cell, apart map[ranAs]string) junit.Testsuite {
+	s := junit.Testsuite{Name: suiteName(cells[0]), Package: cells[0].Package, Time: seconds(elapsed(cells))}
 	for _, p := range []struct{ name, value string }{
 		{"client", cells[0].Client}, {"client_version", cells[0].ClientVersion}, {"built_on", cells[0].BuiltOn},
 		{"broker", cells[0].Broker}, {"broker_version", cells[0].BrokerVersion},
@@ -99,10 +87,8 @@ func suite(name string, cells []results.Cell, apart map[ranAs]string) junit.Test
 		}
 	}
 	tests := map[string]int{}
-	var total int64
 	for _, c := range cells {
 		tests[c.Case]++
-		total += c.ElapsedMS
 	}
 	for _, c := range cells {
 		t := testcase(c)
@@ -112,7 +98,6 @@ func suite(name string, cells []results.Cell, apart map[ranAs]string) junit.Test
 		}
 		s.AddTestcase(t)
 	}
-	s.Time = seconds(total)
 	return s
 }
 
@@ -196,6 +181,14 @@ func other(f results.Failure) junit.Testcase {
 	return junit.Testcase{Name: cmp.Or(f.Test, f.Package, "faultgate"), Classname: cmp.Or(f.Package, "faultgate"), Time: seconds(0)}
 }
 
+// elapsed returns how long some runs took together, in milliseconds.
+func elapsed(cells []results.Cell) (ms int64) {
+	for _, c := range cells {
+		ms += c.ElapsedMS
+	}
+	return ms
+}
+
 func seconds(ms int64) string {
 	return fmt.Sprintf("%.3f", (time.Duration(ms) * time.Millisecond).Seconds())
 }
@@ -226,16 +219,9 @@ func ranAsOf(c results.Cell) ranAs {
 // and would confuse such tests. The runtime and the requested versions are included if they
 // differ between runs.
 func versionsApart(cells []results.Cell) map[ranAs]string {
-	type test struct{ pkg, name string }
-	ran := map[test][]ranAs{}
-	for _, c := range cells {
-		t, r := test{c.Package, c.Case}, ranAsOf(c)
-		if !slices.Contains(ran[t], r) {
-			ran[t] = append(ran[t], r)
-		}
-	}
 	apart := map[ranAs]string{}
-	for _, all := range ran {
+	runs := seq.Map(seq.Group(cells, ranAsOf), func(same []results.Cell) ranAs { return ranAsOf(same[0]) })
+	for _, all := range seq.Group(runs, func(r ranAs) [2]string { return [2]string{r.pkg, r.name} }) {
 		if len(all) == 1 {
 			continue
 		}

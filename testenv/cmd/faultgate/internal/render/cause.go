@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -121,7 +122,7 @@ func settingLines(r *results.Report) (lines []string) {
 	for _, client := range slices.Sorted(maps.Keys(seen)) {
 		var settings []string
 		for _, name := range slices.Sorted(maps.Keys(seen[client])) {
-			settings = append(settings, name+" "+strings.Join(slices.Compact(slices.Sorted(slices.Values(seen[client][name]))), " and "))
+			settings = append(settings, name+" "+strings.Join(seq.Set(seen[client][name]), " and "))
 		}
 		lines = append(lines, fmt.Sprintf("settings of %s: %s", client, strings.Join(settings, ", ")))
 	}

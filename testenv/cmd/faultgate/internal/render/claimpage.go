@@ -5,9 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -22,17 +24,13 @@ func MarkdownPage(r *results.Report) string {
 	} else {
 		b.WriteString("# Verdicts\n\n")
 	}
-	var heads []string
-	commands := map[string][]string{}
-	for _, o := range r.Origins {
-		head := fmt.Sprintf("Recorded on %s (%s; cases of %s) with:", o.Started.UTC().Format("2006-01-02"), escape.Markdown(o.Machine), escape.Markdown(o.Revision))
-		if commands[head] == nil {
-			heads = append(heads, head)
-		}
-		commands[head] = append(commands[head], o.Command)
+	head := func(o results.Origin) string {
+		return fmt.Sprintf("Recorded on %s (%s; cases of %s) with:",
+			o.Started.UTC().Format(time.DateOnly), escape.Markdown(o.Machine), escape.Markdown(o.Revision))
 	}
-	for _, head := range heads {
-		b.WriteString(head + "\n\n" + escape.CodeBlock("sh", strings.Join(commands[head], "\n")) + "\n\n")
+	for _, origins := range seq.Group(r.Origins, head) {
+		commands := seq.Map(origins, func(o results.Origin) string { return o.Command })
+		b.WriteString(head(origins[0]) + "\n\n" + escape.CodeBlock("sh", strings.Join(commands, "\n")) + "\n\n")
 	}
 	return b.String() + ReportMarkdown(r)
 }

@@ -108,8 +108,7 @@ func (c Catalogue) Clients() []string {
 			all = append(append(all, e.Client), e.BuiltOn...)
 		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	return seq.Set(all)
 }
 
 // Named reports whether there is a case of this name.

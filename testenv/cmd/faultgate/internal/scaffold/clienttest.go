@@ -16,6 +16,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -23,14 +24,7 @@ import (
 )
 
 // Clients returns the modules that ClientTest takes.
-func Clients() []string {
-	var all []string
-	for _, lib := range library.All {
-		all = append(all, lib.Paths()...)
-	}
-	slices.Sort(all)
-	return all
-}
+func Clients() []string { return seq.Set(library.Paths()) }
 
 // ClientTest is a test to be written that holds a client, or a wrapper of one, to every claim of its
 // broker's conformance suite. It works in any package of any module.

@@ -1,6 +1,11 @@
 // Package seq has the functions on slices that the standard library lacks.
 package seq
 
+import (
+	"cmp"
+	"slices"
+)
+
 // Count returns how many items satisfy is.
 func Count[T any](items []T, is func(T) bool) int {
 	n := 0
@@ -32,4 +37,30 @@ func Map[T, R any](items []T, convert func(T) R) (converted []R) {
 		converted = append(converted, convert(item))
 	}
 	return converted
+}
+
+// Find returns the first item that satisfies is, or the zero value.
+func Find[T any](items []T, is func(T) bool) (found T) {
+	if i := slices.IndexFunc(items, is); i >= 0 {
+		return items[i]
+	}
+	return found
+}
+
+// Set returns the distinct items of some lists, sorted.
+func Set[T cmp.Ordered](lists ...[]T) []T {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// Group returns the items that have the same key, in the order in which the keys first occur.
+func Group[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	at := map[K]int{}
+	for _, item := range items {
+		k := key(item)
+		if _, seen := at[k]; !seen {
+			at[k], groups = len(groups), append(groups, nil)
+		}
+		groups[at[k]] = append(groups[at[k]], item)
+	}
+	return groups
 }

@@ -5,6 +5,7 @@ import (
 
 	gomodule "golang.org/x/mod/module"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -28,8 +29,7 @@ func (src *source) builtOn(client string) []string {
 			found = append(found, p.Module.Path)
 		}
 	}
-	slices.Sort(found)
-	return withoutCompanions(slices.Compact(found))
+	return withoutCompanions(seq.Set(found))
 }
 
 // withoutCompanions leaves out each module that goes with another one of the list, as kadm goes with franz-go.
@@ -41,12 +41,7 @@ func withoutCompanions(modules []string) []string {
 
 // modulesBelow returns the modules of [source.packagesBelow], sorted.
 func (src *source) modulesBelow(client string) []string {
-	var modules []string
-	for _, p := range src.packagesBelow(client) {
-		modules = append(modules, p.Module.Path)
-	}
-	slices.Sort(modules)
-	return slices.Compact(modules)
+	return seq.Set(seq.Map(src.packagesBelow(client), func(p listedPackage) string { return p.Module.Path }))
 }
 
 // packagesBelow returns the packages of other modules that those of a client import, directly or not.

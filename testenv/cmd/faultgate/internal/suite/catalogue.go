@@ -13,6 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // ErrNoCase is the error of List where no test is a case.
@@ -100,8 +101,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 		}
 	}
 	if len(tests) > 0 {
-		slices.Sort(later)
-		rest, err := s.listing(ctx, src, slices.Compact(later), "-run", "^("+strings.Join(tests, "|")+")$")
+		rest, err := s.listing(ctx, src, seq.Set(later), "-run", "^("+strings.Join(tests, "|")+")$")
 		if err != nil {
 			return nil, nil, fmt.Errorf("list the cases: %w", err)
 		}
@@ -200,13 +200,12 @@ func (s *Suite) Only(c results.Catalogue) *Suite {
 			tests = append(tests, s.pattern(e, t))
 		}
 	}
-	slices.Sort(tests)
 	// go test begins with the first packages. Those with the most cases take longest, and would else be
 	// left to run alone at the end.
 	one.Packages = slices.SortedFunc(maps.Keys(cases), func(a, b string) int {
 		return cmp.Or(cases[b]-cases[a], strings.Compare(a, b))
 	})
-	one.selects = []string{"-run=" + strings.Join(slices.Compact(tests), "|"), "-skip="}
+	one.selects = []string{"-run=" + strings.Join(seq.Set(tests), "|"), "-skip="}
 	return &one
 }
 

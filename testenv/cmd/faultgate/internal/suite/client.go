@@ -13,6 +13,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
@@ -143,7 +144,7 @@ func (p Parts) WithCarriers() Parts {
 		all[client] = slices.Clone(parts)
 	}
 	for _, lib := range library.All {
-		all[lib.Module] = slices.Compact(slices.Sorted(slices.Values(append(all[lib.Module], lib.Carriers...))))
+		all[lib.Module] = seq.Set(all[lib.Module], lib.Carriers)
 	}
 	return all
 }
@@ -154,13 +155,10 @@ func (src *source) parts() Parts {
 		client := p.Module.Path
 		for _, path := range p.Imports {
 			m := src.imported[path].Module
-			if client != "" && m.Path != client && pins.Within(m.Path, client) && !slices.Contains(all[client], m.Path) {
-				all[client] = append(all[client], m.Path)
+			if client != "" && m.Path != client && pins.Within(m.Path, client) {
+				all[client] = seq.Set(all[client], []string{m.Path})
 			}
 		}
-	}
-	for client := range all {
-		slices.Sort(all[client])
 	}
 	return all
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
@@ -70,13 +71,8 @@ func (b loadedBuild) modulesBelow(modules []string) []string {
 
 // requirementsOf returns the versions in the go.mod of a module.
 func (b loadedBuild) requirementsOf(module string) map[string]string {
-	var text []byte
-	for _, p := range b {
-		if p.Module.Path == module {
-			text, _ = os.ReadFile(p.Module.GoMod) // A module without the file requires nothing.
-			break
-		}
-	}
+	p := seq.Find(slices.Collect(maps.Values(b)), func(p listedPackage) bool { return p.Module.Path == module })
+	text, _ := os.ReadFile(p.Module.GoMod) // A module without the file requires nothing.
 	required := map[string]string{}
 	if f, err := modfile.ParseLax(module, text, nil); err == nil {
 		for _, r := range f.Require {

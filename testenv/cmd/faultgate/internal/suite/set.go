@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"path"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -109,15 +111,7 @@ func split(given string) (name string, versions []string, err error) {
 // BrokerOf returns the broker that a case is about: the one that it names, else the one that the
 // name of its package begins with, else none.
 func BrokerOf(e results.Entry) string {
-	if e.Broker != "" {
-		return e.Broker
-	}
-	for _, name := range Brokers {
-		if strings.HasPrefix(path.Base(e.Package), name) {
-			return name
-		}
-	}
-	return ""
+	return cmp.Or(e.Broker, seq.Find(Brokers, func(name string) bool { return strings.HasPrefix(path.Base(e.Package), name) }))
 }
 
 // NameBroker says how a case names its broker.

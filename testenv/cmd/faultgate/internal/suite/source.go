@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -132,8 +133,7 @@ func (s *Suite) read(ctx context.Context) (*source, error) {
 	if len(src.packages) == 0 { // a case may record itself
 		src.packages = slices.Collect(maps.Keys(recording))
 	}
-	slices.Sort(src.packages)
-	src.packages = slices.Compact(src.packages)
+	src.packages = seq.Set(src.packages)
 	// Their names begin with the package's. Where no package has the wanted name, it may be a claim's.
 	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" == s.Named })
 	if isPackage && s.builtin { // Brokerfault's cases are all named after their package.
@@ -305,9 +305,7 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 			ofIncidents = append(append(ofIncidents, p.Module.Path), src.builtOn(p.Module.Path)...)
 		}
 	}
-	clients = append(clients, withoutCompanions(ofIncidents)...)
-	slices.Sort(clients)
-	return slices.Compact(clients), src.parts()
+	return seq.Set(clients, withoutCompanions(ofIncidents)), src.parts()
 }
 
 // Inputs returns those of the files, given by absolute paths, that can change what the cases do: the Go files that

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -82,12 +83,8 @@ func (all Upgrades) Sides() (base, head []suite.Broker) {
 
 // Of returns the upgrade of a broker.
 func (all Upgrades) Of(broker string) (Upgrade, bool) {
-	for _, u := range all {
-		if u.Broker == broker {
-			return u, true
-		}
-	}
-	return Upgrade{}, false
+	u := seq.Find(all, func(u Upgrade) bool { return u.Broker == broker })
+	return u, u.Broker != ""
 }
 
 // Settings returns the variables, for both sides, with which rolling upgrades start at the base's versions. The base
