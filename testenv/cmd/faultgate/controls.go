@@ -111,11 +111,7 @@ type group struct {
 
 func (g *group) run(ctx context.Context, s *suite.Suite) *results.Report {
 	if len(g.episodes) > 0 {
-		var replay suite.Sweep
-		for _, e := range g.episodes {
-			replay.Trials = append(replay.Trials, e.Schedule)
-		}
-		s = s.Sweeping(replay)
+		s = s.Sweeping(suite.Sweep{Trials: seq.Map(g.episodes, func(e *findings.Episode) string { return e.Schedule })})
 	}
 	return s.Only(g.cases).Run(ctx, g.set)
 }
@@ -272,10 +268,7 @@ func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalog
 		again.Env = append(slices.Clone(s.Env), lockOuts.Variable())
 		stalled = again.Run(ctx, suite.Set{})
 	}
-	var controls results.Controls
-	for _, e := range cases {
-		controls = append(controls, results.StallControl(e.Case, usual, stalled))
-	}
+	controls := seq.Map(cases, func(e results.Entry) results.Control { return results.StallControl(e.Case, usual, stalled) })
 	for i := range stalled.Cells {
 		stalled.Cells[i].With = results.WithoutBroker
 	}

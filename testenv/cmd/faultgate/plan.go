@@ -85,10 +85,7 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	grid := shard.Grid{Axes: axes(sets)}
-	for _, e := range cases {
-		grid.Cases = append(grid.Cases, e.Case)
-	}
+	grid := shard.Grid{Cases: seq.Map(cases, func(e results.Entry) string { return e.Case }), Axes: axes(sets)}
 	clients := len(sets[0].Clients)
 	weigh := func(name string, versions []string) int64 { return takes(name, setOf(grid.Axes, versions, clients)) }
 	var m matrix

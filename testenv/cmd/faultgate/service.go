@@ -25,6 +25,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -267,14 +268,12 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 // printReading shows how a valid service was read. Of its variables it has only the names.
 func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) error {
 	claims, fixed, _ := v.Plan() // newRun has checked it
-	var variables, accepted []string
+	var variables []string
 	for _, variable := range v.Env {
 		name, _, _ := strings.Cut(variable, "=")
 		variables = append(variables, name)
 	}
-	for _, a := range v.Accepted {
-		accepted = append(accepted, strings.TrimSpace(a.Claim+" "+a.Check))
-	}
+	accepted := seq.Map(v.Accepted, func(a servicetest.Accepted) string { return strings.TrimSpace(a.Claim + " " + a.Check) })
 	// One call hides the values in all words, none of which can have a NUL.
 	hide := func(words ...string) []string {
 		if hidden := v.Redact(strings.Join(words, "\x00")); hidden != "" {
@@ -402,10 +401,7 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
 	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
 	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
-		run.Service.Claims = nil
-		for _, e := range cases {
-			run.Service.Claims = append(run.Service.Claims, e.ClaimID)
-		}
+		run.Service.Claims = seq.Map(cases, func(e results.Entry) string { return e.ClaimID })
 	}
 	report := s.report(ctx, run)
 	for i := range report.Cells {

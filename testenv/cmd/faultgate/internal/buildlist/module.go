@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
@@ -252,11 +253,7 @@ func (m *Module) checkApart(other *Module) error {
 
 // Requires returns the modules that the go.mod lists.
 func (m *Module) Requires() []string {
-	var all []string
-	for _, r := range m.gomod.Require {
-		all = append(all, r.Mod.Path)
-	}
-	return all
+	return seq.Map(m.gomod.Require, func(r *modfile.Require) string { return r.Mod.Path })
 }
 
 // Required returns the version of a module in the go.mod's require directives, or "".

@@ -38,11 +38,9 @@ func (b build) err() error {
 
 // clients returns the build as the suite takes it, with directories as they are in the working tree.
 func (b build) clients() []suite.Client {
-	var all []suite.Client
-	for _, d := range b {
-		all = append(all, suite.Client{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")})
-	}
-	return all
+	return seq.Map(b, func(d dependency) suite.Client {
+		return suite.Client{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")}
+	})
 }
 
 // clientChange is a client on both sides, which may be the same.

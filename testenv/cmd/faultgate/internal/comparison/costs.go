@@ -64,10 +64,7 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
 			return nil, err
 		}
-		var cases results.Catalogue
-		for _, j := range suspects {
-			cases = append(cases, j.cases...)
-		}
+		cases := seq.Map(suspects, func(j *job) results.Entry { return j.cases[0] })
 		next := filepath.Join(dir, "next")
 		if err := os.Mkdir(next, 0o700); err != nil {
 			return nil, err
@@ -104,11 +101,7 @@ func (r *runner) suspects(dir string) (jobs []*job, err error) {
 		if err != nil {
 			return nil, err
 		}
-		var trials []string
-		for _, s := range suspects {
-			trials = append(trials, s.Schedule)
-		}
-		if trials != nil {
+		if trials := seq.Map(suspects, func(s costs.Suspect) string { return s.Schedule }); trials != nil {
 			jobs = append(jobs, &job{side: &r.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 		}
 	}

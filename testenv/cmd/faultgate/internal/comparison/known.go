@@ -3,6 +3,7 @@ package comparison
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -49,12 +50,8 @@ func (sc *Scope) findKnown(ctx context.Context) error {
 func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
 	ctx, cancel := context.WithTimeout(ctx, retractionLimit)
 	defer cancel()
-	had := map[suite.Client]bool{}
-	for _, client := range ch.base.clients() {
-		had[client] = true
-	}
 	for _, client := range ch.head.clients() {
-		if had[client] {
+		if slices.Contains(ch.base.clients(), client) {
 			continue
 		}
 		if reason, err := suite.Retraction(ctx, client); err != nil {

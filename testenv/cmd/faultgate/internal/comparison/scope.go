@@ -292,10 +292,4 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 }
 
 // pathsOf returns the module paths of clients.
-func pathsOf(changes []clientChange) []string {
-	var all []string
-	for _, ch := range changes {
-		all = append(all, ch.module())
-	}
-	return all
-}
+func pathsOf(changes []clientChange) []string { return seq.Map(changes, clientChange.module) }

@@ -1,11 +1,13 @@
 package docgen
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
@@ -29,13 +31,8 @@ func caseTables(cases results.Catalogue, record trackrecord.Record) string {
 		if rows[e.Package] == nil {
 			rows[e.Package] = [][]string{{"case", "claim", "known-bad (last seen red)", "known-good", "report"}}
 		}
-		var bad, good []string
-		for _, at := range e.KnownBad {
-			bad = append(bad, at.String()+seenRed(e.Case, at, record))
-		}
-		for _, at := range e.KnownGood {
-			good = append(good, at.String())
-		}
+		bad := seq.Map(e.KnownBad, func(at results.Combination) string { return at.String() + seenRed(e.Case, at, record) })
+		good := seq.Map(e.KnownGood, results.Combination.String)
 		rows[e.Package] = append(rows[e.Package], []string{
 			"`" + name + "`", e.Claim, strings.Join(slices.Compact(bad), "<br>"), strings.Join(good, "<br>"), reportLinks(e.Issue),
 		})
@@ -54,7 +51,7 @@ func caseTables(cases results.Catalogue, record trackrecord.Record) string {
 // seenRed returns when a listed combination last failed in each runtime: " (open; 2026-12-17
 // process)".
 func seenRed(name string, at results.Combination, record trackrecord.Record) string {
-	var words, days []string
+	var words []string
 	if at.Open != "" {
 		words = append(words, "open")
 	}
@@ -64,11 +61,6 @@ func seenRed(name string, at results.Combination, record trackrecord.Record) str
 	if at.Versions != "" {
 		words = append(words, "`"+at.Versions+"`")
 	}
-	for _, s := range record.Of(name, at.Client, at.Broker) {
-		days = append(days, s.Date+" "+s.Runtime)
-	}
-	if len(days) == 0 {
-		days = append(days, "not yet")
-	}
-	return " (" + strings.Join(append(words, strings.Join(days, ", ")), "; ") + ")"
+	days := seq.Map(record.Of(name, at.Client, at.Broker), func(s trackrecord.Sighting) string { return s.Date + " " + s.Runtime })
+	return " (" + strings.Join(append(words, cmp.Or(strings.Join(days, ", "), "not yet")), "; ") + ")"
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 )
 
@@ -31,14 +32,8 @@ func FindingsIndex(db findings.Database) string {
 }
 
 func split(p *findings.Product) (reproduced, reported []*findings.Finding) {
-	for _, f := range p.Findings {
-		if f.Reproduced() {
-			reproduced = append(reproduced, f)
-		} else {
-			reported = append(reported, f)
-		}
-	}
-	return reproduced, reported
+	reproduced = seq.Filter(p.Findings, (*findings.Finding).Reproduced)
+	return reproduced, slices.DeleteFunc(slices.Clone(p.Findings), (*findings.Finding).Reproduced)
 }
 
 // FindingsPage returns the page of one client or broker.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -135,10 +136,7 @@ func (f *Folder) useCase(c findings.Case, at results.Combination) error {
 		run.Client = c.Client
 	}
 	if slices.Contains(words, "-budget") && f.finding != nil && f.finding.Episode != nil {
-		var causes []string
-		for _, failure := range f.finding.Episode.Failures {
-			causes = append(causes, cmp.Or(failure.Cause, "."))
-		}
+		causes := seq.Map(f.finding.Episode.Failures, func(failure findings.Failure) string { return cmp.Or(failure.Cause, ".") })
 		run.Signature = strings.Join(causes, "|")
 	}
 	var b strings.Builder

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 //go:embed cases.json
@@ -47,11 +48,10 @@ func Recorded() (cases []Case, err error) {
 	return cases, nil
 }
 
-func versionsOnly(all []results.Combination) (stripped []results.Combination) {
-	for _, c := range all {
-		stripped = append(stripped, results.Combination{Client: c.Client, Broker: c.Broker, Versions: c.Versions, Sometimes: c.Sometimes})
-	}
-	return stripped
+func versionsOnly(all []results.Combination) []results.Combination {
+	return seq.Map(all, func(c results.Combination) results.Combination {
+		return results.Combination{Client: c.Client, Broker: c.Broker, Versions: c.Versions, Sometimes: c.Sometimes}
+	})
 }
 
 func (p *Product) testedVersions(cases []Case) (versions []string) {

@@ -121,9 +121,7 @@ func (c *Comparison) needs(r Results, p Policy) Needs {
 		}
 	}
 	n.Base = seq.Set(n.Base)
-	for _, ch := range c.lackingTrials() {
-		n.Sweeps = append(n.Sweeps, ch.Case)
-	}
+	n.Sweeps = seq.Map(c.lackingTrials(), func(ch Change) string { return ch.Case })
 	for _, name := range sweeps {
 		base, head := c.trialRepeats(name)
 		base = slices.DeleteFunc(base, func(trial string) bool { return excused[name+"/"+trial] })

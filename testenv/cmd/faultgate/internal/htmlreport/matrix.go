@@ -54,10 +54,7 @@ func (s *square) Count() string {
 
 // Trials returns a line for each trial.
 func (s *square) Trials() string {
-	lines := make([]string, len(s.trials))
-	for i, c := range s.trials {
-		lines[i] = path.Base(c.Case) + ": " + c.Words()
-	}
+	lines := seq.Map(s.trials, func(c *cell) string { return path.Base(c.Case) + ": " + c.Words() })
 	return strings.Join(lines, "\n")
 }
 
@@ -103,11 +100,8 @@ func matrixOf(title string, trials []*cell, room int) matrix {
 	}
 	m.Requests = slices.Sorted(maps.Keys(requests))
 	for _, fault := range slices.Sorted(maps.Keys(faults)) {
-		r := matrixRow{Fault: fault}
-		for _, request := range m.Requests {
-			r.Squares = append(r.Squares, squares[[2]string{fault, request}])
-		}
-		m.Rows = append(m.Rows, r)
+		row := seq.Map(m.Requests, func(request string) *square { return squares[[2]string{fault, request}] })
+		m.Rows = append(m.Rows, matrixRow{fault, row})
 	}
 	return m
 }

@@ -84,11 +84,7 @@ func readTimeline(dir string) (*timeline, string) {
 	if len(was.Entries) == 0 {
 		return nil, "timeline.json has no entries"
 	}
-	lines := make([]string, len(was.Entries))
-	for i, e := range was.Entries {
-		lines[i] = e.String()
-	}
-	return draw(was.Entries), strings.Join(lines, "\n")
+	return draw(was.Entries), strings.Join(seq.Map(was.Entries, evidence.Entry.String), "\n")
 }
 
 const maxTimeline = 4 << 20

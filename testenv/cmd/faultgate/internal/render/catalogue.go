@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // narrowest is how few characters a column of sentences can be read in.
@@ -50,11 +51,7 @@ func CatalogueText(c results.Catalogue, width int) string {
 
 // CatalogueMarkdown returns the catalogue as a table for a page.
 func CatalogueMarkdown(c results.Catalogue) string {
-	rows := make([][]string, len(c))
-	for i, e := range c {
-		rows[i] = entryRow(e, escape.Markdown, escape.Link)
-	}
-	return MarkdownTable(catalogueHead, rows)
+	return MarkdownTable(catalogueHead, seq.Map(c, func(e results.Entry) []string { return entryRow(e, escape.Markdown, escape.Link) }))
 }
 
 func joined(all []results.Combination) string {

@@ -47,10 +47,7 @@ func claimsMarkdown(r *results.Report) string {
 		for i, claim := range g.Claims {
 			rows[i] = []string{escape.Markdown(claim.ID)}
 			for at, cells := range claim.Cells {
-				var words []string
-				for _, n := range cells {
-					words = append(words, inClaimGrid(r.Cells[n], g.failure(claim, at)))
-				}
+				words := seq.Map(cells, func(n int) string { return inClaimGrid(r.Cells[n], g.failure(claim, at)) })
 				rows[i] = append(rows[i], strings.Join(words, "<br>"))
 			}
 		}

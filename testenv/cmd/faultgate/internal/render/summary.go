@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -28,9 +29,9 @@ func Sections(c *gate.Comparison) []Section {
 
 func knownSections(k gate.Known) []Section {
 	return slices.DeleteFunc([]Section{
-		{"retracted by the author", texts(k.Retracted), len(k.Retracted)},
-		{"known bugs that this adds", texts(k.Adds), 4},
-		{"known bugs that this fixes", texts(k.Fixes), 2},
+		{"retracted by the author", seq.Map(k.Retracted, gate.Retraction.String), len(k.Retracted)},
+		{"known bugs that this adds", seq.Map(k.Adds, gate.KnownBug.String), 4},
+		{"known bugs that this fixes", seq.Map(k.Fixes, gate.KnownBug.String), 2},
 	}, func(s Section) bool { return len(s.Lines) == 0 })
 }
 
@@ -38,7 +39,7 @@ func changeSections(c *gate.Comparison) []Section {
 	if len(c.Differences) == 0 {
 		return nil
 	}
-	lines := texts(c.Differences)
+	lines := seq.Map(c.Differences, gate.Difference.String)
 	if slices.ContainsFunc(c.Differences, func(d gate.Difference) bool { return d.Client != c.Differences[0].Client }) {
 		for i, d := range c.Differences {
 			lines[i] = evidence.LibraryName(d.Client) + ": " + lines[i]
@@ -55,13 +56,6 @@ func coverageSections(c *gate.Comparison) (sections []Section) {
 		}
 	}
 	return sections
-}
-
-func texts[T fmt.Stringer](items []T) (lines []string) {
-	for _, one := range items {
-		lines = append(lines, one.String())
-	}
-	return lines
 }
 
 // KnownText announces what is known about an upgrade before any test runs: each retraction, because it blocks, and

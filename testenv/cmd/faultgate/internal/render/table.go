@@ -11,6 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // MaxWidth is the most columns that a table or a help text has, so that it fits a CI log.
@@ -37,13 +38,7 @@ func MarkdownTable(head []string, rows [][]string) string {
 	return tableOf(head, rows).RenderMarkdown() + "\n"
 }
 
-func tableRow(cells []string) table.Row {
-	row := make(table.Row, len(cells))
-	for i, c := range cells {
-		row[i] = c
-	}
-	return row
-}
+func tableRow(cells []string) table.Row { return seq.Map(cells, func(c string) any { return c }) }
 
 // Table has cells that were escaped for where they are shown. The first column has the verdict.
 type Table struct {
@@ -152,12 +147,7 @@ func wrapCell(cell string, width int) string {
 }
 
 // each is what a function makes of the cells.
-func each(shown func(string) string, cells ...string) []string {
-	for i, c := range cells {
-		cells[i] = shown(c)
-	}
-	return cells
-}
+func each(shown func(string) string, cells ...string) []string { return seq.Map(cells, shown) }
 
 func forTerminal(t table.Writer) string {
 	t.SetStyle(table.StyleLight)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -85,10 +86,7 @@ func groupTrials(all []Failure) []Failure {
 
 func trialNames(trials []sweep.Failure) string {
 	const maxNames = 3
-	var names []string
-	for _, f := range trials[:min(len(trials), maxNames)] {
-		names = append(names, results.ShortID(f.Trial.String()))
-	}
+	names := seq.Map(trials[:min(len(trials), maxNames)], func(f sweep.Failure) string { return results.ShortID(f.Trial.String()) })
 	text := strings.Join(names, ", ")
 	if more := len(trials) - maxNames; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

@@ -136,13 +136,7 @@ func (c *Collector) unattributed() []Failure {
 	return found
 }
 
-func namesOf(tests []*test) []string {
-	names := make([]string, len(tests))
-	for i, t := range tests {
-		names[i] = t.name
-	}
-	return names
-}
+func namesOf(tests []*test) []string { return seq.Map(tests, func(t *test) string { return t.name }) }
 
 // Crashed returns the packages whose latest run a test crashed, each with the tests that may have done so.
 func (c *Collector) Crashed() map[string][]string {

@@ -118,11 +118,7 @@ func (r *firstRace) excerpt() string {
 // judge names the race in the cell of a test that it has failed.
 func (r *firstRace) judge(cell *Cell) {
 	accesses := r.accesses()
-	var places []string
-	for _, a := range accesses {
-		places = append(places, a.String())
-	}
-	observed := cmp.Or(strings.Join(places, " and "), "see the output")
+	observed := cmp.Or(strings.Join(seq.Map(accesses, access.String), " and "), "see the output")
 	cell.Output = r.excerpt()
 	if strings.Contains(cell.Replay, "go test -run") {
 		cell.Replay = strings.Replace(cell.Replay, "go test -run", "go test -race -run", 1)

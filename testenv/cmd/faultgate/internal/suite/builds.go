@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
@@ -79,10 +80,7 @@ func (b *Builds) module(library string, write func() (string, func(), error)) (d
 
 // buildKey identifies what the tests are built from.
 func (s *Suite) buildKey(clients []Client) string {
-	names := []string{s.Dir}
-	for _, c := range clients {
-		names = append(names, c.Module+"="+c.Version)
-	}
+	names := append(seq.Map(clients, Client.flag), s.Dir)
 	slices.Sort(names)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
 }

@@ -37,6 +37,9 @@ func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }
 // isUpstream reports whether the code is a version of the module itself.
 func (c Client) isUpstream() bool { return !c.isDirectory() && !strings.Contains(c.Version, "@") }
 
+// flag returns the client as --client takes it.
+func (c Client) flag() string { return c.Module + "=" + c.Version }
+
 func (c Client) shown() string { return cmp.Or(c.Label, c.Version) }
 
 // query returns the argument with which the go command finds a release or a fork.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -84,10 +85,7 @@ func (s *Suite) keepCrash(cell *results.Cell, set Set) error {
 	})
 	r := evidence.Replay{
 		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
-		Installed: pins.Within(cell.Package, rootModule), Own: true,
-	}
-	for _, c := range set.Clients {
-		r.Clients = append(r.Clients, c.Module+"="+c.Version)
+		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, Client.flag),
 	}
 	cell.Replay = cmp.Or(cell.Replay, r.String())
 	if s.Artifacts == "" {

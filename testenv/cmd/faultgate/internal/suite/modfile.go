@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -145,10 +146,7 @@ func (s *Suite) require(ctx context.Context, gomod string, clients []Client) err
 	if len(clients) == 0 {
 		return nil
 	}
-	get := []string{"get", "-modfile=" + gomod}
-	for _, c := range clients {
-		get = append(get, c.Module+"@"+c.Version)
-	}
+	get := append([]string{"get", "-modfile=" + gomod}, seq.Map(clients, Client.query)...)
 	if _, err := s.goCommand(ctx, get...); err != nil {
 		return err
 	}

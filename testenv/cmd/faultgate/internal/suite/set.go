@@ -24,13 +24,7 @@ var Brokers = []string{"kafka", "pulsar", "rocketmq"}
 func setting(b Broker) string { return "BROKERFAULT_" + strings.ToUpper(b.Name) + "=" + b.Version }
 
 // Settings are the variables that set the versions of the brokers.
-func (s Set) Settings() []string {
-	var all []string
-	for _, b := range s.Brokers {
-		all = append(all, setting(b))
-	}
-	return all
-}
+func (s Set) Settings() []string { return seq.Map(s.Brokers, setting) }
 
 // sourceSettings are the variables that tell the tests the versions of the clients and their dependencies.
 func (s Set) sourceSettings() []string {
@@ -38,10 +32,9 @@ func (s Set) sourceSettings() []string {
 }
 
 func sourceSetting(name string, modules []Client) string {
-	given := make([]string, len(modules))
-	for i, c := range modules {
-		given[i] = c.Module + "=" + strings.ReplaceAll(url.PathEscape(c.Version), "%2F", "/")
-	}
+	given := seq.Map(modules, func(c Client) string {
+		return c.Module + "=" + strings.ReplaceAll(url.PathEscape(c.Version), "%2F", "/")
+	})
 	return name + "=" + strings.Join(given, " ")
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -115,13 +116,7 @@ func (s Set) where(keep func(Client) bool) Set {
 }
 
 // Modules are those of the clients.
-func (s Set) Modules() []string {
-	var all []string
-	for _, c := range s.Clients {
-		all = append(all, c.Module)
-	}
-	return all
-}
+func (s Set) Modules() []string { return seq.Map(s.Clients, func(c Client) string { return c.Module }) }
 
 // maxNamedDependencies keeps the name of a set readable.
 const maxNamedDependencies = 2

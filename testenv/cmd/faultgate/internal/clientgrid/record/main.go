@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
@@ -70,10 +71,7 @@ func record(ctx context.Context) error {
 }
 
 func list(ctx context.Context) (results.Catalogue, error) {
-	var tests []string
-	for _, col := range clientgrid.Columns {
-		tests = append(tests, col.Test)
-	}
+	tests := seq.Map(clientgrid.Columns, func(col clientgrid.Column) string { return col.Test })
 	report, err := goTest(ctx, root, []string{"BROKERFAULT_LIST=1"}, "-run", oneOf(tests), "./testenv/kafkatest", "./testenv/pulsartest", "./testenv/rocketmqtest")
 	if err != nil {
 		return nil, err
