@@ -22,7 +22,7 @@ func newMerge() *cobra.Command {
 		RunE: func(c *cobra.Command, files []string) error {
 			defer endAtSignal(c)()
 			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))
-			o.json = len(o.onStdout()) == 0
+			o.json = o.hasTable()
 			if err := o.check(files...); err != nil {
 				return err
 			}

@@ -61,36 +61,34 @@ func (o *output) addFiles(c *cobra.Command) {
 	f.StringVar(&o.junit, "junit", "", "write the verdicts to this file, as JUnit XML; - is stdout")
 }
 
-// onStdout returns the flags whose text takes the place of the table on stdout.
-func (o *output) onStdout() []string {
-	var flags []string
-	if o.json {
-		flags = append(flags, "--json")
-	}
-	for _, f := range [][2]string{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}} {
-		if f[1] == toStdout {
-			flags = append(flags, f[0])
-		}
-	}
-	return flags
+// hasTable reports whether stdout gets the table, and no other format in its place.
+func (o *output) hasTable() bool {
+	return !o.json && !slices.Contains([]string{o.markdown, o.html, o.junit}, toStdout)
 }
 
-// oneOnStdout returns an error if two formats would go to stdout, where no program could parse them.
-func oneOnStdout(flags []string) error {
-	if len(flags) < 2 {
-		return nil
-	}
-	return fmt.Errorf("%s and %s both print to stdout; name a file for one of them", flags[0], flags[1])
-}
-
-// check verifies before a run that the reports can be written, and overwrite neither each other nor an input.
+// check verifies before a run that the reports can be written.
 func (o *output) check(read ...string) error {
-	return errors.Join(
-		oneOnStdout(o.onStdout()),
-		writable("--markdown", o.markdown, read...),
-		writable("--html", o.html, slices.Concat(read, []string{o.markdown})...),
-		writable("--junit", o.junit, slices.Concat(read, []string{o.markdown, o.html})...),
-	)
+	return checkReports(o.json, read, [][2]string{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}})
+}
+
+// checkReports takes flags with their files. It returns an error if one cannot be written, if it would overwrite another
+// or an input, or if two formats would go to stdout, where no program could parse them.
+func checkReports(printsJSON bool, read []string, reports [][2]string) (err error) {
+	var printed []string
+	if printsJSON {
+		printed = []string{"--json"}
+	}
+	for _, r := range reports {
+		if r[1] == toStdout {
+			printed = append(printed, r[0])
+		}
+		err = errors.Join(err, writable(r[0], r[1], read...))
+		read = append(slices.Clip(read), r[1])
+	}
+	if len(printed) > 1 {
+		return errors.Join(fmt.Errorf("%s and %s both print to stdout; name a file for one of them", printed[0], printed[1]), err)
+	}
+	return err
 }
 
 // writable returns an error if a file cannot be written or is one of the others. It leaves no file behind.
@@ -186,16 +184,13 @@ func (o *output) write(c *cobra.Command, s shown) error {
 		if err := printJSON(c.OutOrStdout(), s.result); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
-	} else if len(o.onStdout()) == 0 {
+	} else if o.hasTable() {
 		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, terminalWidth(c.OutOrStdout())))); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	}
 	if o.markdown != "" && s.markdown != nil {
-		errs = append(errs, written(c, "Markdown", o.markdown, func(w io.Writer) error {
-			_, err := io.WriteString(w, s.markdown())
-			return err
-		}))
+		errs = append(errs, written(c, "Markdown", o.markdown, outfile.Text(s.markdown())))
 	}
 	if o.html != "" && s.page != nil {
 		errs = append(errs, writePage(c, o.html, *s.page))
@@ -245,14 +240,13 @@ func jobSummary(markdown func() string) error {
 		return nil
 	}
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err == nil {
+		err = errors.Join(outfile.Text(markdown())(f), f.Close())
+	}
 	if err != nil {
 		return fmt.Errorf("write the job's summary: %w", err)
 	}
-	if _, err := io.WriteString(f, markdown()); err != nil {
-		_ = f.Close()
-		return fmt.Errorf("write the job's summary: %w", err)
-	}
-	return f.Close()
+	return nil
 }
 
 // tell writes a line that can be told from the output of the user's command.

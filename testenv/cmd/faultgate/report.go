@@ -1,14 +1,13 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
@@ -48,17 +47,7 @@ func newReport() *cobra.Command {
 }
 
 func (p *report) make(c *cobra.Command, from string) error {
-	var printed []string
-	for _, f := range [][2]string{{"--markdown", p.markdown}, {"--output", p.html}} {
-		if f[1] == toStdout {
-			printed = append(printed, f[0])
-		}
-	}
-	if err := errors.Join(
-		oneOnStdout(printed),
-		writable("--markdown", p.markdown, from),
-		writable("--output", p.html, from, p.markdown),
-	); err != nil {
+	if err := checkReports(false, []string{from}, [][2]string{{"--markdown", p.markdown}, {"--output", p.html}}); err != nil {
 		return err
 	}
 	r, err := results.Read(from)
@@ -66,10 +55,7 @@ func (p *report) make(c *cobra.Command, from string) error {
 		return err
 	}
 	if p.markdown != "" {
-		if err := written(c, "page", p.markdown, func(w io.Writer) error {
-			_, err := io.WriteString(w, render.MarkdownPage(r))
-			return err
-		}); err != nil {
+		if err := written(c, "page", p.markdown, outfile.Text(render.MarkdownPage(r))); err != nil {
 			return err
 		}
 	}

@@ -20,11 +20,14 @@ import (
 // Write replaces the text of the file. A reader sees either the old text or the new one, even
 // after a full disk or a kill. Permissions and symbolic links stay. It writes directly to a
 // device or a pipe, and through stdout or stderr to the file that they write to.
-func Write(path string, text []byte) error {
-	return Stream(path, func(w io.Writer) error {
-		_, err := w.Write(text)
+func Write(path string, text []byte) error { return Stream(path, Text(string(text))) }
+
+// Text returns the function that writes a text, for [Stream] and [Buffered].
+func Text(text string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
 		return err
-	})
+	}
 }
 
 // Buffered calls write with a buffer in front of w.
