@@ -247,11 +247,19 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 }
 
 func (p *compare) printComparison(c *cobra.Command, at about, result *gate.Comparison, both *results.Report) error {
-	return p.print(c, shown{
-		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result), junit: junitOf(result),
+	return p.print(c, ofComparison(result, both, at), result.ExitCode())
+}
+
+// ofComparison returns a comparison in every format. both has the runs of both sides.
+func ofComparison(result *gate.Comparison, both *results.Report, at about) shown {
+	return shown{
+		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result),
+		junit:    func(w io.Writer) error { return junitxml.WriteComparison(w, result) },
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },
-		page:     &htmlreport.Page{Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Comparison: result, Report: both},
-	}, result.ExitCode())
+		page: &htmlreport.Page{
+			Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Comparison: result, Report: both,
+		},
+	}
 }
 
 // unchanged reports a change that touches no broker client.
@@ -265,15 +273,11 @@ func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) er
 		nothing = "allow: --ignore names every client that changed"
 	}
 	none := &gate.Comparison{Base: nameOf(same, p.base), Head: nameOf(same, p.head), Changes: []gate.Change{}, Other: []results.Failure{}}
-	return p.print(c, shown{
-		result: compared{"allow", none, at}, text: nothing + "\n", junit: junitOf(none),
-		markdown: func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() },
-		page:     &htmlreport.Page{Title: nothing, Lead: at.lead("no case had to run"), Report: results.NewReport()},
-	}, results.ExitOK)
-}
-
-func junitOf(r *gate.Comparison) func(io.Writer) error {
-	return func(w io.Writer) error { return junitxml.WriteComparison(w, r) }
+	all := ofComparison(none, results.NewReport(), at)
+	all.result, all.text = compared{"allow", none, at}, nothing+"\n"
+	all.markdown = func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() }
+	all.page = &htmlreport.Page{Title: nothing, Lead: at.lead("no case had to run"), Report: results.NewReport()}
+	return p.print(c, all, results.ExitOK)
 }
 
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
@@ -327,13 +331,9 @@ func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err 
 		none.Subject = sc.Subject()
 		return p.printComparison(c, at, none, results.NewReport())
 	}
-	if failure := p.write(c, shown{
-		result: compared{none.Decision(), none, at}, markdown: func() string { return render.ComparisonMarkdown(none) + at.markdown() },
-		junit: junitOf(none),
-		page: &htmlreport.Page{
-			Title: none.Title(), Code: none.ExitCode(), Lead: at.lead(reason.Error() + "; " + none.Closing()), Report: results.NewReport(),
-		},
-	}); failure != nil {
+	all := ofComparison(none, results.NewReport(), at)
+	all.text, all.page.Comparison, all.page.Lead = "", nil, at.lead(reason.Error()+"; "+none.Closing())
+	if failure := p.write(c, all); failure != nil {
 		complain(c.ErrOrStderr(), failure)
 	}
 	return err

@@ -21,9 +21,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
@@ -388,13 +386,7 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 	if err != nil {
 		return err
 	}
-	return s.print(c, s.withNotes(shown{
-		result: compared{Decision: result.Decision(), Comparison: result}, text: render.ComparisonText(result), junit: junitOf(result),
-		markdown: func() string { return render.ComparisonMarkdown(result) },
-		page: &htmlreport.Page{
-			Title: result.Title(), Code: result.ExitCode(), Lead: result.Closing(), Comparison: result, Report: both,
-		},
-	}), result.ExitCode())
+	return s.print(c, s.withNotes(ofComparison(result, both, about{})), result.ExitCode())
 }
 
 // runSide runs some claims once on the side with this name.
