@@ -42,38 +42,31 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	}
 	others := beside(nil, c.Other)
 	for _, r := range c.Retracted {
-		t := other(results.Failure{Test: r.Module})
-		t.Failure = &junit.Result{Message: legal("retracted: " + r.String()), Type: "retracted"}
-		others.AddTestcase(t)
+		result := &junit.Result{Message: legal("retracted: " + r.String()), Type: "retracted"}
+		others.AddTestcase(named("", r.Module, junit.Testcase{Failure: result}))
 	}
 	for _, d := range c.Differences {
-		t := other(results.Failure{Package: d.Client, Test: d.Name})
-		if result := (&junit.Result{Message: legal(render.ChangesHeading + ": " + d.String()), Type: string(gate.Changed)}); c.Strict {
-			t.Failure = result
-		} else {
-			t.Skipped = result
+		result := &junit.Result{Message: legal(render.ChangesHeading + ": " + d.String()), Type: string(gate.Changed)}
+		t := junit.Testcase{Skipped: result}
+		if c.Strict {
+			t = junit.Testcase{Failure: result}
 		}
-		others.AddTestcase(t)
+		others.AddTestcase(named(d.Client, d.Name, t))
 	}
 	for _, u := range c.Untested {
-		t := other(results.Failure{Test: u.Module})
-		t.Error = &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
-		others.AddTestcase(t)
+		result := &junit.Result{Message: "not tested: " + u.String(), Type: "untested", Data: legal(u.Reason)}
+		others.AddTestcase(named("", u.Module, junit.Testcase{Error: result}))
 	}
 	for _, u := range c.Uncompiled {
-		t := other(results.Failure{Package: u.Package})
 		result := &junit.Result{Message: legal(u.Summary() + ": " + u.Reason()), Type: "untested", Data: legal(cmp.Or(u.Head, u.Base))}
+		t := junit.Testcase{Skipped: result}
 		if u.Required {
-			t.Error = result
-		} else {
-			t.Skipped = result
+			t = junit.Testcase{Error: result}
 		}
-		others.AddTestcase(t)
+		others.AddTestcase(named(u.Package, "", t))
 	}
 	if c.NothingPassed() || c.Limit.Missed() {
-		t := other(results.Failure{})
-		t.Error = &junit.Result{Message: c.Closing()}
-		others.AddTestcase(t)
+		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: c.Closing()}}))
 	}
 	return write(w, together(total, s, others))
 }

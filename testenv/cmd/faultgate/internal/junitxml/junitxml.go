@@ -22,10 +22,8 @@ import (
 func Write(w io.Writer, r *results.Report) error { return write(w, suites(r)) }
 
 func write(w io.Writer, all *junit.Testsuites) error {
-	if _, err := io.WriteString(w, xml.Header); err != nil {
-		return fmt.Errorf("write JUnit XML: %w", err)
-	}
-	if err := all.WriteXML(w); err != nil {
+	_, err := io.WriteString(w, xml.Header)
+	if err := cmp.Or(err, all.WriteXML(w)); err != nil {
 		return fmt.Errorf("write JUnit XML: %w", err)
 	}
 	return nil
@@ -51,9 +49,8 @@ func suites(r *results.Report) *junit.Testsuites {
 	}
 	others := beside(r.Failures, r.Environment)
 	if r.Interrupted {
-		t := other(results.Failure{})
-		t.Error = &junit.Result{Message: "the run was interrupted, so the results are incomplete"}
-		others.AddTestcase(t)
+		const interrupted = "the run was interrupted, so the results are incomplete"
+		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: interrupted}}))
 	}
 	return together(elapsed(r.Cells), append(all, others)...)
 }
@@ -165,20 +162,18 @@ func verdictOf(c results.Cell) string {
 func beside(failures, environment []results.Failure) junit.Testsuite {
 	s := junit.Testsuite{Name: "beside the cases", Time: seconds(0)}
 	for _, f := range failures {
-		t := other(f)
-		t.Failure = &junit.Result{Message: "the test failed", Data: legal(f.Output)}
-		s.AddTestcase(t)
+		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Failure: &junit.Result{Message: "the test failed", Data: legal(f.Output)}}))
 	}
 	for _, f := range environment {
-		t := other(f)
-		t.Error = &junit.Result{Message: "environment", Data: legal(f.Output)}
-		s.AddTestcase(t)
+		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Error: &junit.Result{Message: "environment", Data: legal(f.Output)}}))
 	}
 	return s
 }
 
-func other(f results.Failure) junit.Testcase {
-	return junit.Testcase{Name: cmp.Or(f.Test, f.Package, "faultgate"), Classname: cmp.Or(f.Package, "faultgate"), Time: seconds(0)}
+// named returns a test case, which has only its result, under the name of a test or a package. Both may be empty.
+func named(pkg, test string, t junit.Testcase) junit.Testcase {
+	t.Name, t.Classname, t.Time = cmp.Or(test, pkg, "faultgate"), cmp.Or(pkg, "faultgate"), seconds(0)
+	return t
 }
 
 // elapsed returns how long some runs took together, in milliseconds.
