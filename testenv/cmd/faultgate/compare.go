@@ -293,7 +293,7 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 		if err != nil {
 			return nil, nil, err
 		}
-		plan.Base.Cache = &suite.Verdicts{Dir: filepath.Join(in.Cache, "verdicts")}
+		plan.Base.Cache = filepath.Join(in.Cache, "verdicts")
 	}
 	return plan.Run(ctx)
 }

@@ -18,7 +18,7 @@ func (r *runner) build(ctx context.Context) bool {
 		r.started = append(r.started, &job{side: &r.Head, report: head})
 		return false
 	}
-	mayRunBase := r.Within > 0 || !r.Quick && r.Base.Cache == nil
+	mayRunBase := r.Within > 0 || !r.Quick && r.Base.Cache == ""
 	if mayRunBase || len(head.Uncompiled()) > 0 {
 		// The runs of the base report its other failures, if they are needed.
 		base = r.Suite.Build(ctx, r.Cases, r.Base.Set)

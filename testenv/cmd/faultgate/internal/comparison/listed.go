@@ -35,7 +35,7 @@ func alwaysFails(e results.Entry, set suite.Set) bool {
 // isSuspect reports whether a case is listed as bad only for the head. An early run takes further clusters, which
 // an intermittent failure is worth only if the first regression is all that counts.
 func (p *Plan) isSuspect(e results.Entry) bool {
-	if e.IsSweep() || p.Base.Cache != nil {
+	if e.IsSweep() || p.Base.Cache != "" {
 		return false
 	}
 	head := p.Head.asReleases()

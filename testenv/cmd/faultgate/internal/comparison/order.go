@@ -113,7 +113,7 @@ func (r *runner) firstRuns(g *group, cases results.Catalogue) []*job {
 	added := seq.Filter(cases, func(e results.Entry) bool { return r.Added.Named(e.Case) })
 	onHead := seq.Filter(cases, func(e results.Entry) bool { return !added.Named(e.Case) })
 	onBase := seq.Filter(onHead, func(e results.Entry) bool { return g.onBase != nil && g.onBase(r, e) })
-	paired := r.Within == 0 && r.Parallel > 1 && r.Base.Cache == nil && len(onBase) == len(onHead)
+	paired := r.Within == 0 && r.Parallel > 1 && r.Base.Cache == "" && len(onBase) == len(onHead)
 	return r.separateRaces(
 		job{side: &r.Head, group: g, share: g.share, cases: onHead, paired: paired},
 		job{side: &r.Base, group: g, share: g.share, cases: onBase, paired: paired},

@@ -22,8 +22,8 @@ type Side struct {
 	Forks map[string]string
 	// Unlisted are the packages that did not compile when the side's cases were listed.
 	Unlisted []results.Failure
-	// Cache has results of earlier runs with this set. Nil runs everything.
-	Cache *suite.Verdicts
+	// Cache is the directory with the results of earlier runs with this set. Empty runs everything.
+	Cache string
 }
 
 // withoutCoverage returns the set for the race detector. The counters of coverage would synchronize the goroutines,
@@ -121,8 +121,8 @@ func (p *Plan) runJob(ctx context.Context, s *suite.Suite, j *job) *results.Repo
 			report.Add(p.Execute(ctx, j.side, j.cases))
 		}
 		return report
-	case j.side.Cache != nil && !j.isFollowUp():
-		return j.side.Cache.Run(ctx, s, set)
+	case j.side.Cache != "" && !j.isFollowUp():
+		return s.RunCached(ctx, set, j.side.Cache)
 	}
 	return s.Run(ctx, set)
 }

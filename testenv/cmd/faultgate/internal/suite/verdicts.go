@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -19,26 +20,27 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// Verdicts are the reports of earlier runs, each in a file named after everything that it depends on:
-// versions, cases, the suite's commit, flags and settings.
-type Verdicts struct {
-	// Dir is created if it does not exist.
-	Dir string
-}
-
 // errUnnamed is returned for a suite whose source has no name, so that nobody could say later whether
 // it is still the same.
 var errUnnamed = errors.New("its source has changes that are not committed")
 
-// Run returns the stored report of a run, or runs the suite and stores the report.
-func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *results.Report {
-	report, at, err := v.find(s, set)
-	if report != nil && err == nil {
-		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are from the run at %s (--reuse)\n", set, at.Format(time.DateTime))
-		return report
+// RunCached returns the stored report of a run, or runs the suite and stores the report. The directory cache, which is
+// created if it does not exist, has each report in a file named after everything that it depends on: versions, cases,
+// the suite's commit, flags and settings.
+func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.Report {
+	var report *results.Report
+	path, err := s.cacheFile(set, cache)
+	if info, errStat := os.Stat(path); err == nil && errStat == nil {
+		if report, err = results.Read(path); err == nil {
+			at := info.ModTime().Format(time.DateTime)
+			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are from the run at %s (--reuse)\n", set, at)
+			return report
+		}
+	} else if !errors.Is(errStat, fs.ErrNotExist) {
+		err = cmp.Or(err, errStat)
 	}
 	if report = s.Run(ctx, set); err == nil {
-		err = v.keep(s, set, report)
+		err = s.keep(report, set, cache)
 	}
 	if err != nil {
 		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
@@ -46,34 +48,15 @@ func (v Verdicts) Run(ctx context.Context, s *Suite, set Set) *results.Report {
 	return report
 }
 
-// find returns the report of an earlier run with this set and when it was made, or nil if there is none.
-func (v Verdicts) find(s *Suite, set Set) (*results.Report, time.Time, error) {
-	path, err := v.file(s, set)
-	if err != nil {
-		return nil, time.Time{}, err
-	}
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, time.Time{}, nil
-	}
-	if err != nil {
-		return nil, time.Time{}, err
-	}
-	report, err := results.Read(path)
-	return report, info.ModTime(), err
-}
-
 // keep stores a report for later runs, unless a case has no verdict in it.
-func (v Verdicts) keep(s *Suite, set Set, report *results.Report) error {
+func (s *Suite) keep(report *results.Report, set Set, cache string) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
-	for _, c := range report.Cells {
-		if c.Outcome() == results.Untold {
-			return nil
-		}
+	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Untold }) {
+		return nil
 	}
-	path, err := v.file(s, set)
+	path, err := s.cacheFile(set, cache)
 	if err != nil {
 		return err
 	}
@@ -81,13 +64,13 @@ func (v Verdicts) keep(s *Suite, set Set, report *results.Report) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(v.Dir, 0o755); err != nil {
+	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
 	return outfile.Write(path, text)
 }
 
-func (v Verdicts) file(s *Suite, set Set) (string, error) {
+func (s *Suite) cacheFile(set Set, cache string) (string, error) {
 	if set.Dir != "" || slices.ContainsFunc(s.withPinned(set.modules()), Client.isDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
@@ -116,5 +99,5 @@ func (v Verdicts) file(s *Suite, set Set) (string, error) {
 		"revision": revision, "set": set, "pinned": s.Pinned, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
 		"machine": runtime.GOOS + "/" + runtime.GOARCH, "go": runtime.Version(),
 	})
-	return filepath.Join(v.Dir, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
+	return filepath.Join(cache, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
 }
