@@ -86,9 +86,7 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 		want.AddClients(set.Clients)
 	}
 	for _, set := range brokers {
-		for _, b := range set.Brokers {
-			want.AddBroker(b)
-		}
+		want.Brokers = append(want.Brokers, set.Brokers...)
 	}
 	if err := p.addListed(c, s, in, &want); err != nil {
 		return err
@@ -108,7 +106,7 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 func (p *fetch) addListed(c *cobra.Command, s *suite.Suite, in settings.Settings, want *prefetch.Wanted) error {
 	if len(p.brokers) == 0 {
 		for _, b := range in.Brokers() {
-			want.AddBroker(suite.Broker{Name: b.Broker, Version: b.Version})
+			want.Brokers = append(want.Brokers, suite.Broker{Name: b.Broker, Version: b.Version})
 		}
 	} else if !p.all {
 		return nil

@@ -71,11 +71,15 @@ func (f Fetcher) Brokers(ctx context.Context, w Wanted) []Item {
 	}
 	what := map[string]string{"container": "image", "process": "jars"}[rt.Name()]
 	var all []Item
-	for i, b := range w.sorted() {
+	// Each run prints the brokers in the same order.
+	brokers := slices.Compact(slices.SortedFunc(slices.Values(w.Brokers), func(a, b suite.Broker) int {
+		return strings.Compare(a.Name+" "+a.Version, b.Name+" "+b.Version)
+	}))
+	for i, b := range brokers {
 		if ctx.Err() != nil {
 			break
 		}
-		f.Progress("%s of %s %s (%d of %d)", what, b.Name, b.Version, i+1, len(w.Brokers))
+		f.Progress("%s of %s %s (%d of %d)", what, b.Name, b.Version, i+1, len(brokers))
 		all = append(all, timed(Item{What: what, Of: b.Name + " " + b.Version}, func(item *Item) error {
 			distribution, err := catalogue.Jars(b.Name, b.Version)
 			if err != nil {
@@ -110,20 +114,12 @@ func (r Result) Complete() bool {
 	return !r.Interrupted && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Error != "" })
 }
 
-func (i Item) String() string { return fmt.Sprintf("%s of %s", i.What, i.Of) }
-
 // Wanted lists the versions to download.
 type Wanted struct {
 	// Clients are sets of client versions; the empty set means the versions of go.mod.
 	Clients [][]suite.Client
+	// Brokers may have duplicates.
 	Brokers []suite.Broker
-}
-
-// AddBroker adds a broker unless it is there already.
-func (w *Wanted) AddBroker(b suite.Broker) {
-	if !slices.Contains(w.Brokers, b) {
-		w.Brokers = append(w.Brokers, b)
-	}
 }
 
 // AddClients adds a set unless it is there already.
@@ -140,22 +136,13 @@ func (w *Wanted) AddListed(cases results.Catalogue, brokers, clients bool) {
 		for _, at := range slices.Concat(e.KnownBad, e.KnownGood) {
 			set := suite.SetOf(e, at)
 			if brokers {
-				for _, b := range set.Brokers {
-					w.AddBroker(b)
-				}
+				w.Brokers = append(w.Brokers, set.Brokers...)
 			}
 			if clients {
 				w.AddClients(set.Clients)
 			}
 		}
 	}
-}
-
-// sorted returns the brokers in order, so that each run prints them in the same order.
-func (w *Wanted) sorted() []suite.Broker {
-	all := slices.Clone(w.Brokers)
-	slices.SortFunc(all, func(a, b suite.Broker) int { return strings.Compare(a.Name+" "+a.Version, b.Name+" "+b.Version) })
-	return all
 }
 
 const mega = 1 << 20
@@ -172,7 +159,7 @@ func (r Result) Text() string {
 		}
 		if i.Error != "" {
 			state = "not there"
-			errors += fmt.Sprintf("%s: %s\n", i, i.Error)
+			errors += fmt.Sprintf("%s of %s: %s\n", i.What, i.Of, i.Error)
 		} else {
 			there++
 			bytes += i.Bytes
