@@ -29,6 +29,9 @@ type Module struct {
 	incomplete error // why the completion failed
 }
 
+// File returns the parsed go.mod.
+func (m *Module) File() *modfile.File { return m.file }
+
 // Source is where the code of a module comes from: a release, a release of a fork, or a directory.
 // The zero value means that the module is not used.
 type Source struct{ Version, Fork, Dir string }

@@ -24,10 +24,7 @@ import (
 var ErrNoModule = errors.New("no go.mod")
 
 // Module is the module to audit.
-type Module struct {
-	*pins.Module
-	gomod *modfile.File
-}
+type Module struct{ *pins.Module }
 
 // Open reads a go.mod, or the one that governs a directory.
 func Open(path string) (*Module, error) {
@@ -35,22 +32,14 @@ func Open(path string) (*Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	gomod, err := modfile.Parse(file, text, nil)
-	if err != nil {
-		return nil, err
-	}
-	if gomod.Module == nil {
-		return nil, fmt.Errorf("%s has no module directive", file)
-	}
 	m, err := pins.Load(filepath.Dir(file))
 	if err != nil {
 		return nil, err
 	}
-	return &Module{m, gomod}, nil
+	if m.File().Module == nil {
+		return nil, fmt.Errorf("%s has no module directive", file)
+	}
+	return &Module{m}, nil
 }
 
 func findGoMod(path string) (string, error) {
@@ -109,13 +98,13 @@ func (m *Module) Dependencies(ctx context.Context) []Dependency {
 }
 
 func (m *Module) release(path, version string) Dependency {
-	pinned := slices.ContainsFunc(m.gomod.Replace, func(r *modfile.Replace) bool { return r.New.Path == path && r.New.Version == version })
-	return Dependency{Module: path, Version: version, Pinned: pinned}
+	selects := func(r *modfile.Replace) bool { return r.New.Path == path && r.New.Version == version }
+	return Dependency{Module: path, Version: version, Pinned: slices.ContainsFunc(m.File().Replace, selects)}
 }
 
 // base returns the version that go.mod requires of a replaced module, unless it is a placeholder such as v0.0.0.
 func (m *Module) base(path string) string {
-	for _, r := range m.gomod.Require {
+	for _, r := range m.File().Require {
 		v := r.Mod.Version
 		untagged := v == semver.Major(v)+".0.0" || strings.HasPrefix(v, semver.Major(v)+".0.0-")
 		if r.Mod.Path == path && !untagged {
@@ -128,7 +117,7 @@ func (m *Module) base(path string) string {
 // candidates returns all paths of the supported libraries, and other requirements that look like clients.
 func (m *Module) candidates() []string {
 	paths := library.Paths()
-	for _, r := range m.gomod.Require {
+	for _, r := range m.File().Require {
 		// A module such as franz-go's kadm is covered by the client that it extends.
 		extends := func(client string) bool {
 			prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
@@ -145,11 +134,11 @@ func (m *Module) candidates() []string {
 // does, and indirect requirements are the sign that it was tidied.
 func (m *Module) complete() bool {
 	tidied, onlyClients := false, true
-	for _, r := range m.gomod.Require {
+	for _, r := range m.File().Require {
 		_, client := library.Of(r.Mod.Path)
 		tidied, onlyClients = tidied || r.Indirect, onlyClients && client
 	}
-	return onlyClients || tidied && m.gomod.Go != nil && version.Compare("go"+m.gomod.Go.Version, "go1.17") >= 0
+	return onlyClients || tidied && m.File().Go != nil && version.Compare("go"+m.File().Go.Version, "go1.17") >= 0
 }
 
 func (m *Module) buildList(ctx context.Context, paths []string) (map[string]buildlist.Version, error) {

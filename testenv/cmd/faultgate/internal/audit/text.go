@@ -112,9 +112,7 @@ func (p *printer) list(r *Report) {
 		var rows [][]string
 		for _, f := range c.Findings {
 			switch {
-			case always(f):
-				rows = append(rows, f.row())
-			case c.Coverage == Replaced && f.Reproduced:
+			case always(f), c.Coverage == Replaced && f.Reproduced:
 				rows = append(rows, f.row())
 			case !f.known():
 				possible++
