@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 )
@@ -129,15 +130,12 @@ func (f *faultCommand) list(c *cobra.Command, client *up.Client) error {
 	}
 	table := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
 	for _, d := range status.Faults() {
-		var limits []string
+		limits := d.Needs
 		if client == nil {
-			limits = append(limits, d.Brokers...)
+			limits = seq.Join(", ", strings.Join(d.Brokers, ", "), limits)
 		}
-		if d.Needs != "" {
-			limits = append(limits, d.Needs)
-		}
-		if len(limits) > 0 {
-			d.Does += " (" + strings.Join(limits, ", ") + ")"
+		if limits != "" {
+			d.Does += " (" + limits + ")"
 		}
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", d.Usage, d.Does)
 	}

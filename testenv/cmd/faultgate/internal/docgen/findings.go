@@ -94,12 +94,7 @@ func reportedTable(reported []*findings.Finding) string {
 	return Table(rows)
 }
 
-func affected(f *findings.Finding) string {
-	if f.NeedsBroker() == "" {
-		return f.Range()
-	}
-	return f.Range() + ", with " + f.NeedsBroker()
-}
+func affected(f *findings.Finding) string { return seq.Join(", with ", f.Range(), f.NeedsBroker()) }
 
 // fix names the recommended version, because the first fixed version may have other known bugs.
 func fix(p *findings.Product, f *findings.Finding) string {

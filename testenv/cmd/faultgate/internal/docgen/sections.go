@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -126,14 +127,8 @@ func UpFaultsSection() Section {
 	rows := [][]string{{"fault", "does", "needs", "`-node`", "needs healing"}}
 	yes := map[bool]string{true: "yes"}
 	for _, d := range up.Describe("") {
-		var needs []string
-		if d.Brokers != nil {
-			needs = append(needs, strings.Join(d.Brokers, " or "))
-		}
-		if d.Needs != "" {
-			needs = append(needs, d.Needs)
-		}
-		rows = append(rows, []string{"`" + d.Usage + "`", d.Does, strings.Join(needs, ", "), yes[d.TakesNode], yes[!d.OneShot]})
+		needs := seq.Join(", ", strings.Join(d.Brokers, " or "), d.Needs)
+		rows = append(rows, []string{"`" + d.Usage + "`", d.Does, needs, yes[d.TakesNode], yes[!d.OneShot]})
 	}
 	return Marked("docs/reference/up.md", "faults", Table(rows))
 }

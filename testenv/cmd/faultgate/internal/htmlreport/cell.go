@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -74,10 +75,7 @@ func rankOf(c results.Cell) int {
 
 func versionsOf(c results.Cell) string {
 	client, broker := strings.TrimSpace(c.ClientName()+" "+c.Version()), strings.TrimSpace(c.Broker+" "+c.BrokerVersions())
-	if client == "" || broker == "" {
-		return client + broker
-	}
-	return client + " on " + broker
+	return seq.Join(" on ", client, broker)
 }
 
 func cellOf(c results.Cell, number int) *cell {

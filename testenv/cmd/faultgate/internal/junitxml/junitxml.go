@@ -230,9 +230,8 @@ func versionsApart(cells []results.Cell) map[ranAs]string {
 			if slices.ContainsFunc(all, func(other ranAs) bool { return other.with != r.with && sameVersions(other, r) }) {
 				words = append(words, "asked for "+cmp.Or(r.with, "nothing"))
 			}
-			words = slices.DeleteFunc(words, func(w string) bool { return w == "" })
-			if len(words) > 0 {
-				apart[r] = " [" + strings.Join(words, ", ") + "]"
+			if text := seq.Join(", ", words...); text != "" {
+				apart[r] = " [" + text + "]"
 			}
 		}
 	}

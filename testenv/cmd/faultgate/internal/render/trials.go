@@ -31,12 +31,7 @@ func SweepName(c results.Cell) string {
 }
 
 func sweepName(name string, c results.Cell) string {
-	for _, part := range []string{clientOf(c), version(c.Broker, c.BrokerVersion)} {
-		if part != "" {
-			name += ", " + part
-		}
-	}
-	return name
+	return seq.Join(", ", name, clientOf(c), version(c.Broker, c.BrokerVersion))
 }
 
 // groupTrials keeps the simplest trial of each cause, and names the others in its entry.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -73,13 +74,8 @@ func ProgressLine(p results.Progress) string {
 	s := fmt.Sprintf("%-4s %6.1fs ", p.Result, p.Elapsed)
 	switch {
 	case p.Cell != nil:
-		s += p.Cell.Case
-		for _, with := range []string{version(p.Cell.ClientName(), p.Cell.ClientVersion), cmp.Or(p.Cell.BuiltOn, p.BuiltOn), version(p.Cell.Broker, p.Cell.BrokerVersions())} {
-			if with != "" {
-				s += ", " + with
-			}
-		}
-		s += ": " + Verdict(*p.Cell)
+		client, broker := version(p.Cell.ClientName(), p.Cell.ClientVersion), version(p.Cell.Broker, p.Cell.BrokerVersions())
+		s += seq.Join(", ", p.Cell.Case, client, cmp.Or(p.Cell.BuiltOn, p.BuiltOn), broker) + ": " + Verdict(*p.Cell)
 		switch {
 		case p.Cell.RecoveryMS != nil && !p.Cell.IsFaultless():
 			s += " in " + recovery(*p.Cell)

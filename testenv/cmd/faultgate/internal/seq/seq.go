@@ -4,6 +4,7 @@ package seq
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // Count returns how many items satisfy is.
@@ -63,4 +64,9 @@ func Group[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 		groups[at[k]] = append(groups[at[k]], item)
 	}
 	return groups
+}
+
+// Join is [strings.Join] for the parts that are not empty.
+func Join(separator string, parts ...string) string {
+	return strings.Join(Filter(parts, func(part string) bool { return part != "" }), separator)
 }
