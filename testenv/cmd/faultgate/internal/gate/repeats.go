@@ -110,8 +110,7 @@ func (ch Change) heaviest() CheckCount {
 
 // Confirmed returns the regressions that need no further runs.
 func (c *Comparison) Confirmed() []Change {
-	certain := seq.Filter(c.Changes, func(ch Change) bool { return ch.Kind == Regressed })
-	return certain
+	return seq.Filter(c.Changes, func(ch Change) bool { return ch.Kind == Regressed })
 }
 
 // unsettled returns the names of the cases that need one more run on both sides. It is empty after

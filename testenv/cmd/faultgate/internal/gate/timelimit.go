@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -58,13 +59,8 @@ func (l *TimeLimit) String() string {
 			ran = append(ran, fmt.Sprintf("%s (%d)", s.Name, max(s.Ran, s.Trials)))
 		}
 	}
-	list := func(names []string) string {
-		if len(names) == 0 {
-			return "nothing"
-		}
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("tested within %s: %s; left out: %s", shortDuration(l.WithinMS), list(ran), list(left))
+	return fmt.Sprintf("tested within %s: %s; left out: %s", shortDuration(l.WithinMS),
+		cmp.Or(strings.Join(ran, ", "), "nothing"), cmp.Or(strings.Join(left, ", "), "nothing"))
 }
 
 // shortDuration returns "5m" in place of "5m0s".

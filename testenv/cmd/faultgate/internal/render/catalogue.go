@@ -22,8 +22,6 @@ func entryRow(e results.Entry, shown, link func(string) string) []string {
 	return []string{shown(e.Case), shown(e.Claim), shown(joined(e.KnownBad)), shown(joined(e.KnownGood)), link(e.Issue)}
 }
 
-func terminalRow(e results.Entry) []string { return entryRow(e, escape.Terminal, escape.Terminal) }
-
 // CatalogueText returns a paragraph for each case, for a terminal's width, which is 0 for a pipe. Names and URLs are
 // not broken, so that they can be copied.
 func CatalogueText(c results.Catalogue, width int) string {
@@ -31,7 +29,7 @@ func CatalogueText(c results.Catalogue, width int) string {
 	var b strings.Builder
 	for _, e := range c {
 		b.WriteString(line("%s", e.Case))
-		for i, cell := range terminalRow(e)[1:] {
+		for i, cell := range entryRow(e, escape.Terminal, escape.Terminal)[1:] {
 			switch name := catalogueHead[i+1]; {
 			case cell == "":
 				continue

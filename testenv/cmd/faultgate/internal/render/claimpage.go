@@ -78,7 +78,7 @@ func inClaimGrid(c results.Cell, section string) string {
 		return "– not run"
 	case c.Verdict == evidence.Environment:
 		return fmt.Sprintf("[! no verdict](#%s)", Anchor(section))
-	case !survived(c):
+	case !c.Holds():
 		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(strings.TrimSuffix(Verdict(c), ", as listed")), Anchor(section))
 	case len(c.Warnings) > 0:
 		return fmt.Sprintf("✓ [with warnings](#%s)", Anchor(section))
@@ -96,11 +96,6 @@ func flakyLink(c results.Cell, section string) string {
 	return fmt.Sprintf(", [flaky](#%s)", Anchor(section))
 }
 
-// survived reports whether the claim held, also where it was listed as one that does not.
-func survived(c results.Cell) bool {
-	return c.Verdict == evidence.Recovered && (!c.TestFailed() || c.ReasonKind == evidence.HoldsThoughListed)
-}
-
 // failure is the title of the section about what a client did not hold.
 func (g ClaimGrid) failure(claim ClaimRow, client int) string {
 	return fmt.Sprintf("%s: %s on %s", claim.ID, g.Clients[client], g.Title())
@@ -112,7 +107,8 @@ func failures(r *results.Report, g ClaimGrid) string {
 	for _, claim := range g.Claims {
 		for at, cells := range claim.Cells {
 			failed := slices.DeleteFunc(slices.Clone(cells), func(n int) bool {
-				return survived(r.Cells[n]) && r.Cells[n].Sometimes == "" && len(r.Cells[n].Warnings) == 0 || r.Cells[n].Verdict == evidence.NotRun
+				c := r.Cells[n]
+				return c.Holds() && c.Sometimes == "" && len(c.Warnings) == 0 || c.Verdict == evidence.NotRun
 			})
 			for i, n := range failed {
 				if i == 0 {

@@ -135,12 +135,8 @@ func brokerOf(ch gate.Change) string {
 	if b, h := ch.Base, ch.Head; b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
 		return version(h.Broker, b.BrokerVersions()+", "+h.BrokerVersions())
 	}
-	for _, c := range []*results.Cell{ch.Head, ch.Base} {
-		if c != nil {
-			return version(c.Broker, c.BrokerVersions())
-		}
-	}
-	return ""
+	c := cmp.Or(ch.Head, ch.Base, &results.Cell{})
+	return version(c.Broker, c.BrokerVersions())
 }
 
 func verdictOf(c *results.Cell, runs gate.Runs) string {

@@ -93,7 +93,9 @@ func (t Table) Text() string {
 		columns = append(columns, table.ColumnConfig{Number: i + 1, WidthMax: width, WidthMaxEnforcer: wrapCell})
 	}
 	w.SetColumnConfigs(columns)
-	return above + forTerminal(w) + "\n"
+	w.SetStyle(table.StyleLight)
+	w.Style().Format.Header = 0
+	return above + w.Render() + "\n"
 }
 
 // Markdown returns the table for a page.
@@ -148,12 +150,6 @@ func wrapCell(cell string, width int) string {
 
 // each is what a function makes of the cells.
 func each(shown func(string) string, cells ...string) []string { return seq.Map(cells, shown) }
-
-func forTerminal(t table.Writer) string {
-	t.SetStyle(table.StyleLight)
-	t.Style().Format.Header = 0
-	return t.Render()
-}
 
 // Columns returns rows below their headings, without borders. The last column wraps between words at the width of a
 // terminal, or at [MaxWidth] if that is less or width is 0.

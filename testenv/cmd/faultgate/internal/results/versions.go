@@ -41,12 +41,7 @@ func (r *Report) PairAcross(version string) {
 }
 
 // PairingName returns the name by which the test is paired with that of the other side.
-func (c Cell) PairingName() string {
-	if c.pairedAs != "" {
-		return c.pairedAs
-	}
-	return c.Test
-}
+func (c Cell) PairingName() string { return cmp.Or(c.pairedAs, c.Test) }
 
 // ByVersion orders semantic versions as such, and others, as Kafka's 0.8.2.1, by their
 // parts: as numbers where both are.
