@@ -108,7 +108,7 @@ func (c *Collector) Write(p []byte) (int, error) {
 }
 
 func (c *Collector) line(line []byte) {
-	var e event
+	var e Event
 	if len(bytes.TrimSpace(line)) == 0 {
 		return
 	}
@@ -141,17 +141,12 @@ func (c *Collector) test(k key) *test {
 	return t
 }
 
-// again begins a new run of a test that has ended.
-func (c *Collector) again(k key) {
-	delete(c.tests, k)
-	c.test(k)
-}
-
-func (c *Collector) event(t *test, e event) {
+func (c *Collector) event(t *test, e Event) {
 	switch e.Action {
 	case "run":
 		if t.result != "" { // -count: it is run again
-			c.again(t.key)
+			delete(c.tests, t.key)
+			c.test(t.key)
 		}
 		if c.built == 0 && !c.began.IsZero() {
 			c.built = time.Since(c.began)
@@ -206,12 +201,13 @@ func (t *test) setAttr(key, value string) {
 	}
 }
 
-var resultLine = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
+// ResultLine matches the line with the result of a test, its name and its seconds.
+var ResultLine = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
 
 // finishEarly announces a case at the line with its result. test2json holds the event back until the package
 // prints something else, which can take minutes.
 func (c *Collector) finishEarly(t *test, line string) {
-	if m := resultLine.FindStringSubmatch(line); m != nil && m[2] == t.name && t.attrs["case"] != "" && t.attrs["verdict"] != "" {
+	if m := ResultLine.FindStringSubmatch(line); m != nil && m[2] == t.name && t.attrs["case"] != "" && t.attrs["verdict"] != "" {
 		ended := *t
 		ended.result = strings.ToLower(m[1])
 		ended.elapsed, _ = strconv.ParseFloat(m[3], 64)
@@ -267,9 +263,9 @@ func (t *test) tail() string {
 	return strings.TrimSpace(strings.Join(t.race.before(lines), "\n"))
 }
 
-// event is one line of go test -json, as go doc test2json describes it. The
+// Event is one line of go test -json, as go doc test2json describes it. The
 // Import* and FailedBuild fields are those of go doc buildjson.
-type event struct {
+type Event struct {
 	Action      string
 	Package     string
 	Test        string

@@ -110,9 +110,9 @@ func stream(result string, attrs ...string) *Collector {
 	var c Collector
 	e := json.NewEncoder(&c)
 	for i := 0; i < len(attrs); i += 2 {
-		_ = e.Encode(event{Action: "attr", Package: "p", Test: "T", Key: attrs[i], Value: attrs[i+1]})
+		_ = e.Encode(Event{Action: "attr", Package: "p", Test: "T", Key: attrs[i], Value: attrs[i+1]})
 	}
-	_ = e.Encode(event{Action: result, Package: "p", Test: "T"})
+	_ = e.Encode(Event{Action: result, Package: "p", Test: "T"})
 	return &c
 }
 

@@ -183,8 +183,8 @@ func TestDurationIsThatOfTheSameVersionsElseAnAverage(t *testing.T) {
 func TestElapsedTimeOfTheTestIsKept(t *testing.T) {
 	var c Collector
 	e := json.NewEncoder(&c)
-	require.NoError(t, e.Encode(event{Action: "attr", Package: "p", Test: "T", Key: "case", Value: "x/y"}))
-	require.NoError(t, e.Encode(event{Action: passed, Package: "p", Test: "T", Elapsed: 1.29}))
+	require.NoError(t, e.Encode(Event{Action: "attr", Package: "p", Test: "T", Key: "case", Value: "x/y"}))
+	require.NoError(t, e.Encode(Event{Action: passed, Package: "p", Test: "T", Elapsed: 1.29}))
 	require.EqualValues(t, 1290, c.Report(false).Cells[0].ElapsedMS)
 }
 

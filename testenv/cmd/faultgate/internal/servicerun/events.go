@@ -2,19 +2,12 @@ package servicerun
 
 import (
 	"encoding/json"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
-
-// event is one of go test -json, as go doc test2json describes it.
-type event struct {
-	Action, Package, Test    string
-	Elapsed                  float64
-	Output, Key, Value, Path string
-}
 
 // converter does the work of go tool test2json, which needs a Go installation.
 type converter struct {
@@ -31,9 +24,7 @@ const marker = "\x16"
 // unmark removes the ^O and ^N around an error, which Go 1.27 adds, and the ^[ that escapes such a byte in the output.
 var unmark = strings.NewReplacer("\x1b\x1b", "\x1b", "\x1b\x0f", "\x0f", "\x1b\x0e", "\x0e", "\x0f", "", "\x0e", "")
 
-var result = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
-
-func (c *converter) emit(e event) {
+func (c *converter) emit(e results.Event) {
 	e.Package, e.Test = "service", c.test
 	_ = c.out.Encode(e) // a collector never fails
 }
@@ -41,47 +32,47 @@ func (c *converter) emit(e event) {
 func (c *converter) line(line string) {
 	before, text, isEvent := strings.Cut(line, marker)
 	if before != "" {
-		c.emit(event{Action: "output", Output: unmark.Replace(before)})
+		c.emit(results.Event{Action: "output", Output: unmark.Replace(before)})
 	}
 	if !isEvent {
 		return
 	}
 	text = strings.TrimSuffix(text, "\n")
-	if m := result.FindStringSubmatch(text); m != nil {
+	if m := results.ResultLine.FindStringSubmatch(text); m != nil {
 		c.test = m[2]
 		elapsed, _ := strconv.ParseFloat(m[3], 64)
-		c.emit(event{Action: strings.ToLower(m[1]), Elapsed: elapsed})
+		c.emit(results.Event{Action: strings.ToLower(m[1]), Elapsed: elapsed})
 		return
 	}
 	rest, isStep := strings.CutPrefix(text, "=== ")
 	if !isStep { // PASS or FAIL
 		c.test = ""
-		c.emit(event{Action: "output", Output: text + "\n"})
+		c.emit(results.Event{Action: "output", Output: text + "\n"})
 		return
 	}
 	action, rest, _ := strings.Cut(rest, " ")
 	c.test, rest, _ = strings.Cut(strings.TrimLeft(rest, " "), " ")
 	switch action {
 	case "RUN":
-		c.emit(event{Action: "run"})
+		c.emit(results.Event{Action: "run"})
 	case "ATTR":
 		key, value, _ := strings.Cut(rest, " ")
 		if key == evidence.ServiceLogAttr {
 			c.logs[c.test], _ = strconv.Unquote(value)
 			return
 		}
-		c.emit(event{Action: "attr", Key: key, Value: value})
+		c.emit(results.Event{Action: "attr", Key: key, Value: value})
 	case "ARTIFACTS":
-		c.emit(event{Action: "artifacts", Path: rest})
+		c.emit(results.Event{Action: "artifacts", Path: rest})
 	}
 }
 
 // end reports how the test binary has exited.
 func (c *converter) end(err error) {
 	if c.test = ""; err == nil {
-		c.emit(event{Action: "pass"})
+		c.emit(results.Event{Action: "pass"})
 		return
 	}
-	c.emit(event{Action: "output", Output: err.Error() + "\n"})
-	c.emit(event{Action: "fail"})
+	c.emit(results.Event{Action: "output", Output: err.Error() + "\n"})
+	c.emit(results.Event{Action: "fail"})
 }
