@@ -52,7 +52,7 @@ func (p *exporter) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	if p.pattern != "" && (len(args) == 0 || db.Has(args[0])) {
+	if p.pattern != "" && (len(args) == 0 || db.Finding(args[0]) != nil) {
 		return errors.New("--case selects a failure of a report, and no report is named")
 	}
 	if len(args) == 0 {

@@ -72,15 +72,10 @@ func (f *Finding) closest(version string) (Case, results.Combination) {
 }
 
 func (f *Finding) command(c Case, module string, at results.Combination) string {
-	return CaseCommand(c.Name, module, f.product.BrokerName(), at)
+	return "faultgate " + shellescape.QuoteCommand(CaseArguments(c.Name, module, f.product.BrokerName(), at))
 }
 
-// CaseCommand returns the shell command that runs a case, trial or schedule with versions of a client and a broker.
-func CaseCommand(name, module, broker string, at results.Combination) string {
-	return "faultgate " + shellescape.QuoteCommand(CaseArguments(name, module, broker, at))
-}
-
-// CaseArguments returns the arguments of faultgate in [CaseCommand].
+// CaseArguments returns those of faultgate that run a case, trial or schedule with versions of a client and a broker.
 func CaseArguments(name, module, broker string, at results.Combination) []string {
 	args := []string{"run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {

@@ -155,9 +155,6 @@ func (db Database) Broker(name string) *Product {
 	return seq.Find(db, func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
 }
 
-// Has reports whether a finding has or had this ID.
-func (db Database) Has(id string) bool { return db.Finding(id) != nil }
-
 // Finding returns the finding that has or had an ID, or nil.
 func (db Database) Finding(id string) *Finding {
 	for _, p := range db {
