@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -81,17 +82,12 @@ func (p *exporter) run(c *cobra.Command, args []string) error {
 
 func listExports(c *cobra.Command, db findings.Database) error {
 	var rows [][]string
-	for _, product := range db {
-		for _, f := range product.Findings {
-			if !f.Reproduced() {
-				continue
-			}
-			folder, err := export.OfFinding(f)
-			if err != nil {
-				return exitEnvironment(c, err)
-			}
-			rows = append(rows, []string{f.Status(), f.Impact, string(folder.Form), f.Title + " (" + f.ID() + ")"})
+	for _, f := range seq.Filter(db.Findings(), (*findings.Finding).Reproduced) {
+		folder, err := export.OfFinding(f)
+		if err != nil {
+			return exitEnvironment(c, err)
 		}
+		rows = append(rows, []string{f.Status(), f.Impact, string(folder.Form), f.Title + " (" + f.ID() + ")"})
 	}
 	_, err := fmt.Fprint(c.OutOrStdout(), render.Columns([]string{"status", "impact", "form", "bug (ID)"}, rows, terminalWidth(c.OutOrStdout())))
 	return err

@@ -109,21 +109,20 @@ func fix(p *findings.Product, f *findings.Finding) string {
 
 // KnownBugs returns all findings in the form that failures are matched against.
 func KnownBugs(db findings.Database) (all []knownbugs.Finding) {
-	for _, p := range db {
-		for _, f := range p.Findings {
-			b := knownbugs.Finding{
-				ID: f.ID(), Product: cmp.Or(p.Module, p.BrokerName()), Versions: f.SuspectVersions(), Brokers: f.Brokers.Range(),
-				Title: f.Title, Remedy: remedy(f), Description: f.Description, Reports: f.Reports, Signature: f.Signature,
-			}
-			b.Checks, b.Symptoms = f.Failures()
-			if s := f.Seen; s != nil && s.Check != "" {
-				b.Sighting = knownbugs.Sighting(s.Claim(), s.Check, s.Symptom)
-			}
-			if f.Episode != nil && f.Fixed == "" {
-				b.Episodes = excusedEpisodes(f)
-			}
-			all = append(all, b)
+	for _, f := range db.Findings() {
+		p := f.Product()
+		b := knownbugs.Finding{
+			ID: f.ID(), Product: cmp.Or(p.Module, p.BrokerName()), Versions: f.SuspectVersions(), Brokers: f.Brokers.Range(),
+			Title: f.Title, Remedy: remedy(f), Description: f.Description, Reports: f.Reports, Signature: f.Signature,
 		}
+		b.Checks, b.Symptoms = f.Failures()
+		if s := f.Seen; s != nil && s.Check != "" {
+			b.Sighting = knownbugs.Sighting(s.Claim(), s.Check, s.Symptom)
+		}
+		if f.Episode != nil && f.Fixed == "" {
+			b.Episodes = excusedEpisodes(f)
+		}
+		all = append(all, b)
 	}
 	return all
 }

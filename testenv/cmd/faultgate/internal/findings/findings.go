@@ -157,14 +157,12 @@ func (db Database) Broker(name string) *Product {
 
 // Finding returns the finding that has or had an ID, or nil.
 func (db Database) Finding(id string) *Finding {
-	for _, p := range db {
-		for _, f := range p.Findings {
-			if f.ID() == id || slices.Contains(f.Formerly, id) {
-				return f
-			}
-		}
-	}
-	return nil
+	return seq.Find(db.Findings(), func(f *Finding) bool { return f.ID() == id || slices.Contains(f.Formerly, id) })
+}
+
+// Findings returns those of all products.
+func (db Database) Findings() []*Finding {
+	return slices.Concat(seq.Map(db, func(p *Product) []*Finding { return p.Findings })...)
 }
 
 // ByImpact orders impacts, the worst first.

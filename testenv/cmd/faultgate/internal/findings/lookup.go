@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // maxCandidates is the most findings that an error names.
@@ -21,14 +23,7 @@ func (db Database) Lookup(text string) (*Finding, error) {
 	if f := db.Finding(text); f != nil {
 		return f, nil
 	}
-	var ids []string
-	for _, p := range db {
-		for _, f := range p.Findings {
-			if f.Matches(text) {
-				ids = append(ids, f.ID())
-			}
-		}
-	}
+	ids := seq.Map(seq.Filter(db.Findings(), func(f *Finding) bool { return f.Matches(text) }), (*Finding).ID)
 	switch len(ids) {
 	case 0:
 		return nil, fmt.Errorf("%q is not the ID of a finding, nor part of its name or title", text)
