@@ -17,7 +17,7 @@ import (
 // service is a module of a service, built on the testenv of this checkout.
 func service(t *testing.T) string {
 	t.Helper()
-	checkout, err := filepath.Abs(suite)
+	checkout, err := filepath.Abs(repository)
 	require.NoError(t, err)
 	dir := t.TempDir()
 	const gomod = `module example.com/shop

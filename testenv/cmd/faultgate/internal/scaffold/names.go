@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 // taken is what a package has already, each with the file that has it.
@@ -51,22 +53,11 @@ func (t taken) read(file *ast.File, in string) {
 		}
 	}
 	for _, d := range file.Decls {
-		switch d := d.(type) {
-		case *ast.FuncDecl:
-			if d.Recv == nil {
-				t.names[d.Name.Name], t.declared[d.Name.Name] = in, true
-			}
-		case *ast.GenDecl:
-			for _, s := range d.Specs {
-				switch s := s.(type) {
-				case *ast.TypeSpec:
-					t.names[s.Name.Name], t.declared[s.Name.Name] = in, true
-				case *ast.ValueSpec:
-					for _, name := range s.Names {
-						t.names[name.Name], t.declared[name.Name] = in, true
-					}
-				}
-			}
+		if f, isFunc := d.(*ast.FuncDecl); isFunc && f.Recv != nil {
+			continue
+		}
+		for _, name := range suite.DeclaredNames(d) {
+			t.names[name], t.declared[name] = in, true
 		}
 	}
 	ast.Inspect(file, func(n ast.Node) bool {

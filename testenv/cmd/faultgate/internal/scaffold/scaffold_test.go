@@ -16,8 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// suite is the checkout that this package is in.
-const suite = "../../../../.."
+// repository is the checkout that this package is in.
+const repository = "../../../../.."
 
 // copied is a checkout with these packages, and nothing else.
 func copied(t *testing.T, packages ...string) string {
@@ -25,14 +25,14 @@ func copied(t *testing.T, packages ...string) string {
 	root := t.TempDir()
 	files := []string{"go.mod", "testenv/case.go"}
 	for _, p := range packages {
-		found, err := filepath.Glob(filepath.Join(suite, p, "*.go"))
+		found, err := filepath.Glob(filepath.Join(repository, p, "*.go"))
 		require.NoError(t, err)
 		for _, file := range found {
 			files = append(files, filepath.Join(p, filepath.Base(file)))
 		}
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(suite, file))
+		text, err := os.ReadFile(filepath.Join(repository, file))
 		require.NoError(t, err)
 		require.NoError(t, os.MkdirAll(filepath.Join(root, filepath.Dir(file)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(root, file), text, 0o600))
@@ -42,7 +42,7 @@ func copied(t *testing.T, packages ...string) string {
 
 func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	tier.Harness(t)
-	clients, err := filepath.Abs(filepath.Join(suite, "testenv/clients"))
+	clients, err := filepath.Abs(filepath.Join(repository, "testenv/clients"))
 	require.NoError(t, err)
 	dir, replaced := t.TempDir(), map[string]string{}
 	var packages []string

@@ -177,7 +177,7 @@ func (d declarations) parse(path string, text []byte, names map[string]string) e
 		linked[name] = name != ""
 	}
 	for _, decl := range file.Decls {
-		names, mentions := declaredNames(decl), map[string]bool{}
+		names, mentions := DeclaredNames(decl), map[string]bool{}
 		ast.Inspect(decl, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.Ident:
@@ -198,9 +198,9 @@ func (d declarations) parse(path string, text []byte, names map[string]string) e
 	return nil
 }
 
-// declaredNames are the names that a declaration is found by: for a method also that of its
+// DeclaredNames are the names that a declaration is found by: for a method also that of its
 // type, for who has a value of the type may call it.
-func declaredNames(decl ast.Decl) []string {
+func DeclaredNames(decl ast.Decl) []string {
 	var names []string
 	switch decl := decl.(type) {
 	case *ast.FuncDecl:
