@@ -44,8 +44,8 @@ type ClientTest struct {
 // IsCase reports whether the test is the skeleton of a case.
 func (c ClientTest) IsCase() bool { return c.Issue+c.Claim != "" }
 
-// WrittenTest is a test that was written: its path and its name.
-type WrittenTest struct{ File, Test string }
+// WrittenTest is a test that was written: its path, its name, and for a skeleton the full name of its case.
+type WrittenTest struct{ File, Test, Case string }
 
 // Write writes the test. It never replaces a file.
 func (c ClientTest) Write() (WrittenTest, error) {
@@ -65,8 +65,8 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	if c.IsCase() {
-		s, err := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}.writeInto(c.Dir, pins.Harness, module)
-		return WrittenTest{s.File, s.Test}, err
+		skeleton := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}
+		return skeleton.writeInto(c.Dir, pins.Harness, module)
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}
 	if c.Trial != "" {
@@ -89,9 +89,6 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	text, err := source()
 	if err != nil {
 		return WrittenTest{}, err
-	}
-	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
-		return WrittenTest{}, fmt.Errorf("make the package's directory: %w", err)
 	}
 	return w, create(w.File, text)
 }

@@ -58,14 +58,6 @@ type Case struct {
 	Claim string
 }
 
-// Skeleton is what was written.
-type Skeleton struct {
-	// File is the path of the new file.
-	File string
-	// Case is the case's full name, Test the name of its test.
-	Case, Test string
-}
-
 const longestName = 60
 
 var (
@@ -83,21 +75,21 @@ func checkName(name, of, example string) error {
 }
 
 // Write checks the case and writes its skeleton. It never replaces a file.
-func (c Case) Write() (Skeleton, error) {
+func (c Case) Write() (WrittenTest, error) {
 	i := slices.IndexFunc(library.All, func(l library.Library) bool { return strings.HasPrefix(c.Package, l.Broker) })
 	if i < 0 || !packageForm.MatchString(c.Package) {
-		return Skeleton{}, fmt.Errorf("%q is not a scenario package, whose name begins with kafka, pulsar or rocketmq and has only "+
+		return WrittenTest{}, fmt.Errorf("%q is not a scenario package, whose name begins with kafka, pulsar or rocketmq and has only "+
 			"lower-case letters and digits; for another directory, name the library with --client", c.Package)
 	}
 	harness, err := checkout(c.Root)
 	if err != nil {
-		return Skeleton{}, err
+		return WrittenTest{}, err
 	}
 	dir := filepath.Join(c.Root, c.Package)
 	_, err = readPackage(dir)
 	isNew := errors.Is(err, errNoGoFile)
 	if err != nil && !isNew {
-		return Skeleton{}, err
+		return WrittenTest{}, err
 	}
 	s, err := c.writeInto(dir, harness, library.All[i].Module)
 	if err != nil || !isNew {
@@ -105,27 +97,27 @@ func (c Case) Write() (Skeleton, error) {
 	}
 	doc := fmt.Sprintf("// Package %s has the cases of %s.\npackage %[1]s\n", c.Package, cmp.Or(c.Issue, "one incident"))
 	if err := create(filepath.Join(dir, "doc.go"), []byte(doc)); err != nil {
-		return Skeleton{}, errors.Join(err, os.Remove(s.File))
+		return WrittenTest{}, errors.Join(err, os.Remove(s.File))
 	}
 	return s, nil
 }
 
 // writeInto writes the skeleton of a case about a library. harness is the module path of brokerfault.
-func (c Case) writeInto(dir, harness, module string) (Skeleton, error) {
+func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 	if err := c.check(); err != nil {
-		return Skeleton{}, err
+		return WrittenTest{}, err
 	}
-	s := Skeleton{
+	s := WrittenTest{
 		File: filepath.Join(dir, strings.ReplaceAll(c.Name, "-", "")+"_test.go"),
 		Case: c.Package + "/" + c.Name,
 		Test: "Test" + camel(c.Name, true),
 	}
 	there, _ := readPackage(dir) // A new package has no names.
 	if file := there.texts[s.Case]; file != "" {
-		return Skeleton{}, fmt.Errorf("the case %s is there already, in %s", s.Case, file)
+		return WrittenTest{}, fmt.Errorf("the case %s is there already, in %s", s.Case, file)
 	}
 	if file := there.names[s.Test]; file != "" {
-		return Skeleton{}, fmt.Errorf("%s has a %s already: give the case another name", file, s.Test)
+		return WrittenTest{}, fmt.Errorf("%s has a %s already: give the case another name", file, s.Test)
 	}
 	lib, _ := library.Of(module)
 	entry, broker := entryPoints[evidence.LibraryName(module)], brokerTerms[lib.Broker]
@@ -138,10 +130,7 @@ func (c Case) writeInto(dir, harness, module string) (Skeleton, error) {
 		"Test": s.Test, "Name": s.Case, "Claim": strings.Join(strings.Fields(c.Claim), " "), "Issue": c.Issue,
 	})
 	if err != nil {
-		return Skeleton{}, err
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return Skeleton{}, fmt.Errorf("make the package's directory: %w", err)
+		return WrittenTest{}, err
 	}
 	return s, create(s.File, text)
 }
@@ -177,18 +166,19 @@ func checkout(root string) (module string, err error) {
 
 func render(values map[string]string) ([]byte, error) {
 	var b bytes.Buffer
-	if err := caseTemplate.Execute(&b, values); err != nil {
-		return nil, fmt.Errorf("write the skeleton: %w", err)
-	}
+	errTemplate := caseTemplate.Execute(&b, values)
 	text, err := format.Source(b.Bytes())
-	if err != nil {
+	if err := cmp.Or(errTemplate, err); err != nil {
 		return nil, fmt.Errorf("write the skeleton: %w", err)
 	}
 	return text, nil
 }
 
-// create writes a file that must not be there yet.
+// create writes a file that must not be there yet, and its directory.
 func create(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return fmt.Errorf("make the package's directory: %w", err)
+	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s is there already: give the case another name", path)

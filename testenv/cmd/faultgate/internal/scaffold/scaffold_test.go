@@ -50,7 +50,8 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 		pkg := fmt.Sprint("skeleton", i)
 		written, err := ClientTest{Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: "not-yet-written-7", Claim: "a \"quoted\"\n claim"}.Write()
 		require.NoError(t, err)
-		require.Equal(t, WrittenTest{filepath.Join(dir, pkg, "notyetwritten7_test.go"), "TestNotYetWritten7"}, written)
+		require.Equal(t, filepath.Join(dir, pkg, "notyetwritten7_test.go"), written.File)
+		require.Equal(t, "TestNotYetWritten7", written.Test)
 		replaced[filepath.Join(clients, pkg, "case_test.go")], packages = written.File, append(packages, "./"+pkg)
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
