@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // extractor copies code out of a package, together with the declarations and imports that it uses. Declarations
@@ -38,11 +40,11 @@ type extractor struct {
 	order   []string // the files, by first use
 }
 
-func newExtractor(files map[string][]byte, oldPrefix, newPrefix string, declared map[string]bool) (*extractor, error) {
+func (s Standalone) newExtractor(files map[string][]byte, oldPrefix string) (*extractor, error) {
 	e := &extractor{
 		fset: token.NewFileSet(), files: files,
 		decls: map[string][]ast.Decl{}, constants: map[string]ast.Expr{}, imports: map[string]*ast.ImportSpec{},
-		oldPrefix: oldPrefix, newPrefix: newPrefix, declared: declared, identifiers: map[string]bool{},
+		oldPrefix: oldPrefix, newPrefix: s.Prefix, declared: s.Declared, reserved: s.Reserved, identifiers: map[string]bool{},
 		renamed: map[string]string{}, copied: map[ast.Decl]string{},
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -204,7 +206,7 @@ func (e *extractor) importBlock() string {
 		}
 		switch {
 		case e.renamed[name] == "":
-		case strings.Contains(line, testenvPath()):
+		case strings.Contains(line, pins.Harness+"/testenv"):
 			own += line
 		case strings.Contains(line, "."):
 			others += line

@@ -6,7 +6,6 @@ import (
 	"go/ast"
 	"go/format"
 	"path"
-	"reflect"
 	"strings"
 	"text/template"
 
@@ -169,11 +168,10 @@ func (s Standalone) find(episodes bool) (*adapterSource, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := newExtractor(files, at.prefix, s.Prefix, s.Declared)
+	e, err := s.newExtractor(files, at.prefix)
 	if err != nil {
 		return nil, err
 	}
-	e.reserved = s.Reserved
 	literal, found := e.literal(at.declaration, suite+".Client").(*ast.CompositeLit)
 	if !found {
 		return nil, fmt.Errorf("%s in testenv/%s has no literal of %s.Client", at.declaration, at.dir, suite)
@@ -194,10 +192,4 @@ func withoutKnownBugs(e *extractor, adapter *ast.CompositeLit, trial string) str
 	b.WriteString("// The trial must pass. Without this entry, an open bug of the library would skip the test.\n")
 	fmt.Fprintf(&b, "KnownGood: map[string][]%s.Combination{%q: {{}}},\n}", e.use("testenv"), trial)
 	return b.String()
-}
-
-// testenvPath returns the import path of testenv, which differs in a fork.
-func testenvPath() string {
-	at, _, _ := strings.Cut(reflect.TypeFor[Standalone]().PkgPath(), "/cmd/")
-	return at
 }

@@ -52,11 +52,10 @@ func (s Standalone) Starter() ([]byte, error) {
 		nameField = fmt.Appendf(nil, "Name: %q,\n", s.Name)
 	}
 	text = starterName.ReplaceAllLiteral(bytes.ReplaceAll(text, []byte(lib.Module), []byte(s.Module)), nameField)
-	e, err := newExtractor(map[string][]byte{name: text}, starterPrefix, s.Prefix, s.Declared)
+	e, err := s.newExtractor(map[string][]byte{name: text}, starterPrefix)
 	if err != nil {
 		return nil, err
 	}
-	e.reserved = s.Reserved
 	e.use("testing")
 	client, suite := e.use(starterPrefix+"UnderTest"), e.use(lib.Broker+"test")
 	text, err = format.Source(fmt.Appendf(nil, starterFile, s.Package, e.importBlock(), s.Test, suite, client, e.declarations()))
