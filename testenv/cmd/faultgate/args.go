@@ -59,11 +59,6 @@ func rejectRepeated(args []string) error {
 	return repeated
 }
 
-func flagNames(c *cobra.Command) (names []string) {
-	c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-	return names
-}
-
 // mayBeEmpty are the flags for which an empty value means the default.
 var mayBeEmpty = []string{"runtime", "profile", "issue", "claim"}
 
@@ -99,7 +94,9 @@ func explainFlagError(c *cobra.Command, err error) error {
 		return emptyFlagError(invalid.GetFlag())
 	}
 	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
-		if name := spelling.Nearest(unknown.GetSpecifiedName(), flagNames(c)); name != "" {
+		var names []string
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+		if name := spelling.Nearest(unknown.GetSpecifiedName(), names); name != "" {
 			return fmt.Errorf("%w; did you mean --%s?", err, name)
 		}
 		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 const auditHelp = `Audit lists the known bugs of the broker clients in a go.mod, worst first. With --broker it also lists
@@ -95,7 +96,7 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 		return exitEnvironment(c, errors.New("interrupted"))
 	}
 	r := audit.Run(db, dependencies, brokers, a.policy)
-	r.Module, r.Faultgate, a.view.Width = module, version(), terminalWidth(c.OutOrStdout())
+	r.Module, r.Faultgate, a.view.Width = module, suite.Version(), terminalWidth(c.OutOrStdout())
 	return a.print(c, shown{result: r, text: r.Text(a.view)}, r.ExitCode)
 }
 

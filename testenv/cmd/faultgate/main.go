@@ -20,12 +20,12 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -83,14 +83,6 @@ func endings() []os.Signal {
 	return all
 }
 
-// version returns the module version that this command was built of.
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
-	}
-	return "unknown"
-}
-
 func newVersion() *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
@@ -98,7 +90,7 @@ func newVersion() *cobra.Command {
 		Example: `  faultgate version`,
 		Args:    arguments(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", version())
+			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", suite.Version())
 			return err
 		},
 	}
@@ -109,7 +101,7 @@ func newRoot() *cobra.Command {
 		Use:           "faultgate",
 		Short:         "run fault cases and report their verdicts",
 		Long:          rootHelp,
-		Version:       version(),
+		Version:       suite.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 

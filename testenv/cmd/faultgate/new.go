@@ -308,7 +308,7 @@ func requireHarness(c *cobra.Command, tests *pins.Module) error {
 	if s.Dir == "" {
 		return errors.New("this command does not know its source")
 	} else if strings.Contains(filepath.Base(s.Dir), "@") { // It is in the module cache.
-		source = pins.Source{Version: version()}
+		source = pins.Source{Version: suite.Version()}
 	}
 	if err := tests.RequireHarness(source); err != nil {
 		return err

@@ -125,11 +125,11 @@ func (o *options) check() error {
 			return fmt.Errorf("--artifacts: %w; name a directory that can be created", err)
 		}
 		f, err := os.CreateTemp(o.artifacts, "*")
-		if err != nil {
-			return fmt.Errorf("--artifacts: %w; name a writable directory", err)
+		if err == nil {
+			_ = f.Close()
+			err = os.Remove(f.Name())
 		}
-		_ = f.Close()
-		if err := os.Remove(f.Name()); err != nil {
+		if err != nil {
 			return fmt.Errorf("--artifacts: %w; name a writable directory", err)
 		}
 	}

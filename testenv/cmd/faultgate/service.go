@@ -156,7 +156,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	began := time.Now()
 	report := s.report(c.Context(), head)
-	report.Origins = []results.Origin{originOf(c, nil, began, version())}
+	report.Origins = []results.Origin{originOf(c, nil, began, suite.Version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
 	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
 }

@@ -65,10 +65,9 @@ func (m *Module) In(ctx context.Context, dir string) (*Module, error) {
 		}
 		other.Name = m.Name
 	}
-	if err := other.read(ctx); err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, nil
-		}
+	if err := other.read(ctx); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
 		return nil, err
 	}
 	return other, nil

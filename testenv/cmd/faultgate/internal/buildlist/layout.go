@@ -1,6 +1,7 @@
 package buildlist
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -159,10 +160,7 @@ func (l *layout) copySum(from, to string) error {
 }
 
 func write(path string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("copy a module file: %w", err)
-	}
-	if err := os.WriteFile(path, text, 0o600); err != nil {
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600)); err != nil {
 		return fmt.Errorf("copy a module file: %w", err)
 	}
 	return nil

@@ -71,16 +71,12 @@ func (m *Module) WithTests(ctx context.Context, dir string, onlyTests bool) (str
 		return "", fmt.Errorf("copy the current tests: %w", err)
 	}
 	err = m.relocateCurrent(ctx, filepath.Join(dir, "go.mod"), filepath.Join(copied, "go.mod"))
-	return copied, errors.Join(err, m.relocateWorkspace(ctx, dir, copied))
-}
-
-// relocateWorkspace puts the current go.work of a module in the place of the revision's, which may not use the module.
-func (m *Module) relocateWorkspace(ctx context.Context, dir, copied string) error {
-	work, err := workspace.Of(dir, os.ReadFile)
-	if work == "" || err != nil {
-		return err
+	// The current go.work takes the place of the revision's, which may not use the module.
+	work, errWork := workspace.Of(dir, os.ReadFile)
+	if work != "" {
+		errWork = m.relocateCurrent(ctx, work, filepath.Join(copied, "go.work"))
 	}
-	return m.relocateCurrent(ctx, work, filepath.Join(copied, "go.work"))
+	return copied, errors.Join(err, errWork)
 }
 
 // relocateCurrent copies a go.mod or go.work of the working tree, so that its directories lead into the copy.

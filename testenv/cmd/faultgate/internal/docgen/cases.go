@@ -12,13 +12,9 @@ import (
 )
 
 // CasesSection returns the part of docs/reference/cases.md for the cases of one module: "cases" or "clients".
-func CasesSection(name string, cases results.Catalogue, record trackrecord.Record) Section {
-	return Marked("docs/reference/cases.md", name, caseTables(cases, record))
-}
-
-// caseTables returns a heading and a table for each package. A suite's case has a row only if it lists versions,
+// It has a heading and a table for each package. A suite's case has a row only if it lists versions,
 // and leaves its text to the table of claims.
-func caseTables(cases results.Catalogue, record trackrecord.Record) string {
+func CasesSection(module string, cases results.Catalogue, record trackrecord.Record) Section {
 	rows := map[string][][]string{}
 	for _, e := range cases {
 		_, name, _ := strings.Cut(e.Case, "/") // of a suite's case, claim and client
@@ -45,7 +41,7 @@ func caseTables(cases results.Catalogue, record trackrecord.Record) string {
 			delete(rows, e.Package)
 		}
 	}
-	return b.String() + "\n"
+	return Marked("docs/reference/cases.md", module, b.String()+"\n")
 }
 
 // seenRed returns when a listed combination last failed in each runtime: " (open; 2026-12-17

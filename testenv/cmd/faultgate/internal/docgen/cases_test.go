@@ -33,5 +33,5 @@ func TestCaseTableShowsTheLatestSightingOfEachRuntime(t *testing.T) {
 | `+"`b`"+` | so does it |  |  | [x/y#1](https://github.com/x/y/issues/1) |
 | `+"`c/bus`"+` | [c](claims.md) |  | client v1.1.0 |  |
 
-`, caseTables(cases, record))
+`, CasesSection("cases", cases, record).Content)
 }

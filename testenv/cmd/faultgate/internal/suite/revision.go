@@ -24,6 +24,11 @@ func (s *Suite) Revision() string {
 		}
 		return commit
 	}
+	return Version()
+}
+
+// Version returns the module version that this command was built of.
+func Version() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		return info.Main.Version
 	}

@@ -174,20 +174,10 @@ func recordOf(f document.File) (Record, error) {
 
 // Note adds the combinations that failed in these controls on this day. It reads the file again,
 // because another run may have written to it since this one began.
+//
+// No other run can use the file meanwhile. Note locks the file's directory: the file itself is
+// replaced when it is written, and a separate lock file would be left in the repository.
 func Note(path string, controls results.Controls, day time.Time, commit string) error {
-	return locked(path, func() error {
-		r, err := Read(path)
-		if err != nil {
-			return err
-		}
-		return r.With(controls, day, commit).Write(path)
-	})
-}
-
-// locked calls do while no other run can use the file. It locks the file's directory: the file
-// itself is replaced when it is written, and a separate lock file would be left in the
-// repository.
-func locked(path string, do func() error) error {
 	file, err := outfile.Target(path)
 	if err != nil {
 		return fmt.Errorf("find the track record: %w", err)
@@ -198,7 +188,11 @@ func locked(path string, do func() error) error {
 	if err := lock.Lock(); err == nil {
 		defer func() { _ = lock.Unlock() }()
 	}
-	return do()
+	r, err := Read(path)
+	if err != nil {
+		return err
+	}
+	return r.With(controls, day, commit).Write(path)
 }
 
 // Write replaces the file, so that a reader sees either the old record or the new one.

@@ -35,6 +35,7 @@ func main() {
 	}
 }
 
+// run runs the whole gate for each selected pair of a set, and prints what it made of it.
 func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -43,18 +44,13 @@ func run() error {
 	if err := errors.Join(errRoot, errPattern); err != nil {
 		return err
 	}
-	return runPairs(ctx, root, pattern)
-}
-
-// runPairs runs the whole gate for each selected pair of a set, and prints what it made of it.
-func runPairs(ctx context.Context, root string, only *regexp.Regexp) error {
 	all, err := readPairs(root, *set)
 	if err != nil {
 		return err
 	}
-	selected := seq.Filter(all, func(p pair) bool { return only.MatchString(p.String()) })
+	selected := seq.Filter(all, func(p pair) bool { return pattern.MatchString(p.String()) })
 	if len(selected) == 0 {
-		return fmt.Errorf("-only %q matches none of %v", only, all)
+		return fmt.Errorf("-only %q matches none of %v", pattern, all)
 	}
 	dir, err := os.MkdirTemp("", "gate-benchmark-")
 	if err != nil {
