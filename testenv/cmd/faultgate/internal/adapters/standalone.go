@@ -45,7 +45,7 @@ type Standalone struct {
 	Package, Test string
 	// Name is the client's name in the names of the cases. Empty is the library's name.
 	Name string
-	// Trial is the only trial to run. Empty runs all claims and the sweep.
+	// Trial is the trial or schedule that [Standalone.Source] runs.
 	Trial string
 	// Prefix starts the names of the file's other declarations.
 	Prefix string
@@ -61,27 +61,12 @@ var standaloneFile = template.Must(template.New("").Parse(`package {{.Package}}
 import (
 {{.Imports}}
 )
-{{if .Replays}}
-// {{.Test}} replays one episode as a standalone case.
+
+// {{.Test}} {{if .Replays}}replays one episode{{else}}runs one trial of the sweep{{end}} as a standalone case.
 func {{.Test}}(t *testing.T) {
-	{{.Suite}}.Replay(t, {{.Function}}(), {{printf "%q" .Trial}})
-}
-{{else if .Trial}}
-// {{.Test}} runs one trial of the sweep as a standalone case.
-func {{.Test}}(t *testing.T) {
-	{{.Suite}}.Trial(t, {{.Function}}(), {{printf "%q" .Trial}})
-}
-{{else}}
-// {{.Test}} runs every claim of {{.Suite}}.
-func {{.Test}}(t *testing.T) {
-	{{.Suite}}.Test(t, {{.Function}}())
+	{{.Suite}}.{{if .Replays}}Replay{{else}}Trial{{end}}(t, {{.Function}}(), {{printf "%q" .Trial}})
 }
 
-// {{.Test}}Sweep fails every request of the client in every way that a broker can.
-func {{.Test}}Sweep(t *testing.T) {
-	{{.Suite}}.Sweep(t, {{.Function}}())
-}
-{{end}}
 // {{.Function}} adapts {{.Library}} to {{.Suite}}. To test your own wrapper, call it here,
 // with the settings of your service.
 func {{.Function}}() {{.Suite}}.Client {
@@ -99,7 +84,7 @@ type standaloneParts struct {
 	Library, Suite, Imports, Function, Adapter, Declarations string
 }
 
-// Source returns the text of the file.
+// Source returns the text of a file that runs Trial with the library's adapter.
 func (s Standalone) Source() ([]byte, error) {
 	parts := standaloneParts{Standalone: s, Replays: schedule.IsNamed(s.Trial)}
 	found, err := s.find(parts.Replays)
@@ -107,7 +92,7 @@ func (s Standalone) Source() ([]byte, error) {
 		return nil, err
 	}
 	e := found.extractor
-	if s.Trial != "" && !parts.Replays {
+	if !parts.Replays {
 		parts.Adapter = withoutKnownBugs(e, found.literal, s.Trial)
 	} else {
 		parts.Adapter = e.extract(found.literal)

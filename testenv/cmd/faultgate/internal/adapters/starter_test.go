@@ -24,7 +24,10 @@ func TestStarterOfEachLibraryIsShortAndStrict(t *testing.T) {
 }
 
 func TestCopyDeclaresNoNameThatAnotherFileImports(t *testing.T) {
-	text, err := Standalone{Module: "github.com/segmentio/kafka-go", Package: "orders", Test: "TestBus", Prefix: "kafkaGo", Reserved: []string{"kafkaGoLog"}}.Source()
+	text, err := Standalone{
+		Module: "github.com/segmentio/kafka-go", Package: "orders", Test: "TestBus", Trial: trial,
+		Prefix: "kafkaGo", Reserved: []string{"kafkaGoLog"},
+	}.Source()
 	require.NoError(t, err)
 	assert.Contains(t, string(text), "func kafkaGoLog2(")
 }
