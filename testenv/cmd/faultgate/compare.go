@@ -238,7 +238,9 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 			return err
 		}
 	}
-	plan.Subject, plan.Known, plan.Untested = sc.Subject(), sc.Known, sc.Untested
+	plan.Policy = gate.Policy{
+		Subject: sc.Subject(), Known: sc.Known, Untested: sc.Untested, NamedBrokers: p.namedBrokers, Strict: p.strict, Own: p.own,
+	}
 	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
 		return err
@@ -282,8 +284,7 @@ func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) er
 
 // runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
-	plan.Parallel, plan.InCore, plan.NamedBrokers, plan.Strict = p.parallel, p.isRequired, p.namedBrokers, p.strict
-	plan.Covers, plan.Own = true, p.own
+	plan.Parallel, plan.InCore, plan.Covers = p.parallel, p.isRequired, true
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))

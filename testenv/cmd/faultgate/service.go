@@ -21,6 +21,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
@@ -370,7 +371,7 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 
 	plan := &comparison.Plan{
 		Suite: &suite.Suite{Stderr: s.display}, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
-		Parallel: 1, Strict: s.strict,
+		Parallel: 1, Policy: gate.Policy{Strict: s.strict},
 	}
 	claims, _, _ := head.Service.Plan() // newRun has checked it
 	for _, claim := range claims {

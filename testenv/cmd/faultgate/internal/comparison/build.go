@@ -38,7 +38,7 @@ func (r *runner) setAside(onBase, onHead []results.Failure) {
 		u := gate.Uncompiled{Package: pkg, Base: errorsOf(onBase, pkg), Head: errorsOf(onHead, pkg)}
 		cases := seq.Filter(slices.Concat(r.Cases, r.Added), isIn)
 		u.Required = r.requires(u, cases)
-		r.policy.Uncompiled = append(r.policy.Uncompiled, u)
+		r.Policy.Uncompiled = append(r.Policy.Uncompiled, u)
 		r.Cases, r.Added = slices.DeleteFunc(slices.Clone(r.Cases), isIn), slices.DeleteFunc(slices.Clone(r.Added), isIn)
 		if u.Head == "" {
 			r.Added = append(r.Added, cases...)
@@ -55,7 +55,7 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 		return false // Its cases have to pass on the head.
 	}
 	// An incident of brokerfault that neither version can compile is about a feature that neither has.
-	return p.Own || u.Base == ""
+	return p.Policy.Own || u.Base == ""
 }
 
 // buildRaced builds the cases of the race detector, so that the time limit does not pay for it.

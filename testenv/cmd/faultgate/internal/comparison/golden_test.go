@@ -66,7 +66,8 @@ func randomMachine(seed int) *machine {
 			ownCodeChanged(p)
 		}
 		if has(5) {
-			p.NamedBrokers, p.Head.Brokers = []string{"kafka"}, []suite.Broker{{Name: "kafka", Version: "4.0.0"}}
+			p.Policy.NamedBrokers = []string{"kafka"}
+			p.Head.Brokers = []suite.Broker{{Name: "kafka", Version: "4.0.0"}}
 		}
 		if has(6) && has(7) {
 			p.Suite = p.Suite.Times(2)
@@ -85,7 +86,7 @@ func describeFlags(m *machine) string {
 		"-fail-fast":                     p.FailFast,
 		"-parallel 1":                    p.Parallel == 1,
 		"-own":                           p.Base.Code != p.Head.Code,
-		"-broker":                        p.NamedBrokers != nil,
+		"-broker":                        p.Policy.NamedBrokers != nil,
 		"-count=2":                       p.Suite.Runs() == 2,
 	}
 	maps.DeleteFunc(flags, func(_ string, isSet bool) bool { return !isSet })

@@ -58,15 +58,10 @@ type Plan struct {
 	InCore func(results.Entry) bool
 	// Findings decide the order within a limit.
 	Findings Findings
-	// NamedBrokers are those whose version the user has named, so that failures with other releases do not block.
-	NamedBrokers []string
 	// Covers measures which of the clients' changed functions the head runs.
 	Covers bool
-	// Subject, Strict, Own, Known and Untested are those of the [gate.Policy].
-	Subject     string
-	Strict, Own bool
-	Known       gate.Known
-	Untested    func(*gate.Comparison) []gate.Untested
+	// Policy has what the user has chosen, and what is known. Run adds what follows from the other fields.
+	Policy gate.Policy
 	// Execute runs some cases once on a side, in place of go test. It may be nil.
 	Execute func(context.Context, *Side, results.Catalogue) *results.Report
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.

@@ -17,7 +17,6 @@ type runner struct {
 	*Plan
 	// execute runs the tests of a job.
 	execute func(context.Context, *suite.Suite, *job) *results.Report
-	policy  gate.Policy
 	// width is how many jobs may run concurrently however busy the CPUs are.
 	width int
 	cpus  *cpuGauge
@@ -63,19 +62,17 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	if !isChosen && p.Within > 0 {
 		r.width = min(p.Parallel, p.Suite.MaxRuns(ctx))
 	}
-	r.policy = gate.Policy{
-		Base: p.Base.Name, Head: p.Head.Name, Subject: p.Subject,
-		Quick: p.Quick, Strict: p.Strict, Own: p.Own, Known: p.Known, Untested: p.Untested,
-		Shared: p.sharedBugs(), ListedForBoth: p.listedForBoth(), AddedBugs: p.Findings.Added, NamedBrokers: p.NamedBrokers,
-		ListedForHead: p.listedForHead(), Forked: p.hasFork(),
-	}
+	policy := &p.Policy
+	policy.Base, policy.Head, policy.Quick = p.Base.Name, p.Head.Name, p.Quick
+	policy.ListedForBoth, policy.ListedForHead = p.listedForBoth(), p.listedForHead()
+	policy.Shared, policy.AddedBugs, policy.Forked = p.sharedBugs(), p.Findings.Added, p.hasFork()
 	return r
 }
 
 // compare runs the loop, and returns the decision with the results of both sides.
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
 	r.planned = r.groups()
-	r.policy.Limit = r.limit()
+	r.Policy.Limit = r.limit()
 	r.loop(ctx)
 	for _, j := range r.started {
 		if j.isFollowUp() {
@@ -98,13 +95,13 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 // conclude returns the final decision, and the results of both sides in one report.
 func (r *runner) conclude(all gate.Results) (*gate.Comparison, *results.Report) {
 	all.Ended = true
-	result := gate.Decide(all, r.policy)
+	result := gate.Decide(all, r.Policy)
 	r.announce(result)
 	all.Base.Add(all.Head)
 	return result, all.Base
 }
 
-func (r *runner) decide() *gate.Comparison { return gate.Decide(r.results(), r.policy) }
+func (r *runner) decide() *gate.Comparison { return gate.Decide(r.results(), r.Policy) }
 
 func (r *runner) announce(result *gate.Comparison) {
 	for _, ch := range result.Confirmed() {
