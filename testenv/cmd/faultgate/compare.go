@@ -315,13 +315,11 @@ func nameOf(set suite.Set, argument string) string {
 // refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an
 // earlier run could be mistaken for the result.
 func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err error) error {
-	var printed explained
-	var code exit
 	reason := err
-	switch {
-	case errors.As(err, &printed):
+	switch printed, wasPrinted := errors.AsType[explained](err); {
+	case wasPrinted:
 		reason = printed.reason
-	case err == nil || errors.As(err, &code): // the result was written
+	case err == nil || errors.As(err, new(exit)): // the result was written
 		return err
 	}
 	none := &gate.Comparison{

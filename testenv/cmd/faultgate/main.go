@@ -55,17 +55,15 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	}
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
-	var code exit
-	switch {
+	switch code, hasCode := errors.AsType[exit](err); {
 	case err == nil:
 		return 0
-	case errors.As(err, &code):
+	case hasCode:
 		return int(code)
 	case directory.IsFull(err): // another command line would not help
 		complain(stderr, fmt.Errorf("environment: %w; free some disk space, or write the file to another disk", err))
 		return results.ExitEnvironment
-	}
-	if errors.Is(err, exec.ErrNotFound) {
+	case errors.Is(err, exec.ErrNotFound):
 		complain(stderr, fmt.Errorf("environment: %w; install it, or add its directory to PATH", err))
 		return results.ExitEnvironment
 	}

@@ -88,8 +88,7 @@ func refused(r *Report, name string, s Status, checks ...func() error) bool {
 		if err == nil {
 			continue
 		}
-		var p *directory.Problem
-		if errors.As(err, &p) {
+		if p, is := errors.AsType[*directory.Problem](err); is {
 			r.add(name, s, p.Finding, p.Remedy)
 		} else {
 			r.add(name, s, err.Error(), "")

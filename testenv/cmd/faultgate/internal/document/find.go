@@ -78,11 +78,10 @@ func parse(text []byte, line int) (Document, int) {
 	if kind == "" && (!cut || begun) {
 		return Document{}, 0 // a line that only looks like one
 	}
-	invalid := new(json.SyntaxError)
-	switch {
+	switch invalid, isInvalid := errors.AsType[*json.SyntaxError](err); {
 	case cut:
 		err = ErrCut
-	case errors.As(err, &invalid):
+	case isInvalid:
 		at := min(int(invalid.Offset), len(text))
 		err = fmt.Errorf("line %d: %w", line-1+lineAt(text, max(at-1, 0)), err)
 	}

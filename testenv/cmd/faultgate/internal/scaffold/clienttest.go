@@ -141,11 +141,10 @@ func packageName(dir string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find the package: %w", err)
 	}
-	var empty *build.NoGoError
 	switch p, err := build.ImportDir(at, 0); {
 	case err == nil:
 		return p.Name, nil
-	case !errors.As(err, &empty) && isDir(at):
+	case !errors.As(err, new(*build.NoGoError)) && isDir(at):
 		return "", fmt.Errorf("read the package: %w", err)
 	}
 	name := noName.ReplaceAllString(strings.ToLower(filepath.Base(at)), "")

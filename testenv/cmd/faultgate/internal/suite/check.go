@@ -135,8 +135,7 @@ func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {
 	args := append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)
 	cmd := tool.Go(ctx, s.Dir, []string{"GO111MODULE=off", inWorkspace("")}, args...)
 	cmd.Stderr = &words
-	var ended *exec.ExitError
-	if err := cmd.Run(); !errors.As(err, &ended) || ended.ExitCode() != 2 {
+	if ended, is := errors.AsType[*exec.ExitError](cmd.Run()); !is || ended.ExitCode() != 2 {
 		return "" // what else is wrong the run will report
 	}
 	reason, _, is := strings.Cut(words.String(), "\nusage: ")

@@ -42,8 +42,7 @@ func (s *Suite) goTest(ctx context.Context, args, env []string, stdout io.Writer
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 		return false, nil
 	}
-	var ended *exec.ExitError
-	if err == nil || errors.As(err, &ended) && ended.ExitCode() == 1 {
+	if ended, is := errors.AsType[*exec.ExitError](err); err == nil || is && ended.ExitCode() == 1 {
 		return err != nil, nil
 	}
 	return true, fmt.Errorf("run go test: %w", err)
