@@ -66,7 +66,7 @@ func writeFinding(b *strings.Builder, p *findings.Product, f *findings.Finding) 
 	if len(f.Cases) > 1 {
 		cases = "`" + strings.Join(f.Cases[1:], "`, `") + "`"
 	}
-	for _, item := range [][2]string{
+	b.WriteString(render.Labelled("- **%s:** %s\n", [][2]string{
 		{"ID", "`" + f.ID() + "`"},
 		{"Affected", affected(f)},
 		{"Fails with", f.Fails()},
@@ -75,11 +75,7 @@ func writeFinding(b *strings.Builder, p *findings.Product, f *findings.Finding) 
 		{"Workaround", f.Workaround},
 		{"Reports", cmp.Or(reportLinks(f.Reports...), "none linked")},
 		{"Other cases", cases},
-	} {
-		if item[1] != "" {
-			fmt.Fprintf(b, "- **%s:** %s\n", item[0], item[1])
-		}
-	}
+	}))
 	fmt.Fprintf(b, "\n```sh\n%s\n```\n", f.Command())
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -87,11 +88,7 @@ func (f *Folder) issue(origin Origin) string {
 			{"Workaround", known.Workaround}, {"Related", strings.Join(known.Reports, ", ")},
 		}...)
 	}
-	for _, item := range items {
-		if item[1] != "" {
-			fmt.Fprintf(&b, "- **%s:** %s\n", item[0], item[1])
-		}
-	}
+	b.WriteString(render.Labelled("- **%s:** %s\n", items))
 	if f.stack != "" {
 		fmt.Fprintf(&b, "\nThe stack:\n\n%s\n", escape.CodeBlock("text", strings.TrimSpace(f.stack)))
 	}

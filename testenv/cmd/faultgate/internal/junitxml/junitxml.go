@@ -122,25 +122,17 @@ func testcase(c results.Cell) junit.Testcase {
 func details(c results.Cell) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "test: %s\n", c.Test)
-	for _, line := range []struct{ name, value string }{
+	b.WriteString(render.Labelled("%s: %s\n", [][2]string{
 		{"client", strings.TrimSpace(c.Client + " " + c.Version())}, {"broker", strings.TrimSpace(c.Broker + " " + c.BrokerVersions())},
 		{"runtime", c.Runtime}, {"asked for", c.With},
-	} {
-		if line.value != "" {
-			fmt.Fprintf(&b, "%s: %s\n", line.name, line.value)
-		}
-	}
+	}))
 	b.WriteString(verdictOf(c))
 	for _, name := range slices.Sorted(maps.Keys(c.Evidence)) {
 		fmt.Fprintf(&b, "evidence %s: %d\n", name, c.Evidence[name])
 	}
-	for _, line := range []struct{ name, value string }{
+	b.WriteString(render.Labelled("%s: %s\n", [][2]string{
 		{"failed checks", c.CheckLabels()}, {"known-bad", c.KnownBad}, {"issue", c.Issue}, {"artifacts", c.Artifacts},
-	} {
-		if line.value != "" {
-			fmt.Fprintf(&b, "%s: %s\n", line.name, line.value)
-		}
-	}
+	}))
 	return b.String()
 }
 

@@ -195,6 +195,16 @@ func item(format string, args ...any) string {
 	return "- " + escape.Markdown(strings.TrimSpace(fmt.Sprintf(format, args...))) + "\n"
 }
 
+// Labelled formats each label with its value, and leaves out the empty values.
+func Labelled(format string, items [][2]string) (text string) {
+	for _, item := range items {
+		if item[1] != "" {
+			text += fmt.Sprintf(format, item[0], item[1])
+		}
+	}
+	return text
+}
+
 // Wrap breaks a line between words so that it fits a width; 0 is no limit. Continuation lines
 // start with indent. Long words, such as URLs, stay whole.
 func Wrap(s string, width int, indent string) string {
