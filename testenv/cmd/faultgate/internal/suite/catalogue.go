@@ -25,10 +25,8 @@ var ErrNoCase = errors.New("there is no case")
 func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	var all results.Catalogue
 	s.unlisted = nil
-	if err := s.eachModule(ctx, func(one *Suite, embedded string) error {
-		one.ListWith = slices.DeleteFunc(slices.Clone(s.ListWith), func(c Client) bool {
-			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
-		})
+	if err := s.eachModule(ctx, s.ListWith, func(one *Suite, embedded string, own []Client) error {
+		one.ListWith = own
 		some, uncompiled, err := one.listModule(ctx, embedded)
 		all, s.unlisted = append(all, some...), append(s.unlisted, uncompiled...)
 		return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -182,19 +183,20 @@ func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 	return all
 }
 
-// eachModule calls use for each selected module. A library that needs cgo is skipped without it, unless it was
-// asked for.
-func (s *Suite) eachModule(ctx context.Context, use func(one *Suite, embedded string) error) error {
+// eachModule calls use for each selected module, with those of the clients that it has the cases of. A library that
+// needs cgo is skipped without it, unless it was asked for.
+func (s *Suite) eachModule(ctx context.Context, clients []Client, use func(one *Suite, embedded string, own []Client) error) error {
 	root, embedded := s.selection()
 	if root {
 		one := *s
 		one.Packages = s.rootPackages()
-		if err := use(&one, ""); err != nil {
+		if err := use(&one, "", seq.Filter(clients, func(c Client) bool { return !s.embeds(c.Module) })); err != nil {
 			return err
 		}
 	}
 	for _, module := range embedded {
-		err := s.inEmbedded(ctx, module, func(one *Suite) error { return use(one, module) })
+		own := seq.Filter(clients, func(c Client) bool { return c.Module == module })
+		err := s.inEmbedded(ctx, module, func(one *Suite) error { return use(one, module, own) })
 		if errors.Is(err, errNeedsCgo) && len(s.Libraries) == 0 {
 			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the cases of %s are skipped: %v\n", module, errNeedsCgo)
 		} else if err != nil {

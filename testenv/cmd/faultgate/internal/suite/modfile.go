@@ -27,14 +27,18 @@ func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string
 	if len(clients) == 0 && (!s.Untidy || work != "") {
 		return []string{inWorkspace(work)}, func() {}, nil
 	}
+	flags, err := s.goCommand(ctx, "env", "GOFLAGS")
+	if err != nil {
+		return nil, nil, err
+	}
 	dir, done, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
 		return nil, nil, err
 	}
 	if work != "" {
-		env, err = s.workfile(ctx, dir, work, clients)
+		env, err = s.workfile(ctx, dir, work, flags, clients)
 	} else {
-		env, err = s.modfile(ctx, dir, clients)
+		env, err = s.modfile(ctx, dir, flags, clients)
 	}
 	if err != nil {
 		done()
@@ -45,13 +49,9 @@ func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string
 
 // modfile copies go.mod and go.sum into dir, asks for the clients there, and
 // returns the environment that makes the go command use it, also where a test runs
-// the go command itself. The checkout is only read.
-func (s *Suite) modfile(ctx context.Context, dir string, clients []Client) ([]string, error) {
+// the go command itself. flags is the present GOFLAGS. The checkout is only read.
+func (s *Suite) modfile(ctx context.Context, dir, flags string, clients []Client) ([]string, error) {
 	gomod, err := s.Module(ctx, "another client version needs a go.mod here or above")
-	if err != nil {
-		return nil, err
-	}
-	flags, err := s.goCommand(ctx, "env", "GOFLAGS")
 	if err != nil {
 		return nil, err
 	}

@@ -41,11 +41,7 @@ func (s *Suite) Releases(ctx context.Context, module string, given []string, end
 func (s *Suite) Download(ctx context.Context, clients []Client) error {
 	some := *s
 	some.Libraries = Set{Clients: clients}.Modules()
-	return some.eachModule(ctx, func(one *Suite, embedded string) error {
-		return one.download(ctx, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool {
-			return c.Module != embedded && (embedded != "" || s.embeds(c.Module))
-		}))
-	})
+	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []Client) error { return one.download(ctx, own) })
 }
 
 func (s *Suite) download(ctx context.Context, clients []Client) error {

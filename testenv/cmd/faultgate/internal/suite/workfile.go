@@ -17,8 +17,8 @@ import (
 
 // workfile copies a go.work and its go.work.sum into dir, has the copy replace the clients,
 // whatever its modules require, and returns the environment that makes the go command use it.
-// In a workspace the go command takes no other go.mod.
-func (s *Suite) workfile(ctx context.Context, dir, work string, clients []Client) ([]string, error) {
+// In a workspace the go command takes no other go.mod. flags is the present GOFLAGS.
+func (s *Suite) workfile(ctx context.Context, dir, work, flags string, clients []Client) ([]string, error) {
 	text, err := os.ReadFile(work)
 	if err != nil {
 		return nil, fmt.Errorf("read the workspace: %w", err)
@@ -64,10 +64,6 @@ func (s *Suite) workfile(ctx context.Context, dir, work string, clients []Client
 		return nil, fmt.Errorf("write the copy of go.work: %w", err)
 	}
 	if err := copySum(work+".sum", copied+".sum"); err != nil {
-		return nil, err
-	}
-	flags, err := s.goCommand(ctx, "env", "GOFLAGS")
-	if err != nil {
 		return nil, err
 	}
 	// A vendor folder has the client that the workspace is built with.
