@@ -38,14 +38,10 @@ func featureClaims() []claim {
 	return all
 }
 
-func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.OfBroker(d.kafka).Frames(), observed.Kafka
-}
-
 // shortenFetches makes the few idle seconds of a claim show what a consumer does after an empty response. Some
 // consumers also close only after their pending fetch.
 func (d *driver) shortenFetches() {
-	if rules, _ := d.Frames(); rules != nil {
+	if rules := hooks.OfBroker(d.kafka).Frames(); rules != nil {
 		shortenFetchesOf(rules)
 	}
 }
@@ -59,7 +55,7 @@ const idleFetchWait = 500 * time.Millisecond
 
 // imitate runs a round trip while the links speak the protocol of a profile.
 func (d *driver) imitate(r *engine.Run, p frames.Profile) {
-	rules, _ := d.Frames()
+	rules := hooks.OfBroker(d.kafka).Frames()
 	if rules == nil {
 		d.env.Unsupported("the links of a client with a fixed topic or group cannot read TLS")
 	}

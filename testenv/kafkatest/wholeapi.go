@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -38,7 +39,7 @@ func (d *driver) callWholeAPI(r *engine.Run) {
 		api.Admin = func() (feature.Admin, error) { return admin(at(), slices.Clone(topics), slices.Clone(groups)) }
 	}
 	var others []engine.Protocol
-	rules, _ := d.Frames()
+	rules := hooks.OfBroker(d.kafka).Frames()
 	for _, p := range frames.Profiles {
 		if rules == nil || d.kafka.Before(p.Needs...) {
 			continue

@@ -4,9 +4,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 // featureClaims returns the claims without a fault.
@@ -23,8 +20,4 @@ func (d *driver) callWholeAPI(r *conformance.Run) {
 	d.env.CloseAtEnd("the client", kept.closeAll)
 	r.CallWholeAPI(conformance.BindWholeAPI(d.client.API, func() Cluster { return at }),
 		episode.Setup{Topic: d.topic, Group: d.subscription, OutputTopic: d.outputOf(d.subscription)})
-}
-
-func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.OfBroker(d.broker).Frames(), observed.Pulsar
 }

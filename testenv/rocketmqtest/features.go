@@ -3,9 +3,6 @@ package rocketmqtest
 import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 // featureClaims returns the claims without a fault.
@@ -19,8 +16,4 @@ func featureClaims() []claim {
 
 func (d *driver) callWholeAPI(r *engine.Run) {
 	r.CallWholeAPI(engine.BindWholeAPI(d.client.API, d.at), episode.Setup{Topic: d.topic, Group: d.group})
-}
-
-func (d *driver) Frames() (*framing.Rules, observed.Decoder) {
-	return hooks.OfBroker(d.broker).Frames(), observed.RocketMQ
 }

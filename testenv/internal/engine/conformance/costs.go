@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -171,7 +172,7 @@ func LiveHeap() float64 {
 }
 
 func (m *meter) measureIdle(ctx context.Context) {
-	rules, _ := m.run.driver.(Tapper).Frames()
+	rules := hooks.OfBroker(m.run.driver.Links()).Frames()
 	count := func() (requests, made, open int) {
 		if rules != nil {
 			requests = int(rules.Total(link.Up))

@@ -13,16 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
-
-// Tapper is a driver whose requests can be decoded. The features need one.
-type Tapper interface {
-	// Frames returns the rules of the client's links, or nil if those are encrypted, and the protocol's decoder.
-	Frames() (*framing.Rules, observed.Decoder)
-}
 
 // FeatureClaim describes a claim without a fault. Its name gets the prefix of features.
 func FeatureClaim(name, text string) claims.Claim {
@@ -83,11 +76,8 @@ func (r *Run) Report(traits ...evidence.Trait) {
 
 // Tap decodes the client's requests from now on.
 func (r *Run) Tap() *observed.Wire {
-	rules, decode := r.driver.(Tapper).Frames()
-	if rules == nil {
-		return &observed.Wire{}
-	}
-	wire, stop := observed.Tap(rules, decode)
+	links := hooks.OfBroker(r.driver.Links())
+	wire, stop := observed.Tap(links.Frames(), observed.Decoders[links.Plan().Name])
 	r.t.Cleanup(stop)
 	return wire
 }

@@ -28,9 +28,15 @@ type reading struct {
 // Decoder notes the fields of a whole request.
 type Decoder func(w *Wire, frame []byte)
 
-// Tap decodes all requests until stop is called.
+// Decoders has the decoder of each broker.
+var Decoders = map[string]Decoder{"kafka": Kafka, "pulsar": Pulsar, "rocketmq": RocketMQ}
+
+// Tap decodes all requests until stop is called. Nil rules are those of encrypted links, where it sees none.
 func Tap(rules *framing.Rules, decode Decoder) (w *Wire, stop func()) {
 	w = &Wire{}
+	if rules == nil {
+		return w, func() {}
+	}
 	return w, rules.Add(framing.Match{Type: framing.Any}, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
 		decode(w, frame)
 		return nil
