@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // combinedClaims need two things to coincide, so no single fault of the sweep covers them.
@@ -220,12 +221,10 @@ func (d *driver) moveInFlight(r *engine.Run) {
 // its committed offsets, since not every client then asks the leaders.
 func (d *driver) withholdOffsets() testenv.Fault {
 	before := d.kafka.Answers(kmsg.OffsetFetch.Int16())
-	starts := testenv.Fault{Name: "a consumer starts", Apply: func(context.Context) error { return nil }, Bites: func(context.Context) error {
-		if d.kafka.Answers(kmsg.OffsetFetch.Int16()) == before {
-			return errors.New("it has not fetched its committed offsets")
-		}
-		return nil
-	}}
+	fetched := poll.That("it has not fetched its committed offsets", func() bool {
+		return d.kafka.Answers(kmsg.OffsetFetch.Int16()) != before
+	})
+	starts := engine.Applied(testenv.Fault{Name: "a consumer starts", Bites: fetched})
 	return meanwhile(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d), meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
 }
 

@@ -3,7 +3,6 @@ package rocketmqtest
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -50,12 +50,9 @@ func (d *driver) retryOnce() {
 func (d *driver) deadLetter(r *conformance.Run) {
 	// For an unordered gRPC group the proxy moves the message, so the drop is not part of the proof.
 	f := d.broker.Drop(testenv.RocketMQRequests(d.request("ForwardMessageToDeadLetterQueue", "CONSUMER_SEND_MSG_BACK")).Only(1))
-	f.Name, f.Bites = "the handler always fails on one message", func(context.Context) error {
-		if d.poison.value.Load() == nil {
-			return errors.New("no message was delivered")
-		}
-		return nil
-	}
+	f.Name, f.Bites = "the handler always fails on one message", poll.That("no message was delivered", func() bool {
+		return d.poison.value.Load() != nil
+	})
 	r.Inject(f.Then(func(context.Context) error { d.poison.armed.Store(true); return nil }))
 	value := *d.poison.value.Load()
 	r.Await(check.ConsumerDeadLetter, func(ctx context.Context) (left int, err error) {

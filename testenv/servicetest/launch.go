@@ -2,7 +2,6 @@ package servicetest
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"time"
 
@@ -30,12 +29,9 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 		r.must(err)
 	}
 	p := i.process()
-	hasStarted = func(context.Context) error {
-		if r.dials() == dials && !p.hasEnded() && time.Since(p.began) < r.scaled(r.Startup) {
-			return errors.New("the service has not connected")
-		}
-		return nil
-	}
+	hasStarted = poll.That("the service has not connected", func() bool {
+		return r.dials() != dials || p.hasEnded() || time.Since(p.began) >= r.scaled(r.Startup)
+	})
 	r.env.Go(func(ctx context.Context) {
 		defer func() { <-starting }()
 		// A service that waits for something else needs no slot.

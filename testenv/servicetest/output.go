@@ -3,7 +3,6 @@ package servicetest
 import (
 	"compress/gzip"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // reader returns all IDs that an input or output has now. A file or a database may have fewer than before.
@@ -179,12 +179,7 @@ func (c *callback) reject(name string, immediately bool) testenv.Fault {
 	return testenv.Fault{
 		Name:  name,
 		Apply: func(context.Context) error { c.failure.Store(&fail); return nil },
-		Bites: func(context.Context) error {
-			if !hit.Load() {
-				return errors.New("the service has sent no request")
-			}
-			return nil
-		},
+		Bites: poll.That("the service has sent no request", hit.Load),
 		Heal: func(context.Context) error {
 			c.failure.Store(nil)
 			close(healed)

@@ -211,12 +211,7 @@ func (r *run) endService(name string, end func() error) testenv.Fault {
 	return testenv.Fault{
 		Name:  name,
 		Apply: func(context.Context) error { return end() },
-		Bites: func(context.Context) error {
-			if !first.process().hasEnded() && !first.isStopping() {
-				return errors.New("the service is still running")
-			}
-			return nil
-		},
+		Bites: poll.That("the service is still running", func() bool { return first.process().hasEnded() || first.isStopping() }),
 	}
 }
 
@@ -280,12 +275,8 @@ func (r *run) watchCommits() time.Duration {
 	began := time.Now()
 	for seen := range 2 {
 		before, since := k.commits(), time.Now()
-		err := r.allow(max(pollInterval, longestCommitWatch-time.Since(began)), func(context.Context) error {
-			if k.commits() == before {
-				return errors.New("no commit")
-			}
-			return nil
-		})
+		commits := poll.That("no commit", func() bool { return k.commits() != before })
+		err := r.allow(max(pollInterval, longestCommitWatch-time.Since(began)), commits)
 		switch {
 		case err == nil:
 			longest = max(longest, time.Since(since))
@@ -407,12 +398,7 @@ func addInstance(r *run) {
 	members, err := r.broker.members(r.env.Context(), r.names)
 	joined, dials := r.hasMembers(func(n int) bool { return n > members }), r.dials()
 	if err != nil {
-		joined = func(context.Context) error {
-			if r.dials() == dials {
-				return errors.New("it has not connected")
-			}
-			return nil
-		}
+		joined = poll.That("it has not connected", func() bool { return r.dials() != dials })
 	}
 	if _, groups := r.broker.requested(); len(groups) == 0 || r.names.group == "" {
 		r.env.Unsupported("the service has no known group, so two instances would not share its input")
@@ -431,12 +417,11 @@ func addInstance(r *run) {
 	r.inject(testenv.Fault{Name: "a second instance joins", Apply: func(context.Context) error { r.feed.burst(); return nil }, Bites: joined}).Last(5 * time.Second)
 	r.resumes()
 	r.loadAndWait()
-	r.inject(testenv.Fault{Name: "the second instance gets SIGTERM", Apply: func(context.Context) error { return second.terminate() }, Bites: func(context.Context) error {
-		if !second.isStopping() {
-			return errors.New("it was not signaled")
-		}
-		return nil
-	}})
+	r.inject(testenv.Fault{
+		Name:  "the second instance gets SIGTERM",
+		Apply: func(context.Context) error { return second.terminate() },
+		Bites: poll.That("it was not signaled", second.isStopping),
+	})
 	r.exits(second, check.Required, "it was asked to exit")
 	second.kill()
 }

@@ -478,12 +478,8 @@ func (at LinkPort) Connect(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = poll.Until(ctx, poll.Options{Budget: dial.Limit, Every: time.Millisecond}, func(context.Context) error {
-		if !at.Link.Carries(conn.LocalAddr().String()) {
-			return errors.New("the link has not connected it to the broker")
-		}
-		return nil
-	})
+	carried := poll.That("the link has not connected it to the broker", func() bool { return at.Link.Carries(conn.LocalAddr().String()) })
+	_, err = poll.Until(ctx, poll.Options{Budget: dial.Limit, Every: time.Millisecond}, carried)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("connect to %s: %w", at.Name, err), conn.Close())
 	}

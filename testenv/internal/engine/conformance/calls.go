@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // The steps of this file pace the callers, and check how their calls end.
@@ -51,12 +52,9 @@ func SendAloneAfter(fault Step) Step {
 // noAcksFromNow returns the probe that no call that begins from now on is acknowledged.
 func (r *Run) noAcksFromNow() testenv.Probe {
 	since := time.Now()
-	return func(context.Context) error {
-		if r.producers.Timing().NewestAcknowledged.After(since) {
-			return errors.New("a call that began during the fault was acknowledged")
-		}
-		return nil
-	}
+	return poll.That("a call that began during the fault was acknowledged", func() bool {
+		return !r.producers.Timing().NewestAcknowledged.After(since)
+	})
 }
 
 // NoAcks returns the step that lets the active faults last, and checks that no call that begins

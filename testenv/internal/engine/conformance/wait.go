@@ -211,11 +211,4 @@ func Succeeds(probe testenv.Probe) Goal {
 }
 
 // Until returns the goal that a condition holds.
-func Until(holds func() bool) Goal {
-	return func(context.Context) (int, error) {
-		if !holds() {
-			return 1, errors.New("not yet")
-		}
-		return 0, nil
-	}
-}
+func Until(holds func() bool) Goal { return Succeeds(poll.That("not yet", holds)) }

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // Feature is a claim about one family of options.
@@ -142,12 +143,10 @@ func batching(s *session) {
 	topic := s.newTopic("orders", false)
 	batched := s.produce("in batches", feature.Options{Linger: 100 * time.Millisecond}, s.samples(topic, "batched"))
 	if batched != nil {
-		s.Verify(check.RecordsOptionApplies.Saying("a producer that lingers makes batches"), func(context.Context) error {
-			if !slices.ContainsFunc(batched, func(r Stored) bool { return r.BatchSize != 1 }) {
-				return errors.New("each record is stored alone")
-			}
-			return nil
-		})
+		makesBatches := check.RecordsOptionApplies.Saying("a producer that lingers makes batches")
+		s.Verify(makesBatches, poll.That("each record is stored alone", func() bool {
+			return slices.ContainsFunc(batched, func(r Stored) bool { return r.BatchSize != 1 })
+		}))
 	}
 	single := s.produce("without batching", feature.Options{Unbatched: true}, s.samples(topic, "single"))
 	s.consumeAll(feature.Options{}, topic, append(batched, single...))

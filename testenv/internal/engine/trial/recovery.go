@@ -2,11 +2,11 @@ package trial
 
 import (
 	"context"
-	"errors"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -28,12 +28,8 @@ func (p point[D]) watchLookups(r *conformance.Run, d D, in phase) (await func())
 				defer heal()
 			}
 		}
-		r.Await(check.MetadataLooksUp, func(context.Context) (int, error) {
-			if lookups() == 0 {
-				return 1, errors.New("it has made no lookup since the error")
-			}
-			return 0, nil
-		})
+		looksUp := poll.That("it has made no lookup since the error", func() bool { return lookups() != 0 })
+		r.Await(check.MetadataLooksUp, conformance.Succeeds(looksUp))
 	}
 }
 

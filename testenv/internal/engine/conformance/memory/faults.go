@@ -2,13 +2,13 @@ package memory
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 func always(context.Context) error { return nil }
@@ -20,12 +20,7 @@ func (b *Broker) Fault(kind Request, effect Effect, times int) testenv.Fault {
 	return testenv.Fault{
 		Name:  fmt.Sprintf("%s requests are %s", kind, effect),
 		Apply: func(context.Context) error { return b.change(func() { b.rules = append(b.rules, r) }) },
-		Bites: func(context.Context) error {
-			if locked(b, func() int { return r.hits }) == 0 {
-				return errors.New("no request was hit")
-			}
-			return nil
-		},
+		Bites: poll.That("no request was hit", func() bool { return locked(b, func() int { return r.hits }) > 0 }),
 		Heal: func(context.Context) error {
 			return b.change(func() { b.rules = slices.DeleteFunc(b.rules, func(other *rule) bool { return other == r }) })
 		},

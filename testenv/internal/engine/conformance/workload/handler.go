@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // HandlerFault makes the handler misbehave for the next new record, its target.
@@ -75,13 +76,8 @@ func (g *Group) Fault(f *HandlerFault) testenv.Fault {
 			_, err := g.Topic.AppendToAll(ctx, 5)
 			return err
 		},
-		Bites: func(context.Context) error {
-			if f.Target() == 0 {
-				return errors.New("no record was delivered")
-			}
-			return nil
-		},
-		Heal: func(context.Context) error { g.ReleaseHandler(); return nil },
+		Bites: poll.That("no record was delivered", func() bool { return f.Target() != 0 }),
+		Heal:  func(context.Context) error { g.ReleaseHandler(); return nil },
 	}
 }
 
