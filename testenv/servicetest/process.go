@@ -1,7 +1,6 @@
 package servicetest
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -140,13 +140,5 @@ func (p *process) status() string {
 // busy reports whether a thread is running or waits for a CPU or a disk. Without /proc, that is always assumed.
 func (p *process) busy() bool {
 	pids := supervisor.Marked(p.marker)
-	for _, pid := range pids {
-		for _, thread := range platform.ThreadFiles(pid, "stat") {
-			stat, _ := os.ReadFile(thread)
-			if state := stat[bytes.LastIndexByte(stat, ')')+1:]; bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {
-				return true
-			}
-		}
-	}
-	return len(pids) == 0
+	return len(pids) == 0 || slices.ContainsFunc(pids, func(pid int) bool { return strings.ContainsAny(platform.ThreadStates(pid), "RD") })
 }

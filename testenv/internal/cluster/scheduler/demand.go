@@ -1,13 +1,9 @@
 package scheduler
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
@@ -37,10 +33,7 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 	if _, err := os.Stat("/proc/self/schedstat"); err != nil || !platform.Linux {
 		return Demand{}, fmt.Errorf("measure the demand for CPUs: %w", errors.ErrUnsupported)
 	}
-	families, err := withDescendants(pids)
-	if err != nil {
-		return Demand{}, err
-	}
+	families := platform.WithDescendants(pids)
 	now, spent := time.Now(), map[string]Demand{}
 	took := now.Sub(m.since).Seconds()
 	var demand Demand
@@ -68,35 +61,4 @@ func secondsOf(schedstat string) (total Demand, there bool) {
 		return Demand{}, false
 	}
 	return Demand{Used: ran.Seconds(), Awaited: waited.Seconds()}, true
-}
-
-// withDescendants adds the children of these processes, their children, and so on.
-func withDescendants(pids []int) ([]int, error) {
-	processes, err := platform.Processes()
-	if err != nil {
-		return nil, err
-	}
-	children := map[int][]int{}
-	for _, pid := range processes {
-		text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		// pid (name) state ppid: the name may have spaces and parentheses itself.
-		fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])
-		if len(fields) < 2 {
-			continue // it has just exited
-		}
-		parent, err := strconv.Atoi(string(fields[1]))
-		if err != nil {
-			return nil, fmt.Errorf("read the parent of process %d: %w", pid, err)
-		}
-		children[parent] = append(children[parent], pid)
-	}
-	var all []int
-	for queue := pids; len(queue) > 0; queue = queue[1:] {
-		all = append(all, queue[0])
-		queue = append(queue, children[queue[0]]...)
-	}
-	return all, nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
@@ -30,27 +29,12 @@ func (s *Session) OwnsMarked(marker string) error {
 	return s.send(request{Op: opMark, Command: Command{Marker: marker}})
 }
 
-// withDescendants adds the processes below these, which may have cleared their environment.
-func withDescendants(pids []int) []int {
-	for i := 0; i < len(pids); i++ {
-		for _, file := range platform.ThreadFiles(pids[i], "children") {
-			children, _ := os.ReadFile(file) // The thread may have exited.
-			for word := range bytes.FieldsSeq(children) {
-				if pid, err := strconv.Atoi(string(word)); err == nil && !slices.Contains(pids, pid) {
-					pids = append(pids, pid)
-				}
-			}
-		}
-	}
-	return pids
-}
-
 // KillMarked kills the marked processes, their descendants, and those that they fork meanwhile.
 func KillMarked(marker string) {
 	killed := map[int]bool{}
 	for more := true; more; {
 		more = false
-		for _, pid := range withDescendants(Marked(marker)) {
+		for _, pid := range platform.WithDescendants(Marked(marker)) { // They may have cleared their environment.
 			if p, err := os.FindProcess(pid); err == nil && !killed[pid] {
 				killed[pid], more = true, true
 				_ = p.Kill()

@@ -3,9 +3,12 @@
 package platform
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 )
 
@@ -21,6 +24,41 @@ func ThreadFiles(pid int, name string) (paths []string) {
 		paths = append(paths, filepath.Join(tasks, strconv.Itoa(id), name))
 	}
 	return paths
+}
+
+// ThreadStates returns a letter for each thread of a process, such as R for running and T for stopped.
+func ThreadStates(pid int) (states string) {
+	for _, file := range ThreadFiles(pid, "stat") {
+		state, _ := readStat(file)
+		states += state
+	}
+	return states
+}
+
+// WithDescendants adds the children of these processes, their children, and so on. It finds none without /proc.
+func WithDescendants(pids []int) (all []int) {
+	if len(pids) == 0 {
+		return nil
+	}
+	processes, _ := Processes()
+	children := map[int][]int{}
+	for _, pid := range processes {
+		_, parent := readStat(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
+		children[parent] = append(children[parent], pid)
+	}
+	all = slices.Clone(pids)
+	for i := 0; i < len(all); i++ {
+		all = append(all, children[all[i]]...)
+	}
+	return all
+}
+
+// readStat returns zero values for a process or a thread that has exited.
+func readStat(file string) (state string, parent int) {
+	text, _ := os.ReadFile(file)
+	// The fields follow the name, which is in parentheses and may contain parentheses itself.
+	_, _ = fmt.Sscan(string(text[bytes.LastIndexByte(text, ')')+1:]), &state, &parent)
+	return state, parent
 }
 
 // numbersIn uses no glob, which would also list the directory of each process.

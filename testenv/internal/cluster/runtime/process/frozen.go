@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -31,17 +31,7 @@ func awaitFrozen(ctx context.Context, pid int) error {
 }
 
 // frozen is also true without /proc, and for a process that has exited.
-func frozen(pid int) bool {
-	for _, stat := range platform.ThreadFiles(pid, "stat") {
-		text, err := os.ReadFile(stat)
-		// The state follows the name, which is in parentheses and may contain parentheses itself.
-		_, state, found := bytes.Cut(text[bytes.LastIndexByte(text, ')')+1:], []byte(" "))
-		if err == nil && found && state[0] != 'T' {
-			return false
-		}
-	}
-	return true
-}
+func frozen(pid int) bool { return strings.Trim(platform.ThreadStates(pid), "T") == "" }
 
 // stopped asks ps, for systems without /proc. A process that has exited counts as stopped.
 func stopped(ctx context.Context, pid int) bool {
