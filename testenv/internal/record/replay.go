@@ -38,7 +38,7 @@ func (r *Record) replay(assignments []string) string {
 		Dependencies: evidence.ChosenDependencies(), Revision: os.Getenv(evidence.RevisionSetting),
 	}
 	clients := r.c.ChosenClients()
-	if tests, err := pins.Load(moduleRoot(r.dir)); err == nil {
+	if tests, err := pins.Load(pins.Root(r.dir)); err == nil {
 		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
 		replay.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		client := r.c.Client.Built()
@@ -87,26 +87,14 @@ const clientsModule = "/testenv/clients"
 // installed faultgate keeps them apart, in caches.
 func inCheckout(dir string) bool {
 	root := strings.TrimSuffix(dir, clientsModule)
-	return moduleRoot(root+"/testenv") == root && moduleRoot(root+clientsModule) == root+clientsModule
+	return pins.Root(root+"/testenv") == root && pins.Root(root+clientsModule) == root+clientsModule
 }
 
 // testPackage returns the package of the test, seen from its module's root.
 func (r *Record) testPackage() string {
-	rel, err := filepath.Rel(moduleRoot(r.dir), r.dir)
+	rel, err := filepath.Rel(pins.Root(r.dir), r.dir)
 	if err != nil || rel == "." {
 		return "."
 	}
 	return "./" + filepath.ToSlash(rel)
-}
-
-// moduleRoot returns the nearest directory at or above dir that has a go.mod, or dir if there is none.
-func moduleRoot(dir string) string {
-	for at := dir; ; at = filepath.Dir(at) {
-		if _, err := os.Stat(filepath.Join(at, "go.mod")); err == nil {
-			return at
-		}
-		if at == filepath.Dir(at) {
-			return dir
-		}
-	}
 }
