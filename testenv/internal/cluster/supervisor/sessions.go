@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -37,31 +36,21 @@ func sessions(ctx context.Context, root string) (inUse, abandoned int, err error
 		return 0, 0, fmt.Errorf("list the sessions: %w", err)
 	}
 	for _, dir := range dirs {
-		switch held, err := isHeld(filepath.Join(dir, lockFile)); {
+		session := flock.New(filepath.Join(dir, lockFile), flock.SetFlag(os.O_RDONLY))
+		free, err := session.TryRLock()
+		_ = session.Close()
+		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			// It is being removed.
 		case err != nil:
 			return 0, 0, fmt.Errorf("look at a session: %w", err)
-		case held:
+		case !free:
 			inUse++
 		default:
 			abandoned++
 		}
 	}
 	return inUse, abandoned, nil
-}
-
-func isHeld(lock string) (bool, error) {
-	f, err := os.Open(lock)
-	if err != nil {
-		return false, err
-	}
-	defer f.Close()
-	err = lockOpenFile(f, lockShared|lockNoWait)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return true, nil
-	}
-	return false, err
 }
 
 // Glob returns the files that match a pattern within the directories of this user's sessions.

@@ -13,7 +13,7 @@ const (
 	Resume = syscall.SIGCONT
 )
 
-const lockExclusive, lockShared, lockNoWait = syscall.LOCK_EX, syscall.LOCK_SH, syscall.LOCK_NB
+const lockExclusive, lockNoWait = syscall.LOCK_EX, syscall.LOCK_NB
 
 // Supported returns an error if brokers cannot run on this operating system.
 func Supported() error { return nil }

@@ -13,7 +13,7 @@ const (
 	Resume = syscall.Signal(0)
 )
 
-const lockExclusive, lockShared, lockNoWait = 0, 0, 0
+const lockExclusive, lockNoWait = 0, 0
 
 // Supported returns an error if brokers cannot run on this operating system.
 func Supported() error {
