@@ -9,16 +9,15 @@ import (
 )
 
 // through forwards messages in both directions, as they arrive.
-func (r *Relay) through(ctx context.Context, method string, call *Call, client grpc.ServerStream) error {
+func (r *Relay) through(ctx context.Context, method string, call *Call, client grpc.ServerStream) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the call to the server, for whatever reason this one ended
+	defer func() { r.ended(call, err) }()
 	server, err := r.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
 	if err != nil {
-		r.ended(call, err)
 		return err
 	}
 	if err := server.SendMsg(&call.Request); err != nil && !errors.Is(err, io.EOF) {
-		r.ended(call, err)
 		return err
 	}
 	// upstream returns when the client's stream ends, which gRPC ends when the handler returns.
@@ -26,12 +25,10 @@ func (r *Relay) through(ctx context.Context, method string, call *Call, client g
 	for {
 		var answer []byte
 		if err := server.RecvMsg(&answer); err != nil {
-			r.ended(call, unlessEOF(err))
 			return unlessEOF(err)
 		}
 		r.heard(call, answer)
 		if err := client.SendMsg(&answer); err != nil {
-			r.ended(call, err)
 			return err
 		}
 	}

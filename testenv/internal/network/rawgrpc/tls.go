@@ -1,9 +1,13 @@
 package rawgrpc
 
 import (
+	"bytes"
 	"crypto/tls"
+	"io"
 	"net"
 	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // tlsOrPlain accepts connections with and without TLS at one port. The first byte that a client
@@ -18,35 +22,24 @@ func (l tlsOrPlain) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &undecided{Conn: conn, config: l.config}, nil
+	return &undecided{conn, sync.OnceValues(func() (net.Conn, error) {
+		first := make([]byte, 1)
+		if _, err := conn.Read(first); err != nil {
+			return nil, err
+		}
+		whole := rereading{conn, io.MultiReader(bytes.NewReader(first), conn)}
+		if first[0] == link.TLSHandshake {
+			return tls.Server(whole, l.config), nil
+		}
+		return whole, nil
+	})}, nil
 }
 
 // undecided is a connection that decides with its first Read or Write, so that accepting others
 // waits for no client.
 type undecided struct {
 	net.Conn
-	config *tls.Config
-
-	once    sync.Once
-	decided net.Conn
-	err     error
-}
-
-// handshakeRecord is the first byte of a client that speaks TLS.
-const handshakeRecord = 22
-
-func (c *undecided) decide() (net.Conn, error) {
-	c.once.Do(func() {
-		first := make([]byte, 1)
-		if _, c.err = c.Conn.Read(first); c.err != nil {
-			return
-		}
-		c.decided = &withFirst{Conn: c.Conn, first: first}
-		if first[0] == handshakeRecord {
-			c.decided = tls.Server(c.decided, c.config)
-		}
-	})
-	return c.decided, c.err
+	decide func() (net.Conn, error)
 }
 
 func (c *undecided) RemoteAddr() net.Addr {
@@ -69,17 +62,10 @@ func (c *undecided) Write(b []byte) (int, error) {
 	return conn.Write(b)
 }
 
-// withFirst returns a byte that was already read before those that follow.
-type withFirst struct {
+// rereading returns a byte that was already read before those that follow.
+type rereading struct {
 	net.Conn
-	first []byte
+	stream io.Reader
 }
 
-func (c *withFirst) Read(b []byte) (int, error) {
-	if len(c.first) == 0 || len(b) == 0 {
-		return c.Conn.Read(b)
-	}
-	n := copy(b, c.first)
-	c.first = c.first[n:]
-	return n, nil
-}
+func (c rereading) Read(b []byte) (int, error) { return c.stream.Read(b) }
