@@ -49,13 +49,13 @@ func addSweepFaults(q *request, key kmsg.Key) {
 	q.Count = func(d *driver) int { return d.kafka.Requests(key.Int16()) }
 	q.Faults = []variant{{
 		Name: "response-lost",
-		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, responses)) },
+		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(trial.Hits(e, responses)) },
 	}, {
 		Name: "response-truncated", Extents: onlyOnce,
 		New: func(d *driver, _ sweep.Extent) testenv.Fault { return d.kafka.Truncate(responses.Only(1)) },
 	}, {
 		Name: "request-lost",
-		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(within(e, sent)) },
+		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(trial.Hits(e, sent)) },
 	}}
 	if in, ok := unanswered[key]; ok {
 		q.Faults = append(q.Faults, variant{Name: "response-dropped", Extents: onlyOnce, OnlyIn: in, Unanswered: true, New: func(d *driver, _ sweep.Extent) testenv.Fault {
@@ -71,13 +71,6 @@ func addSweepFaults(q *request, key kmsg.Key) {
 	if key == kmsg.Heartbeat || key == kmsg.OffsetCommit {
 		q.Faults = append(q.Faults, groupChange("generation-advanced", "the group has a new generation", sent, (*driver).advanceGeneration))
 	}
-}
-
-func within(e sweep.Extent, f testenv.KafkaFrames) testenv.KafkaFrames {
-	if e.Lasts() {
-		return f
-	}
-	return f.Only(1)
 }
 
 // longFailures has the error of each request that also lasts for long in production, with the phase of that trial.
@@ -105,9 +98,9 @@ func errorResponse(f frames.Failure) variant {
 	w.Lookups, w.Others = lostRole(f)
 	w.New = func(d *driver, e sweep.Extent) testenv.Fault {
 		if e.OnePartition() {
-			return d.kafka.FailPartition(within(e, all), f.Code, testenv.AnyPartition)
+			return d.kafka.FailPartition(trial.Hits(e, all), f.Code, testenv.AnyPartition)
 		}
-		return d.kafka.Fail(within(e, all), f.Code)
+		return d.kafka.Fail(trial.Hits(e, all), f.Code)
 	}
 	w.Watch = func(d *driver) func() int { return d.countEligible(all, f.Code) }
 	return w

@@ -84,7 +84,9 @@ var unanswered = map[string]func(*testenv.Pulsar, testenv.PulsarCommands) testen
 }
 
 func damage(name string, c testenv.PulsarCommands, fault func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault, extents []sweep.Extent) variant {
-	return variant{Name: name, Extents: extents, New: func(d *driver, e sweep.Extent) testenv.Fault { return fault(d.broker, limited(c, e)) }}
+	return variant{Name: name, Extents: extents, New: func(d *driver, e sweep.Extent) testenv.Fault {
+		return fault(d.broker, trial.Hits(e, c))
+	}}
 }
 
 func failures(c testenv.PulsarCommands) (variants []variant) {
@@ -93,7 +95,7 @@ func failures(c testenv.PulsarCommands) (variants []variant) {
 			if e.OnePartition() {
 				return d.broker.FailTopic(c, code, d.partition(1))
 			}
-			return d.broker.Fail(limited(c, e), code)
+			return d.broker.Fail(trial.Hits(e, c), code)
 		}}
 		if code == "ServiceNotReady" && c.Type != "PARTITIONED_METADATA" {
 			w.LongIn = sweep.Reconnect
@@ -111,11 +113,4 @@ func failures(c testenv.PulsarCommands) (variants []variant) {
 		variants = append(variants, w)
 	}
 	return variants
-}
-
-func limited(c testenv.PulsarCommands, e sweep.Extent) testenv.PulsarCommands {
-	if e.Lasts() {
-		return c
-	}
-	return c.Only(1)
 }

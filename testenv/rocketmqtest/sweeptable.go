@@ -37,10 +37,7 @@ func addSweepFaults(q *request, wire call) {
 	q.Polls = wire.name == rocketmq.AckMessage
 	add := func(name string, frames testenv.RocketMQFrames, extents []sweep.Extent, fault func(*testenv.RocketMQ, testenv.RocketMQFrames) testenv.Fault) {
 		q.Faults = append(q.Faults, variant{Name: name, Extents: extents, New: func(d *driver, extent sweep.Extent) testenv.Fault {
-			if extent.Lasts() {
-				return fault(d.broker, frames)
-			}
-			return fault(d.broker, frames.Only(1))
+			return fault(d.broker, trial.Hits(extent, frames))
 		}})
 	}
 	addErrors := func(frames testenv.RocketMQFrames, applied bool) {

@@ -169,3 +169,11 @@ func named[T any](all []T, nameOf func(T) string, name string) (none T, err erro
 	}
 	return none, fmt.Errorf("%q is not one of %v", name, names)
 }
+
+// Hits returns those of a broker's frames that a fault with an extent hits: all if it lasts, and otherwise the first.
+func Hits[F interface{ Only(nth int) F }](e sweep.Extent, frames F) F {
+	if e.Lasts() {
+		return frames
+	}
+	return frames.Only(1)
+}
