@@ -13,9 +13,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
+// topicStore reads the topic and the commits of a driver.
+type topicStore = store.Kafka
+
 // driver is the reference client for one topic and one group.
 type driver struct {
 	*fixture
+	topicStore
 	topic, group string
 	offered      offeredTopic
 	reference    *reference.Client
@@ -37,12 +41,6 @@ type driver struct {
 }
 
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
-
-func (d *driver) store() store.Kafka {
-	return store.Kafka{Client: d.reference, Topic: d.topic, Group: d.group, Form: d.client.form()}
-}
-
-func (d *driver) String() string { return d.store().String() }
 
 // Size has bursts that exceed the default queues of most clients. The claim "buffers-full" is for the others.
 func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
@@ -86,15 +84,7 @@ func (d *driver) records(values []string) []reference.Record {
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	return d.store().AppendRecords(ctx, partition, d.records(values))
-}
-
-func (d *driver) Read(ctx context.Context, partition int, last string) ([]conformance.Record, error) {
-	return d.store().Read(ctx, partition, last)
-}
-
-func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	return d.store().Committed(ctx, partitions)
+	return d.AppendRecords(ctx, partition, d.records(values))
 }
 
 // requireAcks ends a claim about produce responses as not run if the running producer has had none.

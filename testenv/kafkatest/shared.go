@@ -37,6 +37,7 @@ func (f *fixture) newDriver(uses conformance.Feature) *driver {
 	}
 	d := &driver{fixture: f, consumerSeed: 1, reference: store.KafkaClient(f.env, f.kafka)}
 	d.takeNames()
+	d.topicStore = store.Kafka{Client: d.reference, Topic: d.topic, Group: d.group, Form: f.client.form()}
 	return d
 }
 

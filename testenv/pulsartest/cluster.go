@@ -56,11 +56,11 @@ var clusterClaims = []claim{{
 	Steps: running(conformance.With((*driver).upgrade)),
 }}
 
-func (d *driver) move() testenv.Fault { return d.broker.MoveTopic(d.partition(0)) }
+func (d *driver) move() testenv.Fault { return d.broker.MoveTopic(d.Partition(0)) }
 
 func (d *driver) owner(r *conformance.Run) (id int) {
 	r.Prepare("the reference client finds the topic's broker", func(ctx context.Context) (err error) {
-		id, err = d.broker.Owner(ctx, d.partition(0))
+		id, err = d.broker.Owner(ctx, d.Partition(0))
 		return err
 	})
 	return id

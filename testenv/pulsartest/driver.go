@@ -39,9 +39,13 @@ type setup struct {
 	survives bool
 }
 
+// topicStore reads the topic and the positions of a driver.
+type topicStore = store.Pulsar
+
 // driver is the reference client for one topic.
 type driver struct {
 	setup
+	topicStore
 	t                              testing.TB
 	env                            *testenv.Env
 	broker                         *testenv.Pulsar
@@ -59,10 +63,9 @@ type driver struct {
 // newDriver creates a namespace that retains acknowledged messages.
 func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client, s setup) *driver {
 	t.Helper()
-	d := &driver{
-		setup: s, t: t, env: env, broker: broker, client: c, namespace: "public/" + env.UniqueName("pulsartest"), subscription: cmp.Or(c.Subscription, "billing"),
-		reference: store.PulsarClient(env, broker),
-	}
+	namespace := "public/" + env.UniqueName("pulsartest")
+	d := &driver{setup: s, t: t, env: env, broker: broker, client: c, namespace: namespace}
+	d = d.with("persistent://"+namespace+"/orders", cmp.Or(c.Subscription, "billing"), store.PulsarClient(env, broker))
 	d.reference.Resolve = func(address string) (string, error) {
 		if d.hung.Load() == address {
 			return "", fmt.Errorf("%s is frozen", address)
@@ -70,7 +73,6 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 		return broker.Bypass(address)
 	}
 	d.earlier = slices.Concat(broker.Topics("PARTITIONED_METADATA"), broker.Topics("LOOKUP"), broker.Topics("SUBSCRIBE"))
-	d.topic = "persistent://" + d.namespace + "/orders"
 	policies := map[string]any{
 		"retention_policies":   map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1},
 		"deduplicationEnabled": s.deduplicates,
@@ -86,6 +88,17 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 	return d
 }
 
+// with returns a driver for another topic or subscription of the same namespace.
+func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
+	return &driver{
+		setup: d.setup, t: d.t, env: d.env, broker: d.broker, client: d.client,
+		reference: r, namespace: d.namespace, topic: topic, subscription: subscription,
+		topicStore: store.Pulsar{
+			Broker: d.broker, Client: r, Topic: topic, Subscription: subscription, Partitioned: d.partitions > 0, Form: d.client.form(),
+		},
+	}
+}
+
 // admin calls the admin API at a path below the topic's.
 func (d *driver) admin(ctx context.Context, method, path string, body any) error {
 	return d.broker.Admin(ctx, method, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+path, body, nil)
@@ -93,16 +106,8 @@ func (d *driver) admin(ctx context.Context, method, path string, body any) error
 
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
-func (d *driver) store() store.Pulsar {
-	return store.Pulsar{Broker: d.broker, Client: d.reference, Topic: d.topic, Subscription: d.subscription, Partitioned: d.partitions > 0, Form: d.client.form()}
-}
-
-func (d *driver) String() string { return d.store().String() }
-
 // Size has bursts that exceed the default queues and permits of 1,000 messages a partition.
 func (d *driver) Size() (partitions, burst int) { return max(1, d.partitions), 12288 }
-
-func (d *driver) partition(p int) string { return d.store().Partition(p) }
 
 func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	if d.partitions == 0 {
@@ -138,19 +143,11 @@ func (d *driver) Append(ctx context.Context, partition int, values []string) err
 		}
 		entries = append(entries, e)
 	}
-	return d.reference.Append(ctx, d.partition(partition), entries...)
-}
-
-func (d *driver) Read(ctx context.Context, partition int, last string) ([]conformance.Record, error) {
-	return d.store().Read(ctx, partition, last)
-}
-
-func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	return d.store().Committed(ctx, partitions)
+	return d.reference.Append(ctx, d.Partition(partition), entries...)
 }
 
 func (d *driver) Members(ctx context.Context) (int, error) {
-	stats, err := d.broker.TopicStats(ctx, d.partition(0))
+	stats, err := d.broker.TopicStats(ctx, d.Partition(0))
 	return len(stats.Subscriptions[d.subscription].Consumers), err
 }
 
@@ -175,9 +172,9 @@ func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
 
 // MoveLeaders unloads all partitions, as a broker does that hands them to another.
 func (d *driver) MoveLeaders(partitions int) testenv.Fault {
-	f := d.broker.Unload(d.partition(0))
+	f := d.broker.Unload(d.Partition(0))
 	for p := 1; p < partitions; p++ {
-		f = f.Then(d.broker.Unload(d.partition(p)).Apply)
+		f = f.Then(d.broker.Unload(d.Partition(p)).Apply)
 		f.Name = "every partition is unloaded"
 	}
 	return f

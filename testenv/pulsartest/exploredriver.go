@@ -65,11 +65,6 @@ func (e episodeCluster) NewTopic(ctx context.Context, _ explore.Use) (explore.To
 	return t, t.CreateTopic(ctx, episodePartitions)
 }
 
-// with returns a driver for another topic or subscription of the same namespace.
-func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
-	return &driver{setup: d.setup, t: d.t, env: d.env, broker: d.broker, client: d.client, reference: r, namespace: d.namespace, topic: topic, subscription: subscription}
-}
-
 type episodeTopic struct {
 	*driver
 	count   atomic.Int32
@@ -104,7 +99,7 @@ func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) 
 	all := make([][]explore.Record, t.Partitions())
 	for p := range all {
 		if p == len(t.cursors) {
-			t.cursors = append(t.cursors, t.reference.Cursor(t.partition(p)))
+			t.cursors = append(t.cursors, t.reference.Cursor(t.Partition(p)))
 		}
 		messages, err := t.cursors[p].Next(ctx)
 		if err != nil {

@@ -25,7 +25,7 @@ func (d *driver) WrongTopic() error {
 }
 
 func (d *driver) WrongGroup(ctx context.Context) error {
-	stats, err := d.broker.TopicStats(ctx, d.partition(0))
+	stats, err := d.broker.TopicStats(ctx, d.Partition(0))
 	if _, ok := stats.Subscriptions[d.subscription]; err != nil || ok || d.reads {
 		return err
 	}

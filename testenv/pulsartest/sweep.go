@@ -93,7 +93,7 @@ func failures(c testenv.PulsarCommands) (variants []variant) {
 	for _, code := range frames.Codes(c.Type, c.FromBroker) {
 		w := variant{Name: explore.ErrorName(code, c.FromBroker), New: func(d *driver, e sweep.Extent) testenv.Fault {
 			if e.OnePartition() {
-				return d.broker.FailTopic(c, code, d.partition(1))
+				return d.broker.FailTopic(c, code, d.Partition(1))
 			}
 			return d.broker.Fail(trial.Hits(e, c), code)
 		}}
