@@ -2,7 +2,9 @@ package dist
 
 // Coordinate names one Maven artifact.
 type Coordinate struct {
-	Group, Artifact, Version string
+	Group    string `xml:"groupId"`
+	Artifact string `xml:"artifactId"`
+	Version  string `xml:"version"`
 }
 
 // Distribution describes the jars that a broker consists of, as the dependencies of a

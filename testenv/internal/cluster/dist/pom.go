@@ -10,23 +10,19 @@ import (
 // The types below are the part of Maven's POM model that a distribution needs. They go through
 // encoding/xml so that no coordinate can break out of its element.
 type pomProject struct {
-	XMLName      xml.Name        `xml:"project"`
-	Namespace    string          `xml:"xmlns,attr"`
-	ModelVersion string          `xml:"modelVersion"`
-	Group        string          `xml:"groupId"`
-	Artifact     string          `xml:"artifactId"`
-	Version      string          `xml:"version"`
+	XMLName      xml.Name `xml:"project"`
+	Namespace    string   `xml:"xmlns,attr"`
+	ModelVersion string   `xml:"modelVersion"`
+	Coordinate
 	Packaging    string          `xml:"packaging"`
 	Managed      []pomDependency `xml:"dependencyManagement>dependencies>dependency"`
 	Dependencies []pomDependency `xml:"dependencies>dependency"`
 }
 
 type pomDependency struct {
-	Group    string `xml:"groupId"`
-	Artifact string `xml:"artifactId"`
-	Version  string `xml:"version"`
-	Type     string `xml:"type,omitempty"`
-	Scope    string `xml:"scope,omitempty"`
+	Coordinate
+	Type  string `xml:"type,omitempty"`
+	Scope string `xml:"scope,omitempty"`
 	// Excluded is nil if nothing is excluded: an empty element would change the keys of all
 	// distributions.
 	Excluded *pomExclusions `xml:"exclusions"`
@@ -47,23 +43,17 @@ func (b Distribution) POM() []byte {
 	project := pomProject{
 		Namespace:    "http://maven.apache.org/POM/4.0.0",
 		ModelVersion: "4.0.0",
-		Group:        "brokerfault",
-		Artifact:     b.Broker,
-		Version:      b.Version,
+		Coordinate:   Coordinate{"brokerfault", b.Broker, b.Version},
 		Packaging:    "pom",
 	}
 	for _, c := range b.Pins {
-		project.Managed = append(project.Managed, dependency(c))
+		project.Managed = append(project.Managed, pomDependency{Coordinate: c})
 	}
 	for _, c := range b.Imports {
-		d := dependency(c)
-		d.Type, d.Scope = "pom", "import"
-		project.Managed = append(project.Managed, d)
+		project.Managed = append(project.Managed, pomDependency{Coordinate: c, Type: "pom", Scope: "import"})
 	}
 	for _, c := range b.Artifacts {
-		d := dependency(c)
-		d.Excluded = excluded(b.Without)
-		project.Dependencies = append(project.Dependencies, d)
+		project.Dependencies = append(project.Dependencies, pomDependency{Coordinate: c, Excluded: excluded(b.Without)})
 	}
 	body, err := xml.MarshalIndent(project, "", "  ")
 	if err != nil {
@@ -71,10 +61,6 @@ func (b Distribution) POM() []byte {
 		panic(err)
 	}
 	return append([]byte(xml.Header), append(body, '\n')...)
-}
-
-func dependency(c Coordinate) pomDependency {
-	return pomDependency{Group: c.Group, Artifact: c.Artifact, Version: c.Version}
 }
 
 // excluded returns the exclusion of every artifact of the groups.

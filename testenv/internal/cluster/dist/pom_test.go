@@ -12,8 +12,9 @@ func TestPOMReadsBackAsTheDistribution(t *testing.T) {
 	require.Equal(t, "pom", project.Packaging)
 	require.NotContains(t, string(pulsar302.POM()), "exclusion")
 	require.Equal(t, "http://maven.apache.org/POM/4.0.0", project.Namespace)
-	require.Equal(t, []pomDependency{{Group: "org.apache.pulsar", Artifact: "pulsar", Version: "3.0.2", Type: "pom", Scope: "import"}}, project.Managed)
-	require.Equal(t, []pomDependency{{Group: "org.apache.pulsar", Artifact: "pulsar-broker", Version: "3.0.2"}}, project.Dependencies)
+	imported := Coordinate{"org.apache.pulsar", "pulsar", "3.0.2"}
+	require.Equal(t, []pomDependency{{Coordinate: imported, Type: "pom", Scope: "import"}}, project.Managed)
+	require.Equal(t, []pomDependency{{Coordinate: Coordinate{"org.apache.pulsar", "pulsar-broker", "3.0.2"}}}, project.Dependencies)
 
 	require.Empty(t, parse(t, kafka440).Managed)
 }
