@@ -123,7 +123,7 @@ func (j *manifestJar) compare(dir string) (touched bool, err error) {
 	return true, nil
 }
 
-// jarsIn lists the files that Java loads for the class path "DIR/*".
+// jarsIn lists the files that Java loads for the class path "DIR/*", sorted by name.
 func jarsIn(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -135,6 +135,5 @@ func jarsIn(dir string) ([]string, error) {
 			names = append(names, entry.Name())
 		}
 	}
-	slices.Sort(names)
 	return names, nil
 }

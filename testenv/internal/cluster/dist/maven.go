@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // ErrNoMaven is returned if there is no mvn to run.
@@ -160,25 +162,18 @@ func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) er
 // watch reports Maven's progress until stop is called. stop waits for the last report to end, so
 // Progress is never called after Jars has returned.
 func (c *Cache) watch(b Distribution, dir, log string, start time.Time) (stop func()) {
-	done := make(chan struct{})
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		ticker := time.NewTicker(cmp.Or(c.every, defaultEvery))
-		defer ticker.Stop()
-		for {
-			select {
-			case <-done:
-				return
-			case <-ticker.C:
-				out, _ := os.ReadFile(log)
-				copied, _ := jarsIn(dir)
-				c.progress("Maven gets the jars of %s: %d files downloaded, %d jars copied, %s so far",
-					b, bytes.Count(out, []byte("Downloaded from ")), len(copied), since(start))
-			}
+	ctx, cancel := context.WithCancel(context.Background())
+	var reporting sync.WaitGroup
+	reporting.Go(func() {
+		for poll.Sleep(ctx, cmp.Or(c.every, defaultEvery)) {
+			out, _ := os.ReadFile(log)
+			copied, _ := jarsIn(dir)
+			c.progress("Maven gets the jars of %s: %d files downloaded, %d jars copied, %s so far",
+				b, bytes.Count(out, []byte("Downloaded from ")), len(copied), since(start))
 		}
 	})
 	return func() {
-		close(done)
-		wg.Wait()
+		cancel()
+		reporting.Wait()
 	}
 }

@@ -32,10 +32,7 @@ func CheckVersion(broker, version string) error {
 func parseRelease(version string) ([]int, error) {
 	var r []int
 	for part := range strings.SplitSeq(version, ".") {
-		digits := part
-		if i := strings.IndexFunc(part, func(c rune) bool { return c < '0' || c > '9' }); i >= 0 {
-			digits = part[:i]
-		}
+		digits := part[:len(part)-len(strings.TrimLeft(part, "0123456789"))]
 		if digits == "" {
 			break
 		}
@@ -71,12 +68,6 @@ func Upstream(version string) string {
 // It returns false for a version that CheckVersion rejects.
 func Before(version string, release ...int) bool {
 	r, err := parseRelease(Upstream(version))
-	n := max(len(r), len(release))
-	return err == nil && slices.Compare(pad(r, n), pad(release, n)) < 0
-}
-
-func pad(r []int, n int) []int {
-	padded := make([]int, n)
-	copy(padded, r)
-	return padded
+	r = append(r, make([]int, len(release))...) // A longer version with the same beginning is not older.
+	return err == nil && slices.Compare(r, release) < 0
 }
