@@ -40,15 +40,10 @@ var unfit = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 // that, and the other pieces are still written.
 func (b *Bundle) Add(file, description string, write func(ctx context.Context, w io.Writer) error) {
 	p := piece{file: b.unused(unfit.ReplaceAllString(file, "-")), description: description}
-	_, p.err = poll.Until(context.Background(), poll.Options{Budget: b.Limit}, func(ctx context.Context) error {
-		if err := b.write(ctx, p.file, write); err != nil {
-			return poll.Stop(err)
-		}
-		return nil
-	})
-	var once *poll.Ended
-	if errors.As(p.err, &once) {
-		p.err = once.Why
+	writesOnce := poll.NoRetry(func(ctx context.Context) error { return b.write(ctx, p.file, write) })
+	_, p.err = poll.Until(context.Background(), poll.Options{Budget: b.Limit}, writesOnce)
+	if ended, is := errors.AsType[*poll.Ended](p.err); is {
+		p.err = ended.Why
 	}
 	b.pieces = append(b.pieces, p)
 }

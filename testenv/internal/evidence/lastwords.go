@@ -1,11 +1,11 @@
 package evidence
 
 import (
-	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
 var errorLevel = regexp.MustCompile(`\b(ERROR|FATAL)\b`)
@@ -21,19 +21,11 @@ func isComplaint(line string) bool {
 // before the last lines come first, at most as many as lines.
 func LogTail(path string, lines int) string {
 	const most = 256 << 10
-	f, err := os.Open(path)
+	text, err := logfile.ReadFrom(path, max(0, logfile.Size(path)-most))
 	if err != nil {
 		return "(" + err.Error() + ")"
 	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > most {
-		_, _ = f.Seek(-most, io.SeekEnd)
-	}
-	text, err := io.ReadAll(f)
-	if err != nil {
-		return "(" + err.Error() + ")"
-	}
-	all := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
+	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	end := max(0, len(all)-lines)
 	var words []string
 	for _, line := range slices.Backward(all[:end]) {

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -78,16 +79,12 @@ func (e Entry) String() string {
 func (t *Timeline) WriteTo(w io.Writer) (int64, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	n, err := fmt.Fprintf(w, "started %s\n", t.was.Started.Format(time.RFC3339Nano))
-	total := int64(n)
+	var text bytes.Buffer
+	fmt.Fprintf(&text, "started %s\n", t.was.Started.Format(time.RFC3339Nano))
 	for _, e := range t.was.Entries {
-		if err != nil {
-			break
-		}
-		n, err = fmt.Fprintln(w, e)
-		total += int64(n)
+		fmt.Fprintln(&text, e)
 	}
-	return total, err
+	return text.WriteTo(w)
 }
 
 // WriteJSON writes the timeline as a Record.

@@ -116,9 +116,8 @@ func DumpThreads(ctx context.Context, n runtime.Node) (string, error) {
 			return nil
 		})
 	}
-	var once *poll.Ended
-	if errors.As(err, &once) {
-		err = once.Why
+	if ended, is := errors.AsType[*poll.Ended](err); is {
+		err = ended.Why
 	}
 	return text, err
 }
