@@ -1,29 +1,22 @@
 package explore
 
 import (
-	"bytes"
-	"sync"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv"
 )
 
 const maxLog = 128 << 10
 
 // clientLog keeps the beginning of a client's log.
 type clientLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
+	testenv.Log
+	size atomic.Int64
 }
 
 func (l *clientLog) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.text.Len() < maxLog {
-		l.text.Write(p)
+	if before := l.size.Add(int64(len(p))) - int64(len(p)); before < maxLog {
+		return l.Log.Write(p)
 	}
 	return len(p), nil
-}
-
-func (l *clientLog) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }
