@@ -79,7 +79,7 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 	ctx, cancel := context.WithTimeout(ctx, PlaceLimit)
 	defer cancel()
 	c.members, err = rt.Place(ctx, runtime.Placement{
-		Nodes: c.specs, Advertised: c.advertisedAddress, LogDir: c.logDir, Died: c.NoteExit, Progress: c.state.progress,
+		Nodes: c.specs, Advertised: c.Advertised, LogDir: c.logDir, Died: c.NoteExit, Progress: c.state.progress,
 	})
 	if err != nil {
 		return err
@@ -90,7 +90,8 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 	return nil
 }
 
-func (c *cluster) advertisedAddress(node, port string) string {
+// Advertised returns the address that a node was told to advertise for a client port.
+func (c *cluster) Advertised(node, port string) string {
 	if l := c.advertised[node+"/"+port]; l != nil {
 		return l.Address()
 	}

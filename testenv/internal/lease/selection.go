@@ -99,9 +99,6 @@ func (l *Lease) SetAbsent(node string, absent bool) { l.state.setAbsent(node, ab
 // Down reports whether a node is stopped, paused or not yet started.
 func (l *Lease) Down(node string) bool { return l.state.isDown(node) }
 
-// Advertised returns the address that a node was told to advertise for a client port.
-func (l *Lease) Advertised(node, port string) string { return l.advertisedAddress(node, port) }
-
 // Address returns the address of a port's link, or of the port itself if a fault blocks the link. A broker can thus
 // be started, stopped and paused while clients are cut off. An attached broker is always reached past its links.
 func (s *Selection) Address(node, port string) (string, error) {

@@ -42,15 +42,10 @@ func step(claim func(*session)) conformance.Step {
 	})
 }
 
-// prepare retries an action of the reference client, whose failure ends the test.
-func (s *session) prepare(text string, action testenv.Probe) {
-	s.Prepare("the reference client "+text, action)
-}
-
 // newTopic creates a topic, which the witness then uses.
 func (s *session) newTopic(suffix string, keyed bool) string {
 	topic := s.TopicName(suffix)
-	s.prepare("creates a topic", func(ctx context.Context) error { return s.Create(ctx, topic, keyed) })
+	s.Prepare("the reference client creates a topic", func(ctx context.Context) error { return s.Create(ctx, topic, keyed) })
 	s.Env().Witness("the reference client reads the topic", testenv.Independent(func(ctx context.Context) error {
 		_, err := s.read(ctx, topic, Partitions)
 		return err
@@ -178,11 +173,11 @@ func (s *session) awaitStored(c check.Check, records []feature.Record, partition
 func (s *session) append(records []feature.Record) []Stored {
 	for p := range Partitions {
 		if own := slices.DeleteFunc(slices.Clone(records), func(r feature.Record) bool { return r.Partition != p }); len(own) > 0 {
-			s.prepare("appends records", func(ctx context.Context) error { return s.Store(ctx, own[0].Topic, p, own) })
+			s.Prepare("the reference client appends records", func(ctx context.Context) error { return s.Store(ctx, own[0].Topic, p, own) })
 		}
 	}
 	var stored []Stored
-	s.prepare("reads its records", func(ctx context.Context) error {
+	s.Prepare("the reference client reads its records", func(ctx context.Context) error {
 		all, err := s.read(ctx, records[0].Topic, Partitions)
 		stored = nil
 		for _, want := range records {

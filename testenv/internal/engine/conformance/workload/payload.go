@@ -59,8 +59,8 @@ func (p *Payloads) text(id history.ID) string {
 	return id.String() + "-" + hex.EncodeToString(payload)
 }
 
-// texts returns a new slice, which a client may change.
-func (p *Payloads) texts(records history.Span) []string {
+// Texts returns what is sent for some records, in a new slice which a client may change.
+func (p *Payloads) Texts(records history.Span) []string {
 	texts := make([]string, 0, records.N)
 	for id := range records.IDs() {
 		texts = append(texts, p.text(id))

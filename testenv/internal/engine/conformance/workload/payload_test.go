@@ -12,7 +12,7 @@ func TestOnlyTheWholeTextOfALargeRecordIsKnown(t *testing.T) {
 	topic := &Topic{History: history.New(history.Promises{})}
 	topic.Issue(0, 1)
 	topic.Pad(1, 100, 200)
-	texts := topic.texts(topic.Issue(0, 2))
+	texts := topic.Texts(topic.Issue(0, 2))
 	require.Greater(t, len(texts[0]), 100)
 	require.Equal(t, "2", topic.value(texts[0]))
 	require.Equal(t, "1", topic.value(topic.text(1)))

@@ -144,7 +144,7 @@ func (p *Producers) referenceProducer() (Send, func(), error) {
 func (p *Producers) call(ctx context.Context, caller, size int, send Send) error {
 	p.Records.Add(int64(min(size, usualCall))) // a client may send each record separately
 	records, began := p.Topic.Issue(caller, size), time.Now()
-	err := traffic.Call("Send", func() error { return send(ctx, p.Topic.texts(records)...) })
+	err := traffic.Call("Send", func() error { return send(ctx, p.Topic.Texts(records)...) })
 	if errors.Is(err, errAborted) {
 		return p.call(ctx, caller, size, send)
 	}

@@ -51,9 +51,6 @@ func (t *Topic) Issue(caller, n int) history.Span {
 	return call
 }
 
-// Texts returns what is sent for some records.
-func (t *Topic) Texts(records history.Span) []string { return t.texts(records) }
-
 // AppendToAll appends n records to each partition, and returns the last record of each.
 func (t *Topic) AppendToAll(ctx context.Context, n int) ([]history.ID, error) {
 	last := make([]history.ID, t.Partitions())
@@ -72,7 +69,7 @@ func (t *Topic) AppendToAll(ctx context.Context, n int) ([]history.ID, error) {
 func (t *Topic) AppendTo(ctx context.Context, partition int, records ...history.Span) error {
 	var texts []string
 	for _, span := range records {
-		texts = append(texts, t.texts(span)...)
+		texts = append(texts, t.Texts(span)...)
 	}
 	if err := t.Store.Append(ctx, partition, texts); err != nil {
 		return evidence.OfHarness(fmt.Errorf("append to partition %d: %w", partition, err))

@@ -101,7 +101,7 @@ func (p *transactional) send(ctx context.Context, values ...string) error {
 func (p *transactional) attempt(ctx context.Context, commit bool, records history.Span) error {
 	ctx, cancel := context.WithTimeout(ctx, p.Limit)
 	defer cancel()
-	if err := p.current.Send(ctx, p.Topic.texts(records)...); err != nil {
+	if err := p.current.Send(ctx, p.Topic.Texts(records)...); err != nil {
 		// Before KIP-890, a request that is still in flight may end up in the next transaction.
 		p.Topic.History.Append(history.Event{Kind: history.Abandoned, Span: records})
 		return fmt.Errorf("send in a transaction: %w", err)
