@@ -1,9 +1,15 @@
 package pulsartest
 
 import (
+	"context"
+
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
 // featureClaims returns the claims without a fault.
@@ -20,4 +26,27 @@ func (d *driver) callWholeAPI(r *conformance.Run) {
 	d.env.CloseAtEnd("the client", kept.closeAll)
 	r.CallWholeAPI(conformance.BindWholeAPI(d.client.API, func() Cluster { return at }),
 		episode.Setup{Topic: d.topic, Group: d.subscription, OutputTopic: d.outputOf(d.subscription)})
+}
+
+// playSituations has the missing topic in another namespace, since a client may need further topics to be created.
+func (d *driver) playSituations(r *conformance.Run) {
+	missing := newDriver(d.t, d.env, d.broker, d.client, setup{late: true}).topic
+	withAPI := func(api episode.API[Cluster]) explore.Driver {
+		bound := d.with(d.topic, d.subscription, d.reference)
+		bound.client.API = api
+		return episodeCluster{bound, d.cluster()}
+	}
+	r.RecordEndings(explore.Situations{
+		Basic:    explore.BindAPI(d.client.basicAPI(&conformance.Tuning{Uses: conformance.Situations}), withAPI),
+		Own:      explore.BindAPI(d.client.API, withAPI),
+		Requests: episodeRequests(), Denials: []string{"producer.authorization-error", "subscribe.authorization-error"},
+		Grow: growUnseen, Oversized: 8 << 20, Backlog: 2000, UniqueName: d.env.UniqueName, MissingTopic: missing,
+	}.Play)
+}
+
+// growUnseen holds the client's metadata responses meanwhile, as [driver.Grow] does.
+func growUnseen(ctx context.Context, t explore.Topic, p *explore.Path) error {
+	response, _ := frames.Type("PARTITIONED_METADATA_RESPONSE")
+	defer p.Rules.Add(framing.Match{Type: response, Direction: link.Down}, framing.Hold()).Remove()
+	return t.(*episodeTopic).grow(ctx)
 }

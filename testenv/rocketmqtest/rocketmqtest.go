@@ -176,3 +176,9 @@ func (c Client) check(t testing.TB, env *testenv.Env) {
 	}
 	c.form().Check(env)
 }
+
+// spec returns the RocketMQ of all claims and trials.
+func (c Client) spec() testenv.RocketMQSpec {
+	broker, proxy := rocketmq.SuiteSettings()
+	return testenv.RocketMQSpec{ACL: c.Security.ACL, Config: broker, ProxyConfig: proxy}
+}
