@@ -1,14 +1,20 @@
 package explore
 
 import (
+	"context"
+	"fmt"
 	"regexp"
+	"runtime/pprof"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -100,4 +106,69 @@ func label(text, key string) string {
 	_, rest, _ := strings.Cut(text, `"`+key+`":"`)
 	value, _, _ := strings.Cut(rest, `"`)
 	return value
+}
+
+// findBusyLoop returns a stack in text form of an episode that has been running in many profiles, or "" once ctx ends.
+// It scores episodes, not functions, because the goroutines of a loop may take turns.
+func findBusyLoop(ctx context.Context) string {
+	var loops monitor.BusyLoops
+	for ctx.Err() == nil {
+		running := profiler.Next().running
+		loops.Sample(running)
+		for episode, text := range running {
+			if loops.Has(episode) && ctx.Err() == nil {
+				return text
+			}
+		}
+	}
+	return ""
+}
+
+// crashOnBusyLoop ends the process as a panic of the looping goroutine would. Nothing else stops that goroutine, which
+// starves the other episodes until their clients seem to stall.
+func crashOnBusyLoop(ctx context.Context) {
+	text := findBusyLoop(ctx)
+	if text == "" {
+		return
+	}
+	plan, functions := label(text, schedule.Label), append(parseStack(text).functions, "the standard library")
+	labels := pprof.Labels(panicking.TestLabel, label(text, panicking.TestLabel), schedule.Label, plan)
+	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, labels))
+	_, frames, _ := strings.Cut(text, "}\n") // they follow the labels
+	panic(fmt.Sprintf("%s %s\nschedule: %s\n%s", panicking.BusyLoop, functions[0], plan, frames))
+}
+
+// checkReleased waits for the goroutines of a closed client to end.
+func (r *run) checkReleased(p episode.Promises) {
+	r.idle()
+	if !p.Releases || r.firstUse || r.broken() {
+		return
+	}
+	var left []stack
+	retained := func(s stack) bool {
+		return slices.ContainsFunc(p.Retains, func(text string) bool { return strings.Contains(s.text, text) })
+	}
+	if r.await(func() bool {
+		left = slices.DeleteFunc(slices.Clone(stacksOf(r.id)), retained)
+		return len(left) == 0 && (len(p.Retains) > 0 || r.paths.openConnections() == 0)
+	}) {
+		r.mu.Lock()
+		r.released = len(p.Retains) == 0
+		r.mu.Unlock()
+		return
+	}
+	var origins []string
+	for _, s := range left {
+		origins = append(origins, s.origin())
+	}
+	if slices.Sort(origins); len(origins) > 0 {
+		r.keepStacks(left)
+		detail := strings.Join(slices.Compact(origins), ", ")
+		if r.constructorFailed.Load() {
+			detail += "; a constructor has failed, and must leave none either"
+		}
+		r.fail(failure{check: check.GoroutinesReleased, cause: "a goroutine of " + origins[0] + " outlives Close", detail: detail})
+	} else if r.paths.openConnections() > 0 {
+		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close"})
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
@@ -300,4 +301,19 @@ func (r *run) keepStacks(stacks []stack) {
 	for _, s := range stacks {
 		r.outcome.goroutines += s.text + "\n\n"
 	}
+}
+
+const maxLog = 128 << 10
+
+// clientLog keeps the beginning of a client's log.
+type clientLog struct {
+	testenv.Log
+	size atomic.Int64
+}
+
+func (l *clientLog) Write(p []byte) (int, error) {
+	if before := l.size.Add(int64(len(p))) - int64(len(p)); before < maxLog {
+		return l.Log.Write(p)
+	}
+	return len(p), nil
 }

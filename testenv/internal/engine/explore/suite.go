@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -397,4 +398,15 @@ func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, pl
 	if !reached && slices.ContainsFunc(plan.Steps, schedule.Step.IsFault) {
 		env.Unsupported("not reached: no fault of the schedule took effect in %d episodes", len(outcomes))
 	}
+}
+
+// withLibraryBugs adds the unfixed bugs of the client's library to KnownBad. [Suite.Replay] does without them, so that
+// a test that was written from a failure fails for as long as the bug exists.
+func (s Suite) withLibraryBugs() Suite {
+	s.KnownBad = slices.Clone(s.KnownBad)
+	l := built.Find(s.Client.Client.Module, s.Client.Client.Symbol).Library(s.Broker)
+	for _, entry := range knownbugs.OfEpisodes(l.Module, cmp.Or(built.BaseOf(l), l.Source.String())) {
+		s.KnownBad = append(s.KnownBad, testenv.Combination(entry))
+	}
+	return s
 }
