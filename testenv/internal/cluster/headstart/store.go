@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -66,4 +68,40 @@ func (s Store) write(name string, content []byte) error {
 func digest(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:])[:16]
+}
+
+// sealSuffix ends the name of the file that records the size and time of another file when that
+// was saved.
+const sealSuffix = ".seal"
+
+type seal struct {
+	Size  int64     `json:"size"`
+	MTime time.Time `json:"mtime"`
+}
+
+// seal records the size and time of a complete file.
+func (s Store) seal(name string) error {
+	info, err := os.Stat(s.path(name))
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(seal{Size: info.Size(), MTime: info.ModTime()})
+	if err != nil {
+		return err
+	}
+	return s.write(name+sealSuffix, text)
+}
+
+// sealed reports whether a file exists and is unchanged since it was saved.
+func (s Store) sealed(name string) bool {
+	text, err := os.ReadFile(s.path(name + sealSuffix))
+	if err != nil {
+		return false
+	}
+	var kept seal
+	if json.Unmarshal(text, &kept) != nil {
+		return false
+	}
+	info, err := os.Stat(s.path(name))
+	return err == nil && info.Size() == kept.Size && info.ModTime().Equal(kept.MTime)
 }

@@ -5,6 +5,8 @@ package runtime
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
@@ -108,4 +110,28 @@ type Disk interface {
 	Full(ctx context.Context) error
 	// Clear frees the space that Fill used up. It is idempotent.
 	Clear(ctx context.Context) error
+}
+
+// Fits returns an error unless a node can restart as next: other nodes and clients know its name
+// and its ports, so these must not change.
+func Fits(now, next broker.Node) error {
+	if next.Name != now.Name {
+		return fmt.Errorf("%s cannot become %s", now.Name, next.Name)
+	}
+	if a, b := portNames(now), portNames(next); !slices.Equal(a, b) {
+		return fmt.Errorf("%s has the ports %v, and would have %v", now.Name, a, b)
+	}
+	return nil
+}
+
+func portNames(n broker.Node) []string {
+	names := make([]string, len(n.Ports))
+	for i, p := range n.Ports {
+		names[i] = p.Name
+		if p.Client {
+			names[i] += " (client)"
+		}
+	}
+	slices.Sort(names)
+	return names
 }
