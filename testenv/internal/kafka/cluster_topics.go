@@ -44,13 +44,7 @@ func (c *Cluster) createTopicAndWait(ctx context.Context, t Topic, partitions in
 	if err := create(ctx, t); err != nil {
 		return fmt.Errorf("create topic %q: %w", topic, err)
 	}
-	err := c.awaitTopic(ctx, topic, func(seen int) error {
-		if seen != partitions {
-			return fmt.Errorf("it has %d partitions with a leader, not %d", seen, partitions)
-		}
-		return nil
-	})
-	if err != nil {
+	if err := c.awaitTopic(ctx, topic, partitions); err != nil {
 		return err
 	}
 	return c.AwaitLeaders(ctx, topic)
@@ -76,11 +70,11 @@ func (c *Cluster) createTopic(ctx context.Context, t Topic) error {
 // createOwnTopic creates a topic on an attached broker, and has it deleted when the test ends.
 func (c *Cluster) createOwnTopic(ctx context.Context, t Topic) error {
 	// After a lost response, createTopic would take a topic that exists for its own.
-	known, err := c.metadataOf(ctx, c.AnyAdmin(), t.Name)
+	known, err := c.partitionsAt(ctx, c.AnyAdmin(), t.Name)
 	if err != nil {
 		return fmt.Errorf("check that the topic does not exist: %w", err)
 	}
-	if FindPartition(known, t.Name, 0) != nil {
+	if _, err := findPartition(known, Partition{Topic: t.Name}); err == nil {
 		return kerr.TopicAlreadyExists
 	}
 	if err := c.createTopic(ctx, t); err != nil {
@@ -105,37 +99,32 @@ func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
 	if c.Attached != nil {
 		c.Created.Forget(topic)
 	}
-	return c.awaitTopic(ctx, topic, func(seen int) error {
-		if seen > 0 {
-			return fmt.Errorf("it still has %d partitions", seen)
-		}
-		return nil
-	})
+	return c.awaitTopic(ctx, topic, 0)
 }
 
 // Leader returns the ID of the broker that leads a partition.
 func (c *Cluster) Leader(ctx context.Context, topic string, partition int) (int, error) {
-	known, err := c.metadataOf(ctx, c.AnyAdmin(), topic)
+	known, err := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 	if err != nil {
 		return 0, fmt.Errorf("find the leader of partition %d of %q: %w", partition, topic, err)
 	}
-	p := FindPartition(known, topic, partition)
-	if p == nil || p.Leader < 0 {
+	p, err := findPartition(known, Partition{Topic: topic, Index: int32(partition)})
+	if err != nil || p.Leader < 0 {
 		return 0, fmt.Errorf("partition %d of %q has no leader", partition, topic)
 	}
-	return int(p.Leader), nil
+	return p.Leader, nil
 }
 
 // Leaderless returns the probe that no running broker reports a leader of a partition.
 func (c *Cluster) Leaderless(topic string, partition int) fault.Step {
 	return func(ctx context.Context) error {
 		for _, id := range c.Running() {
-			known, err := c.metadataOf(ctx, c.Admin(id), topic)
+			known, err := c.partitionsAt(ctx, c.Admin(id), topic)
 			if err != nil {
 				return err
 			}
-			p := FindPartition(known, topic, partition)
-			if p == nil {
+			p, err := findPartition(known, Partition{Topic: topic, Index: int32(partition)})
+			if err != nil {
 				return fmt.Errorf("broker %d does not know partition %d of %q", id, partition, topic)
 			}
 			if p.Leader >= 0 {
@@ -146,22 +135,28 @@ func (c *Cluster) Leaderless(topic string, partition int) fault.Step {
 	}
 }
 
-// metadataOf asks for one topic where that cannot create it, and for all topics otherwise.
-func (c *Cluster) metadataOf(ctx context.Context, address, topic string) (*kmsg.MetadataResponse, error) {
-	if c.Before(0, 11) {
-		return Metadata(ctx, address)
+// partitionsAt returns a broker's view of a topic, in any release. It asks for one topic where that cannot create it,
+// and for all topics otherwise.
+func (c *Cluster) partitionsAt(ctx context.Context, address, topic string) ([]Partition, error) {
+	request := &kmsg.MetadataRequest{}
+	if !c.Before(0, 11) {
+		request.Version, request.Topics = 4, []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	}
-	request := &kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
-	return query[*kmsg.MetadataResponse](ctx, address, request)
+	known, err := query[*kmsg.MetadataResponse](ctx, address, request)
+	if err != nil {
+		return nil, err
+	}
+	return partitionsIn(known, topic), nil
 }
 
 // ChangeTopic is askController for a creation or a deletion. A broker that loses its controller forwards a request
 // again, so even the first attempt can get done. That is an error only if it was already true before.
 func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(context.Context, string) error) error {
-	before, lookupErr := c.metadataOf(ctx, c.AnyAdmin(), topic)
+	before, lookupErr := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 	err := c.askController(ctx, done, ask)
 	if lookupErr == nil && errors.Is(err, done) {
-		if existed, creates := FindPartition(before, topic, 0) != nil, done == kerr.TopicAlreadyExists; existed != creates {
+		_, unknown := findPartition(before, Partition{Topic: topic})
+		if existed, creates := unknown == nil, done == kerr.TopicAlreadyExists; existed != creates {
 			return nil
 		}
 	}
@@ -203,23 +198,19 @@ func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, 
 }
 
 // awaitTopic waits until each broker's number of partitions with a leader is as wanted.
-func (c *Cluster) awaitTopic(ctx context.Context, topic string, wanted func(partitions int) error) error {
+func (c *Cluster) awaitTopic(ctx context.Context, topic string, want int) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, func(ctx context.Context) error {
 		for _, id := range c.IDs() {
-			known, err := c.metadataOf(ctx, c.Admin(id), topic)
+			known, err := c.partitionsAt(ctx, c.Admin(id), topic)
 			if err != nil {
 				return err
 			}
-			seen := 0
-			for _, t := range known.Topics {
-				for _, p := range t.Partitions {
-					if *t.Topic == topic && p.Leader >= 0 {
-						seen++
-					}
-				}
-			}
-			if err := wanted(seen); err != nil {
-				return fmt.Errorf("ask kafka-%d: %w", id, err)
+			switch seen := len(slices.DeleteFunc(known, func(p Partition) bool { return p.Leader < 0 })); {
+			case seen == want:
+			case want == 0:
+				return fmt.Errorf("ask kafka-%d: it still has %d partitions", id, seen)
+			default:
+				return fmt.Errorf("ask kafka-%d: it has %d partitions with a leader, not %d", id, seen, want)
 			}
 		}
 		return nil
@@ -236,21 +227,16 @@ func (c *Cluster) awaitTopic(ctx context.Context, topic string, wanted func(part
 // metadata, for 5 s in franz-go.
 func (c *Cluster) AwaitLeaders(ctx context.Context, topic string) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, func(ctx context.Context) error {
-		known, err := c.metadataOf(ctx, c.AnyAdmin(), topic)
+		known, err := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 		if err != nil {
 			return err
 		}
-		for _, t := range known.Topics {
-			if *t.Topic != topic {
-				continue
+		for _, p := range known {
+			if !slices.Contains(c.IDs(), p.Leader) {
+				return fmt.Errorf("partition %d: %w", p.Index, kerr.LeaderNotAvailable)
 			}
-			for _, p := range t.Partitions {
-				if !slices.Contains(c.IDs(), int(p.Leader)) {
-					return fmt.Errorf("partition %d: %w", p.Partition, kerr.LeaderNotAvailable)
-				}
-				if err := Leads(ctx, c.Admin(int(p.Leader)), c.Version, topic, p.Partition); err != nil {
-					return fmt.Errorf("ask kafka-%d for the end of partition %d: %w", p.Leader, p.Partition, err)
-				}
+			if err := Leads(ctx, c.Admin(p.Leader), c.Version, topic, p.Index); err != nil {
+				return fmt.Errorf("ask kafka-%d for the end of partition %d: %w", p.Leader, p.Index, err)
 			}
 		}
 		return nil

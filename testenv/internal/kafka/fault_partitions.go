@@ -268,12 +268,3 @@ func hasLeader(got, want Partition) bool { return got.Leader == want.Leader }
 func hasReplicas(got, want Partition) bool {
 	return slices.Equal(got.Replicas, want.Replicas) && len(got.ISR) == len(got.Replicas) && slices.Contains(got.Replicas, got.Leader)
 }
-
-func findPartition(all []Partition, want Partition) (Partition, error) {
-	for _, p := range all {
-		if p.Topic == want.Topic && p.Index == want.Index {
-			return p, nil
-		}
-	}
-	return want, fmt.Errorf("%q has no partition %d", want.Topic, want.Index)
-}

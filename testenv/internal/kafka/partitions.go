@@ -25,23 +25,39 @@ func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Inde
 
 // Partitions returns the partitions of a topic in order, or those of all topics if it is empty.
 func Partitions(ctx context.Context, address, topic string) ([]Partition, error) {
-	response, err := RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 7})
+	known, err := query[*kmsg.MetadataResponse](ctx, address, &kmsg.MetadataRequest{Version: 7})
 	if err != nil {
 		return nil, err
 	}
-	var all []Partition
-	for _, t := range response.(*kmsg.MetadataResponse).Topics {
-		for _, p := range t.Partitions {
-			if topic == "" || topic == *t.Topic {
-				all = append(all, Partition{*t.Topic, p.Partition, p.LeaderEpoch, int(p.Leader), convert[int](p.Replicas), convert[int](p.ISR)})
-			}
-		}
-	}
+	all := partitionsIn(known, topic)
 	if len(all) == 0 {
 		return nil, fmt.Errorf("topic %q does not exist", topic)
 	}
 	slices.SortFunc(all, func(a, b Partition) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
 	return all, nil
+}
+
+// partitionsIn returns the partitions of a topic in a response, or those of all topics if it is empty.
+func partitionsIn(known *kmsg.MetadataResponse, topic string) (all []Partition) {
+	for _, t := range known.Topics {
+		for _, p := range t.Partitions {
+			if topic == "" || topic == *t.Topic {
+				replicas, isr := convert[int](p.Replicas), convert[int](p.ISR)
+				all = append(all, Partition{*t.Topic, p.Partition, p.LeaderEpoch, int(p.Leader), replicas, isr})
+			}
+		}
+	}
+	return all
+}
+
+// findPartition returns the partition with the topic and the index of want.
+func findPartition(all []Partition, want Partition) (Partition, error) {
+	for _, p := range all {
+		if p.Topic == want.Topic && p.Index == want.Index {
+			return p, nil
+		}
+	}
+	return want, fmt.Errorf("%q has no partition %d", want.Topic, want.Index)
 }
 
 func convert[To, From int | int32](ids []From) []To {

@@ -106,15 +106,3 @@ func TopicID(ctx context.Context, address, topic string) (id [16]byte, err error
 	}
 	return id, nil
 }
-
-// FindPartition returns what a broker knows of a partition, or nil if it does not know it.
-func FindPartition(known *kmsg.MetadataResponse, topic string, partition int) *kmsg.MetadataResponseTopicPartition {
-	for _, t := range known.Topics {
-		for i := range t.Partitions {
-			if *t.Topic == topic && int(t.Partitions[i].Partition) == partition {
-				return &t.Partitions[i]
-			}
-		}
-	}
-	return nil
-}
