@@ -235,7 +235,7 @@ func (c *Cluster) AwaitLeaders(ctx context.Context, topic string) error {
 			if !slices.Contains(c.IDs(), p.Leader) {
 				return fmt.Errorf("partition %d: %w", p.Index, kerr.LeaderNotAvailable)
 			}
-			if err := Leads(ctx, c.Admin(p.Leader), c.Version, topic, p.Index); err != nil {
+			if _, err := p.End(ctx, c.Admin(p.Leader), c.Version); err != nil {
 				return fmt.Errorf("ask kafka-%d for the end of partition %d: %w", p.Leader, p.Index, err)
 			}
 		}

@@ -50,5 +50,6 @@ func (p Partition) Serves(ctx context.Context, address, version string, partitio
 		}
 		return nil
 	}
-	return Leads(ctx, address, version, p.Topic, p.Index)
+	_, err := p.End(ctx, address, version)
+	return err
 }

@@ -10,10 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 )
 
-// Partition is a broker's view of a partition. The requests about it need Kafka 2.4.
+// Partition is a broker's view of a partition. The requests that change it need Kafka 2.4.
 type Partition struct {
 	Topic         string
 	Index, Epoch  int32
@@ -66,6 +67,26 @@ func convert[To, From int | int32](ids []From) []To {
 		converted[i] = To(id)
 	}
 	return converted
+}
+
+// End returns the partition's end offset, or an error unless the broker, which has this version, is its leader.
+// Before 0.10.1, only the error is meaningful.
+func (p Partition) End(ctx context.Context, address, version string) (int64, error) {
+	const latest, consumer = -1, -1
+	partitions := []kmsg.ListOffsetsRequestTopicPartition{{Partition: p.Index, Timestamp: latest, MaxNumOffsets: 1}}
+	r := &kmsg.ListOffsetsRequest{ReplicaID: consumer, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: partitions}}}
+	if !dist.Before(version, 0, 10, 1) {
+		r.SetVersion(1) // 4.0 accepts no older version; brokers before 0.10.1 accept only version 0
+	}
+	response, err := query[*kmsg.ListOffsetsResponse](ctx, address, r)
+	if err != nil {
+		return 0, err
+	}
+	if len(response.Topics) == 0 || len(response.Topics[0].Partitions) == 0 {
+		return 0, kerr.UnknownTopicOrPartition
+	}
+	result := response.Topics[0].Partitions[0]
+	return result.Offset, kerr.ErrorForCode(result.ErrorCode)
 }
 
 // Reassign starts to move a partition to its Replicas (KIP-455).

@@ -74,27 +74,6 @@ func topicRequestVersion(broker string, oldestOfToday int16) int16 {
 	return oldestOfToday
 }
 
-// Leads returns an error unless a broker of this version leads a partition: it requests the
-// partition's end offset, which only the leader returns.
-func Leads(ctx context.Context, address, version, topic string, partition int32) error {
-	r := kmsg.NewPtrListOffsetsRequest()
-	if !dist.Before(version, 0, 10, 1) {
-		r.SetVersion(1) // 4.0 accepts no older version; brokers before 0.10.1 accept only version 0
-	}
-	r.ReplicaID = -1
-	of := kmsg.NewListOffsetsRequestTopic()
-	of.Topic = topic
-	end := kmsg.NewListOffsetsRequestTopicPartition()
-	end.Partition, end.Timestamp, end.MaxNumOffsets = partition, -1, 1
-	of.Partitions = append(of.Partitions, end)
-	r.Topics = append(r.Topics, of)
-	response, err := RoundTrip(ctx, address, r)
-	if err != nil {
-		return err
-	}
-	return kerr.ErrorForCode(response.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
-}
-
 // TopicID returns the ID of a topic (KIP-516, from Kafka 2.8 on), or zero if the broker does not know the topic.
 func TopicID(ctx context.Context, address, topic string) (id [16]byte, err error) {
 	response, err := RoundTrip(ctx, address, &kmsg.MetadataRequest{Version: 10, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
@@ -83,11 +82,14 @@ func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
 		return stored, err
 	}
 	for _, p := range partitions {
-		ofTransactions := p.Topic == "__transaction_state"
+		ofTransactions := p.Topic == kafka.TransactionsTopic
 		if strings.HasPrefix(p.Topic, "__") && !ofTransactions {
 			continue
 		}
-		switch end, err := endOffset(ctx, brokers[p.Leader], p); {
+		if brokers[p.Leader] == "" {
+			return stored, fmt.Errorf("read the end of %s: %w", p, kerr.LeaderNotAvailable)
+		}
+		switch end, err := p.End(ctx, brokers[p.Leader], b.cluster.version); {
 		case err != nil:
 			return stored, fmt.Errorf("read the end of %s: %w", p, err)
 		case !ofTransactions:
@@ -100,24 +102,6 @@ func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
 		stored.Remark += "; a client sent with acks=0, so it cannot notice a lost record"
 	}
 	return stored, nil
-}
-
-func endOffset(ctx context.Context, leader string, p kafka.Partition) (int64, error) {
-	if leader == "" {
-		return 0, kerr.LeaderNotAvailable
-	}
-	const latest, consumer = -1, -1
-	partitions := []kmsg.ListOffsetsRequestTopicPartition{{Partition: p.Index, Timestamp: latest}}
-	topics := []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: partitions}}
-	response, err := kafka.RoundTrip(ctx, leader, &kmsg.ListOffsetsRequest{Version: 1, ReplicaID: consumer, Topics: topics})
-	if err != nil {
-		return 0, err
-	}
-	results := response.(*kmsg.ListOffsetsResponse).Topics
-	if len(results) == 0 || len(results[0].Partitions) == 0 {
-		return 0, kerr.UnknownTopicOrPartition
-	}
-	return results[0].Partitions[0].Offset, kerr.ErrorForCode(results[0].Partitions[0].ErrorCode)
 }
 
 // countOnPulsar reads the topics, because their counters begin at zero after a restart, and an entry can be a batch.
