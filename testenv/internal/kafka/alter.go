@@ -31,15 +31,11 @@ func ShareFromStart(ctx context.Context, address, group string) error {
 }
 
 func alterConfigs(ctx context.Context, address string, kind kmsg.ConfigResourceType, name string, config map[string]string) error {
-	r := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-	resource.ResourceType, resource.ResourceName = kind, name
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kind, ResourceName: name}
 	for key, value := range config {
-		one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		one.Name, one.Value = key, &value
-		resource.Configs = append(resource.Configs, one)
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: &value})
 	}
-	r.Resources = append(r.Resources, resource)
+	r := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}}
 	response, err := RoundTrip(ctx, address, r)
 	if err != nil {
 		return err
@@ -82,18 +78,14 @@ func (s *Security) addUser(ctx context.Context, address, mechanism string) error
 	if err != nil {
 		return fmt.Errorf("hash the password: %w", err)
 	}
-	r := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
-	r.Upsertions = append(r.Upsertions, add)
-	return alterUser(ctx, address, r)
+	upsertions := []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{add}
+	return alterUser(ctx, address, &kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: upsertions})
 }
 
 // RemoveUser has the brokers refuse the user.
 func (s *Security) RemoveUser(ctx context.Context, address string) error {
-	remove := kmsg.NewAlterUserSCRAMCredentialsRequestDeletion()
-	remove.Name, remove.Mechanism = User, scramNumber(s.mechanism)
-	r := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
-	r.Deletions = append(r.Deletions, remove)
-	return alterUser(ctx, address, r)
+	deletions := []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: User, Mechanism: scramNumber(s.mechanism)}}
+	return alterUser(ctx, address, &kmsg.AlterUserSCRAMCredentialsRequest{Deletions: deletions})
 }
 
 // scramNumber returns the mechanism's number in requests (KIP-554).

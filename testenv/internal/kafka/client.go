@@ -32,8 +32,7 @@ const AnyKey = "brokerfault-is-it-ready"
 // FindCoordinator returns the ID of the broker that coordinates a group or a transaction, as
 // another broker knows it.
 func FindCoordinator(ctx context.Context, address string, kind int8, key string) (int, error) {
-	r := kmsg.NewPtrFindCoordinatorRequest()
-	r.CoordinatorKey, r.CoordinatorType = key, kind
+	r := &kmsg.FindCoordinatorRequest{CoordinatorKey: key, CoordinatorType: kind}
 	if kind != GroupCoordinator {
 		r.SetVersion(1)
 	}
@@ -50,10 +49,8 @@ func FindCoordinator(ctx context.Context, address string, kind int8, key string)
 // DescribeConfigs returns the settings that a broker of this version runs with (KIP-133, from 0.11
 // on).
 func DescribeConfigs(ctx context.Context, address, version string, id int) (map[string]string, error) {
-	r := kmsg.NewPtrDescribeConfigsRequest()
-	one := kmsg.NewDescribeConfigsRequestResource()
-	one.ResourceType, one.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(id)
-	r.Resources = append(r.Resources, one)
+	one := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(id)}
+	r := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{one}}
 	if !dist.Before(version, 1, 1) {
 		r.SetVersion(1) // 4.0 accepts no older version; brokers before 1.1 accept only version 0
 	}

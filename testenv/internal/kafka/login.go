@@ -70,9 +70,7 @@ func Authenticate(conn net.Conn, mechanism sasl.Mechanism) error {
 
 // login logs in with the requests of KIP-152.
 func login(conn net.Conn, mechanism sasl.Mechanism) error {
-	chosen := kmsg.NewPtrSASLHandshakeRequest()
-	chosen.Version, chosen.Mechanism = 1, mechanism.Name()
-	response, err := Exchange(conn, chosen)
+	response, err := Exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism.Name()})
 	if err != nil {
 		return err
 	}
@@ -81,9 +79,7 @@ func login(conn net.Conn, mechanism sasl.Mechanism) error {
 	}
 	session, message, err := mechanism.Authenticate(context.Background(), conn.RemoteAddr().String())
 	for done := false; err == nil && !done; {
-		r := kmsg.NewPtrSASLAuthenticateRequest()
-		r.SASLAuthBytes = message
-		if response, err = Exchange(conn, r); err != nil {
+		if response, err = Exchange(conn, &kmsg.SASLAuthenticateRequest{SASLAuthBytes: message}); err != nil {
 			break
 		}
 		challenge := response.(*kmsg.SASLAuthenticateResponse)

@@ -32,12 +32,9 @@ func CouldCreate(ctx context.Context, address, version string, t Topic) error {
 }
 
 func createTopic(ctx context.Context, address, version string, t Topic, validateOnly bool) error {
-	r := kmsg.NewPtrCreateTopicsRequest()
+	r := &kmsg.CreateTopicsRequest{ValidateOnly: validateOnly, TimeoutMillis: int32(dial.Limit.Milliseconds())}
 	r.SetVersion(topicRequestVersion(version, 2))
-	r.ValidateOnly = validateOnly
-	r.TimeoutMillis = int32(dial.Limit.Milliseconds())
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.Replicas)
+	one := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(t.Partitions), ReplicationFactor: int16(t.Replicas)}
 	for partition, brokers := range t.Placement {
 		placed := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: convert[int32](brokers)}
 		one.ReplicaAssignment = append(one.ReplicaAssignment, placed)
@@ -54,10 +51,8 @@ func createTopic(ctx context.Context, address, version string, t Topic, validate
 // DeleteTopic requests the deletion of a topic from a broker of this version. Without KRaft, only
 // the controller deletes topics. Brokers before 0.10.1 do not support the request.
 func DeleteTopic(ctx context.Context, address, version, topic string) error {
-	r := kmsg.NewPtrDeleteTopicsRequest()
+	r := &kmsg.DeleteTopicsRequest{TopicNames: []string{topic}, TimeoutMillis: int32(dial.Limit.Milliseconds())}
 	r.SetVersion(topicRequestVersion(version, 1))
-	r.TopicNames = []string{topic}
-	r.TimeoutMillis = int32(dial.Limit.Milliseconds())
 	response, err := RoundTrip(ctx, address, r)
 	if err != nil {
 		return err
