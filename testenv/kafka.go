@@ -81,11 +81,8 @@ func (k *Kafka) Addresses() (all []string) {
 // Connections returns how many connections were opened to the brokers since their start, those of
 // the harness's own probes included.
 func (k *Kafka) Connections() int {
-	n := 0
-	for _, l := range k.nodes.Links() {
-		n += int(l.Counts().Accepted)
-	}
-	return n
+	made, _ := k.ConnectionCounts()
+	return made
 }
 
 // Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1, unless the cluster is attached.

@@ -21,23 +21,18 @@ const Plaintext Protocol = "PLAINTEXT"
 // TLS reports whether the protocol is encrypted.
 func (p Protocol) TLS() bool { return strings.HasSuffix(string(p), "SSL") }
 
-// sasl reports whether clients have to log in.
-func (p Protocol) sasl() bool { return strings.HasPrefix(string(p), "SASL_") }
-
 // HandshakeOver returns a client's first round trip over a protocol, for which nobody has to log
 // in.
 func HandshakeOver(p Protocol) func(conn net.Conn) error {
-	switch {
-	case p.TLS():
+	if p.TLS() {
 		return handshakeTLS
-	case p.sasl():
-		return func(conn net.Conn) error {
-			_, err := Exchange(conn, kmsg.NewPtrApiVersionsRequest())
-			return err
-		}
+	}
+	key := kmsg.Metadata // Every version of every broker responds to it.
+	if strings.HasPrefix(string(p), "SASL_") {
+		key = kmsg.ApiVersions
 	}
 	return func(conn net.Conn) error {
-		_, err := Exchange(conn, kmsg.NewPtrMetadataRequest()) // every version of every broker answers it
+		_, err := Exchange(conn, kmsg.RequestForKey(key.Int16()))
 		return err
 	}
 }

@@ -18,7 +18,8 @@ import (
 // Login returns a client's way in, with the secrets as they are now: TLS, the login, and a request
 // that is answered only after both.
 func (s *Security) Login() func(conn net.Conn) error {
-	config, mechanism := s.TLSConfig(), s.client()
+	user, password := s.Credentials()
+	config, mechanism := s.TLSConfig(), Mechanism(s.mechanism, user, password, Token(time.Minute))
 	return func(conn net.Conn) error {
 		if config != nil {
 			host, _, err := net.SplitHostPort(conn.RemoteAddr().String())
@@ -34,12 +35,6 @@ func (s *Security) Login() func(conn net.Conn) error {
 		_, err := Exchange(conn, kmsg.NewPtrMetadataRequest())
 		return err
 	}
-}
-
-// client returns the client's side of the mechanism, or nil without one.
-func (s *Security) client() sasl.Mechanism {
-	user, password := s.Credentials()
-	return Mechanism(s.mechanism, user, password, Token(time.Minute))
 }
 
 // Mechanism returns the client's side of a SASL mechanism, or nil for an unknown one. Only OAUTHBEARER uses the token.

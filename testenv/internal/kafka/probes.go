@@ -24,9 +24,10 @@ func (c *Cluster) Settled(ctx context.Context) error {
 		return c.InSync(ctx)
 	}
 	there := c.Running()
+	trial := Topic{Name: "brokerfault-settled", Partitions: 1, Replicas: len(there), ValidateOnly: true}
 	var errs error
 	for _, id := range there { // with a ZooKeeper only the controller answers
-		err := CouldCreate(ctx, c.Admin(id), c.Version, Topic{Name: "brokerfault-settled", Partitions: 1, Replicas: len(there)})
+		err := CreateTopic(ctx, c.Admin(id), c.Version, trial)
 		if err == nil {
 			return c.InSync(ctx)
 		}

@@ -18,21 +18,14 @@ type Topic struct {
 	// Placement has the IDs of the brokers that store each partition, its preferred leader
 	// first. It takes the place of both numbers; nil leaves the placement to the cluster.
 	Placement [][]int
+	// ValidateOnly only asks whether the topic could be created now. Brokers before 0.11 cannot be asked.
+	ValidateOnly bool
 }
 
 // CreateTopic requests a new topic from a broker of this version. Without KRaft, only the
 // controller creates topics. Brokers before 0.10.1 do not support the request: see RegisterTopic.
 func CreateTopic(ctx context.Context, address, version string, t Topic) error {
-	return createTopic(ctx, address, version, t, false)
-}
-
-// CouldCreate returns an error unless the topic could be created now. Brokers before 0.11 cannot be asked.
-func CouldCreate(ctx context.Context, address, version string, t Topic) error {
-	return createTopic(ctx, address, version, t, true)
-}
-
-func createTopic(ctx context.Context, address, version string, t Topic, validateOnly bool) error {
-	r := &kmsg.CreateTopicsRequest{ValidateOnly: validateOnly, TimeoutMillis: int32(dial.Limit.Milliseconds())}
+	r := &kmsg.CreateTopicsRequest{ValidateOnly: t.ValidateOnly, TimeoutMillis: int32(dial.Limit.Milliseconds())}
 	r.SetVersion(topicRequestVersion(version, 2))
 	one := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(t.Partitions), ReplicationFactor: int16(t.Replicas)}
 	for partition, brokers := range t.Placement {
