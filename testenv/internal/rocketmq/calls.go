@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/network/protobuf"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 )
 
@@ -71,15 +70,15 @@ func FailCall(c rawgrpc.Call, name string) ([]byte, error) {
 	if e.code < popOK {
 		return nil, status.Error(codes.Code(e.code), message)
 	}
-	failure := appendField(appendNumber(nil, 1, e.code), 2, []byte(message))
-	response := appendField(nil, 1, failure)
+	failure := fields{}.WithUint(1, e.code).WithText(2, message)
+	response := fields{}.WithBytes(1, failure)
 	switch {
 	case c.Method == SendMessage && e.before == nil: // the status of a stored message
-		response = appendField(response, 2, appendField(nil, 1, failure))
+		response = response.WithBytes(2, fields{}.WithBytes(1, failure))
 	case c.Method == AckMessage && name != "TOO_MANY_REQUESTS": // flow control rejects the call as a whole
-		for _, entry := range repeated(c.Request, 3) {
+		for _, entry := range fields(c.Request).Repeated(3) {
 			id, handle := entry.Nested(1), entry.Nested(2)
-			response = appendField(response, 2, appendField(appendField(appendField(nil, 1, id), 2, handle), 3, failure))
+			response = response.WithBytes(2, fields{}.WithBytes(1, id).WithBytes(2, handle).WithBytes(3, failure))
 		}
 	}
 	return response, nil
@@ -93,10 +92,10 @@ func Succeeded(c rawgrpc.Call) bool {
 // Acknowledged returns the IDs of the messages that a forwarded AckMessage may have acknowledged: all,
 // unless the proxy has rejected the request.
 func Acknowledged(c rawgrpc.Call) (ids []string) {
-	if len(c.Answers) > 0 && protobuf.Fields(c.Answers[0]).Nested(1).Uint(1)/10000 == 4 {
+	if len(c.Answers) > 0 && fields(c.Answers[0]).Nested(1).Uint(1)/10000 == 4 {
 		return nil
 	}
-	for _, entry := range repeated(c.Request, 3) {
+	for _, entry := range fields(c.Request).Repeated(3) {
 		ids = append(ids, entry.Text(1))
 	}
 	return ids
@@ -104,13 +103,13 @@ func Acknowledged(c rawgrpc.Call) (ids []string) {
 
 // WithoutRenewal returns a ReceiveMessage request with a fixed invisible time, if it asks the proxy
 // to renew that time.
-func WithoutRenewal(request []byte, invisible time.Duration) []byte {
-	if renew := number(request, 6); renew == 0 {
+func WithoutRenewal(request fields, invisible time.Duration) []byte {
+	if renew := request.Uint(6); renew == 0 {
 		return request
 	}
 	// The last value of a field counts.
-	return appendNumber(appendField(slices.Clone(request), 5, popDuration(invisible)), 6, 0)
+	return slices.Clone(request).WithBytes(5, popDuration(invisible)).WithUint(6, 0)
 }
 
 // FirstResource returns the name of the topic or group that a request begins with.
-func FirstResource(request protobuf.Fields) string { return request.Nested(1).Text(2) }
+func FirstResource(request fields) string { return request.Nested(1).Text(2) }

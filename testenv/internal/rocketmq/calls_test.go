@@ -20,7 +20,7 @@ func TestErrorCodesMatchTheProtocol(t *testing.T) {
 }
 
 func FuzzFailCall(f *testing.F) {
-	f.Add(appendField(nil, 3, appendField(appendField(nil, 1, []byte("id")), 2, []byte("handle"))))
+	f.Add([]byte(fields{}.WithBytes(3, fields{}.WithText(1, "id").WithText(2, "handle"))))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		call := rawgrpc.Call{Method: AckMessage, Request: b}
 		failure, err := FailCall(call, "INVALID_RECEIPT_HANDLE")
@@ -41,8 +41,8 @@ func FuzzFailCall(f *testing.F) {
 }
 
 func FuzzWithoutRenewal(f *testing.F) {
-	f.Add(appendNumber(nil, 6, 1))
-	f.Add(appendField(nil, 5, popDuration(time.Minute)))
+	f.Add([]byte(fields{}.WithUint(6, 1)))
+	f.Add([]byte(fields{}.WithBytes(5, popDuration(time.Minute))))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		changed, before, after := WithoutRenewal(b, time.Second), &v2.ReceiveMessageRequest{}, &v2.ReceiveMessageRequest{}
 		if proto.Unmarshal(b, before) != nil {

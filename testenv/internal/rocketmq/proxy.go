@@ -24,6 +24,9 @@ import (
 // of the client under test.
 const popService = "/apache.rocketmq.v2.MessagingService/"
 
+// fields is an encoded message.
+type fields = protobuf.Fields
+
 // Values of enumerations in the same definitions.
 const (
 	popOK        = 20000
@@ -129,13 +132,17 @@ func (p *ProxyClient) signed(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO", "x-mq-client-version", "5.1.4", "x-mq-protocol", "v2")
 }
 
-func (p *ProxyClient) hasRoute(ctx context.Context) error {
+// call makes a unary call, and returns an error unless its status is OK.
+func (p *ProxyClient) call(ctx context.Context, method string, request []byte) error {
 	var response []byte
-	request := appendField(appendField(nil, 1, popResource(p.to.Topic)), 2, p.endpoints)
-	if err := p.conn.Invoke(ctx, popService+"QueryRoute", &request, &response); err != nil {
+	if err := p.conn.Invoke(ctx, popService+method, &request, &response); err != nil {
 		return err
 	}
 	return popStatus(response)
+}
+
+func (p *ProxyClient) hasRoute(ctx context.Context) error {
+	return p.call(ctx, "QueryRoute", fields{}.WithBytes(1, popResource(p.to.Topic)).WithBytes(2, p.endpoints))
 }
 
 // sendSettings registers this client with the proxy as a simple consumer.
@@ -144,11 +151,11 @@ func (p *ProxyClient) sendSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	entry := appendField(appendField(nil, 1, popResource(p.to.Topic)), 2, popExpression())
-	subscription := appendField(appendField(nil, 1, popResource(p.to.Group)), 2, entry)
-	settings := appendField(appendNumber(nil, 1, popSimple), 2, p.endpoints)
-	settings = appendField(appendField(settings, 4, popDuration(3*time.Second)), 6, subscription)
-	command := appendField(nil, 2, settings)
+	entry := fields{}.WithBytes(1, popResource(p.to.Topic)).WithBytes(2, popExpression())
+	subscription := fields{}.WithBytes(1, popResource(p.to.Group)).WithBytes(2, entry)
+	settings := fields{}.WithUint(1, popSimple).WithBytes(2, p.endpoints)
+	settings = settings.WithBytes(4, popDuration(3*time.Second)).WithBytes(6, subscription)
+	command := []byte(fields{}.WithBytes(2, settings))
 	if err := stream.SendMsg(&command); err != nil {
 		return err
 	}
@@ -162,20 +169,16 @@ func (p *ProxyClient) send(ctx context.Context, body string) error {
 	if p.to.Ordered {
 		kind = popFIFO
 	}
-	system := appendField(nil, 3, []byte(id))
-	system = appendNumber(appendNumber(system, 5, popIdentity), 6, kind)
-	system = appendField(system, 7, appendNumber(nil, 1, uint64(time.Now().Unix())))
-	system = appendField(system, 8, []byte("localhost"))
+	system := fields{}.WithText(3, id)
+	system = system.WithUint(5, popIdentity).WithUint(6, kind)
+	system = system.WithBytes(7, fields{}.WithUint(1, uint64(time.Now().Unix())))
+	system = system.WithText(8, "localhost")
 	if p.to.Ordered {
-		system = appendField(system, 17, []byte("brokerfault"))
+		system = system.WithText(17, "brokerfault")
 	}
-	message := appendField(appendField(nil, 1, popResource(p.to.Topic)), 3, system)
-	message = appendField(message, 4, []byte(body))
-	request, response := appendField(nil, 1, message), []byte(nil)
-	if err := p.conn.Invoke(ctx, popService+"SendMessage", &request, &response); err != nil {
-		return err
-	}
-	return popStatus(response)
+	message := fields{}.WithBytes(1, popResource(p.to.Topic)).WithBytes(3, system)
+	message = message.WithText(4, body)
+	return p.call(ctx, SendMessage, fields{}.WithBytes(1, message))
 }
 
 // receiveUntil receives until a message with this body arrives. Messages of earlier probes may
@@ -200,12 +203,12 @@ func (p *ProxyClient) receive(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	broker := appendField(nil, 3, p.endpoints)
-	queue := appendField(appendField(nil, 1, popResource(p.to.Topic)), 4, broker)
-	request := appendField(appendField(nil, 1, popResource(p.to.Group)), 2, queue)
-	request = appendNumber(appendField(request, 3, popExpression()), 4, 32)
-	request = appendField(appendField(request, 5, popDuration(popInvisible)), 7, popDuration(popWait))
-	if err := errors.Join(stream.SendMsg(&request), stream.CloseSend()); err != nil {
+	broker := fields{}.WithBytes(3, p.endpoints)
+	queue := fields{}.WithBytes(1, popResource(p.to.Topic)).WithBytes(4, broker)
+	request := fields{}.WithBytes(1, popResource(p.to.Group)).WithBytes(2, queue)
+	request = request.WithBytes(3, popExpression()).WithUint(4, 32)
+	request = request.WithBytes(5, popDuration(popInvisible)).WithBytes(7, popDuration(popWait))
+	if err := errors.Join(stream.SendMsg((*[]byte)(&request)), stream.CloseSend()); err != nil {
 		return nil, err
 	}
 	var bodies []string
@@ -218,14 +221,14 @@ func (p *ProxyClient) receive(ctx context.Context) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if message := protobuf.Fields(response).Nested(2); message != nil { // Other responses have a status or a time.
+		if message := fields(response).Nested(2); message != nil { // Other responses have a status or a time.
 			bodies = append(bodies, message.Text(4))
 		}
 	}
 }
 
 // popStatus returns an error unless the status, the first field of every unary response, is OK.
-func popStatus(response protobuf.Fields) error {
+func popStatus(response fields) error {
 	status := response.Nested(1)
 	code, message := status.Uint(1), status.Text(2)
 	if code == unauthorized {
@@ -237,16 +240,16 @@ func popStatus(response protobuf.Fields) error {
 	return nil
 }
 
-func popResource(name string) []byte { return appendField(nil, 2, []byte(name)) }
+func popResource(name string) []byte { return fields{}.WithText(2, name) }
 
-func popExpression() []byte { return appendField(appendNumber(nil, 1, popTag), 2, []byte("*")) }
+func popExpression() []byte { return fields{}.WithUint(1, popTag).WithText(2, "*") }
 
 func popDuration(d time.Duration) []byte {
-	return appendNumber(appendNumber(nil, 1, uint64(d/time.Second)), 2, uint64(d%time.Second))
+	return fields{}.WithUint(1, uint64(d/time.Second)).WithUint(2, uint64(d%time.Second))
 }
 
 func popEndpoints(address string) []byte {
 	host, port, _ := net.SplitHostPort(address) // it is the address of a link
 	n, _ := strconv.ParseUint(port, 10, 16)
-	return appendField(appendNumber(nil, 1, popIPv4), 2, appendNumber(appendField(nil, 1, []byte(host)), 2, n))
+	return fields{}.WithUint(1, popIPv4).WithBytes(2, fields{}.WithText(1, host).WithUint(2, n))
 }

@@ -42,8 +42,7 @@ func LinkTLS() (asProxy, asClient *tls.Config) {
 func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call) {
 	var code uint64
 	for _, response := range call.Answers {
-		status, _ := field(response, 1)
-		code = cmp.Or(code, number(status, 1))
+		code = cmp.Or(code, fields(response).Nested(1).Uint(1))
 	}
 	switch code {
 	case 0:
@@ -72,29 +71,26 @@ func codeOf(code uint64) tally.Code {
 }
 
 func noteDeliveries(c *tally.Conn, call rawgrpc.Call) {
-	queue, _ := field(call.Request, 2)
-	source := tally.Source{Group: FirstResource(call.Request), Topic: FirstResource(queue)}
-	invisible, _ := field(call.Request, 5)
-	hidden := time.Duration(number(invisible, 1)) * time.Second
-	if renews := number(call.Request, 6) != 0; renews {
+	request := fields(call.Request)
+	queue, invisible := request.Nested(2), request.Nested(5)
+	source := tally.Source{Group: FirstResource(request), Topic: FirstResource(queue)}
+	hidden := time.Duration(invisible.Uint(1)) * time.Second
+	if renews := request.Uint(6) != 0; renews {
 		hidden = renewedInvisibility
 	}
 	for _, response := range call.Answers {
-		if message, is := field(response, 2); is {
-			properties, _ := field(message, 3)
-			id, _ := field(properties, 3)
-			body, _ := field(message, 4)
-			c.Deliver(source, hashOf(id), body, hidden)
+		if message := fields(response).Nested(2); message != nil {
+			properties, body := message.Nested(3), message.Nested(4)
+			c.Deliver(source, hashOf(properties.Nested(3)), body, hidden)
 		}
 	}
 }
 
 func noteAcknowledgements(c *tally.Conn, call rawgrpc.Call, succeeded bool) {
-	topic, _ := field(call.Request, 2)
-	name, _ := field(topic, 2)
-	source := tally.Source{Group: FirstResource(call.Request), Topic: string(name)}
-	for _, entry := range repeated(call.Request, 3) {
-		id, _ := field(entry, 1)
+	request := fields(call.Request)
+	source := tally.Source{Group: FirstResource(request), Topic: request.Nested(2).Text(2)}
+	for _, entry := range request.Repeated(3) {
+		id := entry.Nested(1)
 		if succeeded { // A call with several results has another status.
 			c.Acknowledge(source, hashOf(id), hashOf(id))
 		} else {
