@@ -188,20 +188,13 @@ func (s RocketMQSpec) versions(setting string) (version, brokerVersion string) {
 
 // route has the name server's link lead clients to the links of the brokers.
 func (r *RocketMQ) route() {
-	links := map[string]*link.Link{}
+	routes := rocketmq.Routes{}
 	for _, n := range r.nodes.Processes() {
 		if rocketmq.IsBroker(n.Name()) {
-			links[rocketmq.Advertised(n.Launch())] = r.nodes.Links()[n.Name()+"/"+rocketmq.RemotingPort]
+			routes[rocketmq.Advertised(n.Launch())] = r.nodes.Links()[n.Name()+"/"+rocketmq.RemotingPort].Address
 		}
 	}
-	current := func() rocketmq.Routes {
-		routes := rocketmq.Routes{}
-		for advertised, l := range links {
-			routes[advertised] = l.Address()
-		}
-		return routes
-	}
-	layers := r.holder.leases.Tap(frames.Tally, rocketmq.CurrentRoutes(current, r.wire.Inspect))
+	layers := r.holder.leases.Tap(frames.Tally, routes.Inspector(r.wire.Inspect))
 	r.nodes.Links()[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(layers)
 }
 
@@ -243,7 +236,7 @@ func (r *RocketMQ) newLinks(faults link.Inspector) (map[string]*link.Link, error
 		if rocketmq.IsBroker(n.Name()) {
 			l := links[r.link(n.Name(), rocketmq.RemotingPort)]
 			l.Inspect(faults)
-			routes[rocketmq.Advertised(n.Launch())] = l.Address()
+			routes[rocketmq.Advertised(n.Launch())] = l.Address
 		}
 	}
 	links[r.NameServerAddress()].Inspect(routes.Inspector(faults))

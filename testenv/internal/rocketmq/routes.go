@@ -13,12 +13,12 @@ import (
 )
 
 // Routes has the address of the link of each broker, by the address that the broker advertises. The
-// link of the name server puts the one in place of the other in all responses.
+// link of the name server puts the one in place of the other in all responses. A link may move while a connection is open.
 //
 // A RocketMQ broker advertises a single address, to clients and to the proxy alike, and no address
 // suits both: where the nodes are containers, the proxy cannot reach a link, and a fault of the
 // link must not lie between proxy and broker.
-type Routes map[string]string
+type Routes map[string]func() string
 
 // Advertised returns the address that a broker advertises, which is in its configuration.
 func Advertised(l broker.Launch) string {
@@ -28,19 +28,14 @@ func Advertised(l broker.Launch) string {
 
 // Inspector returns the inspector of the name server's link. inner sees the rewritten responses.
 func (r Routes) Inspector(inner link.Inspector) link.Inspector {
-	return CurrentRoutes(func() Routes { return r }, inner)
-}
-
-// CurrentRoutes is [Routes.Inspector] for routes that may change while a connection is open.
-func CurrentRoutes(current func() Routes, inner link.Inspector) link.Inspector {
 	return rewrite.Responses(inner, func(frame []byte) []byte {
 		if len(frame) < 8 {
 			return frame
 		}
 		body := min(len(frame), 8+int(binary.BigEndian.Uint32(frame[4:])&0xffffff))
 		var pairs []string
-		for advertised, address := range current() {
-			pairs = append(pairs, strconv.Quote(advertised), strconv.Quote(address))
+		for advertised, address := range r {
+			pairs = append(pairs, strconv.Quote(advertised), strconv.Quote(address()))
 		}
 		text := strings.NewReplacer(pairs...).Replace(string(frame[body:]))
 		return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(body-4+len(text))), frame[4:body], []byte(text))

@@ -11,7 +11,7 @@ import (
 )
 
 func TestRoutesHaveTheLinksOfBrokers(t *testing.T) {
-	routes := Routes{"broker:10911": "127.0.0.1:40001", "broker-2:10911": "127.0.0.1:5"}
+	routes := Routes{"broker:10911": linkAt("127.0.0.1:40001"), "broker-2:10911": linkAt("127.0.0.1:5")}
 	route := command{Fields: map[string]string{"at": "broker:10911"}, Body: []byte(`"broker:10911", "broker-2:10911", "other:10911"`)}
 	first, err := route.frame()
 	require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestRoutesHaveTheLinksOfBrokers(t *testing.T) {
 func TestRoutesPassWhatIsNoFrame(t *testing.T) {
 	for _, stream := range []string{"HTTP/1.1 400 Bad Request\r\n\r\n\"broker:1\"", "\x00\x00\x00\x20\x00\x00", "\x00\x00\x00\x20\x00\x00\x00\x02{}cut short"} {
 		var got bytes.Buffer
-		_, down := Routes{"broker:1": "x:2"}.Inspector(frames.New().Inspect)(nil, nil, func(b []byte) { got.Write(b) })
+		_, down := Routes{"broker:1": linkAt("x:2")}.Inspector(frames.New().Inspect)(nil, nil, func(b []byte) { got.Write(b) })
 		down.Pass([]byte(stream[:5]))
 		down.Pass([]byte(stream[5:]))
 		down.End()
@@ -62,3 +62,5 @@ func TestAdvertisedAddressIsThatOfTheConfiguration(t *testing.T) {
 	require.Equal(t, "broker-2:10911", Advertised(Topology{}.launchBroker(at, 2)))
 	require.Equal(t, "example:10911", Advertised(Topology{Config: map[string]string{"brokerIP1": "example"}}.launchBroker(at, 2)))
 }
+
+func linkAt(address string) func() string { return func() string { return address } }
