@@ -82,17 +82,10 @@ func (r *RocketMQ) Endpoint() string { return r.link(rocketmq.Proxy, rocketmq.GR
 // is the first.
 func (r *RocketMQ) Endpoints() string {
 	var all []string
-	for _, node := range r.proxyNames() {
+	for _, node := range rocketmq.ProxyNames(r.proxies) {
 		all = append(all, r.link(node, rocketmq.GRPCPort))
 	}
 	return strings.Join(all, ";")
-}
-
-func (r *RocketMQ) proxyNames() (nodes []string) {
-	for id := 1; id <= max(1, r.proxies); id++ {
-		nodes = append(nodes, rocketmq.ProxyName(id))
-	}
-	return nodes
 }
 
 // NameServerAddress returns where clients of the remoting protocol ask for brokers, host:port: the link in
@@ -112,7 +105,7 @@ func (r *RocketMQ) link(node, port string) string { return r.nodes.Links()[node+
 func (r *RocketMQ) Version() string { return r.nodes.Plan().Version }
 
 // Proxy returns the gRPC proxy alone, or all proxies: what is done to it is not done to the broker.
-func (r *RocketMQ) Proxy() *Broker { return r.part(r.proxyNames()...) }
+func (r *RocketMQ) Proxy() *Broker { return r.part(rocketmq.ProxyNames(r.proxies)...) }
 
 // ProxyNode returns one proxy of several, with faults that hit it alone. Its ID counts from 1.
 func (r *RocketMQ) ProxyNode(id int) *Broker { return r.part(rocketmq.ProxyName(id)) }

@@ -51,6 +51,14 @@ func ProxyName(id int) string {
 	return fmt.Sprintf("%s-%d", Proxy, id)
 }
 
+// ProxyNames returns the nodes of a number of proxies; zero is one.
+func ProxyNames(proxies int) (names []string) {
+	for id := 1; id <= max(1, proxies); id++ {
+		names = append(names, ProxyName(id))
+	}
+	return names
+}
+
 // IsProxy reports whether a node is a proxy.
 func IsProxy(node string) bool { return strings.HasPrefix(node, Proxy) }
 

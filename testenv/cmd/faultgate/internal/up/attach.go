@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 // Attach returns a checked spec with the broker that runs at these addresses in place of a new one. Files and credentials
@@ -170,7 +171,7 @@ func (b *Broker) nodes() (names []string, parts map[string]*testenv.Broker) {
 	for _, id := range b.whole().Attached().IDs() {
 		name := strconv.Itoa(id)
 		if c.rocketMQ != nil {
-			name = b.spec.proxies()[id-1]
+			name = rocketmq.ProxyName(id)
 		}
 		names = append(names, name)
 		parts[name] = node(id)

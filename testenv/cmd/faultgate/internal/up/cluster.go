@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 // tokenLife outlasts any use of the broker.
@@ -144,7 +145,7 @@ func startRocketMQ(h holder, s Spec) (cluster, error) {
 		},
 	}
 	c.nodes["nameserver"] = r.NameServer()
-	for i, name := range s.proxies() {
+	for i, name := range rocketmq.ProxyNames(s.Proxies) {
 		c.nodes[name] = r.ProxyNode(i + 1)
 	}
 	return c, nil

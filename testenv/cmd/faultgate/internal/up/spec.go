@@ -100,7 +100,7 @@ func (s Spec) Checked() (_ Spec, err error) {
 // links returns the node/port of each address in {brokers}.
 func (s Spec) links() (names []string) {
 	if s.Broker == "rocketmq" {
-		for _, proxy := range s.proxies() {
+		for _, proxy := range rocketmq.ProxyNames(s.Proxies) {
 			names = append(names, proxy+"/"+rocketmq.GRPCPort)
 		}
 		return names
@@ -111,13 +111,6 @@ func (s Spec) links() (names []string) {
 		} else {
 			names = append(names, s.pulsarTopology().BrokerName(id)+"/"+pulsar.BinaryPort)
 		}
-	}
-	return names
-}
-
-func (s Spec) proxies() (names []string) {
-	for id := 1; id <= max(1, s.Proxies); id++ {
-		names = append(names, rocketmq.ProxyName(id))
 	}
 	return names
 }
@@ -174,7 +167,7 @@ func (s Spec) nodes() (names []string) {
 	}
 	switch {
 	case s.Broker == "rocketmq":
-		return slices.Concat(names, s.proxies(), []string{"nameserver"})
+		return slices.Concat(names, rocketmq.ProxyNames(s.Proxies), []string{"nameserver"})
 	case s.Broker == "pulsar" && s.Nodes > 1:
 		return append(names, "bookie", "zookeeper")
 	}
