@@ -148,6 +148,19 @@ func (f Fault) with(s fault.Steps) Fault {
 	return f
 }
 
+// describeFrames names the requests of a type or their responses, of which nth is one, or zero for all.
+func describeFrames(request string, responses bool, nth int) string {
+	switch {
+	case responses && nth > 0:
+		return fmt.Sprintf("response %d to %s", nth, request)
+	case responses:
+		return "responses to " + request
+	case nth > 0:
+		return fmt.Sprintf("%s request %d", request, nth)
+	}
+	return request + " requests"
+}
+
 // frameName returns the name of a fault of frames, of which nth is one, or zero for all.
 func frameName(frames fmt.Stringer, nth int, become string) string {
 	if nth > 0 {

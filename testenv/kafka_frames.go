@@ -137,16 +137,7 @@ func (f KafkaFrames) String() string {
 	if topic := f.Topic; topic != "" {
 		return fmt.Sprintf("%v for %q", f.Of(""), topic)
 	}
-	api := kmsg.NameForKey(f.Key)
-	switch {
-	case f.Answers && f.Nth > 0:
-		return fmt.Sprintf("response %d to %s", f.Nth, api)
-	case f.Answers:
-		return "responses to " + api
-	case f.Nth > 0:
-		return fmt.Sprintf("%s request %d", api, f.Nth)
-	}
-	return api + " requests"
+	return describeFrames(kmsg.NameForKey(f.Key), f.Answers, f.Nth)
 }
 
 // WatchTopics returns a function that lists the topics whose metadata clients request from now until

@@ -165,14 +165,4 @@ func (f RocketMQFrames) invalid(become string, reason error) Fault {
 }
 
 // String describes the selection: "response 2 to PULL_MESSAGE".
-func (f RocketMQFrames) String() string {
-	switch {
-	case f.Responses && f.Nth > 0:
-		return fmt.Sprintf("response %d to %s", f.Nth, f.Request)
-	case f.Responses:
-		return "responses to " + f.Request
-	case f.Nth > 0:
-		return fmt.Sprintf("%s request %d", f.Request, f.Nth)
-	}
-	return f.Request + " requests"
-}
+func (f RocketMQFrames) String() string { return describeFrames(f.Request, f.Responses, f.Nth) }
