@@ -3,7 +3,6 @@ package numbered
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -344,12 +343,7 @@ func (t *Topic) awaitCommits(offsets []int64) {
 
 // await returns when a condition holds or the limit has passed. The caller judges the state.
 func (t *Topic) await(limit time.Duration, holds func() bool) {
-	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: workload.PollInterval}, func(context.Context) error {
-		if !holds() {
-			return errors.New("not yet")
-		}
-		return nil
-	})
+	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: workload.PollInterval}, poll.That("not yet", holds))
 }
 
 // readBack returns nil if the reference client has failed and the case continues.

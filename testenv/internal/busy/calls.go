@@ -59,10 +59,7 @@ func (c *Calls) run(ctx context.Context, call poll.Probe) {
 				return
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(CallPause):
-		}
+		poll.Sleep(ctx, CallPause)
 	}
 }
 

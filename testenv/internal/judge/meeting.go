@@ -1,8 +1,6 @@
 package judge
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -47,12 +45,8 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	}
 	// The result does not matter here: judgeMeetings draws the conclusion.
 	limit := poll.Options{Budget: j.settings.Scaled(MeetLimit), Every: 50 * time.Millisecond}
-	r, _ := poll.Until(j.scope.Context(), limit, func(context.Context) error {
-		if len(latest.Meeting().Effects) == 0 {
-			return errors.New("the client has not met the fault")
-		}
-		return nil
-	})
+	hasMet := func() bool { return len(latest.Meeting().Effects) > 0 }
+	r, _ := poll.Until(j.scope.Context(), limit, poll.That("the client has not met the fault", hasMet))
 	return r.Probes > 1
 }
 

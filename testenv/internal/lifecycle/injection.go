@@ -82,13 +82,7 @@ func (e ProofError) Unwrap() error { return e.Err }
 // Inject applies the fault and waits for its proof. The second context can end the proof alone, because half of
 // a restart would leave the broker down. After an error, the fault may be partly applied.
 func (i *Injection) Inject(ctx, proving context.Context) error {
-	applyOnce := func(ctx context.Context) error {
-		if err := i.Apply(ctx); err != nil {
-			return poll.Stop(err)
-		}
-		return nil
-	}
-	if _, err := poll.Until(ctx, poll.Options{Budget: i.ApplyLimit}, applyOnce); err != nil {
+	if _, err := poll.Until(ctx, poll.Options{Budget: i.ApplyLimit}, poll.NoRetry(i.Apply)); err != nil {
 		return err
 	}
 	proof, cancel := context.WithCancelCause(ctx)

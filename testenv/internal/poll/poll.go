@@ -80,14 +80,7 @@ func begin(ctx context.Context, o Options) (*wait, context.CancelFunc, error) {
 // pause waits until the next probe is due. It returns false when the budget or
 // the outer context ended first.
 func (w *wait) pause() bool {
-	timer := time.NewTimer(w.options.Every)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return w.probes.Err() == nil && time.Now().Before(w.deadline)
-	case <-w.probes.Done():
-		return false
-	}
+	return Sleep(w.probes, w.options.Every) && time.Now().Before(w.deadline)
 }
 
 // Sleep waits for a duration or until the context ends, and reports whether the context is still active.
