@@ -39,9 +39,7 @@ func (h *holder) StartKafka(spec KafkaSpec) (*Kafka, error) {
 		return nil, err
 	}
 	spec.Version, spec.Image = version, image
-	if spec.Brokers == 0 {
-		spec.Brokers = 1
-	}
+	spec.Brokers = cmp.Or(spec.Brokers, 1)
 	k := newKafka(h)
 	k.control.Version = spec.Version
 	// An authorizer rejects the votes of other controllers until it has read the ACLs, for which it needs their quorum.
@@ -91,10 +89,7 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 	topology := k.control.Topology
 	topology.Config = spec.Config
 	if err == nil {
-		err = topology.Check(spec.Version)
-	}
-	if err == nil {
-		err = k.control.Security.Check(spec.Version, spec.Config)
+		err = cmp.Or(topology.Check(spec.Version), k.control.Security.Check(spec.Version, spec.Config))
 	}
 	if err != nil {
 		return lease.Plan{}, err

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -128,9 +129,7 @@ type PulsarQuota struct {
 
 // SetBacklogQuota sets a quota of a namespace, "tenant/name".
 func (p *Pulsar) SetBacklogQuota(ctx context.Context, namespace string, q PulsarQuota) error {
-	if q.Type == "" {
-		q.Type = "destination_storage"
-	}
+	q.Type = cmp.Or(q.Type, "destination_storage")
 	limits := map[string]any{"policy": q.Policy, "limitSize": -1, "limitTime": -1}
 	if q.LimitSize > 0 {
 		limits["limitSize"] = q.LimitSize

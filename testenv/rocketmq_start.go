@@ -180,10 +180,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 }
 
 func (s RocketMQSpec) versions(setting string) (version, brokerVersion string) {
-	if s.Version != "" {
-		setting = s.Version
-	}
-	return rocketmq.Versions(setting, s.BrokerVersion)
+	return rocketmq.Versions(cmp.Or(s.Version, setting), s.BrokerVersion)
 }
 
 // route has the name server's link lead clients to the links of the brokers.

@@ -56,13 +56,8 @@ func (j *Judge) appliesToBroker(c evidence.Combination) bool {
 
 // fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or nothing.
 func (j *Judge) fixedIn(bug evidence.Combination) string {
-	onBroker := func(all []evidence.Combination) (some []evidence.Combination) {
-		for _, c := range all {
-			if j.appliesToBroker(c) {
-				some = append(some, c)
-			}
-		}
-		return some
+	onBroker := func(all []evidence.Combination) []evidence.Combination {
+		return slices.DeleteFunc(slices.Clone(all), func(c evidence.Combination) bool { return !j.appliesToBroker(c) })
 	}
 	return bug.FixedIn(j.c.Client.Version(), onBroker(j.c.KnownBad), onBroker(j.c.KnownGood))
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -257,10 +256,7 @@ func (s *Security) TLSConfig() *tls.Config {
 // accept that have no validator of their own.
 func Token(valid time.Duration) string {
 	now := time.Now()
-	claims, err := json.Marshal(map[string]any{"sub": User, "iat": now.Unix(), "exp": now.Add(valid).Unix()})
-	if err != nil {
-		panic(fmt.Sprintf("encode the claims of a token: %v", err)) // they are a string and two numbers
-	}
+	claims := fmt.Appendf(nil, `{"exp":%d,"iat":%d,"sub":%q}`, now.Add(valid).Unix(), now.Unix(), User)
 	encode := base64.RawURLEncoding.EncodeToString
 	return encode([]byte(`{"alg":"none"}`)) + "." + encode(claims) + "."
 }

@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -12,9 +13,7 @@ import (
 // brokerVersion differs from version, the broker's own modules have brokerVersion, as half-way
 // through a rolling upgrade; empty means version. The oldest version is 5.1.
 func Jars(version, brokerVersion string) (dist.Distribution, error) {
-	if brokerVersion == "" {
-		brokerVersion = version
-	}
+	brokerVersion = cmp.Or(brokerVersion, version)
 	for _, v := range []string{version, brokerVersion} {
 		if err := dist.CheckVersion("rocketmq", v); err != nil {
 			return dist.Distribution{}, err
