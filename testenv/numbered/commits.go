@@ -231,7 +231,7 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) error {
 	}
 	var horizon time.Time
 	for _, m := range owners.Leases.Tally().Messages(t.Group) {
-		horizon = slices.MaxFunc([]time.Time{horizon, m.Due}, time.Time.Compare)
+		horizon = tally.Later(horizon, m.Due)
 	}
 	isDue := func(m tally.Message) bool {
 		return m.Acknowledged.IsZero() && !m.Due.After(horizon) && time.Since(m.Due) < owners.Settings.Scaled(redeliveryDelay)

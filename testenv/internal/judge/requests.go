@@ -178,7 +178,7 @@ func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
 		} else if s.Topic == "" {
 			d.Messages = j.backlog(s.Group)
 		}
-		d.Last = slices.MaxFunc([]time.Time{delivered, polled}, time.Time.Compare)
+		d.Last = tally.Later(delivered, polled)
 		if d.Rhythm.IsEnough(d.Messages) || d.Messages > 0 && time.Since(delivered) < 2*time.Second {
 			debts = append(debts, d)
 		}

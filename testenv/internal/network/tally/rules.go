@@ -29,7 +29,7 @@ type Window struct {
 func (r Reading) Of(role Role) (latest Entry) {
 	for _, e := range r.Entries {
 		if e.Role == role {
-			latest.Asked, latest.Succeeded = later(latest.Asked, e.Asked), later(latest.Succeeded, e.Succeeded)
+			latest.Asked, latest.Succeeded = Later(latest.Asked, e.Asked), Later(latest.Succeeded, e.Succeeded)
 		}
 	}
 	return latest
@@ -42,7 +42,8 @@ func (r Reading) named(name string) Entry {
 	return Entry{}
 }
 
-func later(a, b time.Time) time.Time {
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
@@ -69,7 +70,7 @@ const (
 func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broken Errors) {
 	for _, e := range r.Errors {
 		worked := r.Of(e.Kind.Role).Succeeded
-		hasOnlyFailed := worked.Before(w.Ended) && e.Latest().At.After(later(worked, w.Began))
+		hasOnlyFailed := worked.Before(w.Ended) && e.Latest().At.After(Later(worked, w.Began))
 		if e.Kind.Role == Other || worked.IsZero() || !hasOnlyFailed {
 			continue
 		}
@@ -132,7 +133,7 @@ func (r Reading) Rejection(w Window) string {
 // count, because Pulsar ignores those of a producer that it has closed.
 func (r Reading) Silence(w Window) string {
 	for _, e := range r.Entries {
-		isLate := e.Unanswered.After(later(w.Ended, e.Succeeded)) && w.Now.Sub(e.Unanswered) > responseLimit
+		isLate := e.Unanswered.After(Later(w.Ended, e.Succeeded)) && w.Now.Sub(e.Unanswered) > responseLimit
 		if isLate && !e.Waits && e.Role != Receive && e.Role != Send {
 			return fmt.Sprintf("the broker has not responded to %s for %v", e.Name, w.Now.Sub(e.Unanswered).Round(time.Second))
 		}
