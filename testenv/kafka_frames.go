@@ -132,7 +132,7 @@ func (k *Kafka) Answers(key int16) int { return int(k.control.Wire.Seen(int(key)
 func (f KafkaFrames) String() string {
 	if id := f.Node; id != nil {
 		f.Node = nil
-		return fmt.Sprintf("%v at %s", f, kafka.NodeName(*id))
+		return fmt.Sprintf("%s at %s", f.String(), kafka.NodeName(*id))
 	}
 	if topic := f.Topic; topic != "" {
 		return fmt.Sprintf("%v for %q", f.Of(""), topic)
