@@ -30,8 +30,9 @@ func TestShareConsumerOutlastsAKilledLeader(t *testing.T) {
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
 	kafka := startKafkaFrom(env, testenv.KafkaSpec{Brokers: 3}, 4, 2)
-	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, Partitions: 2})
+	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name),
+		kgo.MetadataMinAge(100*time.Millisecond)) // No refresh that the start has asked for is still due at the kill.
 	require.NoError(t, err)
 	env.CloseAtEnd("the consumer", client.Close)
 	env.Go(func(ctx context.Context) {
@@ -40,8 +41,14 @@ func TestShareConsumerOutlastsAKilledLeader(t *testing.T) {
 		}
 	})
 	orders.Feed()
-	leader, err := kafka.Leader(env.Context(), orders.Name, 0)
+	// A client that loses its coordinator refreshes its metadata for that reason, so another broker is killed.
+	coordinator, err := kafka.GroupCoordinator(env.Context(), group)
 	require.NoError(t, err)
+	leader := coordinator
+	for partition := 0; leader == coordinator; partition++ {
+		leader, err = kafka.Leader(env.Context(), orders.Name, partition)
+		require.NoError(t, err)
+	}
 	env.Inject(kafka.Node(leader).Kill().Lasting())
 	orders.RequireHandled(30 * time.Second)
 }

@@ -20,19 +20,21 @@ func TestMessageOfAnAbortedTransactionIsNotDelivered(t *testing.T) {
 	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
 		Name:       "pulsartxn/aborted-delivered",
 		Claim:      "a consumer does not get the message of an aborted transaction",
+		About:      testenv.AboutClient,
 		NoFault:    true,
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
 			Client: "v0.21.0", Versions: ">=v0.11.0", Check: "topic/no-aborted", Symptom: testenv.Phantom, Open: issue,
-			Evidence: "the aborted message arrives together with the next one, because its metadata has no transaction ID",
+			Evidence: "the aborted message arrives, because its metadata has no transaction ID",
 		}},
 	})
-	broker := env.StartPulsar(withTransactions)
+	// Pulsar 3.0.2 delivers the message to a waiting consumer even if its metadata has the ID.
+	broker := env.StartPulsar(testenv.PulsarSpec{Version: "4.2.4", Config: withTransactions.Config})
 	topic := env.UniqueName("orders")
 	client := connect(t, env, broker)
 	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
 	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true}) // See plainafter_test.go.
 	require.NoError(t, err)
 	send := func(value string, txn pulsar.Transaction) {
 		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(value), Transaction: txn})

@@ -11,5 +11,6 @@
 // Before 3.0.5 it still names a marker as the topic's last message, so a reader waits for it (apache/pulsar#22572).
 //
 // A producer of pulsar-client-go leaves the transaction's ID out of a message's metadata, so the broker delivers the
-// message even after an abort (apache/pulsar-client-go#1498).
+// message even after an abort (apache/pulsar-client-go#1498). With batching, it also sends its next message without a
+// transaction as a part of the previous one, which holds up the whole topic (apache/pulsar-client-go#1499).
 package pulsartxn

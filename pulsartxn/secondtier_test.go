@@ -14,4 +14,5 @@ var secondTier = []func(*testing.T){
 	TestClientCommitsTransactionsAfterItsBrokerWasKilled,
 	TestReaderReachesTheEndOfATopicWithTransactions,
 	TestMessageOfAnAbortedTransactionIsNotDelivered,
+	TestMessageAfterATransactionIsDelivered,
 }

@@ -208,10 +208,21 @@
       introduced: v0.11.0
       description: >-
         A producer sends a message in a transaction, and aborts that. It has put the transaction's ID only into the
-        command, and not into the message's metadata, by which the broker filters. Consumers get the aborted message as
-        soon as a later one is sent, so a transaction that is retried takes effect twice.
+        command, and not into the message's metadata, by which the broker filters. Consumers get the aborted message,
+        so a transaction that is retried takes effect twice.
       workaround: >-
         Do not rely on an abort: give each message a key by which its consumers recognize one that must not count.
+
+    - title: A message that follows a producer's transaction is never delivered
+      cases: [pulsartxn/plain-after-commit]
+      impact: stall
+      introduced: v0.11.0
+      description: >-
+        A producer with batching, which is the default, sends a message without a transaction after one with a transaction.
+        It reuses the ID of that ended transaction, which the broker takes for open again. The send succeeds, but consumers
+        do not get the message.
+      workaround: >-
+        Use separate producers for messages with and without transactions, or set `DisableBatching`.
 
     - title: No transaction can begin after a broker restart
       cases: [pulsartxn/killed]

@@ -1,0 +1,50 @@
+package pulsartxn
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// A batching producer with the bug keeps the ID of its latest transaction, and sends its next batch with that ID. The
+// broker takes the transaction for open again, and delivers nothing from there on.
+func TestMessageAfterATransactionIsDelivered(t *testing.T) {
+	t.Parallel()
+	const issue = "https://github.com/apache/pulsar-client-go/pull/1499"
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsartxn/plain-after-commit",
+		Claim:      "a consumer gets a message without a transaction from a producer that has committed one before",
+		NoFault:    true,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Client: "v0.21.0", Versions: ">=v0.11.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: issue,
+			Evidence: "the send succeeds, but has the ID of the committed transaction, and the message does not arrive",
+		}},
+	})
+	broker := env.StartPulsar(withTransactions)
+	topic := env.UniqueName("orders")
+	client := connect(t, env, broker)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
+	require.NoError(t, err)
+	receives := func(ctx context.Context) error {
+		_, err := consumer.Receive(ctx)
+		return err
+	}
+
+	txn, err := client.NewTransaction(time.Minute)
+	require.NoError(t, err)
+	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("committed"), Transaction: txn})
+	require.NoError(t, err)
+	require.NoError(t, txn.Commit(env.Context()))
+	env.Within("the consumer gets the committed message", 10*time.Second, receives)
+	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("plain")})
+	require.NoError(t, err)
+	env.Named("consumer/complete").Within("the consumer gets the next message", 10*time.Second, receives)
+}
