@@ -42,8 +42,9 @@ func (f *Finding) Affects(version string) Confidence {
 		return Possible
 	}
 
-	failing := f.failing()
-	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, f.passing())), results.ByVersion)
+	// A pass with the fix says nothing about a version without it, which may be in a later line than a backport.
+	failing, passing := f.failing(), slices.DeleteFunc(f.passing(), f.FixedBy)
+	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, passing)), results.ByVersion)
 	i, exact := slices.BinarySearchFunc(tested, version, results.ByVersion)
 	fails := func(i int) bool { return i >= 0 && i < len(tested) && slices.Contains(failing, tested[i]) }
 	inRange := slices.ContainsFunc(f.knownBad(), func(c results.Combination) bool { return c.Versions != "" && c.Covers(version) })

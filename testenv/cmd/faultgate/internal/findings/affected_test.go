@@ -62,6 +62,20 @@ func TestBrokerBugIsInferredOnlyWithinItsLine(t *testing.T) {
 	assert.Equal(t, ">=v0.0.0 <v3.0.10 || >=v3.1.0 <v4.0.3", f.SuspectVersions())
 }
 
+func TestPassOfABackportClearsOnlyItsOwnLine(t *testing.T) {
+	f := finding("/3.0.2", "/3.0.7 /4.2.4")
+	f.Fixed, f.fixDerived, f.Backports = "3.2.1", false, []string{"3.0.3", "3.1.3"}
+	for since, unfixed := range map[string]Confidence{"": Possible, "3.0.0": Inferred} {
+		f.Since = since
+		for _, version := range []string{"3.1.0", "3.1.2", "3.2.0"} {
+			assert.Equal(t, unfixed, f.Affects(version), version)
+		}
+		for _, version := range []string{"3.0.3", "3.0.7", "3.0.9", "3.1.3", "3.2.1", "4.0.0"} {
+			assert.Equal(t, Unaffected, f.Affects(version), version)
+		}
+	}
+}
+
 func TestBrokerThatHidesAClientBugClearsOnlyTheVersionsThatPassOnIt(t *testing.T) {
 	f := finding("v1.0.0/4.4.0 v1.2.0/3.9.2", "v1.2.0/4.4.0")
 	assert.Equal(t, Inferred, f.On("3.9.2").Affects("v1.3.0"))

@@ -573,7 +573,8 @@
     - title: A compacted topic loses its keys when its messages expire
       cases: [pulsarconsumer/compacted-expired]
       impact: loss
-      fixed: 3.2.1
+      since: 3.0.0
+      fixed: 3.2.0
       backports: [3.0.3, 3.1.3]
       description: >-
         Messages expire in all subscriptions of a compacted topic. That includes the compactor's own, `__compaction`. Once
@@ -585,6 +586,7 @@
     - title: A consumer skips its backlog after that was analyzed
       cases: [pulsarconsumer/backlog-analyzed]
       impact: loss
+      since: 3.0.0
       fixed: 3.2.1
       backports: [3.0.3, 3.1.3]
       description: >-
@@ -598,6 +600,7 @@
     - title: A consumer of a compacted topic gets its acknowledged messages again
       cases: [pulsarconsumer/compacted-replay]
       impact: duplicates
+      since: 3.0.0
       fixed: 3.2.0
       backports: [3.0.3, 3.1.3]
       description: >-
@@ -622,6 +625,7 @@
     - title: A reader never reaches the end of a topic with transactions
       cases: [pulsartxn/reader-at-end]
       impact: stall
+      since: 3.0.2
       fixed: 3.2.3
       backports: [3.0.5]
       description: >-
@@ -1700,8 +1704,7 @@
     - title: A fenced member of a KIP-848 group cannot rejoin
       cases: [kafkaconsumer/fenced-member]
       impact: stall
-      feature: 3.7.0
-      since: 4.0.1
+      introduced: 4.0.0 # Older releases have the protocol only as a preview, which is off by default.
       fixed: 4.2.0
       description: >-
         A member with `group.protocol=consumer` misses heartbeat responses while the group's epoch rises twice, and is
