@@ -39,13 +39,13 @@ func newerOption(env *testenv.Env, field string, value any) kgo.Opt {
 	return option.Interface().(kgo.Opt)
 }
 
-// startKafkaFrom starts Kafka 4.4.0, unless BROKERFAULT_KAFKA names another one. It skips the case before a release.
-func startKafkaFrom(env *testenv.Env, spec testenv.KafkaSpec, major, minor int) *testenv.Kafka {
+// startKafka4 starts Kafka 4.4.0, unless BROKERFAULT_KAFKA names another one. It skips the case before a minor release of 4.
+func startKafka4(env *testenv.Env, spec testenv.KafkaSpec, minor int) *testenv.Kafka {
 	versions := testenv.KafkaVersions("4.4.0")
 	spec.Version = versions[len(versions)-1]
 	kafka := env.StartKafka(spec)
-	if kafka.Before(major, minor) {
-		env.Unsupported("the case needs Kafka %d.%d", major, minor)
+	if kafka.Before(4, minor) {
+		env.Unsupported("the case needs Kafka 4.%d", minor)
 	}
 	return kafka
 }

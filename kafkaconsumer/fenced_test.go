@@ -33,7 +33,7 @@ func TestFencedMemberRejoins(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/kafka/pull/21305", kgo.NewClient, fencedMember)
 	kip848 := newerOption(env, "serverSideBalancer", true)
-	kafka := startKafkaFrom(env, testenv.KafkaSpec{}, 4, 0)
+	kafka := startKafka4(env, testenv.KafkaSpec{}, 0)
 	orders, other := numbered.NewTopic(env, kafka, numbered.Spec{}), env.UniqueName("other")
 	require.NoError(t, kafka.CreateTopic(env.Context(), other, 1))
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),

@@ -26,7 +26,7 @@ func TestShareConsumerOutlastsALostAcknowledgement(t *testing.T) {
 	env := testenv.Incident(t, "", kgo.NewClient, shareAcknowledgement)
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
-	kafka := startKafkaFrom(env, testenv.KafkaSpec{}, 4, 2)
+	kafka := startKafka4(env, testenv.KafkaSpec{}, 2)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
 	require.NoError(t, err)

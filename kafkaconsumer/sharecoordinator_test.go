@@ -28,7 +28,7 @@ func TestShareConsumerFollowsItsCoordinator(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1333", kgo.NewClient, shareCoordinator)
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
-	kafka := startKafkaFrom(env, testenv.KafkaSpec{Brokers: 2}, 4, 2)
+	kafka := startKafka4(env, testenv.KafkaSpec{Brokers: 2}, 2)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
 	require.NoError(t, err)

@@ -29,7 +29,7 @@ func TestShareConsumerOutlastsAKilledLeader(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/commit/84a709c28b", kgo.NewClient, shareLeader)
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
-	kafka := startKafkaFrom(env, testenv.KafkaSpec{Brokers: 3}, 4, 2)
+	kafka := startKafka4(env, testenv.KafkaSpec{Brokers: 3}, 2)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, Partitions: 2})
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name),
 		kgo.MetadataMinAge(100*time.Millisecond)) // No refresh that the start has asked for is still due at the kill.

@@ -96,7 +96,7 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka) error {
 	s.Topic, s.Keys = env.UniqueName(s.Topic+"-trial"), nil
 	if k.CreateTopic(env.Context(), s.Topic, 1) != nil {
-		return nil //nolint:nilerr // The broker's ACLs may allow only the case's own topic.
+		return nil // The broker's ACLs may allow only the case's own topic.
 	}
 	defer func() { _ = k.DeleteTopic(env.Context(), s.Topic) }() // The clean-up tries again.
 	ctx, cancel := context.WithTimeout(env.Context(), hooks.Of(env).Settings.Scaled(10*time.Second))
