@@ -25,7 +25,8 @@ jobs:
           - {package: kafkatest, parent: testenv/}
           - {package: pulsartest, parent: testenv/, flags: -profile full}
           - {package: rocketmqtest, parent: testenv/}
-          - {package: kafkaclients, module: testenv/clients, flags: -own -profile full}
+          # Only the embedded cases can be built with a library's former module path.
+          - {package: kafkaclients, parent: testenv/clients/, flags: -profile full}
           - {package: rocketmqclients, module: testenv/clients, flags: -own}
     steps:
       - uses: actions/checkout@v7

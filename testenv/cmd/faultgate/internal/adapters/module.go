@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -16,6 +17,14 @@ const nested = "clients"
 var lastRelease = map[string]string{
 	"github.com/Shopify/sarama":                  "v1.38.1",
 	"github.com/confluentinc/confluent-kafka-go": "v1.9.2",
+}
+
+// PathAt returns the module path that a library has in a release.
+func PathAt(module, version string) string {
+	if lib, _ := library.Of(module); lib.Former != "" && semver.IsValid(version) && semver.Compare(version, lastRelease[lib.Former]) <= 0 {
+		return lib.Former
+	}
+	return module
 }
 
 // Files returns the module testenv/clients, reduced to the cases of one library, by slash-separated path. The

@@ -216,3 +216,17 @@ func TestSubtestRunsAloneWhereOtherCasesAreBesideIt(t *testing.T) {
 		require.Equal(t, want, s.Only(cases).selects[0])
 	}
 }
+
+func TestListedReleaseIsBuiltWithTheModulePathThatItHad(t *testing.T) {
+	const sarama, shopify, franz = "github.com/IBM/sarama", "github.com/Shopify/sarama", "github.com/twmb/franz-go"
+	for _, tt := range []struct{ module, version, want string }{
+		{sarama, "v1.36.0", shopify},
+		{sarama, "v1.38.1", shopify},
+		{sarama, "v1.40.0", sarama},
+		{shopify, "v1.36.0", shopify},
+		{franz, "v1.15.3", franz},
+	} {
+		set := SetOf(results.Entry{Client: tt.module}, results.Combination{Client: tt.version})
+		require.Equal(t, []Client{{Module: tt.want, Version: tt.version}}, set.Clients)
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -125,7 +126,7 @@ func CheckListed(c results.Catalogue) error {
 func SetOf(e results.Entry, at results.Combination) Set {
 	var s Set
 	if at.Client != "" {
-		s.Clients = []Client{{Module: e.Client, Version: at.Client}}
+		s.Clients = []Client{{Module: adapters.PathAt(e.Client, at.Client), Version: at.Client}}
 	}
 	if name := BrokerOf(e); at.Broker != "" && name != "" {
 		s.Brokers = []Broker{{name, at.Broker}}
