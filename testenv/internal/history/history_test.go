@@ -131,3 +131,16 @@ func BenchmarkRecord(b *testing.B) {
 		h.Append(Event{Kind: Handled, Actor: 1, Span: call})
 	}
 }
+
+func TestRecordThatWasOnItsWayAtAnExpiryMayBeGone(t *testing.T) {
+	for kind, want := range map[Kind]Kind{Expired: 0, TopicDeleted: Acknowledged, Truncated: Acknowledged} {
+		h := New(Promises{})
+		early := h.Send(Reference, 1)
+		h.Append(Event{Kind: kind})
+		late := h.Send(Reference, 1)
+		for call, outcome := range map[Span]Kind{early: want, late: Acknowledged} {
+			h.Append(Event{Kind: Acknowledged, Span: call})
+			require.Equal(t, outcome, Query(h, func(s *State) Kind { got, _ := s.Outcome(call.First); return got }), "%v %v", kind, call)
+		}
+	}
+}

@@ -24,9 +24,9 @@ type State struct {
 
 	now     int
 	records []*Record
-	// deleted is when the broker last deleted records on purpose.
-	deleted int
-	backlog int
+	// deleted is when the broker last deleted records on purpose, and expired when retention did.
+	deleted, expired int
+	backlog          int
 }
 
 // Commit is an observation of the committed offsets.
@@ -81,8 +81,9 @@ func (s *State) Find(value string) ID {
 
 // Outcome returns [Acknowledged], [Aborted], [Abandoned] or [Revoked], and the time of that event. It returns
 // zeros if the record may be stored or not: its call is pending or has failed, or the broker has since deleted records.
+// Retention may also have deleted a record that was stored, and not yet acknowledged.
 func (s *State) Outcome(id ID) (outcome Kind, at int) {
-	if r := s.Record(id); r.resolved > s.deleted {
+	if r := s.Record(id); r.resolved > s.deleted && r.Call >= s.expired {
 		return r.outcome, r.resolved
 	}
 	return 0, 0
@@ -141,6 +142,9 @@ func (s *State) Apply(e Event) {
 	case TopicDeleted, Expired, Truncated:
 		s.deleted, s.backlog, s.Floor = e.Seq, 0, Commit{}
 		s.Truncated = s.Truncated || e.Kind == Truncated
+		if e.Kind == Expired {
+			s.expired = e.Seq
+		}
 	}
 }
 
