@@ -20,7 +20,8 @@ func TestCompactedTopicRepeatsNothingForAConsumerThatHasCaughtUp(t *testing.T) {
 		About:      testenv.AboutBroker,
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
-			Broker: "3.0.2", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: "https://github.com/apache/pulsar/issues/21074",
+			Broker: "3.0.2", Check: "consumer/no-rewind", Symptom: testenv.Duplicates,
+			Open:     "https://github.com/apache/pulsar/issues/21074",
 			Evidence: "after the reconnect, the broker delivers the compacted ledger from its start, whatever the subscription's position",
 		}, {
 			Broker: "4.2.4", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: "no public report was found",

@@ -77,7 +77,8 @@ func TestShareGroupMustNotHandleAnAcceptedRecordAgain(t *testing.T) {
 		want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(kafka4)
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
-			client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ShareGroup(orders.Group), kgo.ConsumeTopics(orders.Name))
+			client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...),
+				kgo.ShareGroup(orders.Group), kgo.ConsumeTopics(orders.Name))
 			require.NoError(t, err)
 			env.CloseAtEnd("the consumer", client.Close)
 			var latest atomic.Pointer[kgo.Record]

@@ -85,8 +85,10 @@ var smallJVM = slices.Concat(jvmFlags, []string{
 
 func launchZooKeeper(at broker.Site) broker.Launch {
 	return broker.Launch{
-		Main: broker.Program{Class: "org.apache.zookeeper.server.ZooKeeperServerMain", Args: []string{path.Join(at.Home, "zookeeper.conf")}},
-		JVM:  smallJVM,
+		Main: broker.Program{
+			Class: "org.apache.zookeeper.server.ZooKeeperServerMain", Args: []string{path.Join(at.Home, "zookeeper.conf")},
+		},
+		JVM: smallJVM,
 		Files: map[string]string{"log4j2.xml": broker.Log4j2, "zookeeper.conf": broker.Properties(map[string]string{
 			"dataDir":                path.Join(at.Home, dataDir),
 			"clientPortAddress":      at.Bind,
