@@ -157,7 +157,7 @@ func TestExpiryTakesEffectOnlyIfItDeletesARecord(t *testing.T) {
 	require.NoError(t, err)
 	expiry := k.ExpireRecords(topic)
 	require.NoError(t, expiry.Apply(t.Context()))
-	require.NoError(t, expiry.Bites(t.Context()))
+	e.Within("the expiry takes effect", 10*time.Second, expiry.Bites)
 	left, err := k.control.Reference.Read(t.Context(), topic, 1, 0)
 	require.NoError(t, err)
 	require.Empty(t, left)

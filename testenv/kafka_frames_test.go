@@ -118,6 +118,7 @@ func TestFrameFaultAtOneBrokerSparesTheOthers(t *testing.T) {
 		require.Error(t, f.Bites(t.Context()), f.Name)
 		require.Error(t, lookUpAt(2), f.Name)
 		require.NoError(t, f.Heal(t.Context()), f.Name)
+		e.Within("broker 2 responds again", 10*time.Second, func(context.Context) error { return lookUpAt(2) })
 	}
 	require.EqualError(t, k.Drop(lookups.At(3)).Apply(t.Context()), "broker 3 is not among the brokers [1 2]")
 }
