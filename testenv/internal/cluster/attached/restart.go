@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -24,7 +25,8 @@ var restartable sync.Map
 // checkRestart returns an error if the broker would not come back with its data after a stop of its container.
 //
 // Whether a start script works twice cannot be read from it: the same script may work with one release of an image, and
-// fail with the next. So a copy of the container is started first. The copy has no network, and cannot disturb anything.
+// fail with the next. So a copy of the container is started first. It has no network, where it could disturb the original.
+// Only if it fails does a second copy get the original's networks, which the script may need.
 func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	own := c.container
 	now := own.latest.Load()
@@ -42,7 +44,12 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	c.options.Report("a copy of the container %.12s is started, to see whether the broker comes back after a stop", own.id)
 	// The script may wait for as long as it can have done at the first start.
 	patience := min(max(own.age, 0), time.Minute) + 2*c.options.Limit
-	if err := own.rehearse(ctx, patience, limit); err != nil {
+	err := own.rehearse(ctx, nil, patience, limit)
+	if mode := now.HostConfig.NetworkMode; err != nil && !mode.IsHost() && !mode.IsContainer() && !mode.IsNone() {
+		c.options.Report("the copy has not started without a network, so another is started with one")
+		err = own.rehearse(ctx, slices.Sorted(maps.Keys(now.NetworkSettings.Networks)), patience, limit)
+	}
+	if err != nil {
 		return fmt.Errorf("a copy of it does not start: %w", err)
 	}
 	restartable.Store(own.id, true)
@@ -68,10 +75,10 @@ func isOnTmpfs(of *api.InspectResponse, file string) bool {
 
 // rehearse starts a copy of the container, and waits until that listens on the nodes' ports. It gives up early once the
 // broker's program has not been seen for the duration of patience.
-func (c *container) rehearse(ctx context.Context, patience, limit time.Duration) error {
+func (c *container) rehearse(ctx context.Context, networks []string, patience, limit time.Duration) error {
 	copying, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	id, remove, err := c.startCopy(copying)
+	id, remove, err := c.startCopy(copying, networks)
 	defer remove()
 	if err != nil {
 		return err
@@ -101,7 +108,7 @@ func (c *container) rehearse(ctx context.Context, patience, limit time.Duration)
 
 // startCopy starts a container with the files that a kill would leave now. It shares no volume with the original.
 // The original is not paused for this, because its clients would notice.
-func (c *container) startCopy(ctx context.Context) (id string, remove func(), err error) {
+func (c *container) startCopy(ctx context.Context, networks []string) (id string, remove func(), err error) {
 	var image client.ContainerCommitResult
 	var made client.ContainerCreateResult
 	remove = func() { // The supervisor removes what this does not.
@@ -124,9 +131,17 @@ func (c *container) startCopy(ctx context.Context) (id string, remove func(), er
 		return "", remove, fmt.Errorf("commit the container: %w", err)
 	}
 	config.Image = image.ID
-	made, err = c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Config: &config, HostConfig: isolated(original)})
-	if err != nil {
+	host := isolated(original)
+	if len(networks) > 0 {
+		host.NetworkMode, networks = api.NetworkMode(networks[0]), networks[1:]
+	}
+	if made, err = c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Config: &config, HostConfig: host}); err != nil {
 		return "", remove, fmt.Errorf("create the copy: %w", err)
+	}
+	for _, name := range networks { // Older engines create a container with only one.
+		if _, err := c.engine.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: made.ID}); err != nil {
+			return "", remove, fmt.Errorf("connect the copy to the network %s: %w", name, err)
+		}
 	}
 	for _, m := range original.Mounts {
 		if isOnTmpfs(original, m.Destination) {

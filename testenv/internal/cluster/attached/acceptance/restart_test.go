@@ -117,6 +117,9 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 		"script that resolves its alias": {
 			"getent hosts own || exit 1\n" + plain, options{network.WithNetwork([]string{"own"}, shared)}, "",
 		},
+		"script that needs the network": {
+			"getent hosts peer || exit 1\n" + plain, options{network.WithBridgeNetwork(), network.WithNetwork(nil, shared)}, "",
+		},
 		"broker that needs another container": {plain, options{network.WithNetwork(nil, shared), withEnv("PEER", "peer:9092")}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
