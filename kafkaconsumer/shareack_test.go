@@ -27,7 +27,7 @@ func TestShareConsumerOutlastsALostAcknowledgement(t *testing.T) {
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
 	kafka := startKafka4(env, testenv.KafkaSpec{}, 2)
-	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group})
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
 	require.NoError(t, err)
 	env.CloseAtEnd("the consumer", client.Close)

@@ -29,7 +29,7 @@ func TestShareConsumerFollowsItsCoordinator(t *testing.T) {
 	group := env.UniqueName("billing")
 	shareGroup := newerOption(env, "shareGroup", group)
 	kafka := startKafka4(env, testenv.KafkaSpec{Brokers: 2}, 2)
-	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, AnyOrder: true})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group})
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
 	require.NoError(t, err)
 	env.CloseAtEnd("the consumer", client.Close)
