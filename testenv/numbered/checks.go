@@ -398,7 +398,11 @@ func (t *Topic) takeWitness() (restore func()) {
 		if _, err := t.Committed(ctx); err != nil {
 			return err
 		}
-		return check.Listing("the broker lost records of the reference client", check.Query(topic, check.LostByBroker))
+		vanished := slices.DeleteFunc(topic.Evaluate(check.TopicNoLoss).Violations, func(v check.Violation) bool {
+			return t.storedAtFault == nil || t.storedAtFault.Copies(v.ID) == 0
+		})
+		return cmp.Or(check.Listing("the broker lost records of the reference client", check.Query(topic, check.LostByBroker)),
+			check.Listing("the broker lost messages that the reference client had read before the fault", vanished))
 	})
 }
 

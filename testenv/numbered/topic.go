@@ -82,6 +82,8 @@ type Topic struct {
 	backlog *check.Topic
 	// preventsWrites is the fault under which the reference client could not append, or nil.
 	preventsWrites *lifecycle.Injection
+	// storedAtFault is a read of the producer's messages from before the first fault, or nil.
+	storedAtFault *check.Topic
 	// positionAtFault is the group's committed position when the first fault began.
 	positionAtFault []int64
 	// issuedAtFault is the latest message from before the first fault, or zero.

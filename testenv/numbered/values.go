@@ -96,6 +96,7 @@ func (t *Topic) checkSentValues() {
 	}
 	if topic, err := t.readWithoutAppending(lookLimit); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
+		t.storedAtFault = topic
 	}
 }
 
