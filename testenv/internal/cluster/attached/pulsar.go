@@ -51,19 +51,23 @@ func surveyPulsar(conn net.Conn, s Spec) (listing, error) {
 	if err != nil {
 		return listing{}, err
 	}
-	return lookUpAnyTopic(conn, s), nil
+	return lookUpAnyTopic(conn, s)
 }
 
-// lookUpAnyTopic lists nothing if the lookup fails: the namespace may be missing or forbidden.
-func lookUpAnyTopic(conn net.Conn, s Spec) listing {
+// lookUpAnyTopic lists nothing if the lookup fails: the namespace may be missing or forbidden. Only an unknown listener
+// is an error, because no lookup would ever succeed.
+func lookUpAnyTopic(conn net.Conn, s Spec) (listing, error) {
 	lookup := wire.Fields{}.WithText(wire.Topic, anyTopic).WithUint(wire.RequestID[wire.Lookup], 1)
 	if s.ListenerName != "" {
 		lookup = lookup.WithText(wire.LookupListener, s.ListenerName)
 	}
 	_, _ = conn.Write(wire.Command{Type: wire.Lookup, Fields: lookup}.Frame()) // The read fails too.
 	found, err := wire.Read(conn)
+	if text := found.Text(wire.LookupResponseText); s.ListenerName != "" && strings.Contains(text, s.ListenerName+" listener") {
+		return listing{}, fmt.Errorf("%w: %s; set ListenerName to a name in the broker's advertisedListeners", errRejected, text)
+	}
 	if err != nil || found.Type != wire.LookupResponse || found.Uint(wire.LookupResponseKind) == wire.LookupFailed {
-		return listing{}
+		return listing{}, nil
 	}
 	field := wire.LookupResponseURL
 	if s.TLS != nil {
@@ -71,7 +75,7 @@ func lookUpAnyTopic(conn net.Conn, s Spec) listing {
 	}
 	_, address, hasURL := strings.Cut(found.Text(field), "://")
 	if !hasURL || found.Uint(wire.LookupResponseProxied) != 0 {
-		return listing{serves: true}
+		return listing{serves: true}, nil
 	}
-	return listing{serves: true, nodes: []endpoint{{advertised: address, address: address}}}
+	return listing{serves: true, nodes: []endpoint{{advertised: address, address: address}}}, nil
 }

@@ -184,12 +184,7 @@ func TestSecondBrokerOfARealPulsarGetsALink(t *testing.T) {
 	t.Setenv("BROKERFAULT_BACKEND", "process") // The admin interface of containers redirects to their inner names.
 	_, a := startPulsar(t, "pulsar-1", testenv.PulsarSpec{Brokers: 2})
 	a.ListenerName = "missing"
-	runCase(t, pulsar.NewClient, func(env *testenv.Env) {
-		ctx, cancel := context.WithTimeout(env.Context(), 10*time.Second)
-		defer cancel()
-		err := store.PulsarClient(env, env.AttachPulsar(a)).Append(ctx, wire.FullName("orders"), wire.Entry{Payloads: [][]byte{nil}})
-		assert.ErrorContains(t, err, "missing", "a real broker reads the listener's name")
-	})
+	runCase(t, pulsar.NewClient, func(env *testenv.Env) { env.AttachPulsar(a) }).requireVerdict("environment", "missing listener")
 	a.ListenerName = "link"
 	testPulsarFaults(t, a, 16, func(p *testenv.Pulsar) { assert.Positive(t, p.Node(2).BytesFromClients()) })
 }
