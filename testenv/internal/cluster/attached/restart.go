@@ -75,6 +75,9 @@ func isOnTmpfs(of *api.InspectResponse, file string) bool {
 
 // rehearse starts a copy of the container, and waits until that listens on the nodes' ports. It gives up early once the
 // broker's program has not been seen for the duration of patience.
+//
+// A script may go on after that, for example to create topics, and take the container with it if it fails. So the copy
+// also gets that duration to come down to the number of processes that the original has.
 func (c *container) rehearse(ctx context.Context, networks []string, patience, limit time.Duration) error {
 	copying, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -83,14 +86,20 @@ func (c *container) rehearse(ctx context.Context, networks []string, patience, l
 	if err != nil {
 		return err
 	}
-	seen := time.Now()
+	atRest := min(len(c.first.running), len(c.lookAs(copying, c.id, c.first.user).running))
+	seen, wasAtRest := time.Now(), false
 	_, err = poll.Until(ctx, poll.Options{Budget: limit, Every: 500 * time.Millisecond}, func(ctx context.Context) error {
 		p := c.lookAs(ctx, id, c.first.user)
-		if p.listens {
-			return nil
-		}
 		if _, err := c.inspect(ctx, id); err != nil {
 			return err
+		}
+		if p.listens {
+			isAtRest := len(p.running) <= atRest
+			if isAtRest && wasAtRest || time.Since(seen) > patience { // One look may fall between two commands.
+				return nil
+			}
+			wasAtRest = isAtRest
+			return errors.New("its script has not finished")
 		}
 		if c.first.program == "" || slices.Contains(p.running, c.first.program) {
 			seen = time.Now()

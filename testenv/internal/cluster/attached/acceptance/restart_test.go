@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/moby/moby/api/types/container"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/network"
+	"github.com/testcontainers/testcontainers-go/wait"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -107,9 +109,13 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 		"Kafka module with 3.7": {likeKafkaModule, options{withEnv("STRICT", "1")}, "(?s)status 1.*another cluster ID"},
 		"Kafka module with 3.5": {likeKafkaModule, nil, ""},
 		"one-shot set-up":       {"mkdir /etc/once || exit 3\n" + plain, nil, "(?s)status 3.*File exists"},
-		"AutoRemove":            {plain, withHost(func(h *container.HostConfig) { h.AutoRemove = true }), "AutoRemove"},
-		"data on a tmpfs":       {plain, options{testcontainers.WithTmpfs(map[string]string{"/data": ""})}, "/data/segment .*tmpfs"},
-		"log on a tmpfs":        {plain + " >/run/log", options{testcontainers.WithTmpfs(map[string]string{"/run": ""})}, ""},
+		"one-shot set-up after the start": {
+			awaitGiven + serve + " & sleep 3; mkdir /etc/once || exit 4; wait", nil, "(?s)status 4.*File exists",
+		},
+		"repeatable set-up after the start": {awaitGiven + serve + " & sleep 3; mkdir -p /etc/once; wait", nil, ""},
+		"AutoRemove":                        {plain, withHost(func(h *container.HostConfig) { h.AutoRemove = true }), "AutoRemove"},
+		"data on a tmpfs":                   {plain, options{testcontainers.WithTmpfs(map[string]string{"/data": ""})}, "/data/segment .*tmpfs"},
+		"log on a tmpfs":                    {plain + " >/run/log", options{testcontainers.WithTmpfs(map[string]string{"/run": ""})}, ""},
 		"shell that exits on SIGTERM, and another user": {
 			"trap exit TERM; [ -e /data/segment ] || chown 1234 /data\n" + awaitGiven +
 				"setpriv --reuid 1234 --regid 0 --clear-groups " + serve + " & wait", nil, "",
@@ -126,6 +132,9 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 			t.Parallel()
 			ctr := run(t, tt.script, tt.options...)
 			first := startOf(t, ctr)
+			if strings.Contains(tt.script, "/etc/once") {
+				require.NoError(t, wait.ForExec([]string{"test", "-d", "/etc/once"}).WaitUntilReady(t.Context(), ctr))
+			}
 			o := survive(t, ctr, kill, (*testenv.Broker).Restart)
 			if tt.rejected != "" {
 				o.requireVerdict("environment", "Pause")
