@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -72,42 +71,55 @@ type Setting struct {
 	Default string
 	Takes   string
 	Does    string
-	set     func(s *Settings, value string) error
+	set     func(s *Settings, value string) (valid bool)
 }
 
 // Table lists every setting in the order of the documentation.
 var Table = []Setting{
 	{"BROKERFAULT_BACKEND", "auto", "auto, container or process",
 		"where brokers run; auto uses containers if an engine responds immediately, else processes if Java 17 and Maven are installed",
-		oneOf(func(s *Settings) *string { return &s.Runtime }, "auto", "container", "process")},
+		into(func(s *Settings) *string { return &s.Runtime }, oneOf("auto", "container", "process"))},
 	{"BROKERFAULT_PULSAR", "3.0.2", "a version, or an image with its tag", "the Pulsar release or image for tests that specify none",
-		release(func(s *Settings) *string { return &s.Pulsar })},
+		into(func(s *Settings) *string { return &s.Pulsar }, release)},
 	{"BROKERFAULT_KAFKA", "3.9.2", "a version, or an image with its tag", "the Kafka release or image for tests that specify none",
-		release(func(s *Settings) *string { return &s.Kafka })},
+		into(func(s *Settings) *string { return &s.Kafka }, release)},
 	{"BROKERFAULT_ROCKETMQ", "5.5.1", "a version, or an image with its tag", "the same for RocketMQ. Name server, proxy and broker have this version, but 5.5.1 runs with name server and proxy 5.5.0; 5.4.0-broker-5.5.1 sets the broker's version separately",
-		release(func(s *Settings) *string { return &s.RocketMQ })},
-	{UpgradeFrom, "none", "BROKER=VERSION, several separated by commas", "where the claim rolling-upgrade starts; it then rolls to the version of that broker's setting", upgradeFrom},
+		into(func(s *Settings) *string { return &s.RocketMQ }, release)},
+	{UpgradeFrom, "none", "BROKER=VERSION, several separated by commas",
+		"where the claim rolling-upgrade starts; it then rolls to the version of that broker's setting",
+		into(func(s *Settings) *string { return &s.UpgradeFrom }, upgradeStarts)},
 	{"BROKERFAULT_PROFILE", "fast", "fast or full", "full runs with the timings of the original experiments",
-		oneOf(func(s *Settings) *string { return &s.Profile }, "fast", "full")},
-	{"BROKERFAULT_SCALE", "1", "a number from 1 to 100", "multiplies the budgets of waits, faults and starts, for slow machines", scale},
-	{"BROKERFAULT_REQUIRE", "0", "0 or 1", "1 fails what did not run (for CI)", boolean(func(s *Settings) *bool { return &s.Require })},
+		into(func(s *Settings) *string { return &s.Profile }, oneOf("fast", "full"))},
+	{"BROKERFAULT_SCALE", "1", "a number from 1 to 100", "multiplies the budgets of waits, faults and starts, for slow machines",
+		into(func(s *Settings) *float64 { return &s.Scale }, scale)},
+	{"BROKERFAULT_REQUIRE", "0", "0 or 1", "1 fails what did not run (for CI)",
+		into(func(s *Settings) *bool { return &s.Require }, boolean)},
 	{"BROKERFAULT_KEEP", "0", "0 or 1", "1 keeps a failed test's evidence also without -artifacts",
-		boolean(func(s *Settings) *bool { return &s.Keep })},
-	{"BROKERFAULT_CACHE", "brokerfault in the user's cache directory", "an absolute path", "where jars are kept", cache},
+		into(func(s *Settings) *bool { return &s.Keep }, boolean)},
+	{"BROKERFAULT_CACHE", "brokerfault in the user's cache directory", "an absolute path", "where jars are kept",
+		into(func(s *Settings) *string { return &s.Cache }, absolutePath)},
 	{"BROKERFAULT_BASE_IMAGE", "eclipse-temurin:17-jre", "an image reference",
-		"the image with a Java runtime that broker images are built on; the default has Java 21 for Pulsar 5", image},
-	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it", boolean(func(s *Settings) *bool { return &s.List })},
+		"the image with a Java runtime that broker images are built on; the default has Java 21 for Pulsar 5",
+		into(func(s *Settings) *string { return &s.BaseImage }, image)},
+	{"BROKERFAULT_LIST", "0", "0 or 1", "1 prints each case instead of running it",
+		into(func(s *Settings) *bool { return &s.List }, boolean)},
 	{"BROKERFAULT_TRIALS", "those that the test names, else all", "names of trials, or patterns with *, separated by commas",
 		"the trials that a sweep runs, or the schedules that Explore replays",
-		text(func(s *Settings) *string { return &s.Trials })},
-	{"BROKERFAULT_SWEEP_BUDGET", "0", "a duration of up to 24h, such as 10m", "how long a sweep keeps starting random sequences of faults, after the single faults", budget(func(s *Settings) *time.Duration { return &s.SweepBudget })},
-	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences", seed(func(s *Settings) *uint64 { return &s.SweepSeed })},
-	{"BROKERFAULT_EXPLORE_BUDGET", "10s, unless the test names schedules", "a duration of up to 24h, such as 10m", "how long Explore keeps starting episodes", budget(func(s *Settings) *time.Duration { return &s.ExploreBudget })},
-	{"BROKERFAULT_EXPLORE_SEED", "0", "a non-negative integer", "the seed of those episodes", seed(func(s *Settings) *uint64 { return &s.ExploreSeed })},
+		into(func(s *Settings) *string { return &s.Trials }, text)},
+	{"BROKERFAULT_SWEEP_BUDGET", "0", "a duration of up to 24h, such as 10m",
+		"how long a sweep keeps starting random sequences of faults, after the single faults",
+		into(func(s *Settings) *time.Duration { return &s.SweepBudget }, budget)},
+	{"BROKERFAULT_SWEEP_SEED", "0", "a non-negative integer", "the seed of those sequences",
+		into(func(s *Settings) *uint64 { return &s.SweepSeed }, seed)},
+	{"BROKERFAULT_EXPLORE_BUDGET", "10s, unless the test names schedules", "a duration of up to 24h, such as 10m",
+		"how long Explore keeps starting episodes",
+		into(func(s *Settings) *time.Duration { return &s.ExploreBudget }, budget)},
+	{"BROKERFAULT_EXPLORE_SEED", "0", "a non-negative integer", "the seed of those episodes",
+		into(func(s *Settings) *uint64 { return &s.ExploreSeed }, seed)},
 	{"BROKERFAULT_EXPLORE_AVOID", "none", "schedules, separated by commas",
 		"schedules that have crashed the process; " +
 			"Explore skips the episodes that have all that those of their kind have in common",
-		text(func(s *Settings) *string { return &s.ExploreAvoid })},
+		into(func(s *Settings) *string { return &s.ExploreAvoid }, text)},
 }
 
 // FromEnvironment reads the process's environment.
@@ -128,10 +140,7 @@ func Parse(environment []string) (Settings, error) {
 			wrong = append(wrong, fmt.Errorf("%s is not a setting; there are %s", name, strings.Join(names(), ", ")))
 			continue
 		}
-		if value == "" {
-			continue
-		}
-		if err := Table[i].set(&s, value); err != nil {
+		if value != "" && !Table[i].set(&s, value) {
 			wrong = append(wrong, Invalid(name, value))
 		}
 	}
@@ -173,17 +182,19 @@ func names() []string {
 	return all
 }
 
-// errBad is never shown: Parse returns an error that describes the valid values.
-var errBad = errors.New("bad value")
-
-func oneOf(field func(*Settings) *string, values ...string) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		if !slices.Contains(values, value) {
-			return errBad
+// into returns the function that stores a valid value in a field. parse reports whether the value is valid.
+func into[T any](field func(*Settings) *T, parse func(value string) (T, bool)) func(*Settings, string) bool {
+	return func(s *Settings, value string) bool {
+		parsed, valid := parse(value)
+		if valid {
+			*field(s) = parsed
 		}
-		*field(s) = value
-		return nil
+		return valid
 	}
+}
+
+func oneOf(values ...string) func(string) (string, bool) {
+	return func(value string) (string, bool) { return value, slices.Contains(values, value) }
 }
 
 var versionForm = regexp.MustCompile(`^[0-9][0-9A-Za-z.+-]{0,63}$`)
@@ -193,85 +204,38 @@ var versionForm = regexp.MustCompile(`^[0-9][0-9A-Za-z.+-]{0,63}$`)
 func IsImage(value string) bool { return strings.ContainsAny(value, "/:@") }
 
 // release takes a version or an image.
-func release(field func(*Settings) *string) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		form := versionForm
-		if IsImage(value) {
-			form = imageForm
-		}
-		if !form.MatchString(value) {
-			return errBad
-		}
-		*field(s) = value
-		return nil
+func release(value string) (string, bool) {
+	if IsImage(value) {
+		return image(value)
 	}
+	return value, versionForm.MatchString(value)
 }
 
-func boolean(field func(*Settings) *bool) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		if value != "0" && value != "1" {
-			return errBad
-		}
-		*field(s) = value == "1"
-		return nil
-	}
-}
+func boolean(value string) (bool, bool) { return value == "1", value == "0" || value == "1" }
 
 // text takes any value. The feature that has its grammar checks it.
-func text(field func(*Settings) *string) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		*field(s) = value
-		return nil
-	}
-}
+func text(value string) (string, bool) { return value, true }
 
-func scale(s *Settings, value string) error {
+func scale(value string) (float64, bool) {
 	f, err := strconv.ParseFloat(value, 64)
-	if err != nil || math.IsNaN(f) || f < 1 || f > 100 {
-		return errBad
-	}
-	s.Scale = f
-	return nil
+	return f, err == nil && 1 <= f && f <= 100
 }
 
-func budget(field func(*Settings) *time.Duration) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		d, err := time.ParseDuration(value)
-		if err != nil || d < 0 || d > 24*time.Hour {
-			return errBad
-		}
-		*field(s) = d
-		return nil
-	}
+func budget(value string) (time.Duration, bool) {
+	d, err := time.ParseDuration(value)
+	return d, err == nil && 0 <= d && d <= 24*time.Hour
 }
 
-func seed(field func(*Settings) *uint64) func(*Settings, string) error {
-	return func(s *Settings, value string) error {
-		n, err := strconv.ParseUint(value, 10, 64)
-		if err == nil {
-			*field(s) = n
-		}
-		return err
-	}
+func seed(value string) (uint64, bool) {
+	n, err := strconv.ParseUint(value, 10, 64)
+	return n, err == nil
 }
 
-func cache(s *Settings, value string) error {
-	if !filepath.IsAbs(value) {
-		return errBad
-	}
-	s.Cache = filepath.Clean(value)
-	return nil
-}
+func absolutePath(value string) (string, bool) { return filepath.Clean(value), filepath.IsAbs(value) }
 
 var imageForm = regexp.MustCompile(`^[a-z0-9][A-Za-z0-9._/:@-]{0,254}$`)
 
-func image(s *Settings, value string) error {
-	if !imageForm.MatchString(value) {
-		return errBad
-	}
-	s.BaseImage = value
-	return nil
-}
+func image(value string) (string, bool) { return value, imageForm.MatchString(value) }
 
 // Parallel returns go test's -parallel, or zero if the command line does not have it. Call it before the flag is
 // set by the program.

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -17,11 +18,31 @@ func TestDefaultsHoldWhereNothingIsSet(t *testing.T) {
 	require.False(t, s.Require)
 }
 
+func TestEachSettingHasItsField(t *testing.T) {
+	s, err := Parse([]string{
+		"BROKERFAULT_BACKEND=process", "BROKERFAULT_PULSAR=4.0.0", "BROKERFAULT_KAFKA=acme/kafka:7", "BROKERFAULT_ROCKETMQ=5.3.3",
+		"BROKERFAULT_UPGRADE_FROM=kafka=3.9.2,pulsar=acme/pulsar:3", "BROKERFAULT_PROFILE=full", "BROKERFAULT_SCALE=100",
+		"BROKERFAULT_REQUIRE=1", "BROKERFAULT_KEEP=0", "BROKERFAULT_LIST=1", "BROKERFAULT_CACHE=/a/../b", "BROKERFAULT_BASE_IMAGE=java",
+		"BROKERFAULT_TRIALS=a,b", "BROKERFAULT_SWEEP_BUDGET=24h", "BROKERFAULT_SWEEP_SEED=7",
+		"BROKERFAULT_EXPLORE_BUDGET=1s", "BROKERFAULT_EXPLORE_SEED=8", "BROKERFAULT_EXPLORE_AVOID=c",
+	})
+	require.NoError(t, err)
+	require.Equal(t, Settings{
+		Runtime: "process", Pulsar: "4.0.0", Kafka: "acme/kafka:7", RocketMQ: "5.3.3",
+		UpgradeFrom: "kafka=3.9.2,pulsar=acme/pulsar:3", Profile: "full", Scale: 100,
+		Require: true, List: true, Cache: "/b", BaseImage: "java",
+		Trials: "a,b", SweepBudget: 24 * time.Hour, SweepSeed: 7,
+		ExploreBudget: time.Second, ExploreSeed: 8, ExploreAvoid: "c",
+	}, s)
+}
+
 func TestBadValuesNameTheSettingAndWhatItTakes(t *testing.T) {
 	for _, bad := range []string{
 		"BROKERFAULT_BACKEND=podman", "BROKERFAULT_PULSAR=../../etc", "BROKERFAULT_PULSAR=latest", "BROKERFAULT_SCALE=0",
 		"BROKERFAULT_SCALE=NaN", "BROKERFAULT_SCALE=1s", "BROKERFAULT_REQUIRE=yes", "BROKERFAULT_CACHE=here",
-		"BROKERFAULT_PROFILE=slow", "BROKERFAULT_BASE_IMAGE=a b",
+		"BROKERFAULT_PROFILE=slow", "BROKERFAULT_BASE_IMAGE=a b", "BROKERFAULT_SCALE=100.5", "BROKERFAULT_KAFKA=A/b",
+		"BROKERFAULT_SWEEP_BUDGET=-1s", "BROKERFAULT_EXPLORE_BUDGET=24h1s", "BROKERFAULT_SWEEP_SEED=-1",
+		"BROKERFAULT_UPGRADE_FROM=nats=2.0.0", "BROKERFAULT_UPGRADE_FROM=kafka=3.9.2,pulsar=latest",
 	} {
 		_, err := Parse([]string{bad})
 		require.ErrorContains(t, err, bad[:len("BROKERFAULT_")+2])

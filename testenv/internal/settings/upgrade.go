@@ -21,14 +21,13 @@ func (s Settings) UpgradeStart(broker string) string {
 	return ""
 }
 
-func upgradeFrom(s *Settings, value string) error {
+func upgradeStarts(value string) (string, bool) {
 	for entry := range strings.SplitSeq(value, ",") {
 		name, version, _ := strings.Cut(entry, "=")
-		known := slices.ContainsFunc(s.Brokers(), func(b BrokerVersion) bool { return b.Broker == name })
-		if !known || release(func(*Settings) *string { return new(string) })(s, version) != nil {
-			return errBad
+		known := slices.ContainsFunc(Settings{}.Brokers(), func(b BrokerVersion) bool { return b.Broker == name })
+		if _, valid := release(version); !known || !valid {
+			return "", false
 		}
 	}
-	s.UpgradeFrom = value
-	return nil
+	return value, true
 }
