@@ -42,19 +42,15 @@ const (
 // earlier records are only counted.
 func ErrorSummary(log io.Reader, before int64) ([]Complaint, error) {
 	c := complaints{seen: map[string]*Complaint{}, before: before}
-	lines := bufio.NewReader(log)
-	for {
+	for lines, atEnd := bufio.NewReader(log), false; !atEnd; {
 		line, err := lines.ReadString('\n')
+		if atEnd = errors.Is(err, io.EOF); err != nil && !atEnd {
+			return nil, fmt.Errorf("read the log: %w", err)
+		}
 		c.line(strings.TrimRight(line, "\r\n"))
 		c.at += int64(len(line))
-		if err != nil {
-			c.flush()
-			if !errors.Is(err, io.EOF) {
-				return nil, fmt.Errorf("read the log: %w", err)
-			}
-			break
-		}
 	}
+	c.flush()
 	var all []Complaint
 	for _, one := range c.order {
 		if one.Count > 0 {
@@ -102,7 +98,7 @@ func (c *complaints) begin(level, line string) {
 
 func (c *complaints) flush() {
 	bad := c.level == "ERROR" || c.level == "FATAL" || c.level == "WARN" && c.throws
-	if !bad || len(c.record) == 0 {
+	if !bad {
 		return
 	}
 	text := strings.Join(c.record, "\n")
@@ -122,7 +118,6 @@ func (c *complaints) flush() {
 	default:
 		one.Count++
 	}
-	c.record = nil
 }
 
 func clip(line string) string {
