@@ -159,10 +159,7 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 	}
 	upgrade := &Upgrade{Module: cmp.Or(p.Module, d.Module), Version: p.Recommended}
 	for _, f := range p.Findings {
-		if broker != "" {
-			f = f.On(broker)
-		}
-		switch {
+		switch f = f.On(broker); {
 		case f == nil:
 		case f.Affects(d.Version) != findings.Unaffected:
 			c.Findings = append(c.Findings, describe(p, f, d, broker))
@@ -182,10 +179,7 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 func inherited(p *findings.Product, fork Dependency, broker string) []Finding {
 	all := []Finding{}
 	for _, f := range p.Findings {
-		if broker != "" {
-			f = f.On(broker)
-		}
-		if f == nil || !f.Affects(fork.Base).Known() {
+		if f = f.On(broker); f == nil || !f.Affects(fork.Base).Known() {
 			continue
 		}
 		described := describe(p, f, Dependency{Module: fork.Module, Version: fork.Base}, broker)

@@ -84,9 +84,10 @@ func (f *Finding) FixFor(version string) string {
 	return cmp.Or(seq.Find(f.Backports, func(backport string) bool { return line(backport) == line(version) }), f.Fixed)
 }
 
-// On returns a client's bug as it applies on one broker version, or nil if it does not occur there.
+// On returns a client's bug as it applies on one broker version, or nil if it does not occur there. An empty
+// version stands for any.
 func (f *Finding) On(broker string) *Finding {
-	if !f.Brokers.contains(broker) {
+	if broker != "" && !f.Brokers.contains(broker) {
 		return nil
 	}
 	if !f.maskedBy(broker) {
@@ -130,26 +131,14 @@ func (f *Finding) knownBad() (all []results.Combination) {
 	return all
 }
 
-func (f *Finding) failing() (versions []string) {
-	for _, c := range f.knownBad() {
-		if v := f.product.versionIn(c); v != "" {
-			versions = append(versions, v)
-		}
-	}
-	return versions
-}
+func (f *Finding) failing() []string { return f.product.versionsIn(f.knownBad()) }
 
 // passing considers only the first case, because the others may test narrower variants of the bug.
-func (f *Finding) passing() (versions []string) {
+func (f *Finding) passing() []string {
 	if !f.Reproduced() {
 		return nil
 	}
-	for _, c := range f.cases[0].KnownGood {
-		if v := f.product.versionIn(c); v != "" && !f.maskedBy(c.Broker) {
-			versions = append(versions, v)
-		}
-	}
-	return versions
+	return f.product.versionsIn(seq.Filter(f.cases[0].KnownGood, func(c results.Combination) bool { return !f.maskedBy(c.Broker) }))
 }
 
 // maskedBy reports whether a client that has the bug passes on this broker version. A pass there
@@ -160,9 +149,14 @@ func (f *Finding) maskedBy(broker string) bool {
 	})
 }
 
-func (p *Product) versionIn(c results.Combination) string {
-	if p.Module == "" {
-		return c.Broker
+// versionsIn returns the versions of the product that some combinations name.
+func (p *Product) versionsIn(all []results.Combination) (versions []string) {
+	for _, c := range all {
+		if p.Module == "" {
+			versions = append(versions, c.Broker)
+		} else {
+			versions = append(versions, c.Client)
+		}
 	}
-	return c.Client
+	return seq.Filter(versions, func(v string) bool { return v != "" })
 }

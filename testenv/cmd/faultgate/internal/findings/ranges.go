@@ -9,6 +9,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
@@ -53,18 +54,11 @@ func (f *Finding) Range() string {
 		return f.brokerRange()
 	}
 	releases := f.product.releases
-	first, last := -1, -1
-	for i, v := range releases {
-		if f.Affects(v).Known() {
-			last = i
-			if first < 0 {
-				first = i
-			}
-		}
-	}
-	if first < 0 {
+	affected := seq.Filter(releases, func(v string) bool { return f.Affects(v).Known() })
+	if len(affected) == 0 {
 		return f.Fails()
 	}
+	first, last := slices.Index(releases, affected[0]), slices.Index(releases, affected[len(affected)-1])
 	text := releases[first]
 	switch {
 	case f.Fixed == "":

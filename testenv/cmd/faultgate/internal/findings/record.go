@@ -61,21 +61,15 @@ func (p *Product) testedVersions(cases []Case) (versions []string) {
 		if p.Module == "" {
 			about = strings.HasPrefix(c.Name, p.BrokerName())
 		}
-		for _, at := range slices.Concat(c.KnownBad, c.KnownGood) {
-			if v := p.versionIn(at); about && v != "" {
-				versions = append(versions, v)
-			}
+		if about {
+			versions = append(versions, p.versionsIn(slices.Concat(c.KnownBad, c.KnownGood))...)
 		}
 	}
 	slices.SortFunc(versions, results.ByVersion)
 	return slices.Compact(versions)
 }
 
-func issues(cases []Case) (urls []string) {
-	for _, c := range cases {
-		if c.Issue != "" && !slices.Contains(urls, c.Issue) {
-			urls = append(urls, c.Issue)
-		}
-	}
-	return urls
+func issues(cases []Case) []string {
+	urls := seq.Distinct(seq.Map(cases, func(c Case) string { return c.Issue }))
+	return seq.Filter(urls, func(url string) bool { return url != "" })
 }

@@ -53,6 +53,11 @@ func Set[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
+// Distinct returns the items without repetitions, in the order in which they first occur.
+func Distinct[T comparable](items []T) []T {
+	return Map(Group(items, func(item T) T { return item }), func(same []T) T { return same[0] })
+}
+
 // Group returns the items that have the same key, in the order in which the keys first occur.
 func Group[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	at := map[K]int{}
