@@ -15,30 +15,25 @@ import (
 // It has a heading and a table for each package. A suite's case has a row only if it lists versions,
 // and leaves its text to the table of claims.
 func CasesSection(module string, cases results.Catalogue, record trackrecord.Record) Section {
-	rows := map[string][][]string{}
-	for _, e := range cases {
-		_, name, _ := strings.Cut(e.Case, "/") // of a suite's case, claim and client
-		if e.ClaimID != "" {
-			if len(e.KnownBad)+len(e.KnownGood) == 0 {
-				continue
-			}
-			e.Claim = "[" + e.ClaimID + "](claims.md)"
-		}
-		if rows[e.Package] == nil {
-			rows[e.Package] = [][]string{{"case", "claim", "known-bad (last seen red)", "known-good", "report"}}
-		}
-		bad := seq.Map(e.KnownBad, func(at results.Combination) string { return at.String() + seenRed(e.Case, at, record) })
-		good := seq.Map(e.KnownGood, results.Combination.String)
-		rows[e.Package] = append(rows[e.Package], []string{
-			"`" + name + "`", e.Claim, strings.Join(slices.Compact(bad), "<br>"), strings.Join(good, "<br>"), reportLinks(e.Issue),
-		})
-	}
 	var b strings.Builder
-	for _, e := range cases {
-		if table := rows[e.Package]; table != nil {
-			dir, _, _ := strings.Cut(e.Case, "/")
-			fmt.Fprintf(&b, "\n## %s\n\n%s", dir, Table(table))
-			delete(rows, e.Package)
+	for _, ofPackage := range seq.Group(cases, func(e results.Entry) string { return e.Package }) {
+		rows := [][]string{{"case", "claim", "known-bad (last seen red)", "known-good", "report"}}
+		for _, e := range ofPackage {
+			_, name, _ := strings.Cut(e.Case, "/") // of a suite's case, claim and client
+			if e.ClaimID != "" {
+				if len(e.KnownBad)+len(e.KnownGood) == 0 {
+					continue
+				}
+				e.Claim = "[" + e.ClaimID + "](claims.md)"
+			}
+			bad := seq.Map(e.KnownBad, func(at results.Combination) string { return at.String() + seenRed(e.Case, at, record) })
+			good := seq.Map(e.KnownGood, results.Combination.String)
+			rows = append(rows, []string{
+				"`" + name + "`", e.Claim, strings.Join(slices.Compact(bad), "<br>"), strings.Join(good, "<br>"), reportLinks(e.Issue),
+			})
+		}
+		if dir, _, _ := strings.Cut(ofPackage[0].Case, "/"); len(rows) > 1 {
+			fmt.Fprintf(&b, "\n## %s\n\n%s", dir, Table(rows))
 		}
 	}
 	return Marked("docs/reference/cases.md", module, b.String()+"\n")

@@ -27,19 +27,15 @@ const (
 type Mood struct {
 	Class      mood
 	Mark, Word string
+	outcome    results.Outcome
 }
 
-type outcomeMood struct {
-	outcome results.Outcome
-	Mood
-}
-
-var moods = []outcomeMood{
-	{results.Failed, Mood{bad, "✗", "failed"}},
-	{results.Untold, Mood{untold, "!", "environment"}},
-	{results.FailsAsListed, Mood{listed, "≈", "fails as listed"}},
-	{results.LeftOut, Mood{none, "–", "not run"}},
-	{results.Held, Mood{good, "✓", "recovered"}},
+var moods = []Mood{
+	{bad, "✗", "failed", results.Failed},
+	{untold, "!", "environment", results.Untold},
+	{listed, "≈", "fails as listed", results.FailsAsListed},
+	{none, "–", "not run", results.LeftOut},
+	{good, "✓", "recovered", results.Held},
 }
 
 // cell is a gate's cell with what its artifacts show.
@@ -70,7 +66,7 @@ type meter struct {
 }
 
 func rankOf(c results.Cell) int {
-	return slices.IndexFunc(moods, func(m outcomeMood) bool { return m.outcome == c.Outcome() })
+	return slices.IndexFunc(moods, func(m Mood) bool { return m.outcome == c.Outcome() })
 }
 
 func versionsOf(c results.Cell) string {
@@ -80,7 +76,7 @@ func versionsOf(c results.Cell) string {
 
 func cellOf(c results.Cell, number int) *cell {
 	v := &cell{Cell: c, rank: rankOf(c), Versions: versionsOf(c), Recovery: meterOf(c), Times: render.SpentBy(c)}
-	v.Mood = moods[v.rank].Mood
+	v.Mood = moods[v.rank]
 	if !render.IsQuietTrial(c) {
 		v.ID = fmt.Sprintf("cell-%d", number)
 	}

@@ -125,7 +125,7 @@ func viewOf(p Page, dir string) view {
 	}
 	for _, m := range moods {
 		if n := counts[m.outcome]; n > 0 {
-			v.Tiles = append(v.Tiles, tile{m.Mood, n})
+			v.Tiles = append(v.Tiles, tile{m, n})
 		}
 	}
 	v.Grids, v.Sweeps = grids(cells), matrices(cells)

@@ -207,7 +207,7 @@ func ranAsOf(c results.Cell) ranAs {
 // differ between runs.
 func versionsApart(cells []results.Cell) map[ranAs]string {
 	apart := map[ranAs]string{}
-	runs := seq.Map(seq.Group(cells, ranAsOf), func(same []results.Cell) ranAs { return ranAsOf(same[0]) })
+	runs := seq.Distinct(seq.Map(cells, ranAsOf))
 	for _, all := range seq.Group(runs, func(r ranAs) [2]string { return [2]string{r.pkg, r.name} }) {
 		if len(all) == 1 {
 			continue

@@ -67,14 +67,10 @@ func (t Table) reduced() (_ Table, shared []string) {
 	return kept, shared
 }
 
-// distinct returns up to two different values of a column. An empty cell, as of a case that did not run, has none.
-func (t Table) distinct(column int) (values []string) {
-	for _, row := range t.Rows {
-		if row[column] != "" && len(values) < 2 && !slices.Contains(values, row[column]) {
-			values = append(values, row[column])
-		}
-	}
-	return values
+// distinct returns the different values of a column. An empty cell, as of a case that did not run, has none.
+func (t Table) distinct(column int) []string {
+	values := seq.Distinct(seq.Map(t.Rows, func(row []string) string { return row[column] }))
+	return seq.Filter(values, func(value string) bool { return value != "" })
 }
 
 // Text returns the table for a terminal or a log, in at most [MaxWidth] columns.

@@ -47,13 +47,8 @@ func (c *Cell) Checks() []evidence.FailedCheck {
 
 // CheckLabels lists the recorded failed checks and warnings in one line.
 func (c Cell) CheckLabels() string {
-	var labels []string
-	for _, f := range slices.Concat(c.FailedChecks, c.Warnings) {
-		if !slices.Contains(labels, f.Label()) {
-			labels = append(labels, f.Label())
-		}
-	}
-	return strings.Join(labels, ", ")
+	labels := seq.Map(slices.Concat(c.FailedChecks, c.Warnings), evidence.FailedCheck.Label)
+	return strings.Join(seq.Distinct(labels), ", ")
 }
 
 // Has reports whether one of the run's failed checks or warnings satisfies is.

@@ -37,13 +37,9 @@ const (
 
 // Judge says what a report shows of the control.
 func (c *Control) Judge(r *Report) {
-	var cells []Cell
-	for _, cell := range r.Cells {
-		if cell.Case == c.Case && (c.At.Broker == "" || cell.BrokerVersion == c.At.Broker) &&
-			(c.At.Client == "" || cell.ClientVersion == c.At.Client) {
-			cells = append(cells, cell)
-		}
-	}
+	cells := seq.Filter(r.Cells, func(cell Cell) bool {
+		return cell.Case == c.Case && (c.At.Broker == "" || cell.BrokerVersion == c.At.Broker) && c.At.Tested(cell.ClientVersion)
+	})
 	// A flaky failure may be absent from a run that has another listed one.
 	bad := slices.IndexFunc(cells, func(cell Cell) bool {
 		return cell.Verdict == evidence.NotRecovered && (!c.Bad || !c.At.Sometimes || !cell.Accepted())

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
 )
@@ -87,19 +88,16 @@ func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {
 	status := b.Status()
 	values := status.Values
 	values["dir"] = filepath.Join(b.dir, "dir")
-	expand := func(templates []string) (texts []string) {
-		for _, t := range templates {
-			texts = append(texts, placeholders.Expand(t, func(name string) string { return values[name] }))
-		}
-		return texts
+	expand := func(text string) string {
+		return placeholders.Expand(text, func(name string) string { return values[name] })
 	}
-	cmd := exec.CommandContext(ctx, c.Args[0], expand(c.Args[1:])...)
+	cmd := exec.CommandContext(ctx, c.Args[0], seq.Map(c.Args[1:], expand)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
 	cmd.Env = append(os.Environ(), apiVariable+"="+status.API, tokenVariable+"="+b.token)
 	for name, value := range values {
 		cmd.Env = append(cmd.Env, variableOf(name)+"="+value)
 	}
-	cmd.Env = append(cmd.Env, expand(c.Env)...)
+	cmd.Env = append(cmd.Env, seq.Map(c.Env, expand)...)
 	cmd.Env = append(cmd.Env, uncached(cmd.Environ()))
 	return cmd, os.MkdirAll(values["dir"], 0o700)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -72,9 +73,7 @@ func (f frameFault) typesAndCodes(broker, frameType string) (types, codes []stri
 	case "rocketmq":
 		return slices.Concat(remotingframes.Names(), rocketmq.Methods), testenv.RocketMQFrames{Request: frameType, Responses: f.responses}.Errors()
 	}
-	for _, failure := range f.kafkaFailures(frameType) {
-		codes = append(codes, failure.Name())
-	}
+	codes = seq.Map(f.kafkaFailures(frameType), kafkaframes.Failure.Name)
 	return slices.DeleteFunc(kafkaTypes(), func(name string) bool { return name == "Unknown" }), codes
 }
 
@@ -99,12 +98,7 @@ func (f frameFault) fault(t target) testenv.Fault {
 	case t.rocketMQ != nil:
 		return actOn(t.rocketMQ, testenv.RocketMQFrames{Request: t.text(0), Responses: f.responses, Nth: t.Only}, t.text(1), f.action, t.duration(1))
 	}
-	var code int16
-	for _, failure := range f.kafkaFailures(t.text(0)) {
-		if failure.Name() == t.text(1) {
-			code = failure.Code
-		}
-	}
+	code := seq.Find(f.kafkaFailures(t.text(0)), func(failure kafkaframes.Failure) bool { return failure.Name() == t.text(1) }).Code
 	return actOn(t.kafka, testenv.KafkaFrames{Key: kafkaKey(t.text(0)).Int16(), Answers: f.responses, Nth: t.Only}, code, f.action, t.duration(1))
 }
 

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 )
 
 // Request names a fault. It is the body of the API's calls.
@@ -142,10 +144,7 @@ func (r Request) IsKnown() bool { return r.row().name != "" }
 
 // row returns the zero value for an unknown fault.
 func (r Request) row() row {
-	if i := slices.IndexFunc(table, func(other row) bool { return other.name == r.Fault }); i >= 0 {
-		return table[i]
-	}
-	return row{}
+	return seq.Find(table, func(other row) bool { return other.name == r.Fault })
 }
 
 // limit returns zero without Within.
