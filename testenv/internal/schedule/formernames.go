@@ -1,6 +1,9 @@
 package schedule
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // formerNames has the faults that released schedules name differently. Each now has the name that it has in the
 // sweep, or in package testenv.
@@ -10,12 +13,7 @@ var formerNames = map[string]string{
 }
 
 // CurrentName returns the action that a step's action stands for.
-func CurrentName(action string) string {
-	if current, renamed := formerNames[action]; renamed {
-		return current
-	}
-	return action
-}
+func CurrentName(action string) string { return cmp.Or(formerNames[action], action) }
 
 // Spellings returns a text with the current names of faults, and with their former ones. A user's pattern may have either.
 func Spellings(text string) (current, former string) {

@@ -32,8 +32,6 @@ type call struct {
 	seq int
 	// began is on the clock of stalls.
 	began time.Duration
-	// overtaken says that a Flush has returned while the call was pending.
-	overtaken atomic.Bool
 }
 
 func (r *run) begin(name string, who int, callback bool) *call {
@@ -115,11 +113,11 @@ func (r *run) invoke(name string, who int, f func() error) (err error) {
 }
 
 // callback returns the function that the client has to call exactly once. It passes the first outcome to then.
-func (r *run) callback(name string, who int, then func(*call, error)) (*call, func(error)) {
+func (r *run) callback(name string, who int, then func(error)) func(error) {
 	c := r.begin(name, who, true)
 	var once sync.Once
-	return c, func(err error) {
-		once.Do(func() { then(c, err) })
+	return func(err error) {
+		once.Do(func() { then(err) })
 		if !r.complete(c, err) {
 			r.fail(failure{check: check.CallsOnce, cause: "the callback of " + name + " is called twice", detail: "the second time with: " + cmp.Or(text(err), "nil")})
 		}
@@ -219,17 +217,6 @@ func (p *pendingCalls) remove(c *call) bool {
 		p.calls = slices.Delete(p.calls, i, i+1)
 	}
 	return i >= 0
-}
-
-// markOvertaken marks those of the calls that are still pending.
-func (p *pendingCalls) markOvertaken(calls []*call) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, c := range p.calls {
-		if slices.Contains(calls, c) {
-			c.overtaken.Store(true)
-		}
-	}
 }
 
 // suspect returns the call that is most likely to hold up the others, or nil.

@@ -154,16 +154,16 @@ func (c *consumerRun) perform(step schedule.Step) {
 func (c *consumerRun) use(i *instance, step schedule.Step) {
 	m := &c.members[step.Who]
 	ctx := m.calls.context(c.ctx)
-	committed := func(_ *call, err error) {
+	committed := func(err error) {
 		if m.uses(ctx, i) {
 			c.countError(commitErrors, err)
 		}
 	}
 	switch {
 	case step.Action == commit && i.Commit != nil:
-		committed(nil, c.callWith(ctx, i.Promises, "Commit", step.Who, i.Commit))
+		committed(c.callWith(ctx, i.Promises, "Commit", step.Who, i.Commit))
 	case step.Action == commitAsync && i.CommitAsync != nil:
-		_, done := c.callback("CommitAsync", step.Who, committed)
+		done := c.callback("CommitAsync", step.Who, committed)
 		_ = c.call("CommitAsync", step.Who, noError(func() { i.CommitAsync(done) }))
 	case step.Action == pause && i.Pause != nil && i.Resume != nil:
 		c.pause(i, step)
@@ -262,13 +262,11 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	c.promises.CompareAndSwap(nil, &i.Consumer)
 	c.wake()
 	// Run counts as pending only once it has to return.
-	var ending atomic.Pointer[call]
-	begun := make(chan struct{})
-	isEarly := context.AfterFunc(ctx, func() { ending.Store(c.begin("Run", who, false)); close(begun) })
+	ending := make(chan *call, 1)
+	isEarly := context.AfterFunc(ctx, func() { ending <- c.begin("Run", who, false) })
 	err := c.invoke("Run", who, func() error { return i.Run(ctx) })
 	if !isEarly() {
-		<-begun
-		c.complete(ending.Load(), err)
+		c.complete(<-ending, err)
 	} else if errors.Is(err, errors.ErrUnsupported) {
 		c.create(ctx, "Run", who, func() error { return err })
 		return nil

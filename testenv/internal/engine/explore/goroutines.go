@@ -152,9 +152,7 @@ func (r *run) checkReleased(p episode.Promises) {
 		left = slices.DeleteFunc(slices.Clone(stacksOf(r.id)), retained)
 		return len(left) == 0 && (len(p.Retains) > 0 || r.paths.openConnections() == 0)
 	}) {
-		r.mu.Lock()
 		r.released = len(p.Retains) == 0
-		r.mu.Unlock()
 		return
 	}
 	var origins []string

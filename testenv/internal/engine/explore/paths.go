@@ -1,47 +1,44 @@
 package explore
 
 import (
-	"maps"
 	"slices"
 	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // pathSet has the paths of an episode, by member. Zero is the producer.
 type pathSet struct {
 	mu      sync.Mutex
-	current map[int]*Path
-	retired []*Path
+	current [schedule.Actors + 1]*Path
+	// made also has the retired paths.
+	made []*Path
 }
 
 // of returns a member's path, which connect makes on first use. connect may return nil.
 func (s *pathSet) of(who int, connect func() *Path) *Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.current[who] != nil {
-		return s.current[who]
+	if s.current[who] == nil {
+		if p := connect(); p != nil {
+			s.current[who], s.made = p, append(s.made, p)
+		}
 	}
-	p := connect()
-	if p != nil {
-		s.current[who] = p
-	}
-	return p
+	return s.current[who]
 }
 
 // retire gives the next consumer of a member new links. The old ones stay as they are until the episode ends.
 func (s *pathSet) retire(who int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.current[who]; p != nil {
-		delete(s.current, who)
-		s.retired = append(s.retired, p)
-	}
+	s.current[who] = nil
 }
 
 // all includes the retired paths.
 func (s *pathSet) all() []*Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.AppendSeq(slices.Clone(s.retired), maps.Values(s.current))
+	return slices.Clone(s.made)
 }
 
 func (s *pathSet) openConnections() (open int) {

@@ -45,9 +45,9 @@ type producerRun struct {
 	lastError      atomic.Pointer[error]
 	busy           busyTime
 
-	// accepted has the callbacks of the sends that have returned.
-	acceptedMu sync.Mutex
-	accepted   []*call
+	// flushed has a flag for each SendAsync that has returned, which is set once a later Flush has succeeded.
+	flushedMu sync.Mutex
+	flushed   []*atomic.Bool
 }
 
 // caller is a goroutine of the application. Its sends take turns.
@@ -260,9 +260,10 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	}
 	outcome := make(chan error, 1)
 	var accepted atomic.Pointer[time.Duration]
-	callback, done := p.callback("SendAsync", who, func(c *call, err error) {
+	var flushed atomic.Bool
+	done := p.callback("SendAsync", who, func(err error) {
 		// A send that the client rejects was never buffered, so Flush need not wait for its callback.
-		if err == nil && c.overtaken.Load() {
+		if err == nil && flushed.Load() {
 			p.fail(failure{check: check.ProducerFlushes, cause: "Flush returns nil before an earlier send is acknowledged"})
 		}
 		if at := accepted.Load(); at != nil && p.Timeout > 0 {
@@ -276,9 +277,9 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		return err
 	}
 	accepted.Store(new(p.now()))
-	p.acceptedMu.Lock()
-	p.accepted = append(p.accepted, callback)
-	p.acceptedMu.Unlock()
+	p.flushedMu.Lock()
+	p.flushed = append(p.flushed, &flushed)
+	p.flushedMu.Unlock()
 	if left(); !wait {
 		return nil
 	}
@@ -316,11 +317,13 @@ func (p *producerRun) flush(who int) {
 		return
 	}
 	p.gate.through(func() {
-		p.acceptedMu.Lock()
-		earlier := slices.Clone(p.accepted)
-		p.acceptedMu.Unlock()
+		p.flushedMu.Lock()
+		earlier := slices.Clone(p.flushed)
+		p.flushedMu.Unlock()
 		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.gate.isShut() {
-			p.pending.markOvertaken(earlier)
+			for _, flushed := range earlier {
+				flushed.Store(true)
+			}
 		}
 	})
 }

@@ -110,20 +110,20 @@ type run struct {
 
 	paths   pathSet
 	pending pendingCalls
+	// released says that the client is known to have no goroutines left. Only the episode's goroutine uses it.
+	released bool
 
 	mu sync.Mutex
 	// chosen has the value of each setting that the client has asked for.
 	chosen  map[string]string
 	costs   costs.Costs
 	outcome outcome
-	// released says that the client is known to have no goroutines left.
-	released bool
 }
 
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
-		changed: make(chan struct{}, 1), paths: pathSet{current: map[int]*Path{}}, chosen: map[string]string{}, costs: costs.Costs{},
+		changed: make(chan struct{}, 1), chosen: map[string]string{}, costs: costs.Costs{},
 		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions}),
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
@@ -168,11 +168,11 @@ func (r *run) conclude() *outcome {
 	r.mu.Lock()
 	abandoned := r.ctx.Err() != nil
 	r.end()
-	o, chosen, released := r.outcome, maps.Clone(r.chosen), r.released
+	o, chosen := r.outcome, maps.Clone(r.chosen)
 	r.mu.Unlock()
 	paths := r.paths.all()
 	for _, p := range paths {
-		if released {
+		if r.released {
 			p.close()
 		} else {
 			go r.invoke("Close", 0, noError(p.CloseRest)) //nolint:errcheck // The episode is over.

@@ -14,11 +14,10 @@ import (
 func (g generator) find(action string) (Fault, bool) {
 	request, name, _ := strings.Cut(schedule.CurrentName(action), ".")
 	for _, q := range g.requests {
-		if q.Name != request {
-			continue
-		}
-		if i := slices.IndexFunc(q.Faults, func(f Fault) bool { return f.Name == name }); i >= 0 {
-			return q.Faults[i], true
+		for _, f := range q.Faults {
+			if q.Name == request && f.Name == name {
+				return f, true
+			}
 		}
 	}
 	return Fault{}, false
