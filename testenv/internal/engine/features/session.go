@@ -70,23 +70,20 @@ func (s *session) read(ctx context.Context, topic string, partitions int) (all [
 // supports runs calls of the client, and reports whether it has their options and they have succeeded.
 func (s *session) supports(c check.Check, calls func(context.Context) error) bool {
 	var unsupported error
-	if !s.Completes(c, func(ctx context.Context) error {
+	completed := s.Completes(c, func(ctx context.Context) error {
 		err := calls(ctx)
 		if errors.Is(err, errors.ErrUnsupported) {
 			unsupported, err = err, nil
 		}
 		return err
-	}) {
-		s.tested = true
-		return false
-	}
-	if unsupported != nil {
+	})
+	if completed && unsupported != nil {
 		s.lacking = unsupported
 		s.Env().Note("not tested: %v", unsupported)
 		return false
 	}
 	s.tested = true
-	return true
+	return completed
 }
 
 // withProducer runs calls with a new producer, and closes it.
