@@ -35,7 +35,6 @@ type instance struct {
 	// wanted says that an exit is unexpected.
 	wanted  bool
 	backoff time.Duration
-	restart *time.Timer
 	exits   []exit
 }
 
@@ -88,7 +87,7 @@ func (i *instance) launch() error {
 func (i *instance) scheduleRestart(e exit) {
 	i.exits = append(i.exits, e)
 	ended := i.current
-	i.restart = time.AfterFunc(i.backoff, func() {
+	time.AfterFunc(i.backoff, func() {
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		if !i.wanted || i.current != ended {
@@ -130,9 +129,7 @@ func (i *instance) process() *process {
 func (i *instance) release() *process {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.wanted = false; i.restart != nil {
-		i.restart.Stop()
-	}
+	i.wanted = false
 	return i.current
 }
 

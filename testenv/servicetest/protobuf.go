@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed"
 	"encoding/base64"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
@@ -108,8 +107,7 @@ func messagesIn(messages protoreflect.MessageDescriptors) (all []protoreflect.Me
 
 // messageIndexes returns the path to a message in its file, as Confluent's wire format has it. It counts the
 // messages of the text, as the Java serializer does, and not the entries of maps.
-func messageIndexes(message protoreflect.Descriptor) []byte {
-	var path []int
+func messageIndexes(message protoreflect.Descriptor) (path []int) {
 	for d := message; d.Parent() != nil; d = d.Parent() {
 		index := d.Index()
 		if parent, isNested := d.Parent().(protoreflect.MessageDescriptor); isNested {
@@ -121,14 +119,7 @@ func messageIndexes(message protoreflect.Descriptor) []byte {
 		}
 		path = slices.Insert(path, 0, index)
 	}
-	if slices.Equal(path, []int{0}) { // The first message has a short form.
-		return []byte{0}
-	}
-	encoded := binary.AppendVarint(nil, int64(len(path)))
-	for _, index := range path {
-		encoded = binary.AppendVarint(encoded, int64(index))
-	}
-	return encoded
+	return path
 }
 
 // describe returns a file as the registry has it, and adds its imports to the schema. Every client has the standard

@@ -19,6 +19,8 @@ type rocketMQBroker struct {
 	pool rocketmq.Pool
 	// remoting says that the service uses the name server instead of the proxy.
 	remoting bool
+	// send names the request that stores messages, and busy the error of a busy broker.
+	send, busy string
 	// fifo says that the input is a FIFO topic with an orderly group.
 	fifo bool
 	// backoff is the pause before a redelivery.
@@ -34,7 +36,9 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	r.remoting, r.backoff = s.uses["nameserver"], backoff
 	r.fifo = s.Ordered && !r.remoting
 	env.CloseAtEnd("the reference client", r.pool.Close)
+	r.send, r.busy = "SEND_MESSAGE", "SYSTEM_BUSY"
 	if !r.remoting {
+		r.send, r.busy = rocketmq.SendMessage, "INTERNAL_SERVER_ERROR"
 		// The proxy would keep a message invisible for hours if its response never reached a push consumer.
 		r.Intercept().Add(&testenv.RelayRule{Method: rocketmq.ReceiveMessage, Times: -1, Rewrite: func(request []byte) []byte {
 			return rocketmq.WithoutRenewal(request, rocketmq.InvisibleTime)
@@ -125,18 +129,7 @@ func (r *rocketMQBroker) follow(topic string, queues int, like scanner) reader {
 // partitions returns the number of queues that a topic has by default. A queue that does not exist is empty.
 func (*rocketMQBroker) partitions(context.Context, string) int { return 8 }
 
-// sendRequest returns the name of the request that stores messages, and of the error of a busy broker.
-func (r *rocketMQBroker) sendRequest() (send, busy string) {
-	if r.remoting {
-		return "SEND_MESSAGE", "SYSTEM_BUSY"
-	}
-	return rocketmq.SendMessage, "INTERNAL_SERVER_ERROR"
-}
-
-func (r *rocketMQBroker) writes() int {
-	send, _ := r.sendRequest()
-	return r.Seen(testenv.RocketMQRequests(send))
-}
+func (r *rocketMQBroker) writes() int { return r.Seen(testenv.RocketMQRequests(r.send)) }
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
 	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.server().Login}
@@ -192,17 +185,16 @@ func (r *rocketMQBroker) sendsOneWay() bool {
 func (*rocketMQBroker) evict(context.Context, names) error { return nil }
 
 func (r *rocketMQBroker) frames(f frameFault) testenv.Fault {
-	send, busy := r.sendRequest()
 	switch {
 	case f == rejectWrites:
-		return r.Fail(testenv.RocketMQRequests(send), busy)
+		return r.Fail(testenv.RocketMQRequests(r.send), r.busy)
 	case f == dropWrites:
-		return r.Drop(testenv.RocketMQRequests(send))
+		return r.Drop(testenv.RocketMQRequests(r.send))
 	case f == loseWriteResponses:
 		if r.sendsOneWay() {
 			r.env.Unsupported("the service's sends are one-way, so it gets no responses")
 		}
-		return r.Lose(testenv.RocketMQResponses(send))
+		return r.Lose(testenv.RocketMQResponses(r.send))
 	case r.remoting:
 		return r.Delay(testenv.RocketMQRequests("UPDATE_CONSUMER_OFFSET"), time.Millisecond)
 	}

@@ -64,9 +64,8 @@ type run struct {
 	verifiesLoss bool
 	stdout       *collector
 	callback     *callback
-	// registryURL is empty unless the service gets it. wirePrefix then begins each message that has a schema.
-	registryURL string
-	wirePrefix  []byte
+	// wirePrefix begins each message that has a schema. It is nil unless the service gets the registry's URL.
+	wirePrefix []byte
 
 	// limit is how long the service may take to resume in this claim.
 	limit time.Duration
@@ -118,11 +117,11 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 			_ = r.broker.evict(ctx, r.names)
 		})
 	}
+	r.shared = values{"group": r.names.group, "dir": filepath.Join(r.dir, "data")}
 	if s.uses["registry"] {
 		r.startRegistry()
 	}
 	r.stdout = &collector{prefix: r.prefix}
-	r.shared = values{"group": r.names.group, "registry": r.registryURL, "dir": filepath.Join(r.dir, "data")}
 	for at, t := range r.topics() {
 		r.shared[t.placeholder] = r.names.all()[at]
 	}
@@ -242,15 +241,14 @@ func (r *run) render(i *instance) {
 // Ports are below the range of outgoing connections, one of which could take a port while its service restarts.
 const firstPort, portCount = 20000, 12000
 
-var nextPort = func() *atomic.Int64 {
-	var n atomic.Int64
-	n.Store(rand.Int64N(portCount))
-	return &n
-}()
+// portOffset makes concurrent test processes begin at different ports.
+var portOffset = rand.Int64N(portCount)
+
+var portsTried atomic.Int64
 
 func freePort(ctx context.Context) (port string, err error) {
 	for range 100 {
-		port = strconv.FormatInt(firstPort+nextPort.Add(1)%portCount, 10)
+		port = strconv.FormatInt(firstPort+(portOffset+portsTried.Add(1))%portCount, 10)
 		var l net.Listener
 		if l, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+port); err == nil {
 			return port, l.Close()

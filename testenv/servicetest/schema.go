@@ -3,7 +3,6 @@ package servicetest
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,8 +21,8 @@ type schema struct {
 	imports []sr.SubjectSchema
 	// descriptors has each Protobuf file as a descriptor in Base64, by its text.
 	descriptors map[string]string
-	// selector follows the schema's ID in Confluent's wire format.
-	selector []byte
+	// selector is the path to a Protobuf message in its file. It follows the schema's ID in Confluent's wire format.
+	selector []int
 }
 
 // readSchema reads the schema, and checks that the message template fits it.
@@ -68,7 +67,7 @@ func (r *run) startRegistry() {
 	g, err := registry.Listen(r.env.Context(), descriptors)
 	r.must(err)
 	r.env.CloseAtEnd("the schema registry", g.Close)
-	r.registryURL = g.URL
+	r.shared["registry"] = g.URL
 	if r.schema != nil {
 		r.wirePrefix, err = r.schema.register(g, r.names.inputs)
 		r.must(err)
@@ -88,7 +87,7 @@ func (s *schema) register(g *registry.Registry, topics []string) (wirePrefix []b
 			return nil, fmt.Errorf("register the schema as %q: %w", one.Subject, err)
 		}
 	}
-	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), s.selector...), nil
+	return new(sr.ConfluentHeader).AppendEncode(nil, id, s.selector)
 }
 
 // encode returns a message as the input gets it.
