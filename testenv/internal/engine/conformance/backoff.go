@@ -28,11 +28,7 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	if extends {
 		defer r.instruments.CacheLookups()()
 	}
-	counter, counts := r.driver.(Counter)
-	lookups, failed := monitor.Growth(nil), monitor.Growth(failing)
-	if counts {
-		lookups = monitor.Growth(counter.Lookups)
-	}
+	lookups, failed := monitor.Growth(r.driver.Lookups), monitor.Growth(failing)
 	dials := monitor.Growth(func() int { made, _ := r.instruments.ConnectionCounts(); return made })
 	records := monitor.Growth(func() int { return int(r.producers.Records.Load()) })
 	requests := func() int { return max(lookups(), failed()) }
@@ -43,8 +39,8 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	go func() {
 		var total, pings time.Duration
 		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
-			if sent := time.Now(); counts && (extends || requests() >= monitor.MinLoop/4) {
-				counter.Ping(ctx)
+			if sent := time.Now(); extends || requests() >= monitor.MinLoop/4 {
+				r.driver.Ping(ctx)
 				total, pings = total+time.Since(sent), pings+1
 			}
 		}

@@ -16,11 +16,10 @@ import (
 
 // committed returns the group's offsets, or nil if there are none to ask for.
 func (r *Run) committed(ctx context.Context) ([]int64, error) {
-	c, ok := r.driver.(Committer)
-	if !ok || !r.group.Exists() || r.topic.Partitions() == 0 {
+	if !r.group.Exists() || r.topic.Partitions() == 0 {
 		return nil, nil
 	}
-	offsets, err := c.Committed(ctx, r.topic.Partitions())
+	offsets, err := r.driver.Committed(ctx, r.topic.Partitions())
 	return offsets, evidence.OfHarness(err)
 }
 

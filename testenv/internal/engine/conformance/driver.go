@@ -31,6 +31,23 @@ type Driver interface {
 	Size() (partitions, burst int)
 	// CreateTopic spreads the partitions over all brokers.
 	CreateTopic(ctx context.Context, partitions int) error
+	// Grow raises the number of partitions.
+	Grow(ctx context.Context, partitions int) error
+
+	// Committed returns, for each partition, the offset below which all records are committed.
+	// It returns nil if commits cannot be observed, which skips their checks.
+	Committed(ctx context.Context, partitions int) ([]int64, error)
+	// Members returns the size of the group, including members that are still joining.
+	Members(ctx context.Context) (int, error)
+	// Evict removes all members, which saves waiting for their session timeout.
+	Evict(ctx context.Context) error
+
+	// Lose returns the fault that drops one kind of the client's frames and resets its connection.
+	Lose(Frames) testenv.Fault
+	// Lookups counts the client's requests that neither send, fetch nor commit records.
+	Lookups() int
+	// Ping returns when the broker has responded to a cheap request, or when that has failed.
+	Ping(ctx context.Context)
 }
 
 type (
@@ -84,22 +101,8 @@ func instrumentsOf(d Driver) Instruments {
 // A driver implements those of the following interfaces that apply to its broker. They decide which
 // claims and checks it gets.
 type (
-	// Committer has groups with a committed position.
-	Committer interface {
-		// Committed returns, for each partition, the offset below which all records are committed.
-		// It returns nil if commits cannot be observed, which skips their checks.
-		Committed(ctx context.Context, partitions int) ([]int64, error)
-	}
-	// Coordinator has groups whose members divide the partitions.
-	Coordinator interface {
-		// Members returns the size of the group, including members that are still joining.
-		Members(ctx context.Context) (int, error)
-		// Evict removes all members, which saves waiting for their session timeout.
-		Evict(ctx context.Context) error
-	}
 	// Rebalancer has groups that another member can keep from finishing a rebalance.
 	Rebalancer interface {
-		Coordinator
 		KeepRebalancing() testenv.Fault
 	}
 	// Namer finds out whether the client ignores the names that it is given. Its errors have both names.
@@ -113,29 +116,12 @@ type (
 	Witness interface {
 		Witness(ctx context.Context) error
 	}
-	// Interceptor sees the client's frames.
-	Interceptor interface {
-		// Lose returns the fault that drops one kind of frame and resets its connection.
-		Lose(Frames) testenv.Fault
-	}
-	// Counter counts requests.
-	Counter interface {
-		// Lookups counts the requests that neither send, fetch nor commit records.
-		Lookups() int
-		// Ping returns when the broker has responded to a cheap request, or when that has failed.
-		Ping(ctx context.Context)
-	}
 	// Mover can take partitions away from their leaders.
 	Mover interface {
 		MoveLeaders(partitions int) testenv.Fault
 	}
-	// Grower can raise the number of partitions.
-	Grower interface {
-		Grow(ctx context.Context, partitions int) error
-	}
 	// Refresher has clients that poll for new partitions.
 	Refresher interface {
-		Grower
 		// FailRefreshes returns the fault that fails those requests.
 		FailRefreshes() testenv.Fault
 	}

@@ -147,7 +147,7 @@ func resetConnections(r *Run) { r.Inject(r.instruments.ResetConnections()) }
 // lose returns the step that drops a kind of frame for a second.
 func lose(kind Frames) Step {
 	return func(r *Run) {
-		f := r.driver.(Interceptor).Lose(kind)
+		f := r.driver.Lose(kind)
 		f.BitesWithin = check.ConsumerLimit
 		r.Inject(f.Then(func(context.Context) error { r.Do(Burst, releaseHandler); return nil })).Last(time.Second)
 	}
@@ -166,7 +166,7 @@ func rebalanceWhileBusy(r *Run) {
 // joinDuringRebalance starts a member whose rebalance cannot finish on any machine, since the member that
 // prolongs it leads the group.
 func joinDuringRebalance(r *Run) {
-	r.Prepare("the reference client empties the group", r.driver.(Rebalancer).Evict)
+	r.Prepare("the reference client empties the group", r.driver.Evict)
 	r.Inject(r.driver.(Rebalancer).KeepRebalancing().Then(func(context.Context) error { Join(r); return nil }))
 }
 
@@ -187,7 +187,7 @@ func AddPartitionsUnder[D Driver](fault func(D) testenv.Fault) Step {
 
 func (r *Run) grow(ctx context.Context) error {
 	partitions := r.topic.Partitions() + 2
-	err := r.driver.(Grower).Grow(ctx, partitions)
+	err := r.driver.Grow(ctx, partitions)
 	if err == nil {
 		r.topic.SetPartitions(partitions)
 	}

@@ -61,11 +61,10 @@ func restartRepeatedly(r *Run) {
 }
 
 func (r *Run) groupIsEmpty(ctx context.Context) (int, error) {
-	c, ok := r.driver.(Coordinator)
-	if !ok || !r.group.Exists() {
+	if !r.group.Exists() {
 		return 0, nil
 	}
-	n, err := c.Members(ctx)
+	n, err := r.driver.Members(ctx)
 	if err == nil && n > 0 {
 		err = fmt.Errorf("the group has %d members", n)
 	}

@@ -73,9 +73,7 @@ func interruptProducer(r *Run) {
 func RestartUnder[D Driver](fault func(D) testenv.Fault) Step {
 	return func(r *Run) {
 		r.Do(stopProducer, LeaveAll)
-		if c, ok := r.driver.(Coordinator); ok {
-			r.Prepare("the reference client empties the group", c.Evict)
-		}
+		r.Prepare("the reference client empties the group", r.driver.Evict)
 		r.Inject(fault(r.driver.(D)).Then(func(context.Context) error {
 			r.Do(StartProducer, Join)
 			return nil
@@ -186,10 +184,8 @@ func Rejoin(r *Run) {
 	}
 	next := r.group.NextMember()
 	r.Prepare("the reference client reads the committed offsets", func(ctx context.Context) error {
-		if c, ok := r.driver.(Coordinator); ok {
-			if err := c.Evict(ctx); err != nil {
-				return err
-			}
+		if err := r.driver.Evict(ctx); err != nil {
+			return err
 		}
 		offsets, err := r.committed(ctx)
 		r.history.Append(history.Event{Kind: history.Resumed, Actor: next, Offsets: offsets})
@@ -208,7 +204,7 @@ func Rebalance(r *Run) {
 // groupHas returns the goal that the coordinator knows at least this many members.
 func (r *Run) groupHas(members int) Goal {
 	return func(ctx context.Context) (int, error) {
-		n, err := r.driver.(Coordinator).Members(ctx)
+		n, err := r.driver.Members(ctx)
 		if err == nil && n < members {
 			err = fmt.Errorf("the group has %d members", n)
 		}

@@ -47,8 +47,7 @@ func Consuming(limit time.Duration) Recovery {
 	}
 }
 
-// Committing is the recovery that the committed offset of every partition advances ("consumer/commits"). The
-// driver must be a [Committer].
+// Committing is the recovery that the committed offset of every partition advances ("consumer/commits").
 func Committing(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {

@@ -43,11 +43,11 @@ var table = []Plain{{
 	Steps: []Step{StartLight(1), Repeat(12, Cut, Last(200*time.Millisecond), Heal, Resume)},
 }, {
 	Claim: shared("acks-lost-under-load", "when acknowledgements are lost during a burst, the records of concurrent callers are stored as promised"),
-	Needs: Producer, On: is[Interceptor],
+	Needs: Producer,
 	Steps: []Step{Start(0), Rush, lose(Acks)},
 }, {
 	Claim: shared("deliveries-lost-under-load", "when deliveries and then commits are lost during a burst, the consumer skips nothing and commits everything"),
-	Needs: Consumer, On: is[Interceptor],
+	Needs: Consumer,
 	Steps: []Step{Start(1), lose(Deliveries), Heal, Resume, lose(Commits)},
 }, {
 	Claim: shared("partitions-move", "clients resume when every partition loses its leader twice during a burst"),
@@ -72,7 +72,7 @@ var table = []Plain{{
 	},
 }, {
 	Claim: shared("window-redelivered", "a consumer with a queue of 16 records resumes when it loses its connection with a full queue, and when its commits of a full queue are lost"),
-	Needs: Consumer, Uses: SmallBuffers, On: is[Interceptor],
+	Needs: Consumer, Uses: SmallBuffers,
 	Steps: []Step{
 		StartLight(1), RequireTuning, overflow, fillQueue, resetConnections, Last(2 * time.Second), Heal, Resume,
 		fillQueue, lose(Commits),
@@ -105,7 +105,7 @@ var table = []Plain{{
 	Steps: []Step{StartLight(1), Cut, Heal, Resume, restartRepeatedly},
 }, {
 	Claim: shared("one-record-hangs", "while the handler hangs on one record and accepts all others, nothing is committed past that record"),
-	Needs: Consumer, On: is[Committer],
+	Needs: Consumer,
 	// Clients commit every five seconds by default.
 	Steps: []Step{Start(1), HangHandler, Backlog, Last(7 * time.Second)},
 }, {
@@ -126,7 +126,7 @@ var table = []Plain{{
 	Steps: []Step{StartLight(1), failAtClose},
 }, {
 	Claim: shared("members-change", "a group skips nothing when a member joins while a handler is busy, and when another leaves during a rebalance"),
-	Needs: Consumer, On: is[Coordinator],
+	Needs: Consumer,
 	Steps: []Step{
 		Start(1), HangHandler, Backlog, Rebalance, Last(4 * time.Second), Heal, Share,
 		Burst, Rebalance, leave, Share,
@@ -145,7 +145,7 @@ var table = []Plain{{
 	Steps: []Step{StartLight(1), LeaveAll, joinDuringRebalance, Last(2 * time.Second), LeaveAll, Heal, Rejoin},
 }, {
 	Claim: shared("partitions-added", "a running consumer reads partitions that are added to its topic, from their first record"),
-	Needs: Consumer, Uses: MetadataRefresh, On: is[Grower],
+	Needs: Consumer, Uses: MetadataRefresh,
 	Steps: []Step{StartLight(1), RequireTuning, AddPartitions, Discover},
 }, {
 	Claim: shared("refresh-fails", "a consumer whose periodic metadata refresh has failed still finds partitions that are added later"),
@@ -153,7 +153,7 @@ var table = []Plain{{
 	Steps: []Step{StartLight(1), RequireTuning, failRefresh, AddPartitions, Discover},
 }, {
 	Claim: shared("topic-created-late", "a consumer that starts before its topic exists either returns an error or reads the topic once it is created"),
-	Needs: Consumer, Uses: MetadataRefresh, On: is[Coordinator],
+	Needs: Consumer, Uses: MetadataRefresh,
 	Steps: []Step{joinWithoutTopic, Last(3 * time.Second), CreateTopic, StartProducer, Discover},
 }, {
 	Claim: shared("transactions-aborted", "a read-committed consumer gets every committed record, and neither aborted records nor transaction markers"),

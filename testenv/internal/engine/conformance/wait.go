@@ -64,8 +64,8 @@ func (r *Run) Limit(c check.Check) time.Duration {
 func (w *wait) begin() {
 	r, c := w.run, w.check
 	var ping func(context.Context)
-	if counter, ok := r.driver.(Counter); ok && !r.isEverListed(c) { // more time could let a known bug pass
-		ping = counter.Ping
+	if !r.isEverListed(c) { // more time could let a known bug pass
+		ping = r.driver.Ping
 	}
 	w.limit = r.Limit(c)
 	w.clock, w.least = monitor.NewStopwatch(ping), math.MaxInt

@@ -38,10 +38,7 @@ func outlastRequest(r *conformance.Run) {
 	r.Do(conformance.Idle)
 	goals := []conformance.Goal{r.Producer().Acknowledges(2)}
 	if len(r.Group().Members) > 0 {
-		goals = append(goals, r.Group().Consumes())
-		if _, ok := r.Driver().(conformance.Committer); ok {
-			goals = append(goals, r.CommitsAdvance())
-		}
+		goals = append(goals, r.Group().Consumes(), r.CommitsAdvance())
 	}
 	r.Await(check.RequestsTimeOut, inTurn(goals...))
 }

@@ -40,7 +40,7 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 				if name == sweep.Redeliver && !slices.ContainsFunc(s.Requests, func(q Request[D]) bool { return slices.Contains(q.Phases, name) }) {
 					continue
 				}
-				if _, divides := r.Driver().(conformance.Coordinator); name != sweep.Rebalance || divides && !client.OneMember {
+				if name != sweep.Rebalance || !client.OneMember {
 					surveyPhase(r, name, meters, found)
 				}
 			}

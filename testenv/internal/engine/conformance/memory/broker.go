@@ -171,7 +171,7 @@ func (b *Broker) CreateTopic(ctx context.Context, partitions int) error {
 	return b.Grow(ctx, partitions)
 }
 
-// Grow implements [conformance.Grower].
+// Grow implements [conformance.Driver].
 func (b *Broker) Grow(_ context.Context, partitions int) error {
 	return b.change(func() {
 		for len(b.partitions) < partitions {
@@ -212,7 +212,7 @@ func (b *Broker) Read(_ context.Context, partition int, _ string) (records []con
 	return records, err
 }
 
-// Committed implements [conformance.Committer].
+// Committed implements [conformance.Driver].
 func (b *Broker) Committed(_ context.Context, partitions int) (offsets []int64, err error) {
 	err = b.change(func() {
 		for _, p := range b.partitions[:partitions] {
@@ -231,20 +231,20 @@ func (b *Broker) SetCommitted(_ context.Context, offsets []int64) error {
 	})
 }
 
-// Members implements [conformance.Coordinator].
+// Members implements [conformance.Driver].
 func (b *Broker) Members(context.Context) (int, error) {
 	return locked(b, func() int { return len(b.members) }), nil
 }
 
-// Evict implements [conformance.Coordinator].
+// Evict implements [conformance.Driver].
 func (b *Broker) Evict(context.Context) error {
 	return b.change(func() { b.members, b.generation = nil, b.generation+1 })
 }
 
-// Lookups implements [conformance.Counter].
+// Lookups implements [conformance.Driver].
 func (b *Broker) Lookups() int { return b.Count(Lookup) }
 
-// Ping implements [conformance.Counter].
+// Ping implements [conformance.Driver].
 func (b *Broker) Ping(context.Context) {}
 
 // Expire deletes all records, as retention does.

@@ -70,7 +70,7 @@ func (b *Broker) ConnectionCounts() (made, open int) {
 	return b.dials, b.open
 }
 
-// Lose implements [conformance.Interceptor].
+// Lose implements [conformance.Driver].
 func (b *Broker) Lose(kind conformance.Frames) testenv.Fault {
 	if kind == conformance.Acks {
 		return b.Fault(Produce, ResponseLost, -1)
