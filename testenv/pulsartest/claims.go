@@ -178,7 +178,6 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 	}
 	c.Setup.survives = c.Concurrent
 	d := newDriver(t, env, env.StartPulsar(spec), client, c.Setup)
-	bound := d.bind(c.Uses)
-	bound.KnownBad, c.Aliases = c.KnownBad, releasedTexts
-	c.Test(t, env, d, bound)
+	c.Aliases = releasedTexts
+	c.Test(t, env, d, d.bind(c.Uses))
 }

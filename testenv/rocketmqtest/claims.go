@@ -240,7 +240,7 @@ func test(t testing.TB, env *testenv.Env, row claim, c Client) {
 	if row.Needs == engine.Either && c.Produce != nil && c.Consume != nil {
 		bound.Produce = d.orStandIn(bound.Produce)
 	}
-	bound.KnownBad, row.Aliases = row.KnownBad, aliases
+	row.Aliases = aliases
 	row.Test(t, env, d, bound)
 }
 

@@ -27,7 +27,7 @@ type Claim[S any] struct {
 	Setup S
 	Steps []Step
 	// Aliases has the texts that checks had in earlier releases. A check runs under such a text if
-	// [Client.KnownBad] names it in Fails.
+	// [claims.Claim.KnownBad] names it in Fails.
 	Aliases Aliases
 }
 
@@ -120,7 +120,8 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 		}
 	}
 	r := newRun(t, env, d, client, c.Needs == TransactionalProducer)
-	r.aliases, r.eitherPart = c.Aliases, c.Needs == Either && !c.AboutConsumer
+	r.aliases, r.knownBad = c.Aliases, c.KnownBad
+	r.eitherPart = c.Needs == Either && !c.AboutConsumer
 	r.noFault = c.IsFeature()
 	r.Do(c.Steps...)
 	if !c.IsFeature() {

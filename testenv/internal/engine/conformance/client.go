@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
@@ -22,8 +21,6 @@ type Client struct {
 	Tuning *Tuning
 	// DurableCommits says that no fault makes the broker forget a commit.
 	DurableCommits bool
-	// KnownBad has the client's entries for this claim.
-	KnownBad []testenv.Combination
 	Promises
 	Quirks
 }

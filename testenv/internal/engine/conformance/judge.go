@@ -30,13 +30,13 @@ func (a Aliases) listed(id string, entries []testenv.Combination) string {
 
 // text returns the text by which the client's KnownBad entries know a check.
 func (r *Run) text(c check.Check) string {
-	return cmp.Or(r.aliases.listed(c.ID, r.client.KnownBad), c.Text)
+	return cmp.Or(r.aliases.listed(c.ID, r.knownBad), c.Text)
 }
 
 // isEverListed reports whether an entry expects a check to fail, with some version.
 func (r *Run) isEverListed(c check.Check) bool {
-	return r.aliases.listed(c.ID, r.client.KnownBad) != "" ||
-		slices.ContainsFunc(r.client.KnownBad, func(bad testenv.Combination) bool { return bad.Check == c.ID })
+	return r.aliases.listed(c.ID, r.knownBad) != "" ||
+		slices.ContainsFunc(r.knownBad, func(bad testenv.Combination) bool { return bad.Check == c.ID })
 }
 
 func (r *Run) reporter() report.Reporter {

@@ -40,6 +40,7 @@ type Run struct {
 	client      Client
 	scale       float64
 	aliases     Aliases
+	knownBad    []testenv.Combination
 	// eitherPart says that the claim needs only one of producer and consumer.
 	eitherPart bool
 	// noFault says that the claim is a feature.

@@ -75,7 +75,7 @@ func test(t *testing.T, claim engine.Plain, client memory.Options, knownBad ...t
 	return simulate(t, testenv.Case{KnownBad: knownBad}, func(t testing.TB, env *testenv.Env, b *memory.Broker) {
 		client.Uses = claim.Uses
 		bound := b.Client(client)
-		bound.KnownBad = knownBad
+		claim.KnownBad = knownBad
 		claim.Steps = slices.Insert(slices.Clone(claim.Steps), 0, engine.Callers(3))
 		claim.Test(t, env, b, bound)
 	})
