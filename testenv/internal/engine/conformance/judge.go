@@ -93,7 +93,7 @@ func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(contex
 		return left, err
 	}}
 	w.begin()
-	return w.finish(nil, false)
+	return w.finish(false)
 }
 
 // excuse records that a check has judged some records, so that later checks neither report them again nor judge

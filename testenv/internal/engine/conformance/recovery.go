@@ -74,17 +74,16 @@ func ResumeWithin(recoveries ...Recovery) Step {
 // gets its whole limit anew. The first pass of each check since a fault began or ended is its recovery time.
 func (r *Run) recover(waits ...*wait) {
 	r.t.Helper()
-	interrupts := make([]func() <-chan outcome, len(waits))
 	for i, w := range waits {
 		w.begin()
-		if interrupts[i] = func() <-chan outcome { return nil }; i > 0 {
-			interrupts[i] = w.runAhead()
+		if i > 0 {
+			w.runAhead()
 		}
 	}
 	failed := false
-	for i, w := range waits {
+	for _, w := range waits {
 		switch {
-		case !w.finish(interrupts[i](), failed):
+		case !w.finish(failed):
 			failed = true
 		case !slices.Contains(r.faults.recovered, w.check.ID):
 			r.faults.recovered = append(r.faults.recovered, w.check.ID)

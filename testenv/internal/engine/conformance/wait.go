@@ -45,6 +45,9 @@ type wait struct {
 	harnessErr error
 	harnessAt  time.Duration
 	reachedAt  time.Time
+	// ahead is nil unless the wait runs in the background, which interrupted ends.
+	ahead       chan outcome
+	interrupted atomic.Bool
 }
 
 // Limit returns the time limit of a check. One that is listed to fail is not scaled: the defect may be over by
@@ -68,8 +71,7 @@ func (w *wait) begin() {
 		ping = r.driver.Ping
 	}
 	w.limit = r.Limit(c)
-	w.clock, w.least = monitor.NewStopwatch(ping), math.MaxInt
-	w.progressAt, w.reading, w.harnessErr = 0, 0, nil
+	w.clock, w.least, w.harnessErr = monitor.NewStopwatch(ping), math.MaxInt, nil
 }
 
 // look tries the goal once, and reports whether the wait is over.
@@ -126,29 +128,25 @@ type outcome struct {
 }
 
 // runAhead looks in the background, so that the wait's clock is right although the test's goroutine is still busy
-// with another check. The function that it returns interrupts that.
-func (w *wait) runAhead() func() <-chan outcome {
-	var stop atomic.Bool
-	result := make(chan outcome, 1)
+// with another check. finish interrupts that.
+func (w *wait) runAhead() {
+	w.ahead = make(chan outcome, 1)
 	w.run.env.Go(func(ctx context.Context) {
 		var o outcome
-		for !o.over && !stop.Load() && ctx.Err() == nil {
+		for !o.over && !w.interrupted.Load() && ctx.Err() == nil {
 			poll.Sleep(ctx, workload.PollInterval)
 			o.over, o.err = w.look(ctx)
 		}
-		result <- o
+		w.ahead <- o
 	})
-	return func() <-chan outcome {
-		stop.Store(true)
-		return result
-	}
 }
 
-// finish makes the wait's result that of its check. ahead is nil unless the wait has run ahead. With afresh, a
-// failure in the background does not count, and the clock starts again.
-func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
-	r := w.run
+// finish makes the wait's result that of its check. With afresh, a failure in the background does not count, and
+// the clock starts again.
+func (w *wait) finish(afresh bool) bool {
+	r, ahead := w.run, w.ahead
 	r.t.Helper()
+	w.interrupted.Store(true)
 	look := func(ctx context.Context) (bool, error) {
 		if ahead != nil {
 			o := <-ahead
@@ -157,7 +155,7 @@ func (w *wait) finish(ahead <-chan outcome, afresh bool) bool {
 			case o.over && (o.err == nil || !afresh):
 				return true, o.err
 			case afresh:
-				w.clock, w.least, w.harnessErr = w.clock.Restarted(), math.MaxInt, nil
+				w.begin()
 			}
 		}
 		return w.look(ctx)
@@ -190,7 +188,7 @@ func (r *Run) Await(c check.Check, g Goal) bool {
 	r.t.Helper()
 	w := &wait{run: r, check: c, goal: g}
 	w.begin()
-	return w.finish(nil, false)
+	return w.finish(false)
 }
 
 // Allow gives the client some time to reach a goal that it is not held to.

@@ -27,9 +27,6 @@ func NewStopwatch(ping func(context.Context)) *Stopwatch {
 	return &Stopwatch{ping: ping, latest: time.Now()}
 }
 
-// Restarted returns a new stopwatch for the same broker.
-func (s *Stopwatch) Restarted() *Stopwatch { return NewStopwatch(s.ping) }
-
 // Elapsed returns the time so far. It may ping the broker.
 func (s *Stopwatch) Elapsed(ctx context.Context) time.Duration {
 	if s.ping != nil && time.Since(s.latest) >= pingEvery {
