@@ -61,30 +61,27 @@ func (r Reporter) Judge(topic *check.Topic, c check.Check) bool {
 }
 
 // Verify checks that a probe succeeds now.
-func (r Reporter) Verify(c check.Check, probe testenv.Probe) bool {
+func (r Reporter) Verify(c check.Check, probe testenv.Probe) (passed bool) {
 	r.T.Helper()
-	w := r.watch(c, nil, probe)
-	defer w.record()
-	w.passed = r.named(c).Check(r.claim(c), w.probe)
-	return w.passed
+	watched, record := r.watch(c, nil, probe)
+	defer func() { record(passed) }()
+	return r.named(c).Check(r.claim(c), watched)
 }
 
 // Holds checks that a probe succeeds for a duration.
-func (r Reporter) Holds(c check.Check, d time.Duration, probe testenv.Probe) bool {
+func (r Reporter) Holds(c check.Check, d time.Duration, probe testenv.Probe) (passed bool) {
 	r.T.Helper()
-	w := r.watch(c, nil, probe)
-	defer w.record()
-	w.passed = r.named(c).Holds(r.claim(c), d, w.probe)
-	return w.passed
+	watched, record := r.watch(c, nil, probe)
+	defer func() { record(passed) }()
+	return r.named(c).Holds(r.claim(c), d, watched)
 }
 
 // Within checks that a probe succeeds within a limit. ruling is nil unless the probe calls its Goal.
-func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, probe testenv.Probe) bool {
+func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, probe testenv.Probe) (passed bool) {
 	r.T.Helper()
-	w := r.watch(c, ruling, probe)
-	defer w.record()
-	w.passed = r.named(c).Within(r.claim(c), limit, w.probe)
-	return w.passed
+	watched, record := r.watch(c, ruling, probe)
+	defer func() { record(passed) }()
+	return r.named(c).Within(r.claim(c), limit, watched)
 }
 
 // Faults reports the faults that a workload has injected and healed itself, under one name. Later checks count as
@@ -150,34 +147,23 @@ func (r Reporter) explain(c check.Check, err error) error {
 	return err
 }
 
-// watchedWait follows a wait of the Env, which does not return if it ends the test.
-type watchedWait struct {
-	reporter  Reporter
-	check     check.Check
-	ruling    *Ruling
-	inner     testenv.Probe
-	lastError atomic.Pointer[error]
-	passed    bool
-}
-
-func (r Reporter) watch(c check.Check, ruling *Ruling, probe testenv.Probe) *watchedWait {
-	return &watchedWait{reporter: r, check: c, ruling: ruling, inner: probe}
-}
-
-func (w *watchedWait) probe(ctx context.Context) error {
-	err := w.inner(ctx)
-	if err != nil {
-		w.lastError.Store(&err)
-	}
-	return w.reporter.explain(w.check, err)
-}
-
 var errNoResult = errors.New("the probe did not return in time")
 
-func (w *watchedWait) record() {
-	var err error
-	if !w.passed {
-		err = *cmp.Or(w.lastError.Load(), &errNoResult)
+// watch follows a wait of the Env. Such a wait does not return if it ends the test, so record must be deferred.
+func (r Reporter) watch(c check.Check, ruling *Ruling, probe testenv.Probe) (watched testenv.Probe, record func(passed bool)) {
+	var lastError atomic.Pointer[error]
+	watched = func(ctx context.Context) error {
+		err := probe(ctx)
+		if err != nil {
+			lastError.Store(&err)
+		}
+		return r.explain(c, err)
 	}
-	w.reporter.record(w.check, w.ruling.latest(), err)
+	return watched, func(passed bool) {
+		var err error
+		if !passed {
+			err = *cmp.Or(lastError.Load(), &errNoResult)
+		}
+		r.record(c, ruling.latest(), err)
+	}
 }
