@@ -4,27 +4,21 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
-)
 
-// Step is one line of a record's trace.
-type Step struct {
-	At time.Duration
-	// Kind is the name of the event's kind, or "stored" or "not stored".
-	Kind, Text string
-}
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
 
 // maxSteps bounds a trace, whose record may have been delivered thousands of times.
 const maxSteps = 40
 
 // Trace returns what happened to a record, and the faults meanwhile. read is the Seq of the [Read] that
-// tells where the record is stored.
-func (h *History) Trace(id ID, read int) []Step {
+// tells where the record is stored. Each step has the name of its event's kind, or "stored" or "not stored".
+func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
 	partition, offset, where := locate(id, h.Event(read).Partitions)
-	var steps []Step
+	var steps []evidence.TraceEvent
 	committed := false
 	for e := range h.Events() {
-		step := Step{At: e.At, Kind: e.Kind.String()}
+		step := evidence.TraceEvent{MS: e.At.Milliseconds(), Kind: e.Kind.String()}
 		switch {
 		case e.Seq == read:
 			step.Kind, step.Text = "stored", where
@@ -93,14 +87,14 @@ func (e Event) describe() string {
 }
 
 // shorten keeps the beginning of a long trace, from the last fault before the send, and its end.
-func shorten(steps []Step) []Step {
+func shorten(steps []evidence.TraceEvent) []evidence.TraceEvent {
 	if len(steps) > maxSteps {
-		sent := slices.IndexFunc(steps, func(s Step) bool { return s.Kind == Sent.String() })
+		sent := slices.IndexFunc(steps, func(s evidence.TraceEvent) bool { return s.Kind == Sent.String() })
 		steps = steps[max(0, sent-2):]
 	}
 	if len(steps) <= maxSteps {
 		return steps
 	}
-	gap := Step{At: steps[maxSteps/2].At, Kind: "...", Text: fmt.Sprintf("%d more events", len(steps)-maxSteps)}
-	return slices.Concat(steps[:maxSteps/2], []Step{gap}, steps[len(steps)-maxSteps/2:])
+	gap := evidence.TraceEvent{MS: steps[maxSteps/2].MS, Kind: "...", Text: fmt.Sprintf("%d more events", len(steps)-maxSteps)}
+	return slices.Concat(steps[:maxSteps/2], []evidence.TraceEvent{gap}, steps[len(steps)-maxSteps/2:])
 }

@@ -62,12 +62,9 @@ func (r Reporter) traced(result *check.Result, err error) error {
 }
 
 func (r Reporter) trace(id history.ID, read int) *evidence.Trace {
-	trace := &evidence.Trace{Record: id.String()}
+	trace := &evidence.Trace{Record: id.String(), Events: r.History.Trace(id, read)}
 	if r.RecordName != nil {
 		trace.Record = r.RecordName(id)
-	}
-	for _, s := range r.History.Trace(id, read) {
-		trace.Events = append(trace.Events, evidence.TraceEvent{MS: s.At.Milliseconds(), Kind: s.Kind, Text: s.Text})
 	}
 	return trace
 }
