@@ -66,7 +66,7 @@ func (d *driver) imitate(r *engine.Run, p frames.Profile) {
 	imitation := &frames.Imitation{Profile: p}
 	d.imitated = p.Release
 	rule := rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit))
-	r.RoundTripWith(engine.Imitated{Rejected: imitation.Rejected, End: rule.Remove})
+	r.RoundTripWith(imitation.Rejected, rule.Remove)
 	// Newer versions lack this field, so no other claim sees it.
 	for _, t := range wire.Traits() {
 		if t.Name == observed.Retention && p.Name == frames.Profiles[0].Name {

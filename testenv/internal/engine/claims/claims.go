@@ -87,7 +87,8 @@ const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conforma
 func NewEnv(t testing.TB, c testenv.Case) *testenv.Env {
 	t.Helper()
 	c.Shares, c.Help = true, help
-	cases.begin(t)
+	cases.begun.Add(1)
+	t.Cleanup(func() { cases.ended.Add(1) })
 	return testenv.New(hooks.Suite{TB: t}, c)
 }
 
@@ -228,14 +229,7 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 }
 
 // cases counts the claims, trials and episodes of the process.
-var cases caseCount
-
-type caseCount struct{ begun, ended atomic.Int64 }
-
-func (c *caseCount) begin(t testing.TB) {
-	c.begun.Add(1)
-	t.Cleanup(func() { c.ended.Add(1) })
-}
+var cases struct{ begun, ended atomic.Int64 }
 
 // Alone returns a function that reports whether the calling claim has been the only one of the process since.
 func Alone() func() bool {

@@ -143,23 +143,16 @@ func KeyTraits(partitions map[string][]int) []evidence.Trait {
 	return []evidence.Trait{trait}
 }
 
-// Imitated is a protocol that the links imitate.
-type Imitated struct {
-	// Rejected describes each request that they have rejected so far.
-	Rejected func() []string
-	// End makes them accept every request again.
-	End func()
-}
-
 // RoundTripWith runs the parts of the client one after another with the protocol of another broker, until one of
-// them fails. Such a failure is only a warning.
-func (r *Run) RoundTripWith(protocol Imitated) {
+// them fails. Such a failure is only a warning. rejections describes each request that the links have rejected so
+// far, and endProtocol makes them accept every request again.
+func (r *Run) RoundTripWith(rejections func() []string, endProtocol func()) {
 	// A client that has repeated a request has not chosen another version.
 	const repeats = 3
 	passes := func(c check.Check, g Goal) bool {
 		return r.Await(c, func(ctx context.Context) (int, error) {
 			left, err := g(ctx)
-			if rejected := protocol.Rejected(); err != nil && len(rejected) > 0 {
+			if rejected := rejections(); err != nil && len(rejected) > 0 {
 				err = testenv.WithSymptom(testenv.Incompatible, fmt.Errorf("%s; %w", rejected[len(rejected)-1], err))
 				if len(rejected) >= repeats {
 					err = testenv.Permanent(err)
@@ -175,7 +168,7 @@ func (r *Run) RoundTripWith(protocol Imitated) {
 		return r.Allow(check.UsualLimit, workload.Closed(r.producer.Closed, "it is still running"))
 	}
 	defer func() { // a client that is stuck can close with the broker's own protocol
-		protocol.End()
+		endProtocol()
 		stopMembers(r)
 		closeProducer()
 	}()
@@ -200,7 +193,7 @@ func (r *Run) RoundTripWith(protocol Imitated) {
 	}
 	closeProducer()
 	if !r.Verify(check.ProtocolAccepted, func(context.Context) error {
-		if rejected := protocol.Rejected(); len(rejected) > 0 {
+		if rejected := rejections(); len(rejected) > 0 {
 			return errors.New(rejected[0])
 		}
 		return nil

@@ -72,7 +72,7 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 			t.Run(e.Claim+","+e.Name, func(t *testing.T) {
 				reported := map[string]string{}
 				t.Run("verdict", func(t *testing.T) {
-					suite.TestClaim(expecting{&attributes{t, reported}, slices.Concat(e.Fails, e.Warns)}, subject, e.Claim, client)
+					suite.TestClaim(expecting{t, reported, slices.Concat(e.Fails, e.Warns)}, subject, e.Claim, client)
 				})
 				e.compare(t, reported)
 			})
@@ -107,10 +107,11 @@ func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 	}
 }
 
-// expecting is a test that knows which checks will fail.
+// expecting is a test that knows which checks will fail, and keeps what it reports.
 type expecting struct {
-	*attributes
-	checks []string
+	testing.TB
+	reported map[string]string
+	checks   []string
 }
 
 // Shortens tells the conformance engine not to wait long for such a check.
@@ -120,24 +121,14 @@ func (e expecting) Attr(key, value string) {
 	if of, part, is := evidence.Continues(key, value); is {
 		e.reported[of] += part
 	}
-	e.attributes.Attr(key, value)
-}
-
-// attributes keeps what a test reports.
-type attributes struct {
-	testing.TB
-	reported map[string]string
-}
-
-func (a *attributes) Attr(key, value string) {
-	a.reported[key] = value
-	a.TB.Attr(key, value)
+	e.reported[key] = value
+	e.TB.Attr(key, value)
 }
 
 // Fatal skips the test: the expectation judges its verdict.
-func (a *attributes) Fatal(args ...any) { a.Skip(args...) }
+func (e expecting) Fatal(args ...any) { e.Skip(args...) }
 
-func (a *attributes) Fatalf(format string, args ...any) { a.Skipf(format, args...) }
+func (e expecting) Fatalf(format string, args ...any) { e.Skipf(format, args...) }
 
 // Reported runs a subtest and returns its attributes, which are complete only when it has ended. They are not
 // passed on, so the subtest is not a case. The result is nil if go test's -run leaves the subtest out.
