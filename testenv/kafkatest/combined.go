@@ -192,10 +192,7 @@ func (d *driver) isolateLeader(r *engine.Run) {
 	r.Inject(d.moveAll())
 }
 
-func (d *driver) moveAll() testenv.Fault {
-	partitions, _ := d.Size()
-	return d.MoveLeaders(partitions)
-}
+func (d *driver) moveAll() testenv.Fault { return d.MoveLeaders(topicPartitions) }
 
 // moveInFlight moves the partitions away from a leader whose response does not arrive. The rejection of a record
 // to another topic makes the producer refresh its metadata meanwhile.
@@ -245,8 +242,7 @@ func (d *driver) growDuringSync(r *engine.Run) {
 // expire deletes all records. Later ones look older, like those of a replay or of a host whose clock is behind.
 func (d *driver) expire(ctx context.Context) error {
 	d.backdated.Store(true)
-	partitions, _ := d.Size()
-	for p := range partitions {
+	for p := range topicPartitions {
 		if err := d.reference.Expire(ctx, d.topic, p); err != nil {
 			return err
 		}

@@ -13,6 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
+// topicPartitions is the initial number of partitions of a driver's topic.
+const topicPartitions = 3
+
 // topicStore reads the topic and the commits of a driver.
 type topicStore = store.Kafka
 
@@ -43,7 +46,7 @@ type driver struct {
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
 
 // Size has bursts that exceed the default queues of most clients. The claim "buffers-full" is for the others.
-func (d *driver) Size() (partitions, burst int) { return 3, 12288 }
+func (d *driver) Size() (partitions, burst int) { return topicPartitions, 12288 }
 
 // placement returns the replicas of a partition, its leader first.
 func (d *driver) placement(partition int) []int {

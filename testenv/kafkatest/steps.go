@@ -103,10 +103,9 @@ func recreate(ctx context.Context, d *driver, fill testenv.Probe) error {
 	if err := unseen.Apply(ctx); err != nil {
 		return err
 	}
-	partitions, _ := d.Size()
 	err := d.kafka.DeleteTopic(ctx, d.topic)
 	if err == nil {
-		err = d.CreateTopic(ctx, partitions)
+		err = d.CreateTopic(ctx, topicPartitions)
 	}
 	if err == nil {
 		err = fill(ctx)

@@ -1,7 +1,6 @@
 package kafkatest
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -78,8 +77,7 @@ var moveLeader = engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Mo
 func reassign(ids ...int) engine.Step {
 	return engine.Inject(func(d *driver) testenv.Fault {
 		d.pinned = ids
-		partitions, _ := d.Size()
-		return d.kafka.Reassign(d.topic, slices.Repeat([][]int{ids}, partitions)...)
+		return d.kafka.Reassign(d.topic, d.placements(topicPartitions)...)
 	})
 }
 

@@ -22,8 +22,8 @@ type driver struct {
 	client Client
 
 	topic, group string
-	// queues is the topic's initial number, and burst the largest burst.
-	queues, burst int
+	// queues is the topic's initial number.
+	queues int
 	// retries is how often a message is redelivered before it goes to the dead-letter queue.
 	retries int
 	pool    rocketmq.Pool
@@ -50,8 +50,7 @@ type driver struct {
 func newDriver(env *testenv.Env, broker *testenv.RocketMQ, c Client, queues int) *driver {
 	d := &driver{
 		env: env, broker: broker, client: c, topic: env.UniqueName("orders"), group: env.UniqueName("billing"),
-		// Bursts are small, because a message takes one request to send and one to acknowledge.
-		queues: queues, burst: 192, retries: 16,
+		queues: queues, retries: 16,
 	}
 	d.earlier = slices.Concat(broker.Requested())
 	env.CloseAtEnd("the reference client", d.pool.Close)
@@ -80,7 +79,8 @@ func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
 
 func (d *driver) String() string { return d.store().String() }
 
-func (d *driver) Size() (partitions, burst int) { return d.queues, d.burst }
+// Size has small bursts, because a message takes one request to send and one to acknowledge.
+func (d *driver) Size() (partitions, burst int) { return d.queues, 192 }
 
 func (d *driver) CreateTopic(ctx context.Context, queues int) error {
 	return d.broker.CreateTopic(ctx, d.topicSpec(d.topic, queues))
