@@ -113,9 +113,6 @@ func (r *Run) Sleep(d time.Duration) { poll.Sleep(r.env.Context(), d) }
 // Env returns that of the claim's case.
 func (r *Run) Env() *testenv.Env { return r.env }
 
-// Driver returns the reference client.
-func (r *Run) Driver() Driver { return r.driver }
-
 // Network returns the links between client and broker.
 func (r *Run) Network() Network { return r.instruments.Network }
 
