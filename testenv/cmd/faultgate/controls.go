@@ -152,32 +152,32 @@ func runControls(c *cobra.Command, s *suite.Suite, cases results.Catalogue, repl
 	return all, reports, nil
 }
 
-// grouped groups the controls that run with the same versions.
-func grouped(cases results.Catalogue) []*group {
-	groups := map[string]*group{}
-	var order []*group
+// grouping has one group for each set of versions, in the order of their first controls.
+type grouping []*group
+
+// add puts a control of a case into the group with its versions, and returns that group.
+func (all *grouping) add(e results.Entry, control results.Control) *group {
+	set := suite.SetOf(e, control.At)
+	g := seq.Find(*all, func(g *group) bool { return g.set.String() == set.String() })
+	if g == nil {
+		g = &group{set: set}
+		*all = append(*all, g)
+	}
+	if !g.cases.Named(e.Case) {
+		g.cases = append(g.cases, e)
+	}
+	g.controls = append(g.controls, control)
+	return g
+}
+
+// grouped returns the controls that the cases list.
+func grouped(cases results.Catalogue) (groups grouping) {
 	for _, e := range cases {
-		for _, bad := range []bool{true, false} {
-			listed := e.KnownGood
-			if bad {
-				listed = e.KnownBad
-			}
-			for _, at := range listed {
-				set := suite.SetOf(e, at)
-				key := set.String()
-				if groups[key] == nil {
-					groups[key] = &group{set: set}
-					order = append(order, groups[key])
-				}
-				g := groups[key]
-				if !g.cases.Named(e.Case) {
-					g.cases = append(g.cases, e)
-				}
-				g.controls = append(g.controls, results.Control{Case: e.Case, At: at, Bad: bad})
-			}
+		for i, at := range slices.Concat(e.KnownBad, e.KnownGood) {
+			groups.add(e, results.Control{Case: e.Case, At: at, Bad: i < len(e.KnownBad)})
 		}
 	}
-	return order
+	return groups
 }
 
 // replayGroups returns the controls of the findings that have a schedule, for the libraries whose explorations are
@@ -188,18 +188,14 @@ func replayGroups(db findings.Database, cases results.Catalogue) (groups []*grou
 		if p == nil || p.Exploration() != e.Case {
 			continue
 		}
-		first := len(groups)
+		var own grouping
 		for _, f := range p.Findings {
 			for _, control := range replayControls(e.Case, f) {
-				set := suite.SetOf(e, control.At)
-				i := slices.IndexFunc(groups[first:], func(g *group) bool { return g.set.String() == set.String() })
-				if i < 0 {
-					i, groups = len(groups)-first, append(groups, &group{set: set, cases: results.Catalogue{e}})
-				}
-				g := groups[first+i]
-				g.controls, g.episodes = append(g.controls, control), append(g.episodes, f.Episode)
+				g := own.add(e, control)
+				g.episodes = append(g.episodes, f.Episode)
 			}
 		}
+		groups = append(groups, own...)
 	}
 	return groups
 }
