@@ -65,7 +65,7 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err := rejectRunFlag(goTestFlags, "plan, which selects the cases itself"); err != nil {
 		return err
 	}
-	takes, known, err := p.durations(c)
+	durations, err := p.durations(c)
 	if err != nil {
 		return err
 	}
@@ -87,28 +87,30 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	}
 	grid := shard.Grid{Cases: seq.Map(cases, func(e results.Entry) string { return e.Case }), Axes: axes(sets)}
 	clients := len(sets[0].Clients)
-	weigh := func(name string, versions []string) int64 { return takes(name, setOf(grid.Axes, versions, clients)) }
+	weigh := func(name string, versions []string) int64 {
+		return takes(durations, name, setOf(grid.Axes, versions, clients))
+	}
+	shards := grid.Split(p.shards, weigh)
+	n := len(shards)
 	var m matrix
-	for i, g := range grid.Split(p.shards, weigh) {
+	for i, g := range shards {
 		in := include{Shard: i + 1, Args: args(g, cases, clients), Cells: g.Cells()}
 		if p.own {
 			in.Args = "-own " + in.Args
 		}
-		if known {
+		if n > 1 {
+			in.Args += fmt.Sprintf(" -shard %d/%d", i+1, n)
+		}
+		if len(durations) > 0 {
 			in.ExpectedMS = g.Expected(weigh)
 		}
 		m.Include = append(m.Include, in)
 	}
-	if n := len(m.Include); n > 1 {
-		for i := range m.Include {
-			m.Include[i].Args += fmt.Sprintf(" -shard %d/%d", i+1, n)
-		}
-	}
-	if n := len(m.Include); n < p.shards {
+	if n < p.shards {
 		_, _ = fmt.Fprintf(c.ErrOrStderr(),
 			"faultgate: %d shards instead of %d, because there are no more combinations of case and version\n", n, p.shards)
 	}
-	if n := len(m.Include); n > maxJobs {
+	if n > maxJobs {
 		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %d shards are more than the %d jobs that a GitHub Actions matrix allows; "+
 			"use --shards %d, or split the run with --case\n", n, maxJobs, maxJobs)
 	}
@@ -121,26 +123,27 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 }
 
 // durations are those of an earlier report, if it has any.
-func (p *plan) durations(c *cobra.Command) (takes func(string, suite.Set) int64, known bool, err error) {
-	equal := func(string, suite.Set) int64 { return 1 }
+func (p *plan) durations(c *cobra.Command) (results.Durations, error) {
 	if p.from == "" {
-		return equal, false, nil
+		return nil, nil
 	}
 	r, err := results.Read(p.from)
 	if err != nil {
-		return nil, false, fmt.Errorf("--from: %w", err)
+		return nil, fmt.Errorf("--from: %w", err)
 	}
 	d := r.Durations()
 	if len(d) == 0 {
 		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %s has no durations, so the shards are balanced by the number of runs\n", p.from)
-		return equal, false, nil
 	}
-	return func(name string, set suite.Set) int64 {
-		if len(set.Clients)+len(set.Brokers) == 0 {
-			return d.Of(name, "")
-		}
-		return d.Of(name, set.String())
-	}, true, nil
+	return d, nil
+}
+
+// takes returns how long a case took with a set. Without durations it is zero, so that all runs weigh the same.
+func takes(d results.Durations, name string, set suite.Set) int64 {
+	if set.IsZero() {
+		return d.Of(name, "")
+	}
+	return d.Of(name, set.String())
 }
 
 // axes are the clients and the brokers of the sets, with the versions of each, once.
