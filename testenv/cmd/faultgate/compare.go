@@ -44,9 +44,6 @@ type compare struct {
 	strict      bool
 	within      time.Duration
 	episodes    suite.Episodes
-
-	// namedBrokers are those whose version --broker names.
-	namedBrokers []string
 }
 
 func newCompare() *cobra.Command {
@@ -130,16 +127,10 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	sc := &comparison.Scope{Options: comparison.Options{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
-		List:     func(preferred []string) (results.Catalogue, error) { return p.cataloguePreferring(c, s, preferred) },
+		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
 	}}
-	for _, b := range shared {
-		p.namedBrokers = append(p.namedBrokers, b.Name)
-	}
-	for _, u := range upgrades {
-		p.namedBrokers = append(p.namedBrokers, u.Broker)
-	}
 	err = p.judge(c, sc, &at)
 	return p.refused(c, sc, at, err)
 }
@@ -238,8 +229,10 @@ func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error
 			return err
 		}
 	}
-	plan.Policy = gate.Policy{
-		Subject: sc.Subject(), Known: sc.Known, Untested: sc.Untested, NamedBrokers: p.namedBrokers, Strict: p.strict, Own: p.own,
+	plan.Policy = gate.Policy{Subject: sc.Subject(), Known: sc.Known, Untested: sc.Untested, Strict: p.strict, Own: p.own}
+	for _, given := range p.brokers {
+		name, _, _ := strings.Cut(given, "=")
+		plan.Policy.NamedBrokers = append(plan.Policy.NamedBrokers, name)
 	}
 	result, both, err := p.runPlan(c.Context(), plan)
 	if err != nil {
@@ -364,11 +357,9 @@ func aboutOf(base, head *buildlist.Module) about {
 }
 
 // note says something now, and in each form of the result.
-func (a *about) note(c *cobra.Command, said ...string) {
-	for _, one := range said {
-		_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("faultgate: "+one))
-	}
-	a.Notes = append(a.Notes, said...)
+func (a *about) note(c *cobra.Command, text string) {
+	tell(c, "%s", text)
+	a.Notes = append(a.Notes, text)
 }
 
 // text returns one line for each commit.

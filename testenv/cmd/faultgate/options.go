@@ -157,17 +157,9 @@ func (o *options) settingsWith(flag, broker string) (env []string, in settings.S
 	return env, in, errors.Join(err, sweep.CheckSettings(in))
 }
 
-// catalogue lists the cases that --case selects.
-func (o *options) catalogue(c *cobra.Command, s *suite.Suite) (results.Catalogue, error) {
-	cases, err := o.matching(c.Context(), s)
-	if err != nil {
-		return nil, exitUnlisted(c, err)
-	}
-	return cases, nil
-}
-
-// cataloguePreferring is catalogue for the cases of some clients. If none of those is selected, it takes any client's.
-func (o *options) cataloguePreferring(c *cobra.Command, s *suite.Suite, clients []string) (results.Catalogue, error) {
+// catalogue lists the cases that --case selects, preferably those of some clients. If none of those is selected, it
+// takes any client's.
+func (o *options) catalogue(c *cobra.Command, s *suite.Suite, clients ...string) (results.Catalogue, error) {
 	if s.Builtin() && len(clients) > 0 {
 		named := s.Named
 		s.Libraries = clients
@@ -180,7 +172,11 @@ func (o *options) cataloguePreferring(c *cobra.Command, s *suite.Suite, clients 
 		}
 		s.Libraries, s.Named = nil, named
 	}
-	return o.catalogue(c, s)
+	cases, err := o.matching(c.Context(), s)
+	if err != nil {
+		return nil, exitUnlisted(c, err)
+	}
+	return cases, nil
 }
 
 // noMatch is the error for a --case that selects nothing.

@@ -215,7 +215,7 @@ func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed
 	if len(modules) == 0 {
 		preferred = suite.Set{Clients: slices.Concat(deployed...)}.Modules()
 	}
-	cases, err := r.cataloguePreferring(c, s, preferred)
+	cases, err := r.catalogue(c, s, preferred...)
 	if err != nil {
 		return nil, err
 	}

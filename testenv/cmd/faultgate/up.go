@@ -26,7 +26,6 @@ type upCommand struct {
 	broker                   string
 	settings, topics, faults []string
 	attach                   []string
-	asJSON                   bool
 }
 
 func newUp() *cobra.Command {
@@ -65,7 +64,7 @@ func newUp() *cobra.Command {
 	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of this many MiB, for the fault fill-disk; it needs containers")
 	f.StringVar(&u.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")
 	f.StringVar(&u.artifacts, "artifacts", "", "keep the broker's logs and settings and the times of the faults in this directory")
-	f.BoolVar(&u.asJSON, "json", false, "print the addresses as one line of JSON")
+	f.BoolVar(&u.json, "json", false, "print the addresses as one line of JSON")
 	f.StringArrayVar(&u.command.Env, "env", nil, "a variable of the command: NAME=VALUE")
 	f.StringArrayVar(&u.faults, "fault", nil,
 		"a fault to inject repeatedly while the command runs, written as for faultgate inject; repeat the flag for more")
@@ -190,7 +189,7 @@ func (u *upCommand) withBroker(c *cobra.Command, out io.Writer, use func(*up.Bro
 
 func (u *upCommand) printStatus(out io.Writer, s up.Status) {
 	switch {
-	case u.asJSON:
+	case u.json:
 		_ = json.NewEncoder(out).Encode(s)
 	case len(u.command.Args) == 0 && u.spec.IsAttached():
 		_, _ = fmt.Fprintf(out, "%s is attached\n", s.Broker)
