@@ -46,23 +46,15 @@ func (src *source) modulesBelow(client string) []string {
 
 // packagesBelow returns the packages of other modules that those of a client import, directly or not.
 func (src *source) packagesBelow(client string) (found []listedPackage) {
-	var next []string
+	var own []string
 	for path := range src.imported {
 		// What is built on testenv are the tests, where the wrapper is one's own.
 		if pins.Within(path, client) && src.built[path] == "" {
-			next = append(next, path)
+			own = append(own, path)
 		}
 	}
-	seen := map[string]bool{}
-	for len(next) > 0 {
-		path := next[0]
-		next = next[1:]
-		if seen[path] {
-			continue
-		}
-		seen[path] = true
+	for _, path := range reachable(own, func(path string) []string { return src.imported[path].Imports }) {
 		p := src.imported[path]
-		next = append(next, p.Imports...)
 		if p.Module.Path != "" && !pins.Within(p.Module.Path, client) {
 			found = append(found, p)
 		}

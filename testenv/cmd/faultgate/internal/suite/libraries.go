@@ -61,7 +61,7 @@ func (s *Suite) selection() (root bool, embedded []string) {
 	named := strings.TrimSuffix(s.Named, "/")
 	inRoot := slices.ContainsFunc([]string{named, "testenv/" + named, "docs/" + named}, func(dir string) bool {
 		_, err := os.Stat(filepath.Join(s.Dir, dir))
-		return err == nil && hasBrokerPrefix(named, Brokers)
+		return err == nil && slices.ContainsFunc(Brokers, func(broker string) bool { return strings.HasPrefix(named, broker) })
 	})
 	inClients := named != "" && slices.ContainsFunc(library.All, func(l library.Library) bool { return l.Package == named })
 	for _, module := range s.wanted() {
@@ -104,12 +104,8 @@ func (s *Suite) mayHaveWanted(pkg string) bool {
 	}
 	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(s.wanted(), func(module string) bool {
 		lib, _ := library.Of(module)
-		return lib.Package == "" && hasBrokerPrefix(path.Base(pkg), []string{lib.Broker})
+		return lib.Package == "" && strings.HasPrefix(path.Base(pkg), lib.Broker)
 	})
-}
-
-func hasBrokerPrefix(name string, brokers []string) bool {
-	return slices.ContainsFunc(brokers, func(broker string) bool { return strings.HasPrefix(name, broker) })
 }
 
 // errNeedsCgo is returned for a library that this machine cannot compile.

@@ -107,14 +107,14 @@ var qualifier = regexp.MustCompile(`(\w+)"?\.\p{Lu}`)
 // suspects returns those of the replaced modules that most likely make a package fail.
 func (b loadedBuild) suspects(p listedPackage, replaced []Client) []Client {
 	if p.Module.Path == "" { // No module, or more than one, has the package.
-		return Set{Clients: replaced}.where(func(c Client) bool { return pins.Within(p.ImportPath, c.Module) }).Clients
+		return seq.Filter(replaced, func(c Client) bool { return pins.Within(p.ImportPath, c.Module) })
 	}
 	names := map[string]bool{}
 	for _, match := range qualifier.FindAllStringSubmatch(p.Error.Err, -1) {
 		names[match[1]] = true
 	}
 	named := func(paths []string) []string {
-		return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !names[b[path].Name] })
+		return seq.Filter(paths, func(path string) bool { return names[b[path].Name] })
 	}
 	// The service builds a replaced module. If that fails here, it does not go with a module that has stayed newer.
 	circles := [][]string{{p.ImportPath}, named(p.Imports), named(p.Deps), p.Imports}
@@ -122,11 +122,11 @@ func (b loadedBuild) suspects(p listedPackage, replaced []Client) []Client {
 		circles = append(circles, p.Deps)
 	}
 	for _, paths := range circles {
-		found := Set{Clients: replaced}.where(func(c Client) bool {
+		found := seq.Filter(replaced, func(c Client) bool {
 			return slices.ContainsFunc(paths, func(path string) bool { return b[path].Module.Path == c.Module })
 		})
-		if len(found.Clients) > 0 {
-			return found.Clients
+		if len(found) > 0 {
+			return found
 		}
 	}
 	return nil
@@ -134,9 +134,9 @@ func (b loadedBuild) suspects(p listedPackage, replaced []Client) []Client {
 
 // namedIn returns the modules that an error of the go command names, or all if it names none.
 func namedIn(message string, modules []Client) []Client {
-	named := Set{Clients: modules}.where(func(c Client) bool { return strings.Contains(message, c.Module+"@") })
-	if len(named.Clients) == 0 {
+	named := seq.Filter(modules, func(c Client) bool { return strings.Contains(message, c.Module+"@") })
+	if len(named) == 0 {
 		return modules
 	}
-	return named.Clients
+	return named
 }

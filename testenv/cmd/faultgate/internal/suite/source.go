@@ -252,21 +252,21 @@ func (src *source) shortened() (packages, tests []string) {
 // mentions reports whether a test, or what it calls in its package, mentions a name.
 func (src *source) mentions(pkg, test, name string) bool {
 	test, _, _ = strings.Cut(test, "/")
-	seen, next := map[string]bool{test: true}, []string{test}
-	for len(next) > 0 {
-		all := src.declared[pkg][next[0]]
-		next = next[1:]
-		if all[name] {
-			return true
-		}
-		for n := range all {
-			if !seen[n] {
-				seen[n] = true
-				next = append(next, n)
-			}
+	declared := src.declared[pkg]
+	used := reachable([]string{test}, func(user string) []string { return slices.Collect(maps.Keys(declared[user])) })
+	return slices.ContainsFunc(used, func(user string) bool { return declared[user][name] })
+}
+
+// reachable returns the start nodes of a graph and all nodes that their edges lead to, each once.
+func reachable(start []string, edges func(node string) []string) []string {
+	seen := map[string]bool{}
+	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
+		if node := queue[0]; !seen[node] {
+			seen[node] = true
+			queue = append(queue, edges(node)...)
 		}
 	}
-	return false
+	return slices.Collect(maps.Keys(seen))
 }
 
 // ClientsInSource returns the clients that the cases are about, as the source of the tests names and imports

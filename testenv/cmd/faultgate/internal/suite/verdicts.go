@@ -20,10 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// errUnnamed is returned for a suite whose source has no name, so that nobody could say later whether
-// it is still the same.
-var errUnnamed = errors.New("its source has changes that are not committed")
-
 // RunCached returns the stored report of a run, or runs the suite and stores the report. The directory cache, which is
 // created if it does not exist, has each report in a file named after everything that it depends on: versions, cases,
 // the suite's commit, flags and settings.
@@ -76,7 +72,7 @@ func (s *Suite) cacheFile(set Set, cache string) (string, error) {
 	}
 	revision := s.Revision()
 	if strings.Contains(revision, "+changes") || revision == "unknown" || revision == "(devel)" {
-		return "", errUnnamed
+		return "", errors.New("its source has changes that are not committed") // Nobody could say later whether it is the same.
 	}
 	var inForce []string
 	for _, variable := range slices.Concat(os.Environ(), s.Env) {
