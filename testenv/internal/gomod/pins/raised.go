@@ -1,6 +1,7 @@
 package pins
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,10 +31,7 @@ type Baseline struct {
 func (m *Module) Baseline(ctx context.Context) Baseline {
 	harness, errHarness := m.loadHarness(ctx)
 	committed, err := reader{tests: m.Dir, committed: func(path string) ([]byte, error) { return m.readCommitted(ctx, path) }}.load(m.Dir)
-	if err == nil {
-		err = errHarness
-	}
-	return Baseline{harness, committed, err}
+	return Baseline{harness, committed, cmp.Or(err, errHarness)}
 }
 
 // Check returns an error if brokerfault's requirement has raised a client module of the build above its version in the
@@ -67,10 +65,7 @@ func (base Baseline) Check(b Build, chosen []string) (warning string, err error)
 	if len(unknown) == 0 {
 		return "", nil
 	}
-	reason := base.err
-	if reason == nil {
-		reason = errors.New("the committed go.mod does not list its indirect requirements")
-	}
+	reason := cmp.Or(base.err, errors.New("the committed go.mod does not list its indirect requirements"))
 	return fmt.Sprintf("the test is built with %s, and brokerfault's requirements may have raised what you ship (%v). "+
 		"To test what you ship, undo the import of brokerfault, and move the case to a tests module, which this command creates: %s",
 		strings.Join(unknown, " and "), reason, newModule), nil

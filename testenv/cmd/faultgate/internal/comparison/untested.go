@@ -7,7 +7,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // Untested returns the changed clients and brokers without a verdict. result is nil if no case has run.
@@ -30,7 +29,7 @@ func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 		reason, judged := "", false
 		for _, one := range result.Changes {
 			if h := one.Head; h != nil && cases.Named(h.SweepCase()) {
-				judged = judged || one.Kind == gate.Regressed || h.Verdict == evidence.Recovered || h.Verdict == evidence.NotRecovered
+				judged = judged || one.Kind == gate.Regressed || h.HasVerdict()
 				if h.Reason != "" {
 					reason = cmp.Or(reason, ": "+h.Reason)
 				}
@@ -54,7 +53,7 @@ func untestedBrokers(all upgrade.Upgrades, result *gate.Comparison) (untested []
 		judged := result != nil && slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
 			h := ch.Head
 			return h != nil && h.Broker == u.Broker && (u.IsHead(h.BrokerVersion) || u.IsHead(h.BrokerUpgradedTo)) &&
-				(ch.Kind == gate.Regressed || h.Verdict == evidence.Recovered || h.Verdict == evidence.NotRecovered)
+				(ch.Kind == gate.Regressed || h.HasVerdict())
 		})
 		if !judged {
 			untested = append(untested, gate.Untested{Module: u.Broker, Base: u.From, Head: u.To, Reason: "no selected case has a verdict on " + u.To})

@@ -126,7 +126,7 @@ func (c *Comparison) compareTrait(ch Change, base, head []evidence.Trait) {
 
 // addOnceRepeated adds a difference that has lasted through enough runs, and otherwise asks for more.
 func (c *Comparison) addOnceRepeated(ch Change, name, base, head string) {
-	if min(len(ch.BaseRuns.verdicts()), len(ch.HeadRuns.verdicts())) >= traitRuns {
+	if ch.runs() >= traitRuns {
 		c.addDifference(ch, name, base, head)
 	} else if ch.runsLeft() > 0 {
 		c.tentative = append(c.tentative, ch.Case)
