@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -40,7 +39,7 @@ func (r *Record) replay(assignments []string) string {
 		Dependencies: evidence.ChosenDependencies(), Revision: os.Getenv(evidence.RevisionSetting),
 	}
 	clients := r.c.ChosenClients()
-	if tests, err := pins.Load(moduleRoot(r.dir)); err == nil {
+	if tests, err := pins.Load(workspace.RootOrSelf(r.dir)); err == nil {
 		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
 		replay.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		client := r.c.Client.Built()
@@ -89,18 +88,12 @@ const clientsModule = "/testenv/clients"
 // installed faultgate keeps them apart, in caches.
 func inCheckout(dir string) bool {
 	root := strings.TrimSuffix(dir, clientsModule)
-	return moduleRoot(root+"/testenv") == root && moduleRoot(root+clientsModule) == root+clientsModule
-}
-
-// moduleRoot returns an absolute directory itself if it is in no module.
-func moduleRoot(dir string) string {
-	root, _ := workspace.Root(dir)
-	return cmp.Or(root, dir)
+	return workspace.RootOrSelf(root+"/testenv") == root && workspace.RootOrSelf(root+clientsModule) == root+clientsModule
 }
 
 // testPackage returns the package of the test, seen from its module's root.
 func (r *Record) testPackage() string {
-	rel, err := filepath.Rel(moduleRoot(r.dir), r.dir)
+	rel, err := filepath.Rel(workspace.RootOrSelf(r.dir), r.dir)
 	if err != nil || rel == "." {
 		return "."
 	}

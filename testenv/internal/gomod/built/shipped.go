@@ -1,7 +1,6 @@
 package built
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,8 +25,7 @@ type origin struct {
 }
 
 var loadOrigin = sync.OnceValues(func() (origin, error) {
-	root, _ := workspace.Root(Dir) // Dir is absolute.
-	m, err := pins.Load(cmp.Or(root, Dir))
+	m, err := pins.Load(workspace.RootOrSelf(Dir))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && pins.IsBrokerfault(m.Path) {
 		return origin{}, nil // A compiled test may run away from its source.
 	} else if err != nil {

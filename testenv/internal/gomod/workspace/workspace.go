@@ -3,6 +3,7 @@
 package workspace
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -83,6 +84,12 @@ func Root(dir string) (string, error) {
 			return "", nil
 		}
 	}
+}
+
+// RootOrSelf is [Root] for an absolute directory, which it returns itself if that is in no module.
+func RootOrSelf(dir string) string {
+	root, _ := Root(dir) // Only a relative directory can cause an error.
+	return cmp.Or(root, dir)
 }
 
 // Same reports whether two paths lead to the same directory.
