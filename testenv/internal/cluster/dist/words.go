@@ -77,6 +77,17 @@ func cachedFailure(out []byte) bool {
 	return bytes.Contains(out, []byte("until the update interval of")) || bytes.Contains(out, []byte("during a previous attempt"))
 }
 
+// wrongChecksum matches Maven's report of a download that differs from its published checksum.
+var wrongChecksum = regexp.MustCompile(`Checksum validation failed, expected .*`)
+
+// lacksChecksum reports whether Maven has missed a checksum, and found no wrong one.
+func lacksChecksum(out []byte) bool {
+	return bytes.Contains(out, []byte("no checksums available")) && !wrongChecksum.Match(out)
+}
+
+var errWrongChecksum = errors.New("a download does not match its checksum: run again, " +
+	"and check the mirror or proxy in Maven's settings.xml if the error persists")
+
 // ErrNotThere is the error of a version that does not exist, which a retry does not change.
 var ErrNotThere = errors.New("the repositories of Maven's settings.xml do not have this version, or not all of it: ask for another one")
 
