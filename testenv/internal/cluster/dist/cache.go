@@ -10,10 +10,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // Runner runs a command to its end in the directory dir, with its output in the file log. It
@@ -152,11 +153,7 @@ func (c *Cache) remake(ctx context.Context, b Distribution, final string) (manif
 		return manifest{}, err
 	}
 	m, err := verify(ctx, part)
-	var damaged *damagedJar
 	switch {
-	case errors.As(err, &damaged):
-		return manifest{}, fmt.Errorf("check the jars of %s: Maven's local repository holds a damaged jar, %q: %w; delete it there and run again (the repository is ~/.m2/repository, unless Maven's settings.xml names another localRepository)",
-			b, damaged.name, damaged.err)
 	case err != nil:
 		return manifest{}, fmt.Errorf("check the jars of %s: %w", b, err)
 	case len(m.Jars) == 0:
@@ -221,7 +218,7 @@ func (c *Cache) lock(ctx context.Context, path, waitsFor string) (unlock func(),
 // writing returns an error that names the cache directory and what the user can do.
 func (c *Cache) writing(err error) error {
 	advice := "name another directory with BROKERFAULT_CACHE"
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+	if directory.IsFull(err) {
 		advice = "make room there, or " + advice
 	}
 	return fmt.Errorf("write the cache directory %q: %w; %s", c.Dir, err, advice)

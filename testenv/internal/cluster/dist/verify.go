@@ -16,18 +16,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// damagedJar is the error of a jar from Maven that is not a valid zip file.
-type damagedJar struct {
-	name string
-	err  error
-}
-
-func (d *damagedJar) Error() string {
-	return fmt.Sprintf("read jar %q: %v", d.name, d.err)
-}
-
-func (d *damagedJar) Unwrap() error { return d.err }
-
 // verify reads every jar in dir to its end, several at once, and returns a manifest of them.
 // Maven checks its downloads, but not the files that are already in its local repository, where a
 // machine that crashed leaves truncated files.
@@ -49,7 +37,9 @@ func verify(ctx context.Context, dir string) (manifest, error) {
 				return fmt.Errorf("read jar %q: %w", name, err)
 			}
 			if err != nil {
-				return &damagedJar{name: name, err: err}
+				//nolint:staticcheck // Maven is a name.
+				return fmt.Errorf("Maven's local repository holds a damaged jar, %q: %w; delete it there and run again "+
+					"(the repository is ~/.m2/repository, unless Maven's settings.xml names another localRepository)", name, err)
 			}
 			m.Jars[i] = jar
 			return nil
