@@ -108,7 +108,7 @@ func TestCutAndCloseDoNotWaitForHeldFrames(t *testing.T) {
 	began := time.Now()
 	require.NoError(t, l.Close())
 	require.Less(t, time.Since(began), framingtest.Patience)
-	require.NotZero(t, l.Counts().Touched)
+	require.NotZero(t, l.Traffic().Harmed)
 }
 
 func TestLoseResetsTheClient(t *testing.T) {
@@ -120,7 +120,7 @@ func TestLoseResetsTheClient(t *testing.T) {
 	_, err := conn.Read(make([]byte, 1))
 	require.ErrorContains(t, err, "reset")
 	require.Eventually(t, func() bool { return lost.Acted() == 1 }, framingtest.Patience, time.Millisecond)
-	require.EqualValues(t, 1, l.Counts().Reset)
+	require.EqualValues(t, 1, l.Clients().Lost)
 
 	again := dial(t, l.Address())
 	write(t, again, request(metadata, 1, 0))

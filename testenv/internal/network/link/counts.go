@@ -10,21 +10,15 @@ type Counts struct {
 	// refusal, without a target, because the dial failed, or because a relay in between could not
 	// reach the target.
 	Refused int64
-	// Reset is how many open connections Cut, Reset, Deliver or a filter has reset.
-	Reset int64
 	// BytesUp and BytesDown are the bytes written to the target and to clients.
 	BytesUp, BytesDown int64
 	// SwallowedUp and SwallowedDown are the bytes dropped in each direction.
 	SwallowedUp, SwallowedDown int64
-	// Touched is the sum of all effects of faults: connections that were reset or refused by a
-	// fault, actions of filters, and bytes that were dropped, delayed or throttled. Zero means
-	// that no fault had any effect.
-	Touched int64
 }
 
 type counters struct {
-	accepted, refused, reset, up, down, touched atomic.Int64
-	swallowed                                   [2]atomic.Int64 // by Direction
+	accepted, refused, up, down atomic.Int64
+	swallowed                   [2]atomic.Int64 // by Direction
 }
 
 // Counts returns the numbers so far. The counters are read one after the other, so those of a
@@ -33,12 +27,10 @@ func (l *Link) Counts() Counts {
 	return Counts{
 		Accepted:      l.counts.accepted.Load(),
 		Refused:       l.counts.refused.Load(),
-		Reset:         l.counts.reset.Load(),
 		BytesUp:       l.counts.up.Load(),
 		BytesDown:     l.counts.down.Load(),
 		SwallowedUp:   l.counts.swallowed[Up].Load(),
 		SwallowedDown: l.counts.swallowed[Down].Load(),
-		Touched:       l.counts.touched.Load(),
 	}
 }
 

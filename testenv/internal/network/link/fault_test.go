@@ -21,13 +21,13 @@ func TestCutResetsOpenAndNewConnectionsUntilRestore(t *testing.T) {
 	l.Cut()
 	requireReset(t, before)
 	requireRefused(t, address)
-	got := l.Counts()
-	require.Equal(t, Counts{Accepted: 2, Refused: 1, Reset: 1, BytesUp: 4, BytesDown: 4, Touched: 2}, got)
+	require.Equal(t, Counts{Accepted: 2, Refused: 1, BytesUp: 4, BytesDown: 4}, l.Counts())
+	require.EqualValues(t, 2, l.Clients().Lost)
 
 	l.Restore()
 	l.Restore()
 	roundTrip(t, dial(t, address))
-	require.Equal(t, got.Touched, l.Counts().Touched)
+	require.EqualValues(t, 2, l.Clients().Lost)
 }
 
 func TestCutReachesTheServerSide(t *testing.T) {
@@ -55,14 +55,14 @@ func TestDelayActsOnOpenConnectionsUntilItIsLifted(t *testing.T) {
 	l := open(t, linktest.Serve(t, linktest.Echo))
 	conn := dial(t, l.Address())
 	roundTrip(t, conn)
-	require.Zero(t, l.Counts().Touched)
+	require.Zero(t, l.Clients().Withheld)
 	for range 3 {
 		l.Delay(delay)
 		require.GreaterOrEqual(t, roundTrip(t, conn), 2*delay, "both directions are delayed")
 		l.Delay(0)
 		require.Less(t, roundTrip(t, conn), delay)
 	}
-	require.EqualValues(t, 3*2*4, l.Counts().Touched)
+	require.EqualValues(t, 3*2*4, l.Clients().Withheld)
 }
 
 func TestFirstChunkAfterAChangeIsDelayed(t *testing.T) {
@@ -87,7 +87,7 @@ func TestThrottleLimitsTheRate(t *testing.T) {
 	require.Len(t, got, size)
 	require.GreaterOrEqual(t, time.Since(start), 450*time.Millisecond)
 	require.Less(t, time.Since(start), 5*time.Second)
-	require.EqualValues(t, size, l.Counts().Touched)
+	require.EqualValues(t, size, l.Clients().Withheld)
 }
 
 func TestLiftingReleasesWhatIsHeldBack(t *testing.T) {
@@ -100,7 +100,7 @@ func TestLiftingReleasesWhatIsHeldBack(t *testing.T) {
 			l := open(t, linktest.Serve(t, func(conn *net.TCPConn) { _, _ = conn.Write(make([]byte, size)) }))
 			fault(l)
 			conn := dial(t, l.Address())
-			require.Eventually(t, func() bool { return l.Counts().Touched == size }, patience, time.Millisecond)
+			require.Eventually(t, func() bool { return l.Clients().Withheld == size }, patience, time.Millisecond)
 			l.Delay(0)
 			l.Throttle(0)
 			require.NoError(t, conn.SetDeadline(time.Now().Add(patience)))
@@ -120,12 +120,12 @@ func TestCutAndCloseDoNotWaitForWhatIsHeldBack(t *testing.T) {
 			l := open(t, linktest.Serve(t, func(conn *net.TCPConn) { _, _ = conn.Write(make([]byte, 1<<20)) }))
 			fault(l)
 			cut := dial(t, l.Address())
-			require.Eventually(t, func() bool { return l.Counts().Touched == 1<<20 }, patience, time.Millisecond)
+			require.Eventually(t, func() bool { return l.Clients().Withheld == 1<<20 }, patience, time.Millisecond)
 			l.Cut()
 			requireResetAfterBytes(t, cut)
 			l.Restore()
 			dial(t, l.Address())
-			require.Eventually(t, func() bool { return l.Counts().Touched > 2<<20 }, patience, time.Millisecond)
+			require.Eventually(t, func() bool { return l.Clients().Withheld == 2<<20 }, patience, time.Millisecond)
 			start := time.Now()
 			require.NoError(t, l.Close())
 			require.Less(t, time.Since(start), patience)

@@ -9,7 +9,7 @@ type Conn interface {
 	Reset()
 	// HangUp closes both sides in an orderly way, as a load balancer does.
 	HangUp()
-	// Touched adds an effect of a fault to the link's Counts.
+	// Touched notes an effect of a fault in the link's Traffic.
 	Touched()
 	// IsOfClient reports whether a client reaches the target through it. That excludes the connections of the harness
 	// and the silenced ones, and from their first bytes on those of nodes.
@@ -56,16 +56,13 @@ func (l *Link) Inspect(inspect Inspector) {
 func (s *session) Done() <-chan struct{} { return s.life.Done() }
 
 // Reset implements Conn.
-func (s *session) Reset() { s.abort(&s.link.counts.reset) }
+func (s *session) Reset() { s.abort() }
 
 // HangUp implements Conn.
 func (s *session) HangUp() { s.hangUp() }
 
 // Touched implements Conn.
-func (s *session) Touched() {
-	s.clients.harmed.note()
-	s.link.counts.touched.Add(1)
-}
+func (s *session) Touched() { s.clients.harmed.note() }
 
 // IsOfClient implements Conn.
 func (s *session) IsOfClient() bool {

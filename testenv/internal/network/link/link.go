@@ -132,7 +132,7 @@ func (l *Link) Cut() {
 	}
 	l.cut = true
 	for s := range l.sessions {
-		s.abort(&l.counts.reset, &l.counts.touched)
+		s.abort()
 	}
 }
 
@@ -190,9 +190,6 @@ func (l *Link) admit(client *net.TCPConn, counts *clientCounters, target func() 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cut || l.refusing || l.closed {
-		if l.cut || l.refusing {
-			l.counts.touched.Add(1)
-		}
 		l.counts.refused.Add(1)
 		counts.harm(&counts.lost, 1)
 		reset(client)

@@ -69,7 +69,7 @@ func TestServerResetReachesTheClient(t *testing.T) {
 	_, err := conn.Write([]byte("x"))
 	require.NoError(t, err)
 	requireReset(t, conn)
-	require.Zero(t, l.Counts().Reset, "only a cut counts as reset")
+	require.Zero(t, l.Counts().Refused, "the connection has reached its target")
 }
 
 func TestRefusalBehindARelayIsAReset(t *testing.T) {

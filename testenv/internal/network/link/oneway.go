@@ -28,7 +28,7 @@ func (l *Link) resetLossy() {
 	for s := range l.sessions {
 		for _, p := range []*pipe{s.up, s.down} {
 			if p.lost.Load() && !p.swallowing() {
-				s.abort(&l.counts.reset)
+				s.abort()
 			}
 		}
 	}
@@ -38,11 +38,9 @@ func (l *Link) resetLossy() {
 // drops. Once something is lost, nothing that follows may pass, or the receiver would take a gap, or
 // an orderly end, for the whole stream.
 func (p *pipe) swallows(n int) bool {
-	counts := &p.session.link.counts
 	if p.swallowing() {
 		p.lost.Store(true)
-		counts.swallowed[p.direction].Add(int64(n))
-		counts.touched.Add(int64(n))
+		p.session.link.counts.swallowed[p.direction].Add(int64(n))
 		p.session.clients.harm(&p.session.clients.withheld, n)
 	}
 	if !p.lost.Load() {
@@ -50,7 +48,7 @@ func (p *pipe) swallows(n int) bool {
 	}
 	if !p.swallowing() {
 		// Deliver has yet to come to this connection, or came just before these bytes were lost.
-		p.session.abort(&counts.reset)
+		p.session.abort()
 	}
 	return true
 }

@@ -70,11 +70,11 @@ func TestSwallowTakesOneDirectionOfOpenAndNewConnectionsAndLeavesTheOther(t *tes
 			}
 			speak <- "pong"
 			require.Equal(t, test.down, hears(conn, "pong", test.down))
-			require.Eventually(t, func() bool { c := l.Counts(); return c.Touched > 0 && c.SwallowedUp+c.SwallowedDown > 0 }, patience, time.Millisecond)
+			require.Eventually(t, func() bool { return l.Clients().Withheld > 0 }, patience, time.Millisecond)
 			counts := l.Counts()
 			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.up], counts.SwallowedUp)
 			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.down], counts.SwallowedDown)
-			require.EqualValues(t, 4, counts.Touched)
+			require.EqualValues(t, 4, l.Clients().Withheld)
 
 			l.Deliver(test.direction)
 			l.Deliver(test.direction)
@@ -93,7 +93,7 @@ func TestDeliverLeavesConnectionsAloneThatLostNothing(t *testing.T) {
 	l.Swallow(Up)
 	l.Deliver(Up)
 	roundTrip(t, quiet)
-	require.Zero(t, l.Counts().Touched)
+	require.Zero(t, l.Traffic().Harmed)
 }
 
 func TestEndIsSwallowedToo(t *testing.T) {
@@ -157,7 +157,7 @@ func TestNothingPassesAfterAGap(t *testing.T) {
 			l.swallowing[Down].Store(false) // the first step of Deliver
 			require.NoError(t, next(conn))
 			requireReset(t, conn)
-			require.EqualValues(t, 1, l.Counts().Reset)
+			require.False(t, l.Carries(conn.LocalAddr().String()))
 		})
 	}
 }
@@ -176,7 +176,7 @@ func TestRefuseResetsNewConnectionsOnly(t *testing.T) {
 	l.Refuse()
 	requireRefused(t, l.Address())
 	roundTrip(t, before)
-	require.EqualValues(t, 1, l.Counts().Touched)
+	require.EqualValues(t, 1, l.Clients().Lost)
 	l.Admit()
 	l.Admit()
 	roundTrip(t, dial(t, l.Address()))
@@ -206,7 +206,8 @@ func TestResetIsOnceAndCountsWhatWasOpen(t *testing.T) {
 	requireReset(t, second)
 	require.Zero(t, l.Reset())
 	roundTrip(t, dial(t, l.Address()))
-	require.Equal(t, Counts{Accepted: 3, Reset: 2, BytesUp: 12, BytesDown: 12, Touched: 2}, l.Counts())
+	require.Equal(t, Counts{Accepted: 3, BytesUp: 12, BytesDown: 12}, l.Counts())
+	require.EqualValues(t, 2, l.Clients().Lost)
 }
 
 func TestEchoMeasuresTheShape(t *testing.T) {

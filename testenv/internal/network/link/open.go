@@ -3,35 +3,26 @@ package link
 // Reset resets all open connections and returns how many there were. Connections that one side
 // has already ended are reset, but not counted.
 func (l *Link) Reset() int {
-	return l.eachOpen(func(s *session) bool { return s.abort(&l.counts.reset, &l.counts.touched) })
+	return l.eachOpen((*session).abort)
 }
 
 // End closes the connections that are open now in an orderly way, as a load balancer does: both
 // sides read the end of the stream. A side that still sends is reset. It returns how many there
 // were.
 func (l *Link) End() int {
-	return l.eachOpen(func(s *session) bool { return s.hangUp() })
+	return l.eachOpen((*session).hangUp)
 }
 
 // Silence swallows both directions of the connections that are open now, the ends of their
 // streams included, and returns how many there were: as a firewall does that has forgotten them.
 // New connections pass. The kernel still answers TCP's keep-alive probes.
 func (l *Link) Silence() int {
-	return l.eachOpen(func(s *session) bool {
-		l.counts.touched.Add(1)
-		return !s.silent.Swap(true)
-	})
+	return l.eachOpen(func(s *session) bool { return !s.silent.Swap(true) })
 }
 
 // ForgetSilent resets the connections that were silenced.
 func (l *Link) ForgetSilent() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for s := range l.sessions {
-		if s.silent.Load() {
-			s.abort(&l.counts.reset)
-		}
-	}
+	l.eachOpen(func(s *session) bool { return s.silent.Load() && s.abort() })
 }
 
 // eachOpen does something to every session, and returns how many it did it to of which no side
@@ -56,12 +47,11 @@ func (s *session) hangUp() bool {
 		return false
 	}
 	if !s.connected() {
-		return s.abort(&s.link.counts.touched)
+		return s.abort()
 	}
 	if s.ended.Swap(true) {
 		return false
 	}
-	s.link.counts.touched.Add(1)
 	s.countLoss()
 	s.end() // what a delay holds back is dropped
 	_ = s.client.CloseWrite()

@@ -32,7 +32,7 @@ func TestEndIsOrderlyOnBothSidesAndOnce(t *testing.T) {
 	_, err := conn.Read(make([]byte, 1))
 	require.Equal(t, io.EOF, err)
 	require.Zero(t, l.End())
-	require.Zero(t, l.Counts().Reset)
+	require.EqualValues(t, 1, l.Clients().Lost)
 }
 
 func TestPeerThatStillSendsAfterTheEndIsReset(t *testing.T) {

@@ -87,7 +87,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 			continue
 		}
 		if silent && p.refused() {
-			p.session.abort(&p.session.link.counts.refused)
+			p.session.refuse()
 		}
 		p.ended.Store(true)
 		unheard := p.swallows(0)
@@ -142,9 +142,7 @@ func (o *outlet) Pass(data []byte) {
 	if o.pipe.swallows(len(data)) {
 		return
 	}
-	link := o.pipe.session.link
-	if link.shape.Load().active() {
-		link.counts.touched.Add(int64(len(data)))
+	if o.pipe.session.link.shape.Load().active() {
 		o.pipe.session.clients.harm(&o.pipe.session.clients.withheld, len(data))
 		if o.finish == nil {
 			o.send, o.finish = o.pipe.startChain(o.send)

@@ -43,7 +43,7 @@ func (s *session) serve(target func() (string, error), inspect Inspector) {
 	defer s.end()
 	upstream, err := s.dial(target)
 	if err != nil {
-		s.abort(&s.link.counts.refused)
+		s.refuse()
 		return
 	}
 	if !s.attach(upstream) {
@@ -88,9 +88,17 @@ func (s *session) attach(target *net.TCPConn) bool {
 	return true
 }
 
-// abort resets both connections; bytes still held back are dropped. If the session was still
-// open, abort increments the counters, before a client can see the reset, and returns true.
-func (s *session) abort(counts ...*atomic.Int64) bool {
+// refuse aborts a session that has not reached its target. Unless the session was over already, it is counted before
+// the client can see the reset.
+func (s *session) refuse() {
+	if s.life.Err() == nil {
+		s.link.counts.refused.Add(1)
+	}
+	s.abort()
+}
+
+// abort resets both connections; bytes still held back are dropped. It reports whether the session was still open.
+func (s *session) abort() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.aborted {
@@ -98,9 +106,6 @@ func (s *session) abort(counts ...*atomic.Int64) bool {
 	}
 	s.aborted = true
 	s.countLoss()
-	for _, count := range counts {
-		count.Add(1)
-	}
 	s.end()
 	reset(s.client)
 	if s.target != nil {
