@@ -49,9 +49,7 @@ func (q *queue) run() {
 func (q *queue) wait(i item) {
 	var due <-chan time.Time
 	if !i.due.IsZero() {
-		timer := time.NewTimer(time.Until(i.due))
-		defer timer.Stop()
-		due = timer.C
+		due = time.After(time.Until(i.due))
 	}
 	select {
 	case <-due:

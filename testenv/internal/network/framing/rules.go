@@ -162,21 +162,18 @@ func (r *Rules) Total(d link.Direction) (n int64) {
 
 // Inspect is the inspector of a link whose connections these rules apply to.
 func (r *Rules) Inspect(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
-	return r.inspect(&connection{Conn: c, rules: r}, nextUp, nextDown)
+	return r.At(nil)(c, nextUp, nextDown)
 }
 
 // At returns [Rules.Inspect] for a link that [Match.Link] can select.
 func (r *Rules) At(l *link.Link) link.Inspector {
 	return func(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
-		return r.inspect(&connection{Conn: c, rules: r, link: l}, nextUp, nextDown)
+		shared := &connection{Conn: c, rules: r, link: l}
+		readUp, readDown := r.protocol()
+		u := &direction{conn: shared, is: link.Up, read: readUp, next: nextUp}
+		u.opposite = &direction{conn: shared, is: link.Down, read: readDown, next: nextDown, opposite: u}
+		return u, u.opposite
 	}
-}
-
-func (r *Rules) inspect(shared *connection, nextUp, nextDown func([]byte)) (up, down link.Filter) {
-	readUp, readDown := r.protocol()
-	u := &direction{conn: shared, is: link.Up, read: readUp, next: nextUp}
-	u.opposite = &direction{conn: shared, is: link.Down, read: readDown, next: nextDown, opposite: u}
-	return u, u.opposite
 }
 
 func (r *Rules) change(change func([]*Rule) []*Rule) {

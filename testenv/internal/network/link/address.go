@@ -1,7 +1,6 @@
 package link
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -81,14 +80,10 @@ func (l *Link) MoveHost() (former *Link, err error) {
 	return former, errors.Join(err, l.SetDown(false))
 }
 
-func listenAfter(current *net.TCPAddr) (_ *net.TCPListener, err error) {
-	var config net.ListenConfig
-	config.SetMultipathTCP(false) // Its sockets treat shutdown and listen differently.
+func listenAfter(current *net.TCPAddr) (listener *net.TCPListener, err error) {
 	for last := int(current.IP.To4()[3]) + 1; last < 255; last++ {
-		address := net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(last)), Port: current.Port}
-		var listener net.Listener
-		if listener, err = config.Listen(context.Background(), "tcp4", address.String()); err == nil {
-			return listener.(*net.TCPListener), nil
+		if listener, err = listenTCP("tcp4", net.IPv4(127, 0, 0, byte(last)), current.Port); err == nil {
+			return listener, nil
 		}
 	}
 	return nil, errors.Join(errors.New("there is no further loopback address"), err)

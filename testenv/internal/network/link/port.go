@@ -46,6 +46,18 @@ func newPort(listener *net.TCPListener, handle func(*net.TCPConn, bool)) *port {
 	return &port{socket: socket{listener: listener}, address: address, handle: handle, harness: harnessdial.Listen(address.String())}
 }
 
+// listenTCP avoids Multipath TCP, Go's default on Linux, whose sockets treat shutdown and listen differently.
+func listenTCP(network string, ip net.IP, number int) (*net.TCPListener, error) {
+	var config net.ListenConfig
+	config.SetMultipathTCP(false)
+	address := net.TCPAddr{IP: ip, Port: number}
+	listener, err := config.Listen(context.Background(), network, address.String())
+	if err != nil {
+		return nil, err
+	}
+	return listener.(*net.TCPListener), nil
+}
+
 func openPort(number int, handle func(*net.TCPConn, bool)) (*port, error) {
 	listener, err := listen(number)
 	if err != nil {
@@ -129,15 +141,12 @@ func (l *Link) ListenOnIPv6() error {
 	l.host.mu.Lock()
 	defer l.host.mu.Unlock()
 	p := l.host.port.Load()
-	var config net.ListenConfig
-	config.SetMultipathTCP(false) // Its sockets treat shutdown and listen differently.
-	address := &net.TCPAddr{IP: net.IPv6loopback, Port: p.address.Port}
-	listener, err := config.Listen(context.Background(), "tcp6", address.String())
+	listener, err := listenTCP("tcp6", net.IPv6loopback, p.address.Port)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("listen for link %q: %w", l.name, err)
 	}
 	if err == nil {
-		p.ipv6 = newPort(listener.(*net.TCPListener), func(c *net.TCPConn, own bool) { p.handle(c, own) })
+		p.ipv6 = newPort(listener, func(c *net.TCPConn, own bool) { p.handle(c, own) })
 		p.ipv6.loop.Go(p.ipv6.accept)
 	}
 	return nil

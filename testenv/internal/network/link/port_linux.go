@@ -24,15 +24,7 @@ func listen(number int) (*net.TCPListener, error) {
 	if number == 0 {
 		return listenAnywhere()
 	}
-	// Go listens with Multipath TCP by default, whose sockets treat shutdown and listen differently.
-	var config net.ListenConfig
-	config.SetMultipathTCP(false)
-	address := net.TCPAddr{IP: loopback, Port: number}
-	listener, err := config.Listen(context.Background(), "tcp4", address.String())
-	if err != nil {
-		return nil, err
-	}
-	return listener.(*net.TCPListener), nil
+	return listenTCP("tcp4", loopback, number)
 }
 
 // listenAnywhere binds a free port by its number: shutdown would release a port that the kernel chose.
