@@ -16,50 +16,56 @@ const (
 	portTries = 100
 )
 
-func randomPort() int { return firstPort + rand.IntN(lastPort-firstPort) }
-
-// probed has the ports that this process has assigned to nodes.
-var probed sync.Map
-
-// probedPort is a port that was free when it was chosen. Another program may take it before the
-// node starts; the node then exits with "address already in use".
-type probedPort struct {
-	Number  int
-	claimed []int
+// Port is a port of the loopback address, held from before its server starts until Close, over any
+// number of restarts.
+type Port struct {
+	Number   int
+	releases []func()
 }
 
-// probePort finds a free port whose neighbors at the given distances are free too.
-func probePort(also ...int) (*probedPort, error) {
-	var err error
+// Hold holds a free port, and the ports at the given distances from it.
+func Hold(also ...int) (*Port, error) { return choose(hold, also...) }
+
+// choose tries random ports until reserve succeeds for one of them and for its neighbors.
+func choose(reserve func(p *Port, number int) error, also ...int) (_ *Port, err error) {
 	for range portTries {
-		p := &probedPort{Number: randomPort()}
-		if err = p.claim(append([]int{0}, also...)); err == nil {
+		p := &Port{Number: firstPort + rand.IntN(lastPort-firstPort)}
+		err = reserve(p, p.Number)
+		for _, distance := range also {
+			if err == nil {
+				err = reserve(p, p.Number+distance)
+			}
+		}
+		if err == nil {
 			return p, nil
 		}
 		p.Close()
 	}
-	return nil, fmt.Errorf("find a free port: %w", err)
+	return nil, err
 }
 
-func (p *probedPort) claim(distances []int) error {
-	for _, distance := range distances {
-		number := p.Number + distance
-		if _, taken := probed.LoadOrStore(number, true); taken {
-			return fmt.Errorf("port %d belongs to another node", number)
-		}
-		p.claimed = append(p.claimed, number)
-		l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: number})
-		if err != nil {
-			return err
-		}
-		_ = l.Close()
+// Close gives up the ports.
+func (p *Port) Close() {
+	for _, release := range p.releases {
+		release()
 	}
+	p.releases = nil
+}
+
+// probed has the ports that this process has assigned to nodes.
+var probed sync.Map
+
+// probe reserves a port that is free now, but only within this process. Another program may take it before the
+// node starts; the node then exits with "address already in use".
+func probe(p *Port, number int) error {
+	if _, taken := probed.LoadOrStore(number, true); taken {
+		return fmt.Errorf("find a free port: port %d belongs to another node", number)
+	}
+	p.releases = append(p.releases, func() { probed.Delete(number) })
+	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: number})
+	if err != nil {
+		return fmt.Errorf("find a free port: %w", err)
+	}
+	_ = l.Close()
 	return nil
-}
-
-func (p *probedPort) Close() {
-	for _, number := range p.claimed {
-		probed.Delete(number)
-	}
-	p.claimed = nil
 }
