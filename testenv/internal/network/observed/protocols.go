@@ -19,7 +19,7 @@ const harness = "brokerfault"
 
 // WatchKafka observes the requests on a Kafka's links.
 func (c *Clients) WatchKafka(rules *framing.Rules) {
-	c.count(rules, kafkaTypes())
+	c.count(rules, kafkaNames())
 	for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.Produce, kmsg.Fetch, kmsg.FindCoordinator, kmsg.JoinGroup} {
 		sample(rules, int(key), c.readKafka)
 	}
@@ -75,7 +75,7 @@ func idempotence(r *kmsg.ProduceRequest, records []byte) string {
 
 // WatchPulsar observes the commands on a Pulsar's links.
 func (c *Clients) WatchPulsar(rules *framing.Rules) {
-	c.count(rules, pulsarTypes())
+	c.count(rules, pulsarNames())
 	for _, command := range []int{wire.Connect, wire.Partitions, wire.Producer, wire.Subscribe} {
 		sample(rules, command, c.readPulsar)
 	}
@@ -100,7 +100,7 @@ func (c *Clients) readPulsar(frame []byte) {
 
 // WatchRocketMQ observes the remoting requests on a RocketMQ's links.
 func (c *Clients) WatchRocketMQ(rules *framing.Rules) {
-	c.count(rules, rocketMQTypes())
+	c.count(rules, rocketmqframes.Names())
 	heartbeat, _, _ := rocketmqframes.Type("HEART_BEAT")
 	sample(rules, heartbeat, func(frame []byte) { c.Add(Library, rocketmqframes.Sender(frame)) })
 }

@@ -6,43 +6,34 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
-	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
-// counter has the frames of one broker's links, and the names of their types.
+// counter has the frames of one broker's links, and their names by type.
 type counter struct {
 	rules *framing.Rules
-	types map[string]int
+	names []string
 }
 
-func (c *Clients) count(rules *framing.Rules, types map[string]int) {
+func (c *Clients) count(rules *framing.Rules, names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.counters = append(c.counters, counter{rules, types})
+	c.counters = append(c.counters, counter{rules, names})
 }
 
-func kafkaTypes() map[string]int {
-	types := map[string]int{}
+func kafkaNames() (names []string) {
 	for key := range int16(kmsg.MaxKey + 1) {
-		types[kmsg.NameForKey(key)] = int(key)
+		names = append(names, kmsg.NameForKey(key))
 	}
-	return types
+	return names
 }
 
-func pulsarTypes() map[string]int {
-	types := map[string]int{}
+func pulsarNames() []string {
+	names := make([]string, framing.Types)
 	for _, name := range pulsarframes.Types() {
-		types[name], _ = pulsarframes.Type(name)
+		frameType, _ := pulsarframes.Type(name)
+		names[frameType] = name
 	}
-	return types
-}
-
-func rocketMQTypes() map[string]int {
-	types := map[string]int{}
-	for frameType, name := range rocketmqframes.Names() {
-		types[name] = frameType
-	}
-	return types
+	return names
 }
 
 // Requests returns how many requests of each kind the clients have sent, by the protocol's names.
@@ -51,8 +42,8 @@ func (c *Clients) Requests() map[string]int {
 	defer c.mu.Unlock()
 	sent := map[string]int{}
 	for _, counted := range c.counters {
-		for name, frameType := range counted.types {
-			if n := counted.rules.Seen(frameType, link.Up); n > 0 {
+		for frameType, name := range counted.names {
+			if n := counted.rules.Seen(frameType, link.Up); n > 0 && name != "" {
 				sent[name] += int(n)
 			}
 		}
