@@ -41,6 +41,8 @@ type child struct {
 	running map[int]int // request id to process group
 	waits   sync.WaitGroup
 	ending  bool
+
+	// These belong to the goroutine of serve and end.
 	engine  Engine
 	markers []string
 }
@@ -75,9 +77,7 @@ func (c *child) serve(in io.Reader) {
 		case opMark:
 			c.markers = append(c.markers, r.Marker)
 		case opEngine:
-			c.mu.Lock()
 			c.engine = r.Engine
-			c.mu.Unlock()
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (c *child) start(r request) {
 		err = cmd.Start()
 	}
 	if err != nil {
-		c.say(answer{ID: r.ID, Op: opFailed, Error: err.Error()})
+		c.say(answer{ID: r.ID, Op: opEnded, Error: err.Error()})
 		return
 	}
 	c.running[r.ID] = cmd.Process.Pid
@@ -112,9 +112,9 @@ func (c *child) start(r request) {
 		KillMarked(r.Marker)
 		err := reap()
 		delete(c.running, r.ID)
-		a := answer{ID: r.ID, Op: opExited}
+		a := answer{ID: r.ID, Op: opEnded}
 		if err != nil {
-			a.Exit = err.Error()
+			a.Error = err.Error()
 		}
 		c.say(a)
 	})
@@ -140,14 +140,13 @@ func (c *child) end(dir string) {
 	for _, pid := range c.running {
 		_ = signalGroup(pid, syscall.SIGKILL)
 	}
-	engine := c.engine
 	c.mu.Unlock()
 	for _, marker := range c.markers {
 		KillMarked(marker)
 	}
 	c.waits.Wait()
 	removeTempDirs(dir)
-	removeSession(dir, engine, removalLimit)
+	removeSession(dir, c.engine, removalLimit)
 }
 
 // redirect opens the standard files of a request. closeFiles is valid even after an error.

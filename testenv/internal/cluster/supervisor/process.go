@@ -32,6 +32,7 @@ type Process struct {
 	PID     int
 	id      int
 	session *Session
+	started chan struct{}
 	done    chan struct{}
 	err     error
 }
@@ -47,13 +48,16 @@ func (s *Session) Start(c Command) (*Process, error) {
 	c.Env = withUTF8Locale(c.Env)
 	s.mu.Lock()
 	s.next++
-	id, started := s.next, make(chan *Process, 1)
-	s.started[id] = started
+	p := &Process{id: s.next, session: s, started: make(chan struct{}), done: make(chan struct{})}
+	s.running[p.id] = p
 	s.mu.Unlock()
-	if err := s.send(request{Op: opStart, ID: id, Command: c}); err != nil {
+	if err := s.send(request{Op: opStart, ID: p.id, Command: c}); err != nil {
 		return nil, fmt.Errorf("start %q: %w", c.Args[0], err)
 	}
-	p := <-started
+	select {
+	case <-p.started:
+	case <-p.done:
+	}
 	if p.PID == 0 {
 		return nil, fmt.Errorf("start %q: %w", c.Args[0], p.err)
 	}

@@ -14,10 +14,9 @@ type request struct {
 
 type answer struct {
 	ID    int    `json:"id"`
-	Op    string `json:"op"` // started, failed, exited
+	Op    string `json:"op"` // started, ended
 	PID   int    `json:"pid,omitempty"`
-	Error string `json:"error,omitempty"`
-	Exit  string `json:"exit,omitempty"` // empty: exit status 0
+	Error string `json:"error,omitempty"` // why it has not started, or how it has exited; empty for exit status 0
 }
 
 const (
@@ -26,6 +25,5 @@ const (
 	opEngine  = "engine"
 	opMark    = "mark"
 	opStarted = "started"
-	opFailed  = "failed"
-	opExited  = "exited"
+	opEnded   = "ended"
 )

@@ -27,8 +27,7 @@ type Session struct {
 	mu      sync.Mutex
 	in      io.Writer
 	next    int
-	started map[int]chan *Process
-	running map[int]*Process
+	running map[int]*Process // from the request to start them on
 	gone    bool
 }
 
@@ -86,10 +85,7 @@ func supervise(root, dir string, lock *os.File) (*Session, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the supervisor: %w", err)
 	}
-	s := &Session{
-		ID: filepath.Base(dir), Dir: dir, lock: lock, in: in,
-		started: map[int]chan *Process{}, running: map[int]*Process{},
-	}
+	s := &Session{ID: filepath.Base(dir), Dir: dir, lock: lock, in: in, running: map[int]*Process{}}
 	go s.listen(out)
 	return s, nil
 }
@@ -121,9 +117,6 @@ func (s *Session) listen(out io.Reader) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.gone = true
-	for _, c := range s.started {
-		c <- &Process{err: ErrGone}
-	}
 	for _, p := range s.running {
 		p.end(ErrGone)
 	}
@@ -132,26 +125,17 @@ func (s *Session) listen(out io.Reader) {
 func (s *Session) heard(a answer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch a.Op {
-	case opStarted, opFailed:
-		p := &Process{PID: a.PID, id: a.ID, session: s, done: make(chan struct{})}
-		if a.Op == opStarted {
-			s.running[a.ID] = p
-		} else {
-			p.err = errors.New(a.Error)
+	switch p := s.running[a.ID]; {
+	case p == nil:
+	case a.Op == opStarted:
+		p.PID = a.PID
+		close(p.started)
+	case a.Op == opEnded:
+		delete(s.running, a.ID)
+		var err error
+		if a.Error != "" {
+			err = errors.New(a.Error)
 		}
-		if c, ok := s.started[a.ID]; ok {
-			delete(s.started, a.ID)
-			c <- p
-		}
-	case opExited:
-		if p, ok := s.running[a.ID]; ok {
-			delete(s.running, a.ID)
-			var err error
-			if a.Exit != "" {
-				err = errors.New(a.Exit)
-			}
-			p.end(err)
-		}
+		p.end(err)
 	}
 }
