@@ -48,14 +48,11 @@ func (s *Session) Guard(host string) Guard {
 func removeContainers(engine Engine, session string, pingLimit time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), removalLimit)
 	defer cancel()
-	cli, err := engine.Client()
+	cli, err := engine.Ping(ctx, pingLimit)
 	if err != nil {
 		return fmt.Errorf("reach the container engine at %q: %w", engine.Host, err)
 	}
 	defer cli.Close()
-	if err := ping(ctx, cli, pingLimit); err != nil {
-		return fmt.Errorf("reach the container engine at %q: %w", engine.Host, err)
-	}
 	const quiet = 4
 	for none := 0; none < quiet; {
 		found, err := removeOnce(ctx, cli, session)
@@ -73,15 +70,8 @@ func removeContainers(engine Engine, session string, pingLimit time.Duration) er
 	return nil
 }
 
-func ping(ctx context.Context, cli *client.Client, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	_, err := cli.Ping(ctx, client.PingOptions{})
-	return err
-}
-
 // removeOnce reports whether it found anything to remove.
-func removeOnce(ctx context.Context, cli *client.Client, session string) (found bool, err error) {
+func removeOnce(ctx context.Context, cli client.APIClient, session string) (found bool, err error) {
 	filters := make(client.Filters).Add("label", Label+"="+session)
 	containers, err := cli.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {

@@ -1,12 +1,14 @@
 package supervisor
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/docker/go-connections/tlsconfig"
 	"github.com/moby/moby/client"
@@ -56,6 +58,21 @@ func (e Engine) Client() (*client.Client, error) {
 	}
 	withTLS := &http.Client{Transport: &http.Transport{TLSClientConfig: config}, CheckRedirect: client.CheckRedirect}
 	return client.New(client.WithHTTPClient(withTLS), client.WithHost(e.Host))
+}
+
+// Ping returns a client if the engine responds within a limit. It leaves no connection open.
+func (e Engine) Ping(ctx context.Context, limit time.Duration) (client.APIClient, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	engine, err := e.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer engine.Close()
+	if _, err := engine.Ping(ctx, client.PingOptions{}); err != nil {
+		return nil, err
+	}
+	return engine, nil
 }
 
 // OwnsContainers registers the engine that holds containers of this session, so that the supervisor can remove them.

@@ -93,17 +93,7 @@ func noEngine(where string, cause error) error {
 // ping returns a client of an engine that responds. It leaves no connection open.
 func ping(ctx context.Context, at supervisor.Engine) (client.APIClient, error) {
 	set, _ := settings.FromEnvironment() // The caller reports invalid settings.
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(float64(pingLimit)*max(set.Scale, 1)))
-	defer cancel()
-	engine, err := at.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer engine.Close()
-	if _, err := engine.Ping(ctx, client.PingOptions{}); err != nil {
-		return nil, err
-	}
-	return engine, nil
+	return at.Ping(ctx, time.Duration(float64(pingLimit)*max(set.Scale, 1)))
 }
 
 // contextEngine returns the engine of the current Docker context, which testcontainers-go does not
