@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 const (
@@ -111,7 +113,7 @@ func (s Store) use(name string) string {
 // forget removes archives of other builds and jars, and the remains of the archive to be created.
 // It keeps the archive that was used last, for users who alternate between two builds of Java.
 func (s Store) forget(main, name string) {
-	files := s.glob(main + "-*" + archiveSuffix + "*")
+	files, _ := directory.Glob(s.Dir, main+"-*"+archiveSuffix+"*")
 	stays, used := "", time.Time{}
 	for _, file := range files {
 		other, sealed := strings.CutSuffix(file, sealSuffix)

@@ -1,23 +1,18 @@
 package headstart
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
-
-// Runner runs a command to its end in the directory dir, with its output in
-// the file log, and ends it when ctx is done.
-type Runner func(ctx context.Context, args []string, dir, log string) error
 
 // Store holds the head start of one set of jars. Any number of processes may use one directory at
 // the same time.
@@ -25,27 +20,17 @@ type Store struct {
 	// Dir is the directory. It is created when something is saved.
 	Dir string
 	// Run runs Java.
-	Run Runner
+	Run dist.Runner
 	// Progress receives messages about slow steps; nil discards them.
 	Progress func(format string, args ...any)
 }
 
 // New returns the store of a set of jars, which key names, in a cache directory.
-func New(cache, key string, run Runner) Store {
+func New(cache, key string, run dist.Runner) Store {
 	return Store{Dir: filepath.Join(cache, "starts", key), Run: run}
 }
 
 func (s Store) path(name string) string { return filepath.Join(s.Dir, name) }
-
-// glob returns the paths of matching files. The pattern does not include the directory, whose
-// name may contain characters like '*'.
-func (s Store) glob(pattern string) []string {
-	names, _ := fs.Glob(os.DirFS(s.Dir), pattern)
-	for i, name := range names {
-		names[i] = s.path(name)
-	}
-	return names
-}
 
 func (s Store) progress(format string, args ...any) {
 	if s.Progress != nil {

@@ -2,7 +2,6 @@ package supervisor
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -50,20 +49,10 @@ func newDir(root string) (string, *os.File, error) {
 	return dir, lock, nil
 }
 
-// inSessions lists the session directories, or with a suffix such as "/lock" their files. It globs below root, so that a '*' in the name of
-// root itself is not read as a pattern.
-func inSessions(root, suffix string) ([]string, error) {
-	names, err := fs.Glob(os.DirFS(root), prefix+"*"+suffix)
-	for i, name := range names {
-		names[i] = filepath.Join(root, name)
-	}
-	return names, err
-}
-
 // removeAbandoned removes the sessions whose lock nobody holds: both the
 // process and its supervisor are gone.
 func removeAbandoned(root string) {
-	dirs, _ := inSessions(root, "")
+	dirs, _ := directory.Glob(root, prefix+"*")
 	unreachable := map[Engine]bool{} // Each engine is tried once.
 	for _, dir := range dirs {
 		lock, err := lockFileAt(filepath.Join(dir, lockFile), lockExclusive|lockNoWait)

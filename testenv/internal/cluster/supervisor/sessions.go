@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // Sessions counts the sessions of this user on this machine: the ones in use, and the abandoned
@@ -31,7 +33,7 @@ func sessions(ctx context.Context, root string) (inUse, abandoned int, err error
 		return 0, 0, fmt.Errorf("wait for another process to make its session (%s): %w", gate, err)
 	}
 	defer lock.Close()
-	dirs, err := inSessions(root, "")
+	dirs, err := directory.Glob(root, prefix+"*")
 	if err != nil {
 		return 0, 0, fmt.Errorf("list the sessions: %w", err)
 	}
@@ -59,5 +61,5 @@ func Glob(pattern string) ([]string, error) {
 	if err := checkRoot(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	return inSessions(root, "/"+pattern)
+	return directory.Glob(root, prefix+"*/"+pattern)
 }

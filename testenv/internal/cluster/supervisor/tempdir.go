@@ -3,11 +3,12 @@ package supervisor
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // tempLink begins the names of the symbolic links from a session directory to the session's
@@ -40,9 +41,9 @@ func TempDir(parent, pattern string) (dir string, remove func(), err error) {
 
 // removeTempDirs removes the temporary directories of a session.
 func removeTempDirs(session string) {
-	links, _ := fs.Glob(os.DirFS(session), tempLink+"*")
+	links, _ := directory.Glob(session, tempLink+"*")
 	for _, link := range links {
-		if dir, err := os.Readlink(filepath.Join(session, link)); err == nil {
+		if dir, err := os.Readlink(link); err == nil {
 			removeWritten(dir)
 		}
 	}

@@ -2,7 +2,9 @@ package directory
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -21,6 +23,16 @@ const misread = ",\"%\\${}[]<>|^`* "
 // Misread reports whether a broker would misread the path of its own directory, so that it needs
 // the path Own instead.
 func Misread(path string) bool { return strings.ContainsAny(path, misread) }
+
+// Glob returns the paths of the files below a directory that match a pattern. Unlike with filepath.Glob, a '*' in
+// the directory's own name is not part of the pattern.
+func Glob(dir, pattern string) ([]string, error) {
+	paths, err := fs.Glob(os.DirFS(dir), pattern)
+	for i, name := range paths {
+		paths[i] = filepath.Join(dir, name)
+	}
+	return paths, err
+}
 
 // CheckName returns an error if programs of a run would misread the directory's name.
 func (d Directory) CheckName() error {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/headstart"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 // classList is the file, below a node's directory, to which the JVM writes the classes that it
@@ -138,9 +137,7 @@ func (n *node) Keep(context.Context) error {
 
 // store returns the head-start store of the jars with this key.
 func (r *Runtime) store(key string, progress func(string, ...any)) headstart.Store {
-	s := headstart.New(r.cache.Dir, key, func(ctx context.Context, args []string, dir, log string) error {
-		return r.session.Run(ctx, supervisor.Command{Args: args, Dir: dir, Log: log})
-	})
+	s := headstart.New(r.cache.Dir, key, r.cache.Run)
 	s.Progress = progress
 	return s
 }
