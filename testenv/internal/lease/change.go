@@ -37,10 +37,8 @@ func (c Change) String() string {
 
 // On returns some settings with those of the change on top.
 func (c Change) On(config map[string]string) map[string]string {
-	all := maps.Clone(config)
-	if all == nil {
-		all = map[string]string{}
-	}
+	all := map[string]string{}
+	maps.Copy(all, config)
 	maps.Copy(all, c.Config)
 	return all
 }

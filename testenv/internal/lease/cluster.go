@@ -25,8 +25,6 @@ type cluster struct {
 	members []runtime.Node // in the order of specs
 	// advertised are the links whose addresses the nodes advertise, by node/port.
 	advertised map[string]*link.Link
-	// fixedPorts has the port numbers that some of those links must have.
-	fixedPorts map[string]int
 	// secrets are those of the plan that the cluster was started from.
 	secrets any
 	logDir  string
@@ -51,8 +49,9 @@ func newCluster(p Plan) *cluster {
 	}
 }
 
-// place gives the nodes their ports, links and directories, and downloads what they need.
-func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
+// place gives the nodes their ports, links and directories, and downloads what they need. fixedPorts has the
+// numbers that some links must have, by node/port.
+func (c *cluster) place(ctx context.Context, rt runtime.Runtime, fixedPorts map[string]int) error {
 	session, err := supervisor.Current()
 	if err != nil {
 		return err
@@ -69,7 +68,7 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime) error {
 			if !port.Client {
 				continue
 			}
-			l, err := link.ListenAt(n.Name+"/"+port.Name, c.fixedPorts[n.Name+"/"+port.Name])
+			l, err := link.ListenAt(n.Name+"/"+port.Name, fixedPorts[n.Name+"/"+port.Name])
 			if err != nil {
 				return err
 			}

@@ -103,12 +103,7 @@ func (s *Selection) StartUp(ctx context.Context) error {
 func (s *Selection) StartAgain(ctx context.Context) error {
 	s = s.current()
 	down := *s
-	down.nodes = nil
-	for _, n := range s.nodes {
-		if s.state.isDown(n.Name()) {
-			down.nodes = append(down.nodes, n)
-		}
-	}
+	down.nodes = slices.DeleteFunc(slices.Clone(s.nodes), func(n runtime.Node) bool { return !s.state.isDown(n.Name()) })
 	return down.StartUp(ctx)
 }
 

@@ -164,13 +164,12 @@ func (l *Lease) create(rt runtime.Runtime, among scheduler.Turnstile) (usable bo
 	s, p := l.set, &l.plan
 	s.o.Helper()
 	l.cluster, l.whole.nodes, l.whole.links = newCluster(l.plan), nil, nil
-	l.fixedPorts = s.o.Ports
 	title := l.whole.name + " " + p.Release()
 	wait := evidence.Begun(title+" starts", 0)
 	s.o.Progress(Event{Kind: "broker", Text: title + ", runtime " + rt.Name(), Wait: wait})
 	l.state.join(s)
 	prepared := measure(&s.spent.Preparing)
-	err = l.place(s.ctx(), rt)
+	err = l.place(s.ctx(), rt, s.o.Ports)
 	prepared()
 	if err != nil {
 		return false, p.notStarted(err)
@@ -263,22 +262,14 @@ func (l *Lease) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leave
 	})
 }
 
-var chosen = struct {
-	sync.Mutex
-	results map[auto.Choice]func() (runtime.Runtime, error)
-}{results: map[auto.Choice]func() (runtime.Runtime, error){}}
+// runtimes has the function that returns the runtime of each auto.Choice.
+var runtimes sync.Map
 
 // RuntimeOf returns the process's one runtime for these settings, chosen at the first call.
 func RuntimeOf(ctx context.Context, s settings.Settings) (runtime.Runtime, error) {
 	key := auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
-	chosen.Lock()
-	result, ok := chosen.results[key]
-	if !ok {
-		result = sync.OnceValues(func() (runtime.Runtime, error) { return auto.New(ctx, key) })
-		chosen.results[key] = result
-	}
-	chosen.Unlock()
-	return result()
+	choose, _ := runtimes.LoadOrStore(key, sync.OnceValues(func() (runtime.Runtime, error) { return auto.New(ctx, key) }))
+	return choose.(func() (runtime.Runtime, error))()
 }
 
 // Pick returns the version and the image of the broker to start: those that a test names, or else those of the

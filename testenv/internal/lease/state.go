@@ -3,6 +3,7 @@ package lease
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -117,9 +118,7 @@ func (s *state) markReady() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.starting)
-	for node := range s.full {
-		s.mayExit[node] = true
-	}
+	maps.Copy(s.mayExit, s.full)
 }
 
 // takeRestart reports whether a node has given up its start since the last call.

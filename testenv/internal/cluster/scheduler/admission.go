@@ -17,25 +17,23 @@ type admission struct {
 	checked time.Time
 	// recheck is set while requests wait for the next check.
 	recheck *time.Timer
-	// tests has the test of each lease.
-	tests []string
 }
 
 // admits reports whether a request may join a ready slot now. A test's load shows only seconds after it has
 // begun, so each check that finds no overload admits just one more test per CPU.
 func (s *Scheduler) admits(b *slot, r Request) bool {
 	limits := s.limits()
-	if b.Mode != Shared || limits.Overloaded == 0 || b.leases < limits.Overloaded {
+	if b.Mode != Shared || limits.Overloaded == 0 || len(b.tests) < limits.Overloaded {
 		return true
 	}
 	if time.Since(b.checked) >= admitEvery {
-		b.checked, b.window = time.Now(), b.leases+limits.CPUs
+		b.checked, b.window = time.Now(), len(b.tests)+limits.CPUs
 		if b.cluster.Overloaded() {
 			b.window = 0
 		}
 	}
 	nested := slices.ContainsFunc(b.tests, func(test string) bool { return strings.HasPrefix(r.Test+"/", test+"/") })
-	if b.leases < b.window || nested {
+	if len(b.tests) < b.window || nested {
 		return true
 	}
 	if b.recheck == nil {

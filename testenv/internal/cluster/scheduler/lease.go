@@ -86,7 +86,7 @@ func (l *Lease) Release(reusable bool) (stop []Cluster) {
 	i := slices.Index(b.tests, l.request.Test)
 	b.tests = slices.Delete(b.tests, i, i+1)
 	b.retired = b.retired || !reusable || !b.cluster.Alive()
-	if b.leases--; b.leases == 0 {
+	if len(b.tests) == 0 {
 		s.busy = without(s.busy, b)
 		if b.retired {
 			stop = append(stop, b.cluster)

@@ -94,7 +94,8 @@ type slot struct {
 	admission
 
 	cluster Cluster
-	leases  int
+	// tests has the test of each lease.
+	tests []string
 	// ready means that the first lease has started or verified the cluster.
 	ready bool
 	// retired means that the cluster gets no further leases.
@@ -193,7 +194,7 @@ func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
 	if l.slot, l.err = b, err; b != nil {
 		b.tests = append(b.tests, l.request.Test)
-		if b.leases++; b.Cohort != "" {
+		if b.Cohort != "" {
 			b.members = append(b.members, l)
 		}
 	}
