@@ -37,11 +37,10 @@ func (l *Link) Echo(ctx context.Context, n int64) (time.Duration, error) {
 	if s := l.admit(near, l.countersFor(true), target, nil); s != nil {
 		defer s.abort()
 	}
-	data := make([]byte, n)
 	begin := time.Now()
 	sent := make(chan error, 1)
 	go func() {
-		_, err := conn.Write(data)
+		_, err := io.CopyN(conn, blank{}, n)
 		sent <- err
 	}()
 	_, err = io.CopyN(io.Discard, conn, n)
@@ -68,3 +67,8 @@ func loop(ctx context.Context, listener *net.TCPListener) (conn net.Conn, near *
 	}
 	return conn, near, nil
 }
+
+// blank is an endless source of arbitrary bytes.
+type blank struct{}
+
+func (blank) Read(b []byte) (int, error) { return len(b), nil }
