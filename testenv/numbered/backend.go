@@ -85,7 +85,7 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 		return g.Clients
 	}
 	if hooks.OfBroker(k).IsAttached() {
-		if err := tryReference(env, k, s.Kafka); err != nil {
+		if err := tryReference(env, k, s.Kafka, spec.Keys > 0); err != nil {
 			return b, fmt.Errorf("the attached broker rejects the harness's own client: %w", err)
 		}
 	}
@@ -93,8 +93,11 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 }
 
 // tryReference appends twice to a temporary topic. A case may not need the reference client until after its fault.
-func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka) error {
+func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka, withKeys bool) error {
 	s.Topic, s.Keys = env.UniqueName(s.Topic+"-trial"), nil
+	if withKeys { // A broker that compacts its topics takes no other records.
+		s.Keys = func(number string) string { return number }
+	}
 	if k.CreateTopic(env.Context(), s.Topic, 1) != nil {
 		return nil // The broker's ACLs may allow only the case's own topic.
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
@@ -171,4 +172,29 @@ func TestBrokerThatRejectsTheReferenceClientEndsTheCaseBeforeItsFault(t *testing
 			assert.NotContains(t, o.text.String(), "overloaded")
 		})
 	}
+}
+
+func TestBrokerThatCannotCreateTopicsSaysSo(t *testing.T) {
+	t.Parallel()
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.CreateTopics.Int16(), -1)
+	_, a := newFake(t, kfake.MaxVersions(versions))
+	o := runCase(t, kgo.NewClient, func(env *testenv.Env) { numbered.NewTopic(env, env.AttachKafka(a), numbered.Spec{}) })
+	o.requireVerdict("environment", "does not support the request CreateTopics")
+}
+
+func TestTrialOfTheReferenceClientHasKeysIfTheCaseHas(t *testing.T) {
+	t.Parallel()
+	fake, a := newFake(t)
+	rejectBatches(fake, func(b kmsg.RecordBatch) *kerr.Error { // A compacted topic does this.
+		var first kmsg.Record
+		if first.ReadFrom(b.Records) != nil || first.Key == nil {
+			return kerr.InvalidRecord
+		}
+		return nil
+	})
+	keyless := runCase(t, kgo.NewClient, func(env *testenv.Env) { numbered.NewTopic(env, env.AttachKafka(a), numbered.Spec{}) })
+	keyless.requireVerdict("environment", kerr.InvalidRecord.Message)
+	env := newOwner(t)
+	numbered.NewTopic(env, env.AttachKafka(a), numbered.Spec{Keys: 4}).Append(1)
 }
