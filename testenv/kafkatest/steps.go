@@ -1,14 +1,22 @@
 package kafkatest
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -143,3 +151,84 @@ var upgrade = engine.With(func(d *driver, r *engine.Run) {
 	}
 	r.Do(start, roll(func(b *testenv.Broker) testenv.Fault { return b.RestartWith(to) }))
 })
+
+// quota is in bytes a second. The broker averages over about ten seconds.
+const quota = 2048
+
+// enforceQuota limits every client ID but that of the reference client (KIP-13, KIP-546).
+func (d *driver) enforceQuota() testenv.Fault {
+	probe := d.env.UniqueName("probe")
+	return testenv.Fault{
+		Name: "the broker enforces a quota",
+		Apply: func(ctx context.Context) error {
+			return errors.Join(d.kafka.CreateTopic(ctx, probe, 1), d.setQuota(ctx, new(reference.ID), 1<<40), d.setQuota(ctx, nil, quota))
+		},
+		Bites: func(ctx context.Context) error {
+			c := &reference.Client{Brokers: d.kafka.AdminAddresses, ID: probe}
+			defer c.Close()
+			throttle, err := c.Append(ctx, probe, 0, []reference.Record{{Value: make([]byte, 12*quota)}})
+			if err == nil && throttle == 0 {
+				err = errors.New("a client above the quota is not throttled")
+			}
+			return err
+		},
+		Heal: func(ctx context.Context) error {
+			return errors.Join(d.setQuota(ctx, nil, 0), d.setQuota(ctx, new(reference.ID), 0))
+		},
+	}.Lasting()
+}
+
+// setQuota sets the default if clientID is nil. A rate of zero removes the quota.
+func (d *driver) setQuota(ctx context.Context, clientID *string, rate float64) error {
+	request := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
+		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: clientID}},
+		Ops: []kmsg.AlterClientQuotasRequestEntryOp{
+			{Key: "producer_byte_rate", Value: rate, Remove: rate == 0}, {Key: "consumer_byte_rate", Value: rate, Remove: rate == 0},
+		},
+	}}}
+	return reference.Admin(ctx, d.reference, request, func(r *kmsg.AlterClientQuotasResponse) (err error) {
+		for _, e := range r.Entries {
+			err = errors.Join(err, kerr.ErrorForCode(e.ErrorCode))
+		}
+		return err
+	})
+}
+
+// badNames are names that no topic can have.
+var badNames = []struct{ kind, name string }{
+	{"with a space", "bad topic"},
+	{"of two dots", ".."},
+	{"of 300 characters", strings.Repeat("x", 300)},
+}
+
+func (d *driver) sendToBadNames(r *conformance.Run) {
+	const noPause = 5 * time.Second
+	r.Do(start)
+	d.requireSeveralTopics()
+	for _, bad := range badNames {
+		returned, before := make(chan error, 1), d.Lookups()
+		r.Inject(testenv.Fault{
+			Name: "a record is sent to a name " + bad.kind,
+			Apply: func(context.Context) error {
+				d.env.Go(func(ctx context.Context) { returned <- d.sendTo(ctx, bad.name) })
+				return nil
+			},
+			Bites: poll.That("no broker was asked for metadata, and the call has not returned", func() bool {
+				return d.Lookups() != before || len(returned) > 0
+			}),
+		})
+		r.Recovers(check.ProducerRejectsBadName.Saying("the record to a name "+bad.kind+" fails"), func(context.Context) error {
+			select {
+			case err := <-returned:
+				if err == nil || errors.As(err, new(*panicking.Client)) {
+					return testenv.Permanent(cmp.Or(err, errors.New("it was acknowledged")))
+				}
+				d.env.Note("the client reports: %v", err)
+				return nil
+			default:
+				return errors.New("the call has not returned")
+			}
+		})
+		r.Do(conformance.ResumeWithin(conformance.Sending(3*noPause)), conformance.Uninterrupted(noPause))
+	}
+}

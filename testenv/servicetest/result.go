@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -234,4 +235,60 @@ func (r *run) excuseFiltered(output snapshot, asOf int) {
 		}
 	}
 	r.env.RecordCount("filtered", len(filtered))
+}
+
+// Accepted is a known failure of the service. It is reported, but fails no test, and any other failure still does.
+type Accepted struct {
+	// Claim is the claim that fails, such as "sigkill". Empty is any.
+	Claim string
+	// Check is the ID of the check that fails, such as "output/no-loss".
+	Check string
+	// Reason says why the failure is accepted. It is required.
+	Reason string
+}
+
+// acceptable are the checks that can fail after a fault.
+var acceptable = []string{
+	check.OutputNoLoss.ID, check.OutputTimely.ID, check.OutputNoDuplicates.ID, check.OutputOrder.ID, check.ServiceResumes.ID,
+	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID, check.ServiceState.ID,
+}
+
+func (s *spec) checkAccepted() error {
+	for i, a := range s.Accepted {
+		switch {
+		case !slices.Contains(acceptable, a.Check):
+			return fmt.Errorf("accepted failure %d has the unknown check %q: the checks are %s", i+1, a.Check, strings.Join(acceptable, ", "))
+		case a.Claim != "" && !slices.Contains(namesOf(claims), a.Claim):
+			return fmt.Errorf("accepted failure %d has the unknown claim %q: the claims are %s", i+1, a.Claim, strings.Join(namesOf(claims), ", "))
+		case strings.TrimSpace(a.Reason) == "":
+			return fmt.Errorf("accepted failure %d has no reason", i+1)
+		}
+	}
+	return nil
+}
+
+// knownBad lists the accepted failures of a claim. None has to occur, since most losses need a race.
+func (s *spec) knownBad(c claim) (listed []testenv.Combination) {
+	for _, a := range s.Accepted {
+		if a.Claim == "" || a.Claim == c.name {
+			listed = append(listed, testenv.Combination{Check: a.Check, Evidence: a.Reason, Open: "accepted", Sometimes: true})
+		}
+	}
+	return listed
+}
+
+// giveUp ends the test after a failed check that leaves the others without meaning.
+func (r *run) giveUp(failed check.Check) {
+	r.t.Helper()
+	if slices.ContainsFunc(r.listed, func(c testenv.Combination) bool { return c.Check == failed.ID }) {
+		r.t.SkipNow() // The Env still fails the test for an earlier failure that is not accepted.
+	}
+	r.t.FailNow()
+}
+
+func (r *run) concludeOrGiveUp(c check.Check, err error) {
+	r.t.Helper()
+	if !r.report.Conclude(c, err) {
+		r.giveUp(c)
+	}
 }

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -211,3 +212,57 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 
 	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }
+
+// headline names a kind of failure. An empty symptom or pattern of check IDs matches all.
+type headline struct {
+	symptom               Symptom
+	checks, word, meaning string
+}
+
+// The first match counts.
+var headlines = []headline{
+	{Panic, "", "panic", "the code under test panicked"},
+	{Incompatible, "", "incompatible", "this client does not work with this broker"},
+	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
+	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
+	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
+	{Loss, "consumer/*", "lost", "the consumer skipped messages"},
+	{Loss, "", "lost", "acknowledged messages are missing"},
+	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
+	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},
+	{Stall, "consumer/commits", "commits stopped", "the group does not commit what it consumes"},
+	{Stall, RequestsCheck, "rejected", "a request that worked before the fault has only failed since"},
+	{"", "topic/key-affinity", "out of order", "messages with one key were spread over several partitions"},
+	{Duplicates, "", "duplicated", "messages arrived more often than the client promises"},
+	{Order, "", "out of order", "messages were reordered"},
+	{Phantom, "", "phantom", "messages arrived that were aborted or never sent"},
+	{"", "retries/*", "retry storm", "the client retries without backing off"},
+	{"", "*/no-busy-loop", "busy loop", "a goroutine of the client keeps a CPU busy"},
+	{"", "consumer/leaves", "leak", "a closed consumer is still a member of its group"},
+	{"", "*/released", "leak", "the closed client did not release its resources"},
+	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
+	{"", "resources/*", "leak", "the client's resources grow with every fault"},
+	{Stall, "*/closes", "hang on close", "closing the client did not return"},
+	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
+	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
+	{Stall, "client/*", "stalled", "the client did not work steadily in time"},
+	{Stall, "producer/*", "stalled", "the producer stopped making progress"},
+	{Stall, "consumer/*", "stalled", "the consumer stopped making progress"},
+	{Stall, "", "stalled", "the expected state was not reached in time"},
+	{Violation, "", "check failed", "an unexpected error or result"},
+}
+
+func (f FailedCheck) headline() headline {
+	if f.Late {
+		return headline{word: "late", meaning: "it recovered, but after the time limit"}
+	}
+	for _, h := range headlines {
+		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {
+			return h
+		}
+	}
+	return headline{word: string(NotRecovered), meaning: "a check failed"}
+}
+
+// What returns what happened in a few words, such as "lost" or "hang on close".
+func (f FailedCheck) What() string { return f.headline().word }

@@ -1,9 +1,14 @@
 package scheduler
 
 import (
+	"errors"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // admitEvery is how often a shared cluster that tests want to join is checked for overload.
@@ -40,4 +45,58 @@ func (s *Scheduler) admits(b *slot, r Request) bool {
 		b.recheck = time.AfterFunc(admitEvery, func() { s.update(func() { b.recheck = nil }) })
 	}
 	return false
+}
+
+// Meter measures the CPU demand of processes between two calls of Measure.
+type Meter struct {
+	since time.Time
+	spent map[string]Demand // in seconds, by each thread, named by its file
+}
+
+// Demand is how many CPUs processes have used, and how many they have waited for, on average.
+type Demand struct{ Used, Awaited float64 }
+
+// CPUs returns how many CPUs the processes would have used on an idle machine, at most.
+func (d Demand) CPUs() float64 { return d.Used + d.Awaited }
+
+// Starved reports whether the processes have work, and get only a small share of the CPU time that they ask for.
+func (d Demand) Starved() bool { return d.Awaited > 1 && d.Awaited > 4*d.Used }
+
+// NewMeter begins a measurement. The processes must not have started yet.
+func NewMeter() *Meter { return &Meter{since: time.Now()} }
+
+// Measure returns the demand of these processes and their descendants since the last call. A process that has
+// exited counts as zero. The error is errors.ErrUnsupported on kernels without these counters, which is all but Linux.
+func (m *Meter) Measure(pids []int) (Demand, error) {
+	if _, err := os.Stat("/proc/self/schedstat"); err != nil || !platform.Linux {
+		return Demand{}, fmt.Errorf("measure the demand for CPUs: %w", errors.ErrUnsupported)
+	}
+	families := platform.WithDescendants(pids)
+	now, spent := time.Now(), map[string]Demand{}
+	took := now.Sub(m.since).Seconds()
+	var demand Demand
+	for _, pid := range families {
+		for _, thread := range platform.ThreadFiles(pid, "schedstat") {
+			if total, there := secondsOf(thread); there {
+				spent[thread] = total
+				demand.Used += (total.Used - m.spent[thread].Used) / took
+				demand.Awaited += (total.Awaited - m.spent[thread].Awaited) / took
+			}
+		}
+	}
+	m.since, m.spent = now, spent
+	return demand, nil
+}
+
+// secondsOf returns how long a thread has run and waited for a CPU, and false if the thread has exited.
+func secondsOf(schedstat string) (total Demand, there bool) {
+	text, err := os.ReadFile(schedstat)
+	if err != nil {
+		return Demand{}, false
+	}
+	var ran, waited time.Duration
+	if _, err := fmt.Sscan(string(text), &ran, &waited); err != nil {
+		return Demand{}, false
+	}
+	return Demand{Used: ran.Seconds(), Awaited: waited.Seconds()}, true
 }

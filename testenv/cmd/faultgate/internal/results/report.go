@@ -280,3 +280,55 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	_, err = fmt.Fprintf(w, "%s%s\n", before, text[at:])
 	return err
 }
+
+// Durations are how long cases took, in ms: by case, then by what the run was asked for. Waits until
+// other tests had started their brokers do not count.
+type Durations map[string]map[string]int64
+
+// Durations are those that the report has.
+func (r *Report) Durations() Durations {
+	d := Durations{}
+	for _, c := range r.Cells {
+		took := c.ElapsedMS - c.SpentMS["queue"]
+		if took <= 0 {
+			continue
+		}
+		if d[c.Case] == nil {
+			d[c.Case] = map[string]int64{}
+		}
+		d[c.Case][c.With] += took
+	}
+	return d
+}
+
+// Of is how long the case took with these versions, else with others on average, else
+// how long a case takes on average.
+func (d Durations) Of(name, with string) int64 {
+	if ms, is := d[name][with]; is {
+		return ms
+	}
+	if some := d[name]; some != nil {
+		return mean(some)
+	}
+	all := map[string]int64{}
+	for c, some := range d {
+		all[c] = mean(some)
+	}
+	return mean(all)
+}
+
+func mean(of map[string]int64) int64 {
+	if len(of) == 0 {
+		return 0
+	}
+	var sum int64
+	for _, ms := range of {
+		sum += ms
+	}
+	return sum / int64(len(of))
+}
+
+// ScenarioTime returns how long a run took once it had its cluster.
+func (c Cell) ScenarioTime() time.Duration {
+	return time.Duration(c.ElapsedMS-c.SpentMS["prepare"]-c.SpentMS["queue"]-c.SpentMS["start"]) * time.Millisecond
+}

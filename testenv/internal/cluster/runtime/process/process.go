@@ -1,23 +1,29 @@
 package process
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/ports"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
 // loopback is the only address that a broker listens on.
@@ -144,4 +150,30 @@ func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*no
 
 func (n *node) address(port string) string {
 	return net.JoinHostPort(loopback, strconv.Itoa(n.ports[port].Number))
+}
+
+// freezeLimit is ample: a thread stops when it is next scheduled.
+const freezeLimit = 5 * time.Second
+
+// awaitFrozen waits until every thread of a process is stopped. The signal goes through the
+// supervisor, which may be slow on a busy machine, and the process would still answer a request
+// that arrives before the signal.
+func awaitFrozen(ctx context.Context, pid int) error {
+	ctx, cancel := context.WithTimeout(ctx, freezeLimit)
+	defer cancel()
+	for !frozen(pid) || !platform.Linux && !stopped(ctx, pid) {
+		if !poll.Sleep(ctx, time.Millisecond) {
+			return fmt.Errorf("wait until process %d is stopped: %w", pid, context.Cause(ctx))
+		}
+	}
+	return nil
+}
+
+// frozen is also true without /proc, and for a process that has exited.
+func frozen(pid int) bool { return strings.Trim(platform.ThreadStates(pid), "T") == "" }
+
+// stopped asks ps, for systems without /proc. A process that has exited counts as stopped.
+func stopped(ctx context.Context, pid int) bool {
+	state, err := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
+	return err != nil || bytes.ContainsAny(state, "TZ")
 }

@@ -12,7 +12,9 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"maps"
 	"os"
+	"path"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
@@ -20,7 +22,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 )
 
 // root is the repository, relative to the directory of faultgate.
@@ -121,4 +125,24 @@ func writeRecord(file string, record any) error {
 		return err
 	}
 	return os.WriteFile(file, b.Bytes(), 0o644)
+}
+
+// openBugs returns the open failures of each library's main adapter. The other adapters show settings
+// that a wrapper can change.
+func openBugs(cases results.Catalogue) (bugs []knownbugs.Bug) {
+	for _, e := range cases {
+		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, e.Subject
+		if e.IsSweep() {
+			listed, subject = e.KnownTrials, path.Base(e.Case)
+		}
+		for _, key := range slices.Sorted(maps.Keys(listed)) {
+			for _, bad := range listed[key] {
+				bug := knownbugs.Bug{Module: e.Client, Claim: key, Combination: bad}
+				if subject == evidence.LibraryName(e.Client) && bad.Open != "" && bad.Check != "" && !slices.Contains(bugs, bug) {
+					bugs = append(bugs, bug)
+				}
+			}
+		}
+	}
+	return bugs
 }
