@@ -38,12 +38,6 @@ func TestErrorCodeTables(t *testing.T) { sectionsUpToDate(t, docgen.ErrorCodeSec
 
 func TestCommandTable(t *testing.T) { sectionsUpToDate(t, docgen.CommandsSection(newRoot())) }
 
-func TestBenchmarkTable(t *testing.T) {
-	sections, err := docgen.BenchmarkSections(root)
-	require.NoError(t, err)
-	sectionsUpToDate(t, sections...)
-}
-
 func TestExamplesOfTheDocuments(t *testing.T) {
 	sections, err := docgen.ExampleSections(root)
 	require.NoError(t, err)

@@ -61,10 +61,9 @@ func generate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	benchmarks, errBenchmarks := docgen.BenchmarkSections(root)
 	examples, errExamples := docgen.ExampleSections(root)
 	grid, errGrid := clientgrid.Read(root)
-	if err := errors.Join(errBenchmarks, errExamples, errGrid); err != nil {
+	if err := errors.Join(errExamples, errGrid); err != nil {
 		return err
 	}
 	errs := []error{
@@ -72,7 +71,7 @@ func generate(ctx context.Context) error {
 		writeRecord(root+"testenv/internal/knownbugs/openbugs.json", openBugs(slices.Concat(cases, clientCases))),
 		writeFindings(db),
 	}
-	for _, s := range slices.Concat(benchmarks, examples, docgen.SettingsSections(), docgen.ErrorCodeSections(), []docgen.Section{
+	for _, s := range slices.Concat(examples, docgen.SettingsSections(), docgen.ErrorCodeSections(), []docgen.Section{
 		docgen.CasesSection("cases", cases, sightings),
 		docgen.CasesSection("clients", clientCases, sightings),
 		docgen.ClaimsSection(cases),
