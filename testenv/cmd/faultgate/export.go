@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const exportHelp = `Export writes a folder for an upstream issue: a small test that fails with the bug, its go.mod, and

@@ -12,9 +12,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // faultCommand is inject or heal.

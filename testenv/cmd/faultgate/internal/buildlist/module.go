@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Unresolved is the reason why a version could not be determined. It may be any version, so no

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Version is the version of a dependency that a module is built with.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // CasesSection returns the part of docs/reference/cases.md for the cases of one module: "cases" or "clients".

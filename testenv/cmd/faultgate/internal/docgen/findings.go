@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // FindingsIndex returns the table of docs/reference/findings.md.

@@ -7,8 +7,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/document"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Failure is a case that has failed with one pair of versions. Its cell is the first run that did.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Span is the broker versions from From up to, but not including, Before. An empty bound is no bound.

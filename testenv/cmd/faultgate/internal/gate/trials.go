@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // fewestReplays returns the fewest replays of the runs that have a failure, or zero. It leaves out the first run: that of

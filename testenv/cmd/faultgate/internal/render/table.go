@@ -11,7 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // MaxWidth is the most columns that a table or a help text has, so that it fits a CI log.

@@ -5,10 +5,10 @@ import (
 
 	gomodule "golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // notClients are modules that have a broker in their path, but manage clusters or start them for tests.

@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // exitGrace is how long a command may take to exit after SIGTERM.

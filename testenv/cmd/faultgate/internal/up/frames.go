@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	remotingframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // frameRows returns the faults of single frames, which all brokers have under the same names.

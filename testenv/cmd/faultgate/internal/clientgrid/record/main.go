@@ -18,9 +18,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const root = "./"

@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 var (
