@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Relay is a gRPC server between clients and the proxy of a RocketMQ. It forwards every call, and
@@ -164,11 +165,7 @@ func (r *Relay) Remove(rule *RelayRule) { r.relay.Remove(rule.added) }
 
 // Calls returns the calls of a method so far, in the order in which they came.
 func (r *Relay) Calls(method string) []RelayCall {
-	var all []RelayCall
-	for _, c := range r.relay.Calls(method) {
-		all = append(all, RelayCall(c))
-	}
-	return all
+	return seq.Map(r.relay.Calls(method), func(c rawgrpc.Call) RelayCall { return RelayCall(c) })
 }
 
 // Fault is the fault of calls that match the rule. Its proof is that one did; apply, which may

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 	"sync"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -104,11 +106,8 @@ func (s *spec) selected() []claim {
 	return slices.DeleteFunc(s.applicable(), func(c claim) bool { return len(s.Claims) > 0 && !slices.Contains(s.Claims, c.name) })
 }
 
-func namesOf(claims []claim) (names []string) {
-	for _, c := range claims {
-		names = append(names, c.name)
-	}
-	return names
+func namesOf(claims []claim) []string {
+	return seq.Map(claims, func(c claim) string { return c.name })
 }
 
 func (s *spec) checkClaims() error {
@@ -191,10 +190,7 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
 		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
 	}
-	var outages []string
-	for _, length := range s.outageLengths() {
-		outages = append(outages, length.String())
-	}
+	outages := seq.Map(s.outageLengths(), time.Duration.String)
 	when := values{"outage": s.Outage.String(), "outages": strings.Join(outages, " and then for ")}.expand(c.when)
 	promise := "every accepted message reaches the output"
 	if s.Verify != "" {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // The pause before a restart doubles with each exit.
@@ -108,15 +109,10 @@ func (i *instance) forgive() {
 }
 
 // exitsSince returns the unexpected exits of the processes that were started after a time.
-func (i *instance) exitsSince(t time.Time) (exits []exit) {
+func (i *instance) exitsSince(t time.Time) []exit {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	for _, e := range i.exits {
-		if e.began.After(t) {
-			exits = append(exits, e)
-		}
-	}
-	return exits
+	return seq.Filter(i.exits, func(e exit) bool { return e.began.After(t) })
 }
 
 func (i *instance) process() *process {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/placeholders"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 var placeholder, expand, placeholdersIn = placeholders.Pattern, placeholders.Expand, placeholders.In
@@ -33,9 +34,4 @@ func (v values) expand(template string) string {
 	return expand(template, func(name string) string { return v[name] })
 }
 
-func (v values) expandAll(templates []string) (texts []string) {
-	for _, t := range templates {
-		texts = append(texts, v.expand(t))
-	}
-	return texts
-}
+func (v values) expandAll(templates []string) []string { return seq.Map(templates, v.expand) }

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // pollInterval is the pause between two reads of the output, which may start a process.
@@ -182,12 +183,7 @@ func (c *catchUp) done(ctx context.Context) error {
 		}
 		return c.err
 	}
-	handled := 0
-	for _, s := range slices.Concat(output.all()...) {
-		if int(s.ID) <= c.mark {
-			handled++
-		}
-	}
+	handled := seq.Count(slices.Concat(output.all()...), func(s history.Stored) bool { return int(s.ID) <= c.mark })
 	if handled > c.handled && c.handled >= 0 {
 		c.progressed = time.Now()
 	}

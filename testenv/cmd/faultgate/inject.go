@@ -151,10 +151,7 @@ func withNearestFault(err error) error {
 	if !is {
 		return err
 	}
-	var names []string
-	for _, d := range up.Describe("") {
-		names = append(names, d.Name)
-	}
+	names := seq.Map(up.Describe(""), func(d up.Description) string { return d.Name })
 	if name := spelling.Nearest(string(unknown), names); name != "" {
 		return fmt.Errorf("%w; did you mean %s?", err, name)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -42,11 +43,8 @@ func (fs *failures) roots() []failure {
 	return slices.DeleteFunc(slices.Clone(fs.all), func(f failure) bool { return f.Follows != "" })
 }
 
-func (fs *failures) checks() (checks []evidence.FailedCheck) {
-	for _, f := range fs.all {
-		checks = append(checks, f.FailedCheck)
-	}
-	return checks
+func (fs *failures) checks() []evidence.FailedCheck {
+	return seq.Map(fs.all, func(f failure) evidence.FailedCheck { return f.FailedCheck })
 }
 
 // HasFailures reports whether a check has failed, even if the case continues.

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
@@ -66,12 +67,7 @@ func ledgerSymptoms(e *ledger.Error, behind bool) []evidence.Symptom {
 		counts[evidence.Loss] -= e.Unread
 		counts[evidence.Stall] = e.Unread
 	}
-	var found []evidence.Symptom
-	for _, s := range evidence.Symptoms {
-		if counts[s] > 0 {
-			found = append(found, s)
-		}
-	}
+	found := seq.Filter(evidence.Symptoms, func(s evidence.Symptom) bool { return counts[s] > 0 })
 	if len(found) == 0 {
 		return []evidence.Symptom{evidence.Violation}
 	}

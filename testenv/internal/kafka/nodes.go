@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Names of the nodes and ports of a Kafka cluster.
@@ -96,9 +97,4 @@ func (c cluster) node(id int) broker.Node {
 }
 
 // NodeNames returns the names of the nodes of brokers.
-func NodeNames(ids []int) (names []string) {
-	for _, id := range ids {
-		names = append(names, NodeName(id))
-	}
-	return names
-}
+func NodeNames(ids []int) []string { return seq.Map(ids, NodeName) }

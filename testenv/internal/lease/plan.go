@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Plan says how to start and probe a cluster. Each lease has its own. Every function except Bind, Ready and Inspect may be nil.
@@ -93,19 +94,11 @@ func (p *Plan) key() string { return fmt.Sprintf("%s %s %+v", p.Name, p.Release(
 
 // Node returns the node with a name, or the zero value.
 func (p *Plan) Node(name string) broker.Node {
-	for _, n := range p.Nodes {
-		if n.Name == name {
-			return n
-		}
-	}
-	return broker.Node{}
+	return seq.Find(p.Nodes, func(n broker.Node) bool { return n.Name == name })
 }
 
-func (p *Plan) nodeNames() (names []string) {
-	for _, n := range p.Nodes {
-		names = append(names, n.Name)
-	}
-	return names
+func (p *Plan) nodeNames() []string {
+	return seq.Map(p.Nodes, func(n broker.Node) string { return n.Name })
 }
 
 // launchedWith returns a plan with its launches changed, also after a restart with another version.

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Selection is all or some nodes of a lease, with the links through which clients reach them. It implements [fault.Target].
@@ -76,12 +77,7 @@ func (s *Selection) Present() *Selection {
 	return &some
 }
 
-func (s *Selection) nodeNames() (names []string) {
-	for _, n := range s.nodes {
-		names = append(names, n.Name())
-	}
-	return names
-}
+func (s *Selection) nodeNames() []string { return seq.Map(s.nodes, runtime.Node.Name) }
 
 func (s *Selection) ports(node string) []broker.Port {
 	if s.IsAttached() {

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Readiness is the name of the readiness probe's topic and group.
@@ -131,10 +132,7 @@ func (c Cluster) OnBrokers(request func(Server) error) error {
 	if len(running) == 0 {
 		return errors.New("no broker runs")
 	}
-	var nodes []string
-	for _, id := range running {
-		nodes = append(nodes, NodeName(id))
-	}
+	nodes := seq.Map(running, NodeName)
 	for _, id := range c.runningReplicas() { // a replica copies topics and groups only every ten seconds
 		nodes = append(nodes, ReplicaName(id))
 	}

@@ -9,6 +9,8 @@ import (
 	"net"
 	"slices"
 	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 var (
@@ -50,11 +52,7 @@ func (c *Cluster) discover(ctx context.Context) (found []endpoint, err error) {
 		}
 	}
 	c.first = listings[0]
-	var advertised []string
-	for _, e := range c.first.nodes {
-		advertised = append(advertised, e.advertised)
-	}
-	listings, errs = c.surveyAll(ctx, advertised)
+	listings, errs = c.surveyAll(ctx, seq.Map(c.first.nodes, func(e endpoint) string { return e.advertised }))
 	for i, e := range c.first.nodes {
 		if errs[i] == nil && listings[i].clusterID != c.first.clusterID {
 			errs[i] = fmt.Errorf("%s belongs to another cluster", e.advertised)
@@ -91,11 +89,7 @@ func (c *Cluster) isBehindMappedPort(e endpoint) bool {
 // Ready is the readiness probe of the nodes that no fault has taken down. It also notes which nodes have joined or left.
 func (c *Cluster) Ready(ctx context.Context) error {
 	nodes := slices.DeleteFunc(c.Nodes(), (*Node).isDown)
-	var addresses []string
-	for _, n := range nodes {
-		addresses = append(addresses, n.target())
-	}
-	listings, errs := c.surveyAll(ctx, addresses)
+	listings, errs := c.surveyAll(ctx, seq.Map(nodes, (*Node).target))
 	anyResponds := slices.Contains(errs, nil)
 	isListed := map[*Node]bool{}
 	for _, l := range listings {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // stopTimeout bounds the stop of an expired cluster.
@@ -59,12 +61,7 @@ func (s *Scheduler) wanted(key string) bool {
 }
 
 func (s *Scheduler) findIdle(r Request) *idleCluster {
-	for _, c := range s.idle {
-		if r.Mode != Dedicated && c.key == r.Key {
-			return c
-		}
-	}
-	return nil
+	return seq.Find(s.idle, func(c *idleCluster) bool { return r.Mode != Dedicated && c.key == r.Key })
 }
 
 // takeIdle removes and returns an idle cluster that suits the request, or returns nil.

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Cluster is a running cluster.
@@ -169,12 +171,9 @@ func (s *Scheduler) dispatch() {
 
 // joinable returns the slot that a request joins once it is ready, or nil.
 func (s *Scheduler) joinable(r Request) *slot {
-	for _, b := range s.busy {
-		if r.sharesWith(b.Request) && !b.sealed && !b.retired && (!b.ready || b.cluster.Alive()) {
-			return b
-		}
-	}
-	return nil
+	return seq.Find(s.busy, func(b *slot) bool {
+		return r.sharesWith(b.Request) && !b.sealed && !b.retired && (!b.ready || b.cluster.Alive())
+	})
 }
 
 // sharesWith reports whether two tests can use one cluster concurrently.
@@ -228,12 +227,7 @@ func (s *Scheduler) cost(r Request, cpus int) cost {
 // next returns the Dedicated or Exclusive lease to grant now, or nil. The cheapest comes first, then
 // the one with the most nodes, which takes longest.
 func (s *Scheduler) next() *Lease {
-	limits, running := s.limits(), 0
-	for _, b := range s.busy {
-		if b.Mode != Shared {
-			running++
-		}
-	}
+	limits, running := s.limits(), seq.Count(s.busy, func(b *slot) bool { return b.Mode != Shared })
 	var next *Lease
 	var least cost
 	for _, l := range s.waiting {
@@ -263,18 +257,14 @@ func (s *Scheduler) next() *Lease {
 // congested reports whether the queue for a key justifies another cluster: more tests or cohorts wait than it
 // has nodes, and fewer clusters serve them than there are CPUs.
 func (s *Scheduler) congested(r Request, cpus int) bool {
-	waiting, serving := 0, 0
+	waiting := 0
 	for i, l := range s.waiting {
 		counted := slices.ContainsFunc(s.waiting[:i], func(other *Lease) bool { return l.request.sharesWith(other.request) })
 		if l.request.Mode == Exclusive && l.request.Key == r.Key && !counted && s.joinable(l.request) == nil {
 			waiting++
 		}
 	}
-	for _, b := range s.busy {
-		if b.Mode == Exclusive && b.Key == r.Key {
-			serving++
-		}
-	}
+	serving := seq.Count(s.busy, func(b *slot) bool { return b.Mode == Exclusive && b.Key == r.Key })
 	return waiting > r.Nodes && serving < cpus
 }
 

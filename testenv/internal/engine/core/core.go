@@ -5,8 +5,11 @@ package core
 import (
 	_ "embed" // for the table
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // table has a row for each measured case or claim that has caught a bug. Its header has the method.
@@ -41,12 +44,7 @@ var rows = sync.OnceValue(func() (all []row) {
 // Has reports whether a case is in the core. A claim, whose name is PACKAGE/CLAIM/CLIENT, is in it with every
 // client. If the package is not named after a broker, as a user's may not be, the claim of any broker counts.
 func Has(name string) bool {
-	for _, r := range rows() {
-		if r.covers(name) && r.cpuSeconds <= float64(r.bugs*maxSecondsPerBug) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(rows(), func(r row) bool { return r.covers(name) && r.cpuSeconds <= float64(r.bugs*maxSecondsPerBug) })
 }
 
 func (r row) covers(name string) bool {
@@ -61,10 +59,5 @@ func (r row) covers(name string) bool {
 
 // brokerOf returns the broker that the name of a package begins with, or nothing.
 func brokerOf(pkg string) string {
-	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
-		if strings.HasPrefix(pkg, broker) {
-			return broker
-		}
-	}
-	return ""
+	return seq.Find([]string{"kafka", "pulsar", "rocketmq"}, func(broker string) bool { return strings.HasPrefix(pkg, broker) })
 }

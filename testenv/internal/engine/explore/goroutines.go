@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // The pprof labels of a client's goroutines. A crash prints them with GODEBUG=tracebacklabels=1, as faultgate sets it.
@@ -155,10 +156,7 @@ func (r *run) checkReleased(p episode.Promises) {
 		r.released = len(p.Retains) == 0
 		return
 	}
-	var origins []string
-	for _, s := range left {
-		origins = append(origins, s.origin())
-	}
+	origins := seq.Map(left, stack.origin)
 	if slices.Sort(origins); len(origins) > 0 {
 		r.keepStacks(left)
 		detail := strings.Join(slices.Compact(origins), ", ")

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -232,12 +233,7 @@ func knownBadOf(trial sweep.Trial, listed map[string][]testenv.Combination) []te
 }
 
 // Names returns those of the single-fault trials that a client can have, in the order in which they start.
-func (s Sweep[D]) Names() (names []string) {
-	for _, trial := range s.possible() {
-		names = append(names, trial.String())
-	}
-	return names
-}
+func (s Sweep[D]) Names() []string { return seq.Map(s.possible(), sweep.Trial.String) }
 
 // sequence returns a random sequence that begins with one of the single faults. A client mostly
 // recovers by repeating the request or by doing what it did at its start, so the later faults hit those.

@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Client is a client library, or a wrapper of one, in the test binary.
@@ -35,12 +36,7 @@ func Find(path string, symbol any) Client {
 
 // libraryOf returns the module path of the supported library that contains a package, or "".
 func libraryOf(pkg string) string {
-	for _, path := range library.Paths() {
-		if pins.Within(pkg, path) {
-			return path
-		}
-	}
-	return ""
+	return seq.Find(library.Paths(), func(path string) bool { return pins.Within(pkg, path) })
 }
 
 // Module returns the path by which a case names the client of the symbol: its module, or its package if that is part

@@ -11,6 +11,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Build describes the client modules in a test binary.
@@ -92,10 +93,5 @@ func (m *Module) PathOf(client string) string {
 	if l, ok := library.Of(client); ok {
 		paths = append(paths, l.Paths()...)
 	}
-	for _, path := range paths {
-		if m.Source(path) != (Source{}) {
-			return path
-		}
-	}
-	return ""
+	return seq.Find(paths, func(path string) bool { return m.Source(path) != (Source{}) })
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Module is a Go module on disk.
@@ -127,11 +128,7 @@ func (m *Module) required(path string) string {
 }
 
 func (m *Module) requirements() []string {
-	var paths []string
-	for _, r := range m.file.Require {
-		paths = append(paths, r.Mod.Path)
-	}
-	return paths
+	return seq.Map(m.file.Require, func(r *modfile.Require) string { return r.Mod.Path })
 }
 
 func (m *Module) dependsOn(other *Module) bool { return m.required(other.Path) != "" }

@@ -17,6 +17,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // maxAnswers bounds the responses that are recorded for a call.
@@ -131,15 +133,10 @@ func (r *Relay) Calls(method string) []Call {
 }
 
 // Count returns how many calls of a method match so far. matches must not use the relay.
-func (r *Relay) Count(method string, matches func(Call) bool) (n int) {
+func (r *Relay) Count(method string, matches func(Call) bool) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, c := range r.calls {
-		if c.Method == method && matches(*c) {
-			n++
-		}
-	}
-	return n
+	return seq.Count(r.calls, func(c *Call) bool { return c.Method == method && matches(*c) })
 }
 
 func (r *Relay) handle(_ any, client grpc.ServerStream) error {
@@ -206,13 +203,9 @@ func (r *Relay) rewrite(call *Call) []byte {
 func (r *Relay) rulesOf(method string) []*Rule {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var found []*Rule
-	for _, rule := range r.rules {
-		if rule.Method == method && (rule.Action != nil || !slices.Contains(r.streams, method)) {
-			found = append(found, rule)
-		}
-	}
-	return found
+	return seq.Filter(r.rules, func(rule *Rule) bool {
+		return rule.Method == method && (rule.Action != nil || !slices.Contains(r.streams, method))
+	})
 }
 
 func (r *Relay) ended(call *Call, err error) {
