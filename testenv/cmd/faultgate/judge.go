@@ -118,6 +118,6 @@ func describeViolation(w *strings.Builder, h *history.History, result history.Ev
 	id := again.Violations[0].ID
 	fmt.Fprintf(w, "    record %v:\n", id)
 	for _, s := range h.Trace(id, again.Read) {
-		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("    %9.3fs  %-12s  %s", s.At.Seconds(), s.Kind, evidence.OneLine(s.Text)), " "))
+		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("    %9.3fs  %-12s  %s", float64(s.MS)/1000, s.Kind, evidence.OneLine(s.Text)), " "))
 	}
 }
