@@ -12,7 +12,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
@@ -201,7 +200,7 @@ var badNames = []struct{ kind, name string }{
 	{"of 300 characters", strings.Repeat("x", 300)},
 }
 
-func (d *driver) sendToBadNames(r *conformance.Run) {
+func (d *driver) sendToBadNames(r *engine.Run) {
 	const noPause = 5 * time.Second
 	r.Do(start)
 	d.requireSeveralTopics()
@@ -229,6 +228,6 @@ func (d *driver) sendToBadNames(r *conformance.Run) {
 				return errors.New("the call has not returned")
 			}
 		})
-		r.Do(conformance.ResumeWithin(conformance.Sending(3*noPause)), conformance.Uninterrupted(noPause))
+		r.Do(engine.ResumeWithin(engine.Sending(3*noPause)), engine.Uninterrupted(noPause))
 	}
 }

@@ -67,7 +67,7 @@ func lookUpAnyTopic(conn net.Conn, s Spec) (listing, error) {
 		return listing{}, fmt.Errorf("%w: %s; set ListenerName to a name in the broker's advertisedListeners", errRejected, text)
 	}
 	if err != nil || found.Type != wire.LookupResponse || found.Uint(wire.LookupResponseKind) == wire.LookupFailed {
-		return listing{}, nil
+		return listing{}, nil //nolint:nilerr // The broker may still be starting.
 	}
 	field := wire.LookupResponseURL
 	if s.TLS != nil {
