@@ -146,7 +146,9 @@ func (d *driver) connectsForEachTopic(r *engine.Run) bool {
 	for range 3 {
 		topic := d.newTopic("receipts")
 		dials := monitor.Growth(func() int { made, _ := d.kafka.Node(d.pinned[0]).ConnectionCounts(); return made })
-		_, err := poll.Until(d.env.Context(), poll.Options{Budget: r.Scaled(check.UsualLimit)}, func(ctx context.Context) error { return d.sendTo(ctx, topic) })
+		_, err := poll.Until(d.env.Context(), poll.Options{Budget: r.Scaled(check.UsualLimit)}, func(ctx context.Context) error {
+			return d.sendTo(ctx, topic)
+		})
 		if err != nil || dials() == 0 {
 			return false
 		}

@@ -134,7 +134,8 @@ func addFrameFaults(q *explore.Request, wire call) {
 	q.Sent = explore.SentFrames(frameType)
 	for _, d := range []link.Direction{link.Up, link.Down} {
 		for _, code := range frames.Errors(wire.name, d == link.Down) {
-			q.Faults = append(q.Faults, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d, explore.Always(framing.Edit(frames.Fail(code)))))
+			q.Faults = append(q.Faults, explore.OnFrames(explore.ErrorName(code, d == link.Down), frameType, d,
+				explore.Always(framing.Edit(frames.Fail(code)))))
 		}
 	}
 }

@@ -79,7 +79,8 @@ func addSweepFaults(q *request, wire call) {
 	q.Every, q.Count = wire.every, func(d *driver) int { return d.broker.Seen(sent) }
 	// Each message is acknowledged separately, so the rate of these requests depends on the backlog.
 	q.Polls = wire.name == rocketmq.AckMessage
-	add := func(name string, frames testenv.RocketMQFrames, extents []sweep.Extent, fault func(*testenv.RocketMQ, testenv.RocketMQFrames) testenv.Fault) {
+	add := func(name string, frames testenv.RocketMQFrames, extents []sweep.Extent,
+		fault func(*testenv.RocketMQ, testenv.RocketMQFrames) testenv.Fault) {
 		q.Faults = append(q.Faults, variant{Name: name, Extents: extents, New: func(d *driver, extent sweep.Extent) testenv.Fault {
 			return fault(d.broker, trial.Hits(extent, frames))
 		}})

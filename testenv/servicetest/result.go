@@ -257,9 +257,11 @@ func (s *spec) checkAccepted() error {
 	for i, a := range s.Accepted {
 		switch {
 		case !slices.Contains(acceptable, a.Check):
-			return fmt.Errorf("accepted failure %d has the unknown check %q: the checks are %s", i+1, a.Check, strings.Join(acceptable, ", "))
+			return fmt.Errorf("accepted failure %d has the unknown check %q: the checks are %s",
+				i+1, a.Check, strings.Join(acceptable, ", "))
 		case a.Claim != "" && !slices.Contains(namesOf(claims), a.Claim):
-			return fmt.Errorf("accepted failure %d has the unknown claim %q: the claims are %s", i+1, a.Claim, strings.Join(namesOf(claims), ", "))
+			return fmt.Errorf("accepted failure %d has the unknown claim %q: the claims are %s",
+				i+1, a.Claim, strings.Join(namesOf(claims), ", "))
 		case strings.TrimSpace(a.Reason) == "":
 			return fmt.Errorf("accepted failure %d has no reason", i+1)
 		}

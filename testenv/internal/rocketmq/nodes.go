@@ -155,7 +155,8 @@ func CheckRoles(config map[string]string, brokers int) error {
 	}
 	for _, key := range []string{"brokerId", "brokerRole"} {
 		if value := config[key]; value != "" && value != "0" && !strings.HasSuffix(value, "_MASTER") {
-			return fmt.Errorf("%s=%s would leave the broker's queues without a master: set RocketMQSpec.Replicated for replicas", key, value)
+			return fmt.Errorf("%s=%s would leave the broker's queues without a master: set RocketMQSpec.Replicated for replicas",
+				key, value)
 		}
 	}
 	return nil

@@ -250,7 +250,8 @@ func (s Sweep[D]) sequence(random *rand.Rand, singles []sweep.Trial) sweep.Trial
 			next = s.randomStep(random, func(q Request[D]) bool { return q.Name == trial[0].Request })
 		default:
 			next = s.randomStep(random, func(q Request[D]) bool {
-				return q.Of == part && (q.Recovers || slices.ContainsFunc(singles, func(t sweep.Trial) bool { return t[0].Request == q.Name }))
+				return q.Of == part && (q.Recovers ||
+					slices.ContainsFunc(singles, func(t sweep.Trial) bool { return t[0].Request == q.Name }))
 			})
 		}
 		next.Phase = sweep.Recovery

@@ -82,8 +82,11 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 		return lib.Cgo
 	}
 	for _, e := range p.Cases {
-		taken := slices.ContainsFunc(raced, func(other results.Entry) bool { return other.Client == e.Client && other.ClaimID == e.ClaimID })
-		if (e.ClaimID == raceClaim || e.ClaimID == apiRaceClaim) && !taken && !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
+		taken := slices.ContainsFunc(raced, func(other results.Entry) bool {
+			return other.Client == e.Client && other.ClaimID == e.ClaimID
+		})
+		if (e.ClaimID == raceClaim || e.ClaimID == apiRaceClaim) && !taken && !needsCgo(e.Client) &&
+			!slices.ContainsFunc(e.BuiltOn, needsCgo) {
 			raced = append(raced, e)
 		}
 	}

@@ -123,7 +123,8 @@ func untestedBrokers(all upgrade.Upgrades, result *gate.Comparison) (untested []
 				(ch.Kind == gate.Regressed || h.HasVerdict())
 		})
 		if !judged {
-			untested = append(untested, gate.Untested{Module: u.Broker, Base: u.From, Head: u.To, Reason: "no selected case has a verdict on " + u.To})
+			untested = append(untested, gate.Untested{Module: u.Broker, Base: u.From, Head: u.To,
+				Reason: "no selected case has a verdict on " + u.To})
 		}
 	}
 	return untested

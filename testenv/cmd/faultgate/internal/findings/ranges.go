@@ -182,7 +182,8 @@ func (f *Finding) Fails() string {
 	all := f.knownBad()
 	// A version that is listed for a particular broker need not be repeated without one.
 	return f.product.summarize(slices.DeleteFunc(slices.Clone(all), func(c results.Combination) bool {
-		return c.Broker == "" && slices.ContainsFunc(all, func(o results.Combination) bool { return o.Broker != "" && o.Client == c.Client })
+		return c.Broker == "" && slices.ContainsFunc(all,
+			func(o results.Combination) bool { return o.Broker != "" && o.Client == c.Client })
 	}))
 }
 

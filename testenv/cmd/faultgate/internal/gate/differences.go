@@ -123,7 +123,9 @@ type Slowdown struct {
 
 // Slowdown returns the wait that slowed down most, or nil. The slowest run of each side counts.
 func (ch Change) Slowdown() *Slowdown {
-	named := seq.All(slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()), func(c *results.Cell) bool { return c.Recoveries != nil })
+	named := seq.All(slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()), func(c *results.Cell) bool {
+		return c.Recoveries != nil
+	})
 	base, head := ch.BaseRuns.slowest(named), ch.HeadRuns.slowest(named)
 	var worst *Slowdown
 	delay := int64(slowerBy)

@@ -236,7 +236,8 @@ func (r *Runs) summarize() *results.Cell {
 		return nil
 	}
 	worst := slices.MaxFunc(cells, func(a, b *results.Cell) int {
-		return cmp.Or(cmp.Compare(severity(a), severity(b)), cmp.Compare(provenBugs(a), provenBugs(b)), cmp.Compare(len(a.Warnings), len(b.Warnings)),
+		return cmp.Or(cmp.Compare(severity(a), severity(b)), cmp.Compare(provenBugs(a), provenBugs(b)),
+			cmp.Compare(len(a.Warnings), len(b.Warnings)),
 			cmp.Compare(*cmp.Or(a.RecoveryMS, new(int64)), *cmp.Or(b.RecoveryMS, new(int64))))
 	})
 	r.Worst = seq.Count(cells, func(c *results.Cell) bool { return severity(c) == severity(worst) })

@@ -177,7 +177,8 @@ func failuresOf(p Page, cases []section) (cards []failure, more int) {
 		})
 	}
 	for _, f := range all[:min(len(all), maxFailures)] {
-		card := failure{Failure: f, Class: moods[rankOf(*f.Cell)].Class, Versions: versionsOf(*f.Cell), Chart: chartOf(plotted{Cell: f.Cell})}
+		card := failure{Failure: f, Class: moods[rankOf(*f.Cell)].Class, Versions: versionsOf(*f.Cell),
+			Chart: chartOf(plotted{Cell: f.Cell})}
 		if card.Class == good {
 			card.Class = untold
 		}
