@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // RocketMQSpec says which RocketMQ to start. Its zero value is a name server, a
@@ -81,11 +82,8 @@ func (r *RocketMQ) Endpoint() string { return r.link(rocketmq.Proxy, rocketmq.GR
 // Endpoints returns the addresses of all proxies, separated by semicolons, as clients take them. [RocketMQ.Endpoint]
 // is the first.
 func (r *RocketMQ) Endpoints() string {
-	var all []string
-	for _, node := range rocketmq.ProxyNames(r.proxies) {
-		all = append(all, r.link(node, rocketmq.GRPCPort))
-	}
-	return strings.Join(all, ";")
+	address := func(node string) string { return r.link(node, rocketmq.GRPCPort) }
+	return strings.Join(seq.Map(rocketmq.ProxyNames(r.proxies), address), ";")
 }
 
 // NameServerAddress returns where clients of the remoting protocol ask for brokers, host:port: the link in

@@ -1,6 +1,9 @@
 package kafkatest
 
-import "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+import (
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
 
 // aliases has the released texts of waits, by which users' KnownBad entries name checks.
 var aliases = func() conformance.Aliases {
@@ -40,9 +43,6 @@ var aliases = func() conformance.Aliases {
 	}
 }()
 
-func each(prefix string, names []string, suffix string) (texts []string) {
-	for _, name := range names {
-		texts = append(texts, prefix+name+suffix)
-	}
-	return texts
+func each(prefix string, names []string, suffix string) []string {
+	return seq.Map(names, func(name string) string { return prefix + name + suffix })
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Limits are the limits of what a client promises. The zero value is the strictest promise: each
@@ -166,10 +168,7 @@ func describe[M fmt.Stringer](kinds []string, kind string, messages []M) []strin
 	if len(messages) == 0 {
 		return kinds
 	}
-	var names []string
-	for _, m := range messages[:min(shown, len(messages))] {
-		names = append(names, m.String())
-	}
+	names := seq.Map(messages[:min(shown, len(messages))], M.String)
 	if len(messages) > shown {
 		names = append(names, "...")
 	}

@@ -21,6 +21,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // readProtobuf compiles a .proto file. An empty name selects its first message.
@@ -47,10 +49,7 @@ func (s *spec) readProtobuf(file, name string) (*schema, error) {
 		return nil, fmt.Errorf("compile the schema %q: %.300s", file, err.Error())
 	}
 	all := messagesIn(files[0].Messages())
-	var names []string
-	for _, m := range all {
-		names = append(names, string(m.FullName()))
-	}
+	names := seq.Map(all, func(m protoreflect.MessageDescriptor) string { return string(m.FullName()) })
 	at := slices.IndexFunc(names, func(full string) bool { return name == "" || strings.HasSuffix("."+full, "."+name) })
 	if at < 0 {
 		return nil, fmt.Errorf("the schema %q has no message %q; it has %.300s", file, name, fmt.Sprint(names))

@@ -111,11 +111,8 @@ func (r *run) gaps(output snapshot, asOf int) check.Result {
 	return check.Peek(r.history, asOf, output.all()).Evaluate(check.OutputNoLoss)
 }
 
-func (r *run) missing(output snapshot, asOf int) (ids []history.ID) {
-	for _, v := range r.gaps(output, asOf).Violations {
-		ids = append(ids, v.ID)
-	}
-	return ids
+func (r *run) missing(output snapshot, asOf int) []history.ID {
+	return seq.Map(r.gaps(output, asOf).Violations, func(v check.Violation) history.ID { return v.ID })
 }
 
 // hasAll returns the probe that the output has every message that was accepted up to an event.

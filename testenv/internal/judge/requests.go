@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -161,10 +162,7 @@ func (j *Judge) AwaitCommits(since time.Time, budget time.Duration, debts func()
 // debts returns those of the groups that the links have seen commit before a fault. A consumer that gets no further
 // messages owes nothing unless it has enough of them already. A Kafka group may have had its backlog only since the wait began.
 func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
-	var faults []commits.Fault
-	for _, i := range j.faults.All() {
-		faults = append(faults, commits.Fault{Began: i.Began})
-	}
+	faults := seq.Map(j.faults.All(), func(i *lifecycle.Injection) commits.Fault { return commits.Fault{Began: i.Began} })
 	r := j.leases.Tally().Read()
 	for _, s := range j.leases.Tally().Streams() {
 		d := commits.Debt{Of: fmt.Sprintf("group %q", s.Group), Rhythm: commits.RhythmOf(s, r.Began, faults), First: began}

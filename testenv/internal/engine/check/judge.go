@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Result is what a rule has found at one point of a history.
@@ -46,10 +47,7 @@ func Listing[T any](what string, items []T) error {
 	if len(items) == 0 {
 		return nil
 	}
-	var texts []string
-	for _, item := range items[:min(shown, len(items))] {
-		texts = append(texts, fmt.Sprint(item))
-	}
+	texts := seq.Map(items[:min(shown, len(items))], func(item T) string { return fmt.Sprint(item) })
 	if len(items) > shown {
 		return fmt.Errorf("%s: %s and %d more", what, strings.Join(texts, ", "), len(items)-shown)
 	}

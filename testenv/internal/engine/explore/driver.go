@@ -22,6 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Driver is the reference client of one cluster. It is used concurrently, and bypasses all links.
@@ -99,11 +100,8 @@ func NewPath(broker hooks.PublicBroker, rules *framing.Rules, cache *framing.Cac
 func (p *Path) Link(address string) *link.Link { return p.links[address] }
 
 // Addresses returns those of the links that stand for client addresses of the cluster.
-func (p *Path) Addresses(of ...string) (addresses []string) {
-	for _, address := range of {
-		addresses = append(addresses, p.Link(address).Address())
-	}
-	return addresses
+func (p *Path) Addresses(of ...string) []string {
+	return seq.Map(of, func(address string) string { return p.Link(address).Address() })
 }
 
 func (p *Path) allLinks() []*link.Link { return slices.Collect(maps.Values(p.links)) }

@@ -24,6 +24,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -244,10 +245,7 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 			}
 		}
 	}
-	var kinds []schedule.Kind
-	for _, o := range e.warmUp(r, s.session, schedule.Kinds) {
-		kinds = append(kinds, o.plan.Kind)
-	}
+	kinds := seq.Map(e.warmUp(r, s.session, schedule.Kinds), func(o *outcome) schedule.Kind { return o.plan.Kind })
 	budget := cmp.Or(e.settings.ExploreBudget, defaultBudget)
 	if dir := os.Getenv(costs.In); dir != "" && s.keep != nil {
 		s.screenFile(r, dir, name, budget)

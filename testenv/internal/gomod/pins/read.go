@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Load reads the tests module whose go.mod is in dir.
@@ -57,10 +58,7 @@ func (r reader) load(dir string) (*Module, error) {
 	if work == nil || err != nil {
 		return m, err
 	}
-	var members []string
-	for _, use := range work.Use {
-		members = append(members, resolve(work.Syntax, use.Path))
-	}
+	members := seq.Map(work.Use, func(use *modfile.Use) string { return resolve(work.Syntax, use.Path) })
 	uses := func(dir string) bool {
 		return slices.ContainsFunc(members, func(member string) bool { return workspace.Same(member, dir) })
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // extractor copies code out of a package, together with the declarations and imports that it uses. Declarations
@@ -189,10 +190,7 @@ func docComment(decl ast.Decl) string {
 func (e *extractor) declarations() string {
 	file := func(d ast.Decl) int { return slices.Index(e.order, e.fset.File(d.Pos()).Name()) }
 	inOrder := func(a, b ast.Decl) int { return cmp.Or(file(a)-file(b), cmp.Compare(a.Pos(), b.Pos())) }
-	var texts []string
-	for _, decl := range slices.SortedFunc(maps.Keys(e.copied), inOrder) {
-		texts = append(texts, e.copied[decl])
-	}
+	texts := seq.Map(slices.SortedFunc(maps.Keys(e.copied), inOrder), func(decl ast.Decl) string { return e.copied[decl] })
 	return strings.Join(texts, "\n\n")
 }
 
