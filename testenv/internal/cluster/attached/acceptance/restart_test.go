@@ -112,10 +112,12 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 		"one-shot set-up after the start": {
 			awaitGiven + serve + " & sleep 3; mkdir /etc/once || exit 4; wait", nil, "(?s)status 4.*File exists",
 		},
-		"repeatable set-up after the start": {awaitGiven + serve + " & sleep 3; mkdir -p /etc/once; wait", nil, ""},
-		"AutoRemove":                        {plain, withHost(func(h *container.HostConfig) { h.AutoRemove = true }), "AutoRemove"},
-		"data on a tmpfs":                   {plain, options{testcontainers.WithTmpfs(map[string]string{"/data": ""})}, "/data/segment .*tmpfs"},
-		"log on a tmpfs":                    {plain + " >/run/log", options{testcontainers.WithTmpfs(map[string]string{"/run": ""})}, ""},
+		"repeatable set-up after the start": {
+			awaitGiven + serve + " & sleep 3; mkdir -p /etc/once; wait", nil, "",
+		},
+		"AutoRemove":      {plain, withHost(func(h *container.HostConfig) { h.AutoRemove = true }), "AutoRemove"},
+		"data on a tmpfs": {plain, options{testcontainers.WithTmpfs(map[string]string{"/data": ""})}, "/data/segment .*tmpfs"},
+		"log on a tmpfs":  {plain + " >/run/log", options{testcontainers.WithTmpfs(map[string]string{"/run": ""})}, ""},
 		"shell that exits on SIGTERM, and another user": {
 			"trap exit TERM; [ -e /data/segment ] || chown 1234 /data\n" + awaitGiven +
 				"setpriv --reuid 1234 --regid 0 --clear-groups " + serve + " & wait", nil, "",
