@@ -224,7 +224,7 @@ func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 			says(`\[check requests/work-again\]`, "ConsumerGroupHeartbeat got NOT_COORDINATOR"), says("newest broker")},
 		row{"heartbeats find no coordinator", heartbeatsFail(kerr.CoordinatorNotAvailable), "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting COORDINATOR_NOT_AVAILABLE"), nil},
-		row{"a share consumer", shareConsumer(""), "", says("order is not checked"), says("holds .*position")},
+		row{"a share consumer", shareConsumer(""), "", says("order is not checked", "holds .*position never goes back"), nil},
 		row{"a share consumer accepts without handling", shareConsumer(loses), "client", says("lost: the consumer skipped"), nil},
 		row{"a fenced member may not rejoin", memberIsFenced, "unknown",
 			says(`ConsumerGroupHeartbeat got FENCED_MEMBER_EPOCH \d+ times, and still does`, `set Version in its spec to "4.4.0"`), nil},
