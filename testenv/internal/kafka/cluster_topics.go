@@ -69,7 +69,7 @@ func (c *Cluster) createTopic(ctx context.Context, t Topic) error {
 
 // createOwnTopic creates a topic on an attached broker, and has it deleted when the test ends.
 func (c *Cluster) createOwnTopic(ctx context.Context, t Topic) error {
-	// Such a broker would only close the connection, which looks like a reason to try again.
+	// A broker without this request would only close the connection, which looks like a reason to try again.
 	if accepted, err := AcceptedVersions(ctx, c.AnyAdmin(), c.Version); err == nil {
 		if _, has := accepted[kmsg.CreateTopics.Int16()]; !has {
 			return errors.New("the broker does not support the request CreateTopics")

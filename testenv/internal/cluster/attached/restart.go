@@ -25,7 +25,7 @@ var restartable sync.Map
 // checkRestart returns an error if the broker would not come back with its data after a stop of its container.
 //
 // Whether a start script works twice cannot be read from it: the same script may work with one release of an image, and
-// fail with the next. So a copy of the container is started first. It has no network, where it could disturb the original.
+// fail with the next. So a copy of the container is started first. It has no network, so it cannot disturb the original.
 // Only if it fails does a second copy get the original's networks, which the script may need.
 func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	own := c.container
@@ -76,7 +76,7 @@ func isOnTmpfs(of *api.InspectResponse, file string) bool {
 // rehearse starts a copy of the container, and waits until that listens on the nodes' ports. It gives up early once the
 // broker's program has not been seen for the duration of patience.
 //
-// A script may go on after that, for example to create topics, and take the container with it if it fails. So the copy
+// A script may continue after that, for example to create topics, and take the container with it if it fails. So the copy
 // also gets that duration to come down to the number of processes that the original has.
 func (c *container) rehearse(ctx context.Context, networks []string, patience, limit time.Duration) error {
 	copying, cancel := context.WithTimeout(ctx, limit)
