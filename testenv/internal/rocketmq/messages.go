@@ -173,10 +173,10 @@ func (s Server) SendMessages(ctx context.Context, topic string, queue int, messa
 		}
 		batch = append(binary.BigEndian.AppendUint16(append(batch, body...), uint16(len(properties))), properties...)
 	}
-	// The letters are those of SendMessageRequestHeaderV2.java.
+	// The letters are those of SendMessageRequestHeaderV2.java. Release 5.2 fails on a request without "k", the unit mode.
 	_, err := s.call(ctx, command{Code: sendBatch, Body: batch, Fields: map[string]string{
 		"a": "brokerfault", "b": topic, "c": "TBW102", "d": "1", "e": strconv.Itoa(queue), "f": "0",
-		"g": strconv.FormatInt(time.Now().UnixMilli(), 10), "h": "0", "i": "", "j": "0", "m": "true",
+		"g": strconv.FormatInt(time.Now().UnixMilli(), 10), "h": "0", "i": "", "j": "0", "k": "false", "m": "true",
 	}})
 	if err != nil {
 		return fmt.Errorf("send to %q: %w", topic, err)
