@@ -32,7 +32,7 @@ type service struct {
 func start(t *testing.T, c testenv.Case) *service {
 	t.Helper()
 	c.Client, c.Shares = underTest, true
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	kafka := env.StartKafka(testenv.KafkaSpec{HostNames: true, Authorizer: true})
 	topic := env.UniqueName("orders")
 	require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))

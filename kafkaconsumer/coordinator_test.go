@@ -20,11 +20,9 @@ func TestMemberThatCommitsEachRecordReadsOnAfterItsCoordinatorMoved(t *testing.T
 		readsOn = "the same member reads the next record"
 		leaves  = "nothing is read for the 20 s that were watched: the client no longer manages its group; a fresh member reads"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaconsumer/coordinator-moved",
-		Claim:  "a group member that commits each record resumes after its coordinator moves, even if FindCoordinator is slow",
-		Issue:  "https://github.com/twmb/franz-go/pull/650",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/650", underTest, testenv.Case{
+		Name:  "kafkaconsumer/coordinator-moved",
+		Claim: "a group member that commits each record resumes after its coordinator moves, even if FindCoordinator is slow",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.15.3", Fails: readsOn, Evidence: leaves, Sometimes: true, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.15.4"}, // not if a heartbeat is the first to find the coordinator gone
 		},

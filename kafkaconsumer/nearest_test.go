@@ -18,11 +18,9 @@ func TestConsumerReadsOnWithoutItsNearestBroker(t *testing.T) {
 		readsOn = "the same consumer reads the next record"
 		staysOn = "nothing is read for the 30 s that were watched: the client stays with the killed broker"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaconsumer/nearest-killed",
-		Claim:  "a consumer that fetches from the replica in its rack switches to another replica when that broker is killed",
-		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", underTest, testenv.Case{
+		Name:  "kafkaconsumer/nearest-killed",
+		Claim: "a consumer that fetches from the replica in its rack switches to another replica when that broker is killed",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.22.3", Fails: readsOn, Evidence: staysOn, Symptom: testenv.Stall, Versions: ">=v1.22.2 <v1.22.4"},
 		},

@@ -20,11 +20,9 @@ func TestConsumerReadsWhatRetentionHasLeft(t *testing.T) {
 		readsOn = "the same consumer reads the record that is left"
 		skips   = "the record is not read for the 20 s that were watched; a fresh consumer reads it"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaconsumer/retention",
-		Claim:  "a consumer whose next records were deleted while it could not fetch reads the remaining records",
-		Issue:  "https://github.com/twmb/franz-go/pull/1416",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1416", underTest, testenv.Case{
+		Name:  "kafkaconsumer/retention",
+		Claim: "a consumer whose next records were deleted while it could not fetch reads the remaining records",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.15.3", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.21.7"},
 			{Client: "v1.21.6", Fails: readsOn, Evidence: skips, Symptom: testenv.Stall},

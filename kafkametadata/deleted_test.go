@@ -18,8 +18,6 @@ import (
 var deletedTopic = testenv.Case{
 	Name:       "kafkametadata/deleted-topic",
 	Claim:      "a client that keeps using a deleted topic requests metadata at a bounded rate, and its other topic does not slow down",
-	Issue:      "https://github.com/twmb/franz-go/issues/434",
-	Client:     underTest,
 	Concurrent: true,
 }
 
@@ -29,7 +27,7 @@ const maxPerSecond = 2
 
 func TestDeletedTopicKeepsMetadataRequestsBoundedAndTheOtherTopicFast(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, deletedTopic)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/434", underTest, deletedTopic)
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	env.Witness("a fresh client sends to the other topic", freshSends(env, kafka, invoices))
 	a := newAdmin(t, env, kafka)

@@ -15,8 +15,6 @@ import (
 var poisonReproduces = testenv.Case{
 	Name:       "kafkametadata/poison-reproduces",
 	Claim:      "on 0.8.2.1 with auto-creation one illegal topic name makes every record of the client's valid topics fail too",
-	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
-	Client:     underTest,
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Broker: "0.8.2.1", Evidence: "4004 of 4004 records to each good topic failed in 20 s; a fresh client sent"}},
@@ -33,8 +31,6 @@ var purgeHeals = testenv.Case{
 var secondClient = testenv.Case{
 	Name:       "kafkametadata/second-client-for-untrusted-names",
 	Claim:      "a dedicated client for untrusted topic names protects the client for valid topics, which never pause",
-	Issue:      "https://issues.apache.org/jira/browse/KAFKA-2393",
-	Client:     underTest,
 	About:      testenv.AboutClient,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Broker: "0.8.2.1"}},
@@ -50,7 +46,7 @@ func poisonous() testenv.KafkaSpec {
 // that, and the broker creates every topic that is requested.
 func TestOneIllegalNameFailsTheGoodTopicsTooReproduces(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, poisonReproduces)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, poisonReproduces)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)
@@ -91,7 +87,7 @@ func TestPurgeOfTheIllegalNameHealsThePoisonedClient(t *testing.T) {
 
 func TestSecondClientForUntrustedNamesKeepsTheFirstHealthy(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, secondClient)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, secondClient)
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
 	c := newClientUnderTest(t, env, kafka)
 	streams := startStreams(env, c, orders, invoices)

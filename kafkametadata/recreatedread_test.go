@@ -73,7 +73,7 @@ func (g *group) fills(t *testing.T, env *testenv.Env) {
 
 func TestConsumerOfARecreatedTopicIsToldAndReadsItsOtherTopicOn(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, recreatedConsumer)
+	env := testenv.Incident(t, recreatedConsumer.Issue, recreatedConsumer.Client, recreatedConsumer)
 	g := startGroup(t, env, "")
 	g.recreate(env)
 	g.fills(t, env)
@@ -93,7 +93,7 @@ func TestConsumerOfARecreatedTopicIsToldAndReadsItsOtherTopicOn(t *testing.T) {
 
 func TestNoOldOffsetIsCommittedOnceTheRecreatedTopicIsTold(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, recreatedOffsets)
+	env := testenv.Incident(t, recreatedOffsets.Issue, recreatedOffsets.Client, recreatedOffsets)
 	g := startGroup(t, env, "")
 	g.hasUncommitted(t, env)
 	g.recreate(env)
@@ -116,7 +116,7 @@ func TestPausedConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run("on "+version, func(t *testing.T) {
 			t.Parallel()
-			env := testenv.New(t, pausedOffsets)
+			env := testenv.Incident(t, pausedOffsets.Issue, pausedOffsets.Client, pausedOffsets)
 			g := startGroup(t, env, version)
 			g.hasUncommitted(t, env)
 			g.PauseFetchTopics(g.orders)

@@ -19,8 +19,6 @@ import (
 var unknownTopic = testenv.Case{
 	Name:       "kafkametadata/unknown-topic-a-hundred-times",
 	Claim:      "with strict retries an unknown topic's error never affects an existing topic, and the same client sends to the topic once it is created",
-	Issue:      "https://github.com/twmb/franz-go/issues/675",
-	Client:     underTest,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Client: "v1.20.0"}, {Client: "v1.22.3"}},
 }
@@ -36,7 +34,7 @@ func strictRetries() []kgo.Opt {
 func TestUnknownTopicNeverFailsTheRealOne(t *testing.T) {
 	t.Parallel()
 	const rounds = 100
-	env := testenv.New(t, unknownTopic)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/675", underTest, unknownTopic)
 	// Auto-creation is off by default.
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	known, later := env.UniqueName("real"), env.UniqueName("later")

@@ -21,11 +21,9 @@ func TestEverySendThatWaitedForBytesGoesOnAfterBrokerHung(t *testing.T) {
 		room   = 1000 // bytes: one large record, or all small ones
 		stuck  = "2 of 11 records are acknowledged; the others wait for the 30 s that were watched"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaproducer/bytes-full",
-		Claim:  "sends that blocked on a byte-limited buffer while the broker hung resume afterwards",
-		Issue:  "https://github.com/twmb/franz-go/issues/777",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/777", underTest, testenv.Case{
+		Name:  "kafkaproducer/bytes-full",
+		Claim: "sends that blocked on a byte-limited buffer while the broker hung resume afterwards",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.16.1", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall, Versions: ">=v1.16.1 <v1.17.1"},
 			{Client: "v1.17.0", Fails: goesOn, Evidence: stuck, Symptom: testenv.Stall},

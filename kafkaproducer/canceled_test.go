@@ -17,11 +17,9 @@ func TestProducerGoesOnAfterSendsThatWaitedForRoomWereCanceled(t *testing.T) {
 		goesOn = "the same client sends again, also after more such bursts"
 		bursts = 20 // The deadlock needs a send to be canceled just as buffer space frees up.
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaproducer/canceled-while-full",
-		Claim:  "a client resumes after sends that blocked on a full buffer were canceled while the broker hung",
-		Issue:  "https://github.com/twmb/franz-go/issues/831",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/831", underTest, testenv.Case{
+		Name:  "kafkaproducer/canceled-while-full",
+		Claim: "a client resumes after sends that blocked on a full buffer were canceled while the broker hung",
 		KnownBad: []testenv.Combination{
 			{
 				Client: "v1.17.1", Fails: goesOn, Evidence: "no send returns for the 30 s that were watched, and contexts that end do not help",
@@ -36,6 +34,8 @@ func TestProducerGoesOnAfterSendsThatWaitedForRoomWereCanceled(t *testing.T) {
 	hung := env.Inject(o.broker.Pause())
 	env.Go(o.burst)
 	env.Within("sends wait for room", 5*time.Second, o.buffers(2))
+	// The records are buffered before the first of them is written, so the broker has to hang until that request waits.
+	env.Holds("the sends stay blocked while the broker hangs", time.Second, o.buffers(2))
 	hung.Heal()
 	env.Recovers(goesOn, 30*time.Second, testenv.InARow(bursts, func(ctx context.Context) error {
 		o.burst(ctx)

@@ -15,11 +15,9 @@ import (
 func TestRecordsWaitForALeader(t *testing.T) {
 	t.Parallel()
 	const delivered = "all records of the outage are acknowledged"
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaproducer/leaderless",
-		Claim:  "records that are sent while no partition of their topic has a leader are acknowledged once it has one",
-		Issue:  "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md", underTest, testenv.Case{
+		Name:  "kafkaproducer/leaderless",
+		Claim: "records that are sent while no partition of their topic has a leader are acknowledged once it has one",
 		KnownBad: []testenv.Combination{
 			{
 				Client: "v1.21.2", Fails: delivered, Evidence: "records fail at once: unable to partition record due to no usable partitions",

@@ -18,11 +18,9 @@ func TestClientOfAPatternSendsToANewTopicAfterAnOutage(t *testing.T) {
 		delivered = "the record of the outage is acknowledged"
 		never     = "the record is not acknowledged for the 30 s that were watched; a fresh client sends to the new topic"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "kafkaproducer/new-topic",
-		Claim:  "a client that consumes topics by a pattern sends to a new one once its broker is back",
-		Issue:  "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", underTest, testenv.Case{
+		Name:  "kafkaproducer/new-topic",
+		Claim: "a client that consumes topics by a pattern sends to a new one once its broker is back",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.19.5", Fails: delivered, Evidence: never, Symptom: testenv.Stall, Versions: ">=v1.19.5 <v1.22.4"},
 			{Client: "v1.22.3", Fails: delivered, Evidence: never, Symptom: testenv.Stall},

@@ -60,7 +60,7 @@ type scene struct {
 func newScene(t *testing.T, c testenv.Case, options ...kgo.Opt) *scene {
 	t.Helper()
 	t.Parallel()
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	s := &scene{env: env, topic: env.UniqueName("orders"), kafka: env.StartKafka(testenv.KafkaSpec{
 		Security: testenv.KafkaSecurity{TLS: true, SASL: "SCRAM-SHA-256"},
 		Config:   map[string]string{"connections.max.reauth.ms": fmt.Sprint(session.Milliseconds())},

@@ -143,11 +143,9 @@ func TestSameClientGoesOnAfterAbortOfUnconfirmedCommit(t *testing.T) {
 		resumes        = "the same client commits the next transaction"
 		fencedByItself = "not recovered in 30 s: the abort reloads the producer ID with its old epoch, which the coordinator's own abort has raised: PRODUCER_FENCED, final for this client; a rebuilt client commits"
 	)
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, commitIssue, underTest, testenv.Case{
 		Name:   "kafkatxn/unconfirmed-commit-same-client",
 		Claim:  "a client whose commit found no broker commits the next transaction, after an abort if the commit returned an error",
-		Issue:  commitIssue,
-		Client: underTest,
 		Shares: true,
 		KnownBad: []testenv.Combination{
 			{

@@ -14,7 +14,7 @@ const hangDuration = transactionTimeout + 3*time.Second
 
 // hang runs the incident from the stray batch to the workaround, on a broker that accepts the batch.
 func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	f := newFixture(t, env, spec)
 	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
 	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted(), f.orders)

@@ -90,10 +90,9 @@ func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 // returns immediately after LeaveGroupContext with a context that has ended.
 func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:   "kafkatxn/close-while-joining",
 		Claim:  "a member that joins while the group coordinator hangs closes immediately after leaving with a context that is done",
-		Client: underTest,
 		Shares: true,
 		Cohort: "coordinator hangs",
 		KnownBad: []testenv.Combination{

@@ -36,10 +36,9 @@ func (f *fixture) dies(timeout time.Duration) testenv.Fault {
 
 func TestSuccessorFreesKilledProducersTransactionAtOnce(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:       "kafkatxn/killed-successor",
 		Claim:      "a killed producer's open transaction is aborted immediately by a successor with the same transactional ID",
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})
@@ -64,10 +63,9 @@ func TestSuccessorFreesKilledProducersTransactionAtOnce(t *testing.T) {
 
 func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:       "kafkatxn/killed-timeout",
 		Claim:      "without a successor, a killed producer's open transaction is aborted at its timeout, not earlier",
-		Client:     underTest,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 	})

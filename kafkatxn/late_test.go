@@ -74,11 +74,9 @@ func isSilent(context.Context) error { return nil }
 
 func TestLateBatchOfAbortedTransactionHangsUntilMarkerReproduces(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, kip890, underTest, testenv.Case{
 		Name:       "kafkatxn/late-abort-reproduces",
 		Claim:      "on 3.5.1 a batch that arrives after its client's abort hangs indefinitely, and an abort marker frees its partition",
-		Issue:      kip890,
-		Client:     underTest,
 		About:      testenv.AboutRelease,
 		Concurrent: true,
 		KnownGood:  []testenv.Combination{{Broker: "3.5.1"}},
@@ -101,11 +99,9 @@ func TestLateBatchOfAbortedTransactionStarvesNobody(t *testing.T) {
 	t.Parallel()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.New(t, testenv.Case{
+			env := testenv.Incident(t, kip890, underTest, testenv.Case{
 				Name:       "kafkatxn/late-abort",
 				Claim:      "a batch that arrives after its client's abort is rejected and blocks no consumer",
-				Issue:      kip890,
-				Client:     underTest,
 				Concurrent: true,
 				KnownBad: []testenv.Combination{
 					{
@@ -127,11 +123,9 @@ func TestLateBatchOfTimedOutTransactionIsFenced(t *testing.T) {
 	t.Parallel()
 	for _, version := range testenv.KafkaVersions("3.5.1", "4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.New(t, testenv.Case{
+			env := testenv.Incident(t, kip890, underTest, testenv.Case{
 				Name:       "kafkatxn/late-timeout",
 				Claim:      "a batch that arrives after the coordinator's own abort is fenced by its epoch, on 3.5.1 as well, and blocks no consumer",
-				Issue:      kip890,
-				Client:     underTest,
 				Concurrent: true,
 				KnownGood:  []testenv.Combination{{Broker: "3.5.1"}, {Broker: "3.9.2"}, {Broker: "4.4.0"}},
 			})

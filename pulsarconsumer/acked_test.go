@@ -16,11 +16,9 @@ func TestConsumerGoesOnAfterItsAcknowledgementsWereLostWithTheBroker(t *testing.
 		goesOn  = "the same consumer gets the next message"
 		starves = "no message for the 30 s that were watched; a fresh consumer gets one at once"
 	)
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1180", underTest, testenv.Case{
 		Name:   "pulsarconsumer/acks-lost",
 		Claim:  "a consumer whose acknowledgements were lost when its broker was killed gets the next message",
-		Issue:  "https://github.com/apache/pulsar-client-go/issues/1180",
-		Client: underTest,
 		Shares: true,
 		Cohort: "killed",
 		KnownBad: []testenv.Combination{

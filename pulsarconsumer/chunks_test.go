@@ -22,11 +22,9 @@ func TestConsumerGetsAMessageThatWasInterrupted(t *testing.T) {
 		chunks = 10
 		early  = 4 // chunks that arrive before the connection is lost
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "pulsarconsumer/chunks-interrupted",
-		Claim:  "a consumer gets a message that is sent in chunks although its connection was lost between two of them",
-		Issue:  "https://github.com/apache/pulsar-client-go/issues/1446",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1446", underTest, testenv.Case{
+		Name:  "pulsarconsumer/chunks-interrupted",
+		Claim: "a consumer gets a message that is sent in chunks although its connection was lost between two of them",
 		KnownBad: []testenv.Combination{
 			{Client: "v0.11.1", Fails: getsIt, Evidence: never, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.19.0"},
 			{Client: "v0.18.0", Fails: getsIt, Evidence: never, Symptom: testenv.Stall},

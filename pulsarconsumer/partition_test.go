@@ -15,11 +15,9 @@ import (
 func TestConsumerKeepsItsPartitionsWhenANewOneIsNotReady(t *testing.T) {
 	t.Parallel()
 	const report = "https://github.com/apache/pulsar-client-go/issues/1426"
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, report, underTest, testenv.Case{
 		Name:       "pulsarconsumer/partition-not-ready",
 		Claim:      "a consumer whose first subscription to an added partition is rejected keeps reading the existing ones",
-		Issue:      report,
-		Client:     underTest,
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/resumes", Symptom: testenv.Stall, Open: report,

@@ -16,10 +16,9 @@ import (
 func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
 	t.Parallel()
 	const backlog = permits / 2
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "", underTest, testenv.Case{
 		Name:       "pulsarconsumer/resubscribe-lost",
 		Claim:      "a busy consumer that loses its connection again while it resubscribes gets all messages",
-		Client:     underTest,
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",

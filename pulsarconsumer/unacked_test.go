@@ -19,11 +19,9 @@ func TestConsumerIsUnblockedByItsAcknowledgements(t *testing.T) {
 		issue     = "https://github.com/apache/pulsar/issues/22657"
 		unblocked = "a consumer that may have one unacknowledged message gets all five"
 	)
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, issue, underTest, testenv.Case{
 		Name:       "pulsarconsumer/unacked-limit",
 		Claim:      "a consumer at its limit of unacknowledged messages gets more once it acknowledges",
-		Issue:      issue,
-		Client:     underTest,
 		About:      testenv.AboutBroker,
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{

@@ -19,11 +19,9 @@ import (
 
 func TestWaitingZeroQueueConsumerGoesOnAfterBrokerWasKilled(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1330", pulsar.NewClient, testenv.Case{
 		Name:   "pulsarconsumer/zero-queue-killed",
 		Claim:  "a waiting zero-queue consumer receives the next message after its broker was killed",
-		Issue:  "https://github.com/apache/pulsar-client-go/issues/1330",
-		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		Shares: true,
 		Cohort: "killed",
 		KnownBad: []testenv.Combination{{

@@ -21,11 +21,9 @@ const (
 
 func TestExclusiveAccessIsFreeAfterCloseWhileReconnecting(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/milvus-io/milvus/issues/53492", pulsar.NewClient, testenv.Case{
 		Name:       "pulsarexclusive/closed-while-reconnecting",
 		Claim:      "another client gets exclusive access to a topic within 10 s after its holder was closed while reconnecting",
-		Issue:      "https://github.com/milvus-io/milvus/issues/53492",
-		Client:     testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		Concurrent: true,
 		KnownBad: []testenv.Combination{
 			{Client: "v0.17.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall, Versions: ">=v0.17.0 <v0.21.0"},

@@ -16,11 +16,9 @@ import (
 
 func TestExclusiveAccessIsFreeAfterACreationThatTimedOut(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1061", pulsar.NewClient, testenv.Case{
 		Name:       "pulsarexclusive/creation-timed-out",
 		Claim:      "a client that timed out while it created an exclusive producer, which the broker has registered, gets access when it retries",
-		Issue:      "https://github.com/apache/pulsar-client-go/pull/1061",
-		Client:     testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 		Concurrent: true,
 		KnownBad: []testenv.Combination{{
 			Client: "v0.11.0", Evidence: "the client is refused with ProducerFenced for the 10 s that were watched; a fresh one gets access once it is closed",

@@ -15,11 +15,9 @@ import (
 func TestProducerGoesOnAfterAPartitionCouldNotBeAdded(t *testing.T) {
 	t.Parallel()
 	const goesOn = "the same producer sends again"
-	env := testenv.New(t, testenv.Case{
-		Name:   "pulsarproducer/partition-added",
-		Claim:  "a producer resumes after a partition was added while the broker was unresponsive",
-		Issue:  "https://github.com/apache/pulsar-client-go/pull/1437",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1437", underTest, testenv.Case{
+		Name:  "pulsarproducer/partition-added",
+		Claim: "a producer resumes after a partition was added while the broker was unresponsive",
 		KnownBad: []testenv.Combination{
 			{
 				Client: "v0.17.0", Fails: goesOn, Evidence: "all sends fail with ProducerClosed, also after the broker answers again",

@@ -18,11 +18,10 @@ func TestSendsEndWithinTheirTimeoutWhileBrokerIsGone(t *testing.T) {
 		ends  = "three sends end within their timeout while the broker is gone"
 		hangs = "the first send had not returned after twice its SendTimeout"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "pulsarproducer/send-timeout",
-		Claim:  "while its broker is down, each send of a producer ends within its SendTimeout, and the same producer sends again once the broker is back",
-		Issue:  "https://github.com/apache/pulsar-client-go/issues/515",
-		Client: underTest,
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/515", underTest, testenv.Case{
+		Name: "pulsarproducer/send-timeout",
+		Claim: "while its broker is down, each send of a producer ends within its SendTimeout, " +
+			"and the same producer sends again once the broker is back",
 		KnownBad: []testenv.Combination{
 			{Client: "v0.11.1", Fails: ends, Evidence: hangs, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.17.0"},
 			{Client: "v0.16.0", Fails: ends, Evidence: hangs, Symptom: testenv.Stall},

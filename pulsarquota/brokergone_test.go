@@ -46,13 +46,12 @@ func TestBlockedProducerHealsAfterBrokerWasKilled(t *testing.T) {
 var closesWhileBlocked = testenv.Case{
 	Name:       "pulsarquota/close-while-blocked",
 	Claim:      "Flush and Close return within a bound while the producer is blocked",
-	Client:     underTest,
 	Concurrent: true,
 }
 
 func TestFlushAndCloseReturnWhileBlocked(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, closesWhileBlocked)
+	env := testenv.Incident(t, "", underTest, closesWhileBlocked)
 	f := newFixture(t, env, "producer_exception", nil)
 	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
 
@@ -66,15 +65,13 @@ func TestFlushAndCloseReturnWhileBlocked(t *testing.T) {
 var closesWhileGone = testenv.Case{
 	Name:   "pulsarquota/close-while-gone",
 	Claim:  "Flush and Close return within a bound while a blocked producer's broker is down",
-	Issue:  "https://github.com/apache/pulsar-client-go/issues/1190",
-	Client: underTest,
 	Shares: true,
 	Cohort: "killed",
 }
 
 func TestFlushAndCloseReturnWhileBrokerIsGone(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, closesWhileGone)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1190", underTest, closesWhileGone)
 	f := newFixture(t, env, "producer_exception", preciseAge)
 	client, err := newClient(env, f.broker, "client")
 	require.NoError(t, err)

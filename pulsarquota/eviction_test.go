@@ -47,7 +47,7 @@ func TestEvictionHoldsUpNoSendWithPreciseAge(t *testing.T) { evicts(t, preciseEv
 func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	t.Helper()
 	t.Parallel()
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	f := newFixture(t, env, "consumer_backlog_eviction", settings)
 	client, err := newClient(env, f.broker, "client")
 	require.NoError(t, err)

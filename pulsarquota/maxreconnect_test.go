@@ -12,8 +12,6 @@ import (
 var maxReconnect = testenv.Case{
 	Name:       "pulsarquota/max-reconnect",
 	Claim:      "a producer whose MaxReconnectToBroker ran out during the block sends again after the backlog is cleared, or reports immediately that it is dead",
-	Issue:      "https://github.com/apache/pulsar-client-go/issues/458",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
@@ -31,7 +29,7 @@ var maxReconnect = testenv.Case{
 
 func TestProducerThatGaveUpReconnectingSaysSo(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, maxReconnect)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/458", underTest, maxReconnect)
 	f := newFixture(t, env, "producer_exception", nil)
 	options := withShortBackoff(producerOptions(f.topic))
 	const tries = 3

@@ -34,7 +34,6 @@ func TestNewProducerIsRefusedPromptlyAndMadeAfterClearing(t *testing.T) {
 var newProducerTyped = testenv.Case{
 	Name:       "pulsarquota/new-producer-typed",
 	Claim:      "creating a producer on a full topic returns ErrProducerBlockedQuotaExceeded, as a send does",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
@@ -54,7 +53,7 @@ var newProducerTyped = testenv.Case{
 
 func TestNewProducerIsRefusedWithTypedError(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, newProducerTyped)
+	env := testenv.Incident(t, "", underTest, newProducerTyped)
 	f, client, quota := fullTopic(t, env)
 	var rejection error
 	env.Within("a new producer is refused promptly", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {

@@ -22,7 +22,6 @@ const (
 var readerReconnects = testenv.Case{
 	Name:       "pulsarquota/reader-reconnects",
 	Claim:      "a reader that is disconnected while messages wait in its queue reads each of them once and in order",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v0.11.1", Evidence: restIsSkipped, Fails: readsOthers, Symptom: testenv.Loss, Versions: ">=v0.11.1 <v0.21.0"},
@@ -36,7 +35,7 @@ var readerReconnects = testenv.Case{
 func TestReaderReadsOnWhereItWasAfterItsConnectionEnded(t *testing.T) {
 	t.Parallel()
 	const all, batch, before = 10, 5, 3
-	env := testenv.New(t, readerReconnects)
+	env := testenv.Incident(t, "", underTest, readerReconnects)
 	f := newFixture(t, env, "", nil)
 	producer := f.newProducer(t, pulsar.ProducerOptions{
 		Topic: f.topic, SendTimeout: sendTimeout,

@@ -34,7 +34,7 @@ type scene struct {
 // newScene starts a producer whose tokens have the lifetime valid, and checks that it sends.
 func newScene(t *testing.T, c testenv.Case, valid time.Duration) *scene {
 	t.Helper()
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	s := &scene{
 		env: env, topic: env.UniqueName("orders"), valid: valid, trusted: filepath.Join(t.TempDir(), "authorities.pem"),
 		broker: env.StartPulsar(testenv.PulsarSpec{Security: testenv.PulsarSecurity{TLS: true, Tokens: true}}),

@@ -15,11 +15,9 @@ import (
 // again only when it has to reconnect to a broker.
 func TestProducerReconnectsThroughAProxyAfterItsFirstTokenExpired(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/757", underTest, testenv.Case{
 		Name:      "pulsarsecurity/token-expired-behind-proxy",
 		Claim:     "behind a proxy, a producer whose first token has expired sends again after a restart of the broker, and after the proxy was killed",
-		Issue:     "https://github.com/apache/pulsar-client-go/pull/757",
-		Client:    underTest,
 		KnownGood: []testenv.Combination{{Client: "v0.21.0", Broker: "3.0.2"}},
 	})
 	s := &scene{

@@ -19,11 +19,9 @@ func TestClientCommitsTransactionsAfterItsBrokerWasKilled(t *testing.T) {
 		goesOn = "the same client commits a transaction"
 		fails  = "each new transaction fails with \"connection closed\" for the 30 s that were watched; a fresh client commits one"
 	)
-	env := testenv.New(t, testenv.Case{
-		Name:   "pulsartxn/killed",
-		Claim:  "a client commits transactions again after its broker was killed",
-		Issue:  "https://github.com/apache/pulsar-client-go/issues/1227",
-		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1227", pulsar.NewClient, testenv.Case{
+		Name:  "pulsartxn/killed",
+		Claim: "a client commits transactions again after its broker was killed",
 		KnownBad: []testenv.Combination{
 			{Client: "v0.11.1", Fails: goesOn, Evidence: fails, Symptom: testenv.Stall, Versions: ">=v0.11.1 <v0.13.0"},
 			{Client: "v0.12.1", Fails: goesOn, Evidence: fails, Symptom: testenv.Stall},

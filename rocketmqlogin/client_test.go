@@ -43,7 +43,7 @@ type scene struct {
 
 func newScene(t *testing.T, c testenv.Case) *scene {
 	t.Helper()
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{
 		ACL:    true,
 		Config: map[string]string{"timerFlushIntervalMs": "600000"},

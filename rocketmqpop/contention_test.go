@@ -63,7 +63,7 @@ var retryRounds = []struct{ rounds, concurrency int }{{5, 16}, {5, 200}}
 // runRetryStorm pops two messages and then retries that pop concurrently.
 func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
 	t.Helper()
-	env := testenv.New(t, k)
+	env := testenv.Incident(t, k.Issue, k.Client, k)
 	f := newFixture(t, env, o)
 	c := &retryStorm{fixture: f, popper: newPopper(t, f, f.broker.Endpoint()), request: popRequest{attempt: "lost"}}
 	env.Within("two messages are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error { return c.popper.send(ctx, 0, 1) }))

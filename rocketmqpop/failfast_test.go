@@ -15,14 +15,12 @@ import (
 var failFast = testenv.Case{
 	Name:       "rocketmqpop/fail-fast",
 	Claim:      "competing pops of an unordered group share the messages without waiting, and no message is delivered twice within its invisible time",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 }
 
 func TestCompetingPopsWithoutOrderDoNotWait(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, failFast)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, failFast)
 	f := newFixture(t, env, fixtureSpec{normal: true})
 	p := newPopper(t, f, f.broker.Endpoint())
 	const messages = 200

@@ -25,8 +25,6 @@ const (
 var pushRetry = testenv.Case{
 	Name:       "rocketmqpop/push-retry-attempt",
 	Claim:      "the push consumer's retry after a lost response reuses the attempt ID",
-	Issue:      "https://github.com/apache/rocketmq-clients/issues/1321",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v5.1.3", Evidence: newAttempt, Fails: sameAttempt, Open: onlyJava, Symptom: testenv.Violation, Versions: ">=v5.1.3"},
@@ -36,7 +34,7 @@ var pushRetry = testenv.Case{
 
 func TestPushConsumerRetriesLostReceiveWithItsAttemptID(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, pushRetry)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, pushRetry)
 	f := newFixture(t, env, fixtureSpec{})
 	relay, _ := f.pushBehindRelay(t, acceptAll)
 	env.Inject(f.loseResponse(relay, newPopper(t, f, f.broker.Endpoint()), 1, 2, 3))

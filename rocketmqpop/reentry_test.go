@@ -27,7 +27,7 @@ func TestSameAttemptFindsSameMessages(t *testing.T) {
 
 func reenters(t *testing.T, c testenv.Case, o fixtureSpec) {
 	t.Helper()
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	f := newFixture(t, env, o)
 	p := newPopper(t, f, f.broker.Endpoint())
 

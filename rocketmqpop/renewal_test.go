@@ -13,8 +13,6 @@ import (
 var renewal = testenv.Case{
 	Name:       "rocketmqpop/renewal-blocks",
 	Claim:      "with the proxy's automatic renewal a lost response blocks the queue as long as its client is connected, and not longer",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Broker: "5.3.3", Evidence: renewsNothing, Fails: "the queue is blocked", Symptom: testenv.Violation},
@@ -26,7 +24,7 @@ const renewsNothing = "the messages are back when their first 4 s are over: the 
 
 func TestRenewalBlocksQueueAsLongAsItsClientIsThere(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, renewal)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, renewal)
 	f := newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 	p := newPopper(t, f, f.broker.Endpoint())
 	other := newPopper(t, f, f.broker.Endpoint())
@@ -45,14 +43,12 @@ func TestRenewalBlocksQueueAsLongAsItsClientIsThere(t *testing.T) {
 var withoutRenewal = testenv.Case{
 	Name:       "rocketmqpop/no-renewal",
 	Claim:      "without the renewal a lost response blocks the queue for its invisible time, and not longer",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 }
 
 func TestLostAnswerBlocksQueueForItsInvisibleTimeOnly(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, withoutRenewal)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, withoutRenewal)
 	f := newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 	p := newPopper(t, f, f.broker.Endpoint())
 	f.sends(p, 0, 1)

@@ -36,15 +36,13 @@ func TestRetriesOfOneAttemptAreAnsweredEmptyReproduces(t *testing.T) {
 var lostResponseReproduces = testenv.Case{
 	Name:       "rocketmqpop/lost-answer-collides-reproduces",
 	Claim:      "on broker 5.5.0 the queue is blocked until the invisible time ends, and then resumes by itself",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 }
 
 func TestRetryAfterLostAnswerBlocksQueueReproduces(t *testing.T) {
 	t.Parallel()
-	env := testenv.New(t, lostResponseReproduces)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, lostResponseReproduces)
 	c := newCollision(t, newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}}))
 	env.Inject(c.losePopResponse())
 	env.Inject(c.retryConcurrently())

@@ -73,7 +73,7 @@ type outage struct {
 // kill it, so that it saves all acknowledgements.
 func newOutage(t *testing.T, k testenv.Case, proxy map[string]string) *outage {
 	t.Helper()
-	env := testenv.New(t, k)
+	env := testenv.Incident(t, k.Issue, k.Client, k)
 	o := &outage{fixture: newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: proxy}})}
 	for _, p := range []**popper{&o.first, &o.second} {
 		*p = newPopper(t, o.fixture, o.broker.Endpoint())

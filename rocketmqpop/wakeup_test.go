@@ -74,7 +74,7 @@ const (
 
 func wakes(t *testing.T, k testenv.Case, o fixtureSpec) {
 	t.Helper()
-	env := testenv.New(t, k)
+	env := testenv.Incident(t, k.Issue, k.Client, k)
 	o.spec.ProxyConfig = longPollsFastRenewal
 	f := newFixture(t, env, o)
 	p := newPopper(t, f, f.broker.Endpoint())

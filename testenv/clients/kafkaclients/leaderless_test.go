@@ -17,11 +17,9 @@ func TestSaramaReportsAPartitionWithoutLeader(t *testing.T) {
 		returnsError = "RefreshMetadata returns an error while the partition has no leader"
 		returnsNil   = "RefreshMetadata returned nil while each running broker reported LEADER_NOT_AVAILABLE"
 	)
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/IBM/sarama/pull/3525", saramaClient, testenv.Case{
 		Name:   "kafkaclients/leaderless-refresh",
 		Claim:  "RefreshMetadata returns an error while a partition of the topic has no leader, and the same client sends once it has one",
-		Issue:  "https://github.com/IBM/sarama/pull/3525",
-		Client: saramaClient,
 		Broker: "kafka",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.40.0", Symptom: testenv.Violation, Fails: returnsError, Evidence: returnsNil},

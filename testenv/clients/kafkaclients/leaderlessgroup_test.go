@@ -21,11 +21,9 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 		neverAgain = "nothing of the partition that had no leader for the 45 s that were watched: the group looks for its leader once in ten minutes"
 		refuses    = "Consume returns LEADER_NOT_AVAILABLE again and again, and nothing is read for the 30 s that were watched"
 	)
-	env := testenv.New(t, testenv.Case{
+	env := testenv.Incident(t, "https://github.com/IBM/sarama/pull/3101", saramaClient, testenv.Case{
 		Name:   "kafkaclients/leaderless-group",
 		Claim:  "a consumer that starts while one of its partitions has no leader reads the other one, and both once there is a leader",
-		Issue:  "https://github.com/IBM/sarama/pull/3101",
-		Client: saramaClient,
 		Broker: "kafka",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.45.1", Versions: ">=v1.45.1 <v1.48.1", Symptom: testenv.Stall, Fails: readsBoth, Evidence: neverAgain},

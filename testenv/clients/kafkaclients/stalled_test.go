@@ -45,7 +45,7 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 	t.Helper()
 	t.Parallel()
 	c.Issue, c.Client, c.Broker, c.Concurrent = "https://github.com/IBM/sarama/issues/3689", saramaClient, "kafka", true
-	env := testenv.New(t, c)
+	env := testenv.Incident(t, c.Issue, c.Client, c)
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
 	at, topics := clusterOf(env, kafka), []string{}
 	for leader := 1; leader <= 3; leader++ {

@@ -31,10 +31,8 @@ const (
 var errSenderExited = errors.New("the sender exited; its log has the reason")
 
 var asyncOutage = testenv.Case{
-	Name:   "rocketmqclients/async-outage",
-	Claim:  "SendAsync reports an error, and does not panic, while the broker hangs",
-	Issue:  "https://github.com/apache/rocketmq-client-go/issues/1170",
-	Client: underTest,
+	Name:  "rocketmqclients/async-outage",
+	Claim: "SendAsync reports an error, and does not panic, while the broker hangs",
 	KnownBad: []testenv.Combination{{
 		Client: "v2.1.2", Fails: processSendsAgain, Symptom: testenv.Stall,
 		Evidence: "the process dies of a nil dereference in ProcessSendResponse, just after the callback got the timeout",
@@ -45,7 +43,7 @@ var asyncOutage = testenv.Case{
 }
 
 func TestSendAsyncSurvivesAnOutage(t *testing.T) {
-	env := testenv.New(t, asyncOutage)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1170", underTest, asyncOutage)
 	keepLog(env)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
 	topic := env.UniqueName("orders")

@@ -19,10 +19,8 @@ import (
 const getsAllAgain = "the same consumer gets the messages of each broker again"
 
 var oneBroker = testenv.Case{
-	Name:   "rocketmqclients/one-broker-away",
-	Claim:  "a consumer gets the messages of each broker again after one of several was stopped for a minute",
-	Issue:  "https://github.com/apache/rocketmq-client-go/issues/1071",
-	Client: underTest,
+	Name:  "rocketmqclients/one-broker-away",
+	Claim: "a consumer gets the messages of each broker again after one of several was stopped for a minute",
 	KnownBad: []testenv.Combination{{
 		Client: "v2.1.1", Symptom: testenv.Stall, Fails: getsAllAgain,
 		Evidence: "nothing came from the broker that had been stopped, for the 90 s that were watched; a fresh consumer gets its messages at once",
@@ -33,7 +31,7 @@ var oneBroker = testenv.Case{
 // The service sends its first message to the topic that it consumes while the broker is away. Its consumer and its
 // producer are of one instance, as by default.
 func TestConsumerGetsMessagesOfTheBrokerThatWasAway(t *testing.T) {
-	env := testenv.New(t, oneBroker)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1071", underTest, oneBroker)
 	keepLog(env)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
 	s := orders{env, broker, env.UniqueName("orders")}

@@ -12,8 +12,6 @@ import (
 var restart = testenv.Case{
 	Name:   "rocketmqclients/broker-restart",
 	Claim:  "the same producer sends again after the broker was restarted",
-	Issue:  "https://github.com/apache/rocketmq-client-go/issues/730",
-	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{
 		{Client: "v2.1.1"},
@@ -22,7 +20,7 @@ var restart = testenv.Case{
 }
 
 func TestProducerSendsAgainAfterBrokerRestart(t *testing.T) {
-	env := testenv.New(t, restart)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/730", underTest, restart)
 	keepLog(env)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
 	topic := env.UniqueName("orders")

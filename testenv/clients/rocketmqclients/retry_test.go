@@ -18,8 +18,6 @@ const (
 var retry = testenv.Case{
 	Name:   "rocketmqclients/retry-elsewhere",
 	Claim:  "a send that fails at a broker that is down is retried at another one",
-	Issue:  retryReport,
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v2.1.0", Versions: ">=v2.1.0 <=v2.1.2", Evidence: sameBroker, Helps: moreRetries, Symptom: testenv.Violation, Fails: noSendFails, Open: retryReport},
@@ -37,7 +35,7 @@ const (
 )
 
 func TestSendIsRetriedAtAnotherBroker(t *testing.T) {
-	env := testenv.New(t, retry)
+	env := testenv.Incident(t, retryReport, underTest, retry)
 	keepLog(env)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
 	topic := env.UniqueName("orders")

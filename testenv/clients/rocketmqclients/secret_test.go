@@ -59,7 +59,6 @@ const (
 var secondProducer = testenv.Case{
 	Name:   "rocketmqclients/new-secret",
 	Claim:  "a producer started with the new secret key sends while a producer with the old key is still running",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v2.1.2", Versions: ">=v2.1.0", Evidence: keepsFormer, Helps: ownInstance, Symptom: testenv.Stall, Fails: nextSends, Open: notReported},
@@ -68,7 +67,7 @@ var secondProducer = testenv.Case{
 }
 
 func TestProducerWithNewSecretSendsBesideFormerOne(t *testing.T) {
-	env := testenv.New(t, secondProducer)
+	env := testenv.Incident(t, "", underTest, secondProducer)
 	instance := env.UniqueName("instance") // without a name, all producers of a process are of one
 	broker, topic, _ := startWithLogin(t, env, instance)
 	env.Inject(broker.ChangeSecret().Lasting())
@@ -81,7 +80,6 @@ func TestProducerWithNewSecretSendsBesideFormerOne(t *testing.T) {
 var formerSecret = testenv.Case{
 	Name:   "rocketmqclients/former-secret",
 	Claim:  "a producer with the old secret key returns a typed error",
-	Client: underTest,
 	Shares: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v2.1.2", Versions: ">=v2.1.0", Evidence: onlyText, Helps: readText, Symptom: testenv.Violation, Fails: typedError, Open: notReported},
@@ -90,7 +88,7 @@ var formerSecret = testenv.Case{
 }
 
 func TestProducerWithFormerSecretReturnsTypedError(t *testing.T) {
-	env := testenv.New(t, formerSecret)
+	env := testenv.Incident(t, "", underTest, formerSecret)
 	broker, topic, p := startWithLogin(t, env, env.UniqueName("instance"))
 	env.Inject(broker.ChangeSecret().Lasting())
 	env.Check(typedError, func(ctx context.Context) error {
@@ -106,13 +104,12 @@ func TestProducerWithFormerSecretReturnsTypedError(t *testing.T) {
 var secretRestored = testenv.Case{
 	Name:      "rocketmqclients/secret-restored",
 	Claim:     "a producer whose secret key was rejected for a while sends again",
-	Client:    underTest,
 	Shares:    true,
 	KnownGood: []testenv.Combination{{Client: "v2.1.2"}, {Client: unreleased}},
 }
 
 func TestProducerSendsAgainOnceItsSecretIsAccepted(t *testing.T) {
-	env := testenv.New(t, secretRestored)
+	env := testenv.Incident(t, "", underTest, secretRestored)
 	broker, topic, p := startWithLogin(t, env, env.UniqueName("instance"))
 	changed := env.Inject(broker.ChangeSecret())
 	env.Holds("no send succeeds", 3*time.Second, func(context.Context) error {
