@@ -126,6 +126,15 @@ func (k *Kafka) Leaderless(topic string, partition int) Probe {
 	return k.control.Leaderless(topic, partition)
 }
 
+// Compacted returns a probe that succeeds once the log cleaner has removed every record of a topic that was obsolete at
+// the probe's first call: the tombstones, and the records whose key occurs again. If there is no such record, the wait
+// fails immediately. It needs Kafka 2.4.
+//
+// The cleaner skips a partition's newest segment, and removes a tombstone only in a second pass. So keep writing to the
+// topic, and start the broker with low values of log.roll.ms, log.cleaner.backoff.ms, log.cleaner.min.cleanable.ratio
+// and log.cleaner.delete.retention.ms.
+func (k *Kafka) Compacted(topic string) Probe { return k.control.Compacted(topic) }
+
 // GroupCoordinator returns the ID of the broker that coordinates a consumer group, according to a running broker. The
 // harness's clusters have one coordinator for all groups, unless offsets.topic.num.partitions says otherwise.
 func (k *Kafka) GroupCoordinator(ctx context.Context, group string) (int, error) {

@@ -94,6 +94,14 @@ func (k *Kafka) ExpireRecords(topic string) Fault {
 	return k.withErrors(fmt.Sprintf("the records of %q expire", topic), k.control.ExpireRecords(topic))
 }
 
+// AddPartitions returns a one-shot fault: a topic gets n more partitions. It takes effect once every broker reports
+// their leaders, and those serve clients. A client gets no error, and learns of the partitions from its next metadata or
+// assignment, so set the fault's Met. A numbered topic is rejected. It needs Kafka 2.4.
+func (k *Kafka) AddPartitions(topic string, n int) Fault {
+	k.requireOwn("AddPartitions")
+	return Fault{Name: fmt.Sprintf("partitions are added to %q%s", topic, k.nodes.Suffix())}.with(k.control.AddPartitions(topic, n))
+}
+
 // withErrors returns a fault that clients notice by an error response.
 func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
 	return Fault{Name: name + k.nodes.Suffix(), causesErrors: !k.control.Opaque()}.with(steps)

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"runtime"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
@@ -163,6 +165,60 @@ func TestExpiryTakesEffectOnlyIfItDeletesARecord(t *testing.T) {
 	require.Empty(t, left)
 	require.NoError(t, expiry.Apply(t.Context()))
 	require.ErrorContains(t, expiry.Bites(t.Context()), "had no records")
+}
+
+func TestAddedPartitionsAreWritableOnceTheFaultTakesEffect(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient, Concurrent: true, NoFault: true})
+	k, topic, numbered := e.StartKafka(KafkaSpec{Brokers: 2}), e.UniqueName("orders"), e.UniqueName("numbered")
+	require.NoError(t, k.CreateTopic(t.Context(), topic, 1))
+	hooks.OnExpiry(k, numbered, func() {})
+	for want, rejected := range map[string]Fault{
+		"must be positive":    k.AddPartitions(topic, 0),
+		"does not exist":      k.AddPartitions(e.UniqueName("unknown"), 1),
+		"is a numbered topic": k.AddPartitions(numbered, 1),
+	} {
+		require.ErrorContains(t, rejected.Apply(t.Context()), want)
+		require.ErrorContains(t, rejected.Bites(t.Context()), "no partition was added")
+	}
+	added := k.AddPartitions(topic, 2)
+	require.NoError(t, added.Apply(t.Context()))
+	e.Within("the fault takes effect", 10*time.Second, added.Bites)
+	for _, address := range k.AdminAddresses() {
+		partitions, err := kafka.Partitions(t.Context(), address, topic)
+		require.NoError(t, err)
+		require.Len(t, partitions, 3)
+	}
+	_, err := k.control.Reference.Append(t.Context(), topic, 2, []reference.Record{{Value: []byte("order")}})
+	require.NoError(t, err)
+}
+
+func TestCompactedWaitsUntilObsoleteRecordsAreRemoved(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := New(t, Case{Client: NoClient, NoFault: true})
+	k := e.StartKafka(KafkaSpec{Config: map[string]string{
+		"log.cleanup.policy": "compact", "log.roll.ms": "100", "log.cleaner.backoff.ms": "100",
+		"log.cleaner.min.cleanable.ratio": "0", "log.cleaner.delete.retention.ms": "0",
+	}})
+	require.NoError(t, k.CreateTopic(t.Context(), "prices", 2))
+	write := func(ctx context.Context, records ...reference.Record) error {
+		_, err := k.control.Reference.Append(ctx, "prices", 1, records)
+		return err
+	}
+	require.ErrorContains(t, k.Compacted("prices")(t.Context()), "nothing to remove")
+	require.NoError(t, write(t.Context(),
+		reference.Record{Key: []byte("tea"), Value: []byte("1")}, reference.Record{Key: []byte("tea"), Value: []byte("2")},
+		reference.Record{Key: []byte("rum")}, reference.Record{Key: []byte("gin"), Value: []byte{}}))
+	compacted := k.Compacted("prices")
+	require.ErrorContains(t, compacted(t.Context()), "still has 2 of its 2 obsolete records")
+	e.Within("the topic is compacted", 30*time.Second, func(ctx context.Context) error {
+		return cmp.Or(write(ctx, reference.Record{Key: []byte("filler"), Value: []byte("1")}), compacted(ctx))
+	})
+	left, err := k.control.Reference.Read(t.Context(), "prices", 1, 0)
+	require.NoError(t, err)
+	require.Equal(t, []int64{1, 3}, []int64{left[0].Offset, left[1].Offset})
 }
 
 // Broker 1 wins the first election. A voter that returns empty while the others still take it for their leader exits.

@@ -67,6 +67,43 @@ func (c *Cluster) ElectPreferred(topic string) fault.Steps {
 	}
 }
 
+// AddPartitions adds n partitions to a topic.
+func (c *Cluster) AddPartitions(topic string, n int) fault.Steps {
+	var want []Partition
+	return fault.Steps{
+		Apply: func(ctx context.Context) error {
+			if n < 1 {
+				return fmt.Errorf("cannot add %d partitions: the number must be positive", n)
+			}
+			// Every numbered topic observes expiries. Its checks would report the messages of a new partition as lost.
+			if _, isNumbered := c.OnExpiry.Load(topic); isNumbered {
+				return fmt.Errorf("%q is a numbered topic, which has a fixed number of partitions: use a topic of CreateTopic", topic)
+			}
+			now, err := c.Partitions(ctx, topic)
+			if err != nil {
+				return err
+			}
+			if err := c.Reference.Grow(ctx, topic, len(now)+n); err != nil {
+				return fmt.Errorf("add partitions to %q: %w", topic, err)
+			}
+			want = make([]Partition, n)
+			for i := range want {
+				want[i] = Partition{Topic: topic, Index: int32(len(now) + i)}
+			}
+			return nil
+		},
+		Proof: func(ctx context.Context) error {
+			if len(want) == 0 {
+				return poll.Stop(fmt.Errorf("no partition was added to %q", topic))
+			}
+			if err := c.brokersAgree(want, func(got, _ Partition) bool { return got.Leader >= 0 })(ctx); err != nil {
+				return err
+			}
+			return c.AwaitLeaders(ctx, topic)
+		},
+	}
+}
+
 // ExpireRecords deletes all records of a topic.
 func (c *Cluster) ExpireRecords(topic string) fault.Steps {
 	var deleted bool
