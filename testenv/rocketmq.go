@@ -35,14 +35,14 @@ type RocketMQSpec struct {
 	// proxy then run exactly Version. Empty means Version.
 	BrokerVersion string
 	// Config overrides the harness's settings in each broker's broker.conf. An empty value removes the setting. The
-	// evidence includes the resulting file.
+	// evidence includes the resulting file. A value may contain [RocketMQFreePort].
 	//
 	// If the test delays no message, timerFlushIntervalMs=600000 saves a third of a CPU, because the broker otherwise
 	// compares its 19 MB of timers every second. A killed broker redelivers the delayed messages that it delivered
 	// since the last flush.
 	Config map[string]string
-	// ProxyConfig overrides settings of rmq-proxy.json in the same way. Numbers and booleans are written as JSON
-	// numbers and booleans.
+	// ProxyConfig overrides settings of rmq-proxy.json in the same way, but cannot contain [RocketMQFreePort]. Numbers
+	// and booleans are written as JSON numbers and booleans.
 	ProxyConfig map[string]string
 	// ACL requires clients to authenticate, at proxy and brokers, with an access key and a secret key that are
 	// generated for the run: see [RocketMQ.Credentials]. All operations are permitted. It needs 5.3.
@@ -52,6 +52,14 @@ type RocketMQSpec struct {
 	// container, NAME-disk, keeps it. Zero means no limit. It requires containers.
 	DataLimit int64
 }
+
+// RocketMQFreePort stands for a port number in a value of [RocketMQSpec.Config], for a feature that opens a port:
+//
+//	"dLegerPeers": "n0-127.0.0.1:" + testenv.RocketMQFreePort
+//
+// Each broker and replica gets one such port, which is free in its runtime and does not change at a restart. The port
+// has no link, so network faults do not affect it.
+const RocketMQFreePort = rocketmq.FreePortMark
 
 // RocketMQ is a running RocketMQ: a name server, a broker or several, and a gRPC proxy in
 // cluster mode, so that clients stay on the link and broker and proxy can be

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
@@ -60,9 +61,13 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 // printedWarnings has the warnings that this process has written to its standard error.
 var printedWarnings sync.Map
 
-// warnOfExposure warns of what RocketMQ does beyond loopback when it runs as processes. version is that of the name server.
-func (r *RocketMQ) warnOfExposure(version string) {
-	for _, exposure := range rocketmq.Exposures(version) {
+// warnOfExposure warns of what RocketMQ does beyond loopback when it runs as processes.
+func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
+	exposures := rocketmq.Exposures(spec.Version)
+	if strings.EqualFold(spec.Config["enableDLegerCommitLog"], "true") {
+		exposures = append(exposures, "the port of RocketMQ's DLedger listens on all interfaces")
+	}
+	for _, exposure := range exposures {
 		text := "warning: " + exposure + " in the process runtime; set BROKERFAULT_BACKEND=container to prevent that"
 		r.holder.leases.Say("note", "%s", text)
 		if r.holder.isVerbose() {
@@ -108,7 +113,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 			err = fmt.Errorf("RocketMQSpec.ACL needs RocketMQ 5.3 or newer, not %s", version)
 		}
 	}
-	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers)); err != nil {
+	if err = cmp.Or(err, rocketmq.CheckRoles(spec.Config, spec.Brokers), rocketmq.CheckProxyConfig(spec.ProxyConfig)); err != nil {
 		return lease.Plan{}, err
 	}
 	distribution.Image = rocketmq.Layout.In(spec.Image)
@@ -141,7 +146,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 		Secrets: r.users,
 		Fits: func(runtime string) error {
 			if runtime == "process" {
-				r.warnOfExposure(spec.Version)
+				r.warnOfExposure(spec)
 			}
 			return nil
 		},

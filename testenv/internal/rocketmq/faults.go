@@ -103,7 +103,9 @@ func (c Cluster) VerifyChange(ctx context.Context, nodes []runtime.Node, change 
 			continue
 		}
 		verified = true
-		if err := c.verifyBroker(ctx, n.Name(), change); err != nil {
+		want := change
+		want.Config = asLaunched(change.Config, n.Launch())
+		if err := c.verifyBroker(ctx, n.Name(), want); err != nil {
 			return fmt.Errorf("%s: %w", n.Name(), err)
 		}
 	}

@@ -133,13 +133,17 @@ func (c Topology) brokerNode(name string, id int) broker.Node {
 	return broker.Node{
 		Name:         name,
 		Distribution: c.Distribution,
-		Ports: []broker.Port{
+		Ports: append([]broker.Port{
 			// The broker also opens the port two below it, for its fast remoting server.
 			{Name: RemotingPort, Inside: 10911, Client: true, Also: []int{-2}},
 			{Name: replicaPort, Inside: 10912, Everywhere: true},
-		},
-		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch { return c.launchBroker(at, id) }),
-		Data:   storeDir,
+		}, freePorts(c.Config)...),
+		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch {
+			placed := c
+			placed.Config = withFreePort(c.Config, at)
+			return placed.launchBroker(at, id)
+		}),
+		Data: storeDir,
 	}
 }
 

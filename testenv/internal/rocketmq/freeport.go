@@ -1,0 +1,61 @@
+package rocketmq
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+)
+
+const (
+	// FreePortMark is the text in a setting's value that is replaced with the number of the node's [FreePort].
+	FreePortMark = "{free-port}"
+	// FreePort is the name of the additional port of a node whose settings contain [FreePortMark].
+	FreePort = "free"
+)
+
+// freePorts returns the additional port that a broker with these settings needs, if any.
+func freePorts(config map[string]string) []broker.Port {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(config)), hasFreePort) {
+		return nil
+	}
+	// The feature that opens the port chooses the interfaces, and DLedger chooses all.
+	return []broker.Port{{Name: FreePort, Inside: 40911, Everywhere: true}}
+}
+
+func hasFreePort(value string) bool { return strings.Contains(value, FreePortMark) }
+
+// CheckProxyConfig rejects a setting of the proxy that asks for a free port.
+func CheckProxyConfig(config map[string]string) error {
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		if hasFreePort(config[key]) {
+			return fmt.Errorf("the proxy's setting %q contains RocketMQFreePort, which works only in RocketMQSpec.Config", key)
+		}
+	}
+	return nil
+}
+
+// withFreePort returns the settings with the number of a site's port in place of each mark.
+func withFreePort(config map[string]string, at broker.Site) map[string]string {
+	config = maps.Clone(config)
+	for key, value := range config {
+		if hasFreePort(value) {
+			config[key] = strings.ReplaceAll(value, FreePortMark, strconv.Itoa(at.Port(FreePort)))
+		}
+	}
+	return config
+}
+
+// asLaunched returns the settings with each value that has a mark taken from the broker's configuration file.
+func asLaunched(config map[string]string, l broker.Launch) map[string]string {
+	config = maps.Clone(config)
+	for key, value := range config {
+		if hasFreePort(value) {
+			config[key] = properties(l.Files[brokerFile])[key]
+		}
+	}
+	return config
+}
