@@ -18,6 +18,6 @@
 // With AutoCommitMarks, a service may mark a record after its partition was revoked. Releases before v1.22.3 commit
 // that mark, which rewinds the group's offset (redpanda-data/connect#4477).
 //
-// The other cases describe their incidents in their own files. Four are bugs of the broker: fenced_test.go,
-// oversizedcommit_test.go, staticmember_test.go and retentionreset_test.go.
+// The other cases describe their incidents in their own files. Those with a broker's release in KnownBad are bugs of the
+// broker, such as fenced_test.go and streamsgroup_test.go.
 package kafkaconsumer

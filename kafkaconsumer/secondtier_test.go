@@ -16,4 +16,9 @@ var secondTier = []func(*testing.T){
 	TestShareConsumerFollowsItsCoordinator,
 	TestShareConsumerOutlastsAKilledLeader,
 	TestShareConsumerOutlastsALostAcknowledgement,
+	TestShareGroupReadsAnAddedPartitionFromItsStart,
+	TestGroupCommitsAfterAnotherBecameAStreamsGroup,
+	TestStaticMemberRejoinsItsFullGroup,
+	TestGroupForgetsThePatternOfAReplacedMember,
+	TestOffsetOfATransactionOutlastsTheExpiryOfGroups,
 }

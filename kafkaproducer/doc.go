@@ -24,5 +24,7 @@
 // metadata of its new topics separately. Before v1.22.4 it deadlocks if that request fails: it gets no more metadata,
 // and a record to a new topic waits forever.
 //
+// firstbatch_test.go and transactionbatch_test.go are bugs of the broker, and describe their incidents themselves.
+//
 // Releases before v1.15.0 lack MaxBufferedBytes, so the cases are not run with them.
 package kafkaproducer

@@ -9,4 +9,6 @@ var secondTier = []func(*testing.T){
 	TestRecordsAfterAGivenUpOneAreStored,
 	TestRecordsWaitForALeader,
 	TestClientOfAPatternSendsToANewTopicAfterAnOutage,
+	TestFirstBatchToANewPartitionCanBeRetried,
+	TestFirstBatchOfATransactionCanBeRetried,
 }

@@ -11,26 +11,12 @@ releases: [
   4.0.0, 4.0.1, 4.0.2, 4.1.0, 4.1.1, 4.1.2, 4.2.0, 4.2.1, 4.2.2, 4.3.0, 4.3.1, 4.3.2, 4.4.0
 ]
 findings:
-  - id: kafka/KAFKA-15591
-    title: An idempotent producer loses its first batch to a new partition if the broker accepts the second batch first
-    impact: loss
-    introduced: 2.5.0
-    unreleased_fix: https://github.com/apache/kafka/pull/23234
-    needs: several requests in flight to a partition that was just created
-    reports: [https://github.com/apache/kafka/pull/23234]
   - id: kafka/KAFKA-20841
     title: A group coordinator cannot load its groups, because it reads the unwritten end of a preallocated segment
     impact: stall
     since: 4.3.1
     needs: the setting `log.preallocate=true`
     reports: [https://github.com/apache/kafka/pull/23446]
-  - id: kafka/KAFKA-20742
-    title: A share group skips the first records of partitions that are added to its topic
-    impact: loss
-    introduced: 4.1.0
-    fixed: 4.4.0
-    needs: share groups
-    reports: [https://github.com/apache/kafka/pull/22714]
   - id: kafka/23074
     title: A share group gets records again after a leader change, because a late state write has moved its start offset back
     impact: duplicates
@@ -47,14 +33,6 @@ findings:
     backports: [4.3.2]
     needs: tiered storage and `retention.bytes`
     reports: [https://github.com/apache/kafka/pull/22661]
-  - id: kafka/KAFKA-20601
-    title: A static member cannot rejoin its group while the group has the maximum size
-    impact: stall
-    introduced: 4.0.0
-    fixed: 4.4.0
-    backports: [4.3.2]
-    needs: KIP-848 groups with static members and `group.consumer.max.size`
-    reports: [https://github.com/apache/kafka/pull/22356]
   - id: kafka/KAFKA-20634
     title: A group coordinator that loses its partition confirms offset commits that were truncated, so records are consumed again
     impact: duplicates
@@ -71,15 +49,6 @@ findings:
     backports: [4.2.1]
     needs: share groups
     reports: [https://github.com/apache/kafka/pull/22126]
-  - id: kafka/KAFKA-20254
-    title: A group coordinator cannot load its groups once compaction leaves a group's offsets before its streams group records
-    impact: stall
-    feature: 4.1.0
-    since: 4.2.0
-    fixed: 4.3.0
-    backports: [4.2.1]
-    needs: streams groups, such as one that has migrated from the classic protocol
-    reports: [https://github.com/apache/kafka/pull/21641]
   - id: kafka/KAFKA-20322
     title: >-
       Transactions cannot complete during a rolling upgrade, because the coordinator sends markers in a version that older

@@ -21,6 +21,101 @@
         - https://github.com/apache/kafka/pull/17258
         - https://github.com/apache/kafka/pull/17696
 
+    - title: An idempotent producer cannot store its first batch to a new partition if the broker accepts the second batch first
+      cases: [kafkaproducer/first-batch]
+      formerly: [kafka/KAFKA-15591]
+      impact: loss
+      introduced: 2.5.0
+      unreleased_fix: https://github.com/apache/kafka/pull/23234
+      description: >-
+        A producer has two batches in flight to a partition that was just created, and the first gets a retriable error
+        such as `NOT_LEADER_OR_FOLLOWER`. The broker stores the second batch, and rejects every retry of the first with
+        `OUT_OF_ORDER_SEQUENCE_NUMBER`. The client decides whether the application sees an error. A client that waits
+        for its first acknowledgement, as franz-go does, is not affected.
+      cause:
+        function: ProducerAppendInfo.checkSequence
+        file: storage/src/main/java/org/apache/kafka/storage/internals/log/ProducerAppendInfo.java
+        release: 3.8.0
+        text: >-
+          It accepts any sequence number from a producer for which the partition has no state, even if the log has never
+          had a record.
+      workaround: None has been tested.
+
+    - title: A share group skips the first records of partitions that are added to its topic
+      cases: [kafkaconsumer/share-partition-added]
+      formerly: [kafka/KAFKA-20742]
+      impact: loss
+      introduced: 4.1.0
+      fixed: 4.4.0
+      description: >-
+        Partitions are added to a topic that a share group reads. The group starts them as `share.auto.offset.reset` says,
+        which by default is at the end of the log. Records that arrive before the group's first fetch from such a
+        partition are never delivered.
+      workaround: None has been tested.
+
+    - title: A group loses its first offset if expired groups are deleted during the transaction that commits it
+      cases: [kafkaconsumer/pending-offsets]
+      impact: duplicates
+      introduced: 4.0.0
+      fixed: 4.1.0
+      backports: [4.0.1]
+      description: >-
+        A service assigns its partitions itself, and commits its group's first offset in a transaction. The coordinator's
+        periodic check for expired groups runs before the transaction ends, and deletes the group. The transaction is
+        committed, but `OffsetFetch` returns no offset, so a new instance of the service would repeat the records.
+      workaround: None has been tested.
+
+    - title: A group coordinator cannot load its groups once compaction leaves a group's offsets before its streams group records
+      cases: [kafkaconsumer/streams-group]
+      formerly: [kafka/KAFKA-20254]
+      impact: stall
+      feature: 4.1.0
+      since: 4.2.0
+      fixed: 4.3.0
+      backports: [4.2.1]
+      description: >-
+        A classic group with committed offsets becomes a streams group (KIP-1071), and compaction removes the classic
+        group's tombstone. When the coordinator next loads that partition of `__consumer_offsets`, as after a restart, it
+        logs "is not a streams group" and gives up. The other groups of the partition then get `NOT_COORDINATOR` too.
+      workaround: None has been tested.
+
+    - title: A static member cannot rejoin its group while the group has the maximum size
+      cases: [kafkaconsumer/full-group]
+      formerly: [kafka/KAFKA-20601]
+      impact: stall
+      introduced: 4.0.0
+      fixed: 4.4.0
+      backports: [4.3.2]
+      description: >-
+        A member with `group.protocol=consumer` and a `group.instance.id` restarts while its group has as many members as
+        `group.consumer.max.size` allows. The coordinator rejects it with `GROUP_MAX_SIZE_REACHED`, and nobody reads its
+        partitions until its former session expires.
+      workaround: None has been tested.
+
+    - title: A classic member keeps the pattern of the static KIP-848 member that it replaces
+      cases: [kafkaconsumer/stale-pattern]
+      impact: stall
+      introduced: 4.0.0
+      fixed: 4.2.0
+      backports: [4.0.2, 4.1.2]
+      description: >-
+        A static member with `group.protocol=consumer` subscribes by a pattern, and is replaced by a classic member with
+        other topics, while another KIP-848 member remains. The coordinator still assigns partitions of the pattern to the
+        classic member, which does not read them.
+      workaround: None has been tested.
+
+    - title: A transactional producer cannot store its first batch to a partition if the broker accepts the second batch first
+      cases: [kafkaproducer/transaction-batch]
+      impact: errors
+      feature: 4.0.0
+      since: 4.0.0
+      fixed: 4.1.0
+      description: >-
+        A producer with transaction version 2 (KIP-890) has its first two batches in flight to a partition, and the first
+        gets a retriable error. The broker stores the second batch, and rejects every retry of the first with
+        `OUT_OF_ORDER_SEQUENCE_NUMBER`. A client that waits for its first acknowledgement, as franz-go does, is not affected.
+      workaround: None has been tested.
+
     - title: A fenced member of a KIP-848 group cannot rejoin
       cases: [kafkaconsumer/fenced-member]
       impact: stall

@@ -1,0 +1,63 @@
+package kafkaconsumer
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+var stalePattern = testenv.Case{
+	Name: "kafkaconsumer/stale-pattern", Claim: "a group reads all partitions after a classic member has replaced one with a pattern",
+	About: testenv.AboutBroker, NoFault: true, Concurrent: true,
+	KnownBad: []testenv.Combination{
+		{Broker: "4.1.0", Check: "consumer/complete", Symptom: testenv.Stall, Evidence: "the classic member keeps its partitions"},
+	},
+	KnownGood: []testenv.Combination{{Broker: "4.4.0"}},
+}
+
+// A static KIP-848 member subscribes by a pattern, and is replaced by a classic member of another topic. A coordinator with
+// the bug (KAFKA-19720) keeps the pattern, and assigns its partitions to the classic member, which does not want them.
+func TestGroupForgetsThePatternOfAReplacedMember(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/kafka/pull/20626", kgo.NewClient, stalePattern)
+	kip848 := newerOption(env, "serverSideBalancer", true)
+	kafka := startKafka4(env, testenv.KafkaSpec{}, 0)
+	orders, refunds := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 4}), env.UniqueName("refunds")
+	require.NoError(t, kafka.CreateTopic(env.Context(), refunds, 1))
+	start := func(name string, options ...kgo.Opt) *kgo.Client {
+		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group))...)
+		require.NoError(t, err)
+		env.CloseAtEnd(name, client.Close)
+		return client
+	}
+	orders.Append(10)
+	static, noCommits := kgo.InstanceID("billing-1"), kgo.DisableAutoCommit()
+	former := start("the former instance", kip848, static, noCommits, kgo.ConsumeRegex(), kgo.ConsumeTopics(orders.Name+".*"))
+	env.Within("the former instance reads", 30*time.Second, func(ctx context.Context) error { return former.PollFetches(ctx).Err() })
+	former.Close()
+	require.Zero(t, kafka.Requests(kmsg.JoinGroup.Int16()), "the former instance has used the classic protocol")
+
+	client := start("the consumer", kip848, kgo.ConsumeTopics(orders.Name))
+	env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
+		}
+	})
+	env.Within("the group has the consumer and the stopped static member", 10*time.Second, func(ctx context.Context) error {
+		n, err := kafka.Members(ctx, orders.Group)
+		if err == nil && n != 2 {
+			return fmt.Errorf("it has %d members", n)
+		}
+		return err
+	})
+	start("the classic instance", static, noCommits, kgo.ConsumeTopics(refunds), kgo.HeartbeatInterval(500*time.Millisecond))
+	orders.RequireHandled(20 * time.Second)
+}
