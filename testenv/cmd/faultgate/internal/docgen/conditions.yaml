@@ -20,6 +20,9 @@ pulsartxn/killed: {faults: [node-down], clients: [transactional], symptom: stall
 # Pulsar
 pulsarconsumer/compacted-expired: {faults: [expiry], clients: [reader], symptom: loss, checks: [topic/latest-values]}
 pulsarconsumer/backlog-analyzed: {faults: [backlog-scan], clients: [consumer], symptom: loss, checks: [consumer/complete]}
+pulsarconsumer/reader-ttl: {faults: [expiry], clients: [reader], symptom: loss, checks: [reader/complete, consumer/complete]}
+pulsarconsumer/half-open:
+  {faults: [silence], clients: [consumer], symptom: stall, checks: [consumer/takes-over, consumer/resumes, consumer/complete]}
 pulsartxn/reader-at-end: {clients: [transactional, reader], symptom: stall, checks: [reader/ends]}
 pulsarquota/backlog-eviction-precise-age: {faults: [quota], clients: [producer], checks: [producer/uninterrupted]}
 
@@ -42,6 +45,8 @@ kafkaclients/topic-recreated/sarama: {faults: [topic-recreated], clients: [group
 kafkaclients/unclean-election/sarama:
   {faults: [truncation], clients: [consumer], checks: [consumer/detects-truncation, consumer/complete]}
 kafkaclients/coordinator-hangs/sarama: {faults: [pause], clients: [group], checks: [consumer/commits]}
+kafkaclients/retries-run-out:
+  {faults: [Produce rejected], clients: [idempotent], symptom: stall, checks: [client/recovers, producer/resumes]}
 kafkaclients/offset-expired: {faults: [expiry], clients: [group], symptom: stall, checks: [consumer/complete]}
 
 # kafka-go

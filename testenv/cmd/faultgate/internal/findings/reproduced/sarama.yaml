@@ -251,6 +251,16 @@
       workaround: >-
         None is known.
 
+    - title: An idempotent producer hangs when the retries of a batch run out
+      cases: [kafkaclients/retries-run-out]
+      impact: stall
+      introduced: v1.20.0
+      description: >-
+        The broker rejects a batch of several messages with a retriable error, such as `NOT_ENOUGH_REPLICAS`, until
+        `Producer.Retry.Max` is used up. With `Producer.Idempotent`, only the first message gets an error. The others never
+        get a result, so `SendMessages` blocks forever.
+      workaround: None has been tested.
+
     - title: A group never resumes after its offset has expired
       cases: [kafkaclients/offset-expired]
       impact: stall
