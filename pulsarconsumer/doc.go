@@ -35,6 +35,16 @@
 // subscription there once it has acknowledged all of the previous ledger, so a consumer without a backlog still gets
 // the compacted messages again.
 //
+// Pulsar 3.0.0 has three bugs that 3.0.2 does not have. Compaction drops a batch in which one key is deleted
+// (apache/pulsar#20980). A subscription that is reset to a time can go back to the start of its topic
+// (apache/pulsar#20368). And an exclusive consumer whose connection is dead locks out its replacement
+// (apache/pulsar#21183).
+//
+// Pulsar 4.0.0 has two stalls that neither 3.0.2 nor 4.2.4 has. Expired messages count as unacknowledged forever
+// (apache/pulsar#25581), and keys stay blocked after a Key_Shared consumer has joined twice (apache/pulsar#24736).
+//
+// In both 3.0.2 and 4.2.4, a message TTL makes a reader skip retained messages (apache/pulsar#26505).
+//
 // # Delayed messages
 //
 // A broker keeps the due times of delayed messages in memory. After a kill it has to rebuild them from the topic,

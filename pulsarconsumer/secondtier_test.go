@@ -17,4 +17,10 @@ var secondTier = []func(*testing.T){
 	TestCompactedTopicKeepsItsKeysWhenMessagesExpire,
 	TestConsumerGetsItsBacklogAfterThatWasAnalyzed,
 	TestDelayedMessagesArriveWhenDueAfterTheBrokerWasKilled,
+	TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey,
+	TestExclusiveConsumerReplacesOneWhoseConnectionIsDead,
+	TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover,
+	TestReaderSkipsNoRetainedMessageWhenTheTTLIsApplied,
+	TestResetToATimeRepeatsNoOlderMessage,
+	TestConsumerIsUnblockedAlthoughItsMessagesHaveExpired,
 }

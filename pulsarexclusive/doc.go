@@ -18,6 +18,11 @@
 // The protocol requires clients to close a producer whose creation has timed out. The Go client does so from v0.11.1 on
 // (apache/pulsar-client-go#1061).
 //
+// # A bug of the broker
+//
+// Pulsar 3.0.2 does not admit a producer that waits for exclusive access when the topic's last shared producer closes
+// (apache/pulsar#24516).
+//
 // # Limits
 //
 // Producers with shared access also leave such a registration behind, with less harm. The claim

@@ -13,4 +13,5 @@ func TestMain(m *testing.M) { os.Exit(tier.Cases(m, secondTier...)) }
 var secondTier = []func(*testing.T){
 	TestProducerGoesOnAfterAPartitionCouldNotBeAdded,
 	TestSendsEndWithinTheirTimeoutWhileBrokerIsGone,
+	TestChunkedMessageIsDeliveredWithDeduplication,
 }

@@ -1,0 +1,70 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// When a key moves to another Key_Shared consumer, the broker counts the key's unacknowledged messages, and blocks the key
+// until they are acknowledged or their consumer leaves. With the bug, it counts them twice if the key moves away, back, and
+// away again. The count then never reaches zero, and the key stays blocked after the old consumer has left.
+func TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover(t *testing.T) {
+	t.Parallel()
+	const keys = 50
+	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/24736", pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/key-shared-handover",
+		Claim:      "a Key_Shared consumer that has joined twice gets all messages that the previous consumer has left",
+		About:      testenv.AboutBroker,
+		NoFault:    true,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "4.0.0", Check: "consumer/complete", Symptom: testenv.Stall,
+			Evidence: "the keys that moved to the new consumer twice stay blocked, although it is the only consumer",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.2"}, {Broker: "4.2.4"}},
+	})
+	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	// The broker derives a consumer's keys from its name. Of 50 keys, some all but certainly go to each of two consumers.
+	join := func(name string) pulsar.Consumer {
+		consumer, err := client.Subscribe(pulsar.ConsumerOptions{
+			Topic: s.topic, SubscriptionName: "billing", Type: pulsar.KeyShared, Name: name,
+		})
+		require.NoError(t, err)
+		return consumer
+	}
+	getsAllKeys := func(consumer pulsar.Consumer) testenv.Probe {
+		return testenv.NoRetry(func(ctx context.Context) error {
+			for got := map[string]bool{}; len(got) < keys; {
+				m, err := consumer.Receive(ctx)
+				if err != nil {
+					return fmt.Errorf("%s has received %d of %d keys: %w", consumer.Name(), len(got), keys, err)
+				}
+				got[m.Key()] = true
+			}
+			return nil
+		})
+	}
+	old := join("old")
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
+	require.NoError(t, err)
+	for key := range keys {
+		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Key: strconv.Itoa(key), Payload: []byte("order")})
+		require.NoError(t, err)
+	}
+	env.Within("the old consumer gets every key, and acknowledges none", 10*time.Second, getsAllKeys(old))
+
+	join("new").Close()
+	restarted := join("new")
+	old.Close()
+	env.Named("consumer/complete").Within("the new consumer gets every key", 10*time.Second, getsAllKeys(restarted))
+}

@@ -1,0 +1,107 @@
+package pulsarconsumer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// A message TTL limits the backlog of subscriptions, and the retention keeps the expired messages for readers. A broker
+// with the bug also applies the TTL to a reader's own subscription. A reader that is still reading older messages then
+// skips the rest of them, without an error.
+func TestReaderSkipsNoRetainedMessageWhenTheTTLIsApplied(t *testing.T) {
+	t.Parallel()
+	const (
+		issue    = "https://github.com/apache/pulsar/pull/26505"
+		evidence = "the TTL check moves the reader's position, so the reader gets only prefetched and later messages"
+		retained = 40
+	)
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/reader-ttl",
+		Claim:      "a reader gets all retained messages, although they are older than the TTL",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{
+			{Broker: "3.0.2", Check: "reader/complete", Symptom: testenv.Loss, Open: issue, Evidence: evidence},
+			{Broker: "4.2.4", Check: "reader/complete", Symptom: testenv.Loss, Open: issue, Evidence: evidence},
+		},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	namespace, err := broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
+	require.NoError(t, err)
+	s := subscriptions{env, broker, namespace + "/orders"}
+	require.NoError(t, broker.CreateSubscription(env.Context(), s.topic, "idle"))
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
+	require.NoError(t, err)
+	send := func(n int) {
+		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(n))})
+		require.NoError(t, err)
+	}
+	hasBacklog := func(want int64) testenv.Probe {
+		return func(ctx context.Context) error {
+			stats, err := broker.TopicStats(ctx, s.topic)
+			if got := stats.Subscriptions["idle"].MsgBacklog; err == nil && got != want {
+				return fmt.Errorf("the backlog has %d messages, not %d", got, want)
+			}
+			return err
+		}
+	}
+	for n := 1; n <= retained; n++ {
+		send(n)
+	}
+	reader, err := client.CreateReader(pulsar.ReaderOptions{
+		Topic: s.topic, SubscriptionName: "scan", StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: 10,
+	})
+	require.NoError(t, err)
+	next := 1
+	readsUpTo := func(last int) testenv.Probe {
+		return testenv.NoRetry(func(ctx context.Context) error {
+			for ; next <= last; next++ {
+				m, err := reader.Next(ctx)
+				if err != nil {
+					return fmt.Errorf("read message %d: %w", next, err)
+				}
+				if got := string(m.Payload()); got != strconv.Itoa(next) {
+					return testenv.WithSymptom(testenv.Loss, fmt.Errorf("the reader gets message %s after message %d", got, next-1))
+				}
+			}
+			return nil
+		})
+	}
+	env.Within("the reader gets its first message", 10*time.Second, readsUpTo(1))
+	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(retained))
+
+	// The broker applies the TTL every five minutes, and also when the policy changes. The reader is slow: it reads
+	// nothing more until the broker has had a second to reach every subscription.
+	var delivered int64
+	env.Inject(testenv.Fault{
+		Name: "the messages expire under a new TTL of one second",
+		Apply: func(ctx context.Context) error {
+			return broker.Admin(ctx, http.MethodPost, "/admin/v2/namespaces/"+namespace+"/messageTTL", 1, nil)
+		},
+		Bites: func(ctx context.Context) error {
+			stats, err := broker.TopicStats(ctx, s.topic)
+			delivered = stats.Subscriptions["scan"].MsgOutCounter
+			return cmp.Or(err, hasBacklog(0)(ctx))
+		},
+		Met: func(context.Context) error {
+			if delivered == 0 || delivered >= retained {
+				return fmt.Errorf("the reader had prefetched %d of %d messages", delivered, retained)
+			}
+			return nil
+		},
+	}).Last(time.Second)
+	send(retained + 1)
+	env.Named("reader/complete").Recovers("the same reader gets all other messages", 10*time.Second, readsUpTo(retained+1))
+}

@@ -1,0 +1,99 @@
+package pulsarconsumer
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// An operator resets a subscription to a time, and the broker finds that time's message with a binary search. With the bug,
+// the search ends early at messages that the subscription has acknowledged out of order. If the topic's last message is one
+// of them, the subscription goes back to the topic's second message. A consumer's SeekByTime uses the same search.
+func TestResetToATimeRepeatsNoOlderMessage(t *testing.T) {
+	t.Parallel()
+	const total = 30
+	env := testenv.Incident(t, "https://github.com/apache/pulsar/issues/20368", pulsar.NewClient, testenv.Case{
+		Name:       "pulsarconsumer/reset-to-time",
+		Claim:      "a subscription that is reset to a time delivers no older message, although its acknowledgements have a gap",
+		About:      testenv.AboutBroker,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.0", Check: "consumer/reset-position", Symptom: testenv.Duplicates,
+			Evidence: "the search stops at the acknowledged last message, so the consumer resumes with the topic's second message",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.2"}, {Broker: "4.2.4"}},
+	})
+	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
+	client, err := s.connect("client")
+	require.NoError(t, err)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: s.topic, SubscriptionName: "billing", Type: pulsar.Shared})
+	require.NoError(t, err)
+	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
+	require.NoError(t, err)
+	var published []time.Time
+	env.Within("the consumer gets all messages, and acknowledges all but the first", 20*time.Second,
+		testenv.NoRetry(func(ctx context.Context) error {
+			for n := range total {
+				if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(n))}); err != nil {
+					return err
+				}
+				m, err := consumer.Receive(ctx)
+				if err == nil && n > 0 {
+					err = consumer.Ack(m)
+				}
+				if err != nil {
+					return err
+				}
+				published = append(published, m.PublishTime())
+			}
+			return nil
+		}))
+	hasBacklog := func(least, most int64) testenv.Probe {
+		return func(ctx context.Context) error {
+			stats, err := s.broker.TopicStats(ctx, s.topic)
+			if backlog := stats.Subscriptions["billing"].MsgBacklog; err == nil && (backlog < least || backlog > most) {
+				return fmt.Errorf("the backlog has %d messages", backlog)
+			}
+			return err
+		}
+	}
+	env.Within("the broker has those acknowledgements", 10*time.Second, hasBacklog(1, 1))
+
+	// Several messages can have the same millisecond, and the reset goes to the first of them.
+	target := published[total-5]
+	want := slices.IndexFunc(published, target.Equal)
+	require.Greater(t, want, 1, "the time must be later than that of the topic's second message")
+	env.Inject(testenv.Fault{
+		Name: "the subscription is reset to the time of a recent message",
+		Apply: func(ctx context.Context) error {
+			path := s.adminPath(fmt.Sprintf("subscription/billing/resetcursor/%d", target.UnixMilli()))
+			return s.broker.Admin(ctx, http.MethodPost, path, nil, nil)
+		},
+		Bites: hasBacklog(2, total),
+	})
+	env.Recovers("the same producer sends", 10*time.Second, func(ctx context.Context) error {
+		_, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(total))})
+		return err
+	})
+	env.Named("consumer/reset-position").Recovers("the consumer resumes with the first message of that time", 20*time.Second,
+		testenv.NoRetry(func(ctx context.Context) error {
+			m, err := consumer.Receive(ctx)
+			if err != nil || string(m.Payload()) == strconv.Itoa(want) {
+				return err
+			}
+			err = fmt.Errorf("the consumer gets message %s, not message %d", m.Payload(), want)
+			if m.PublishTime().Before(target) {
+				return testenv.WithSymptom(testenv.Duplicates, err)
+			}
+			return testenv.WithSymptom(testenv.Loss, err)
+		}))
+}

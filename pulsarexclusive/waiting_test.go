@@ -1,0 +1,81 @@
+package pulsarexclusive
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/apache/pulsar-client-go/pulsar/log"
+	"github.com/sirupsen/logrus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// A producer with ProducerAccessModeWaitForExclusive is queued while the topic has any other producer. A broker with the
+// bug admits a queued producer only when an exclusive one closes. Behind a shared producer it therefore waits forever.
+func TestWaitingProducerIsAdmittedWhenTheLastSharedOneCloses(t *testing.T) {
+	t.Parallel()
+	const issue = "https://github.com/apache/pulsar/pull/24516"
+	env := testenv.Incident(t, issue, pulsar.NewClient, testenv.Case{
+		Name:       "pulsarexclusive/waiting-behind-shared",
+		Claim:      "a producer that waits for exclusive access gets it when the last shared producer closes",
+		About:      testenv.AboutBroker,
+		NoFault:    true,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.2", Check: "producer/admitted", Symptom: testenv.Stall, Open: issue,
+			Evidence: "the topic has no producer any more, but the waiting one stays queued, and CreateProducer does not return",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "4.2.4"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	topic := env.UniqueName("orders")
+	logger := logrus.New()
+	logger.SetOutput(env.Log("client"))
+	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
+	require.NoError(t, err)
+	env.CloseAtEnd("the client", client.Close)
+	shared, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
+	require.NoError(t, err)
+	sent := make(chan error, 1)
+	// CreateProducer takes no context, and may block until the client is closed, so env.Go must not wait for it.
+	go func() {
+		waiting, err := client.CreateProducer(pulsar.ProducerOptions{
+			Topic: topic, ProducerAccessMode: pulsar.ProducerAccessModeWaitForExclusive,
+		})
+		if err == nil {
+			_, err = waiting.Send(context.Background(), &pulsar.ProducerMessage{Payload: []byte("order")})
+		}
+		sent <- err
+	}()
+	var stats struct {
+		Publishers        []struct{}
+		WaitingPublishers int
+	}
+	readStats := func(ctx context.Context) error {
+		return broker.Admin(ctx, http.MethodGet, "/admin/v2/persistent/public/default/"+topic+"/stats", nil, &stats)
+	}
+	env.Within("the broker queues the second producer", 10*time.Second, func(ctx context.Context) error {
+		if err := readStats(ctx); err != nil || stats.WaitingPublishers == 1 {
+			return err
+		}
+		return fmt.Errorf("%d producers are waiting", stats.WaitingPublishers)
+	})
+
+	shared.Close()
+	env.Named("producer/admitted").Within("the waiting producer is admitted and sends", 10*time.Second, func(ctx context.Context) error {
+		select {
+		case err := <-sent:
+			return testenv.Permanent(err)
+		default:
+			if err := readStats(ctx); err != nil {
+				return err
+			}
+			return fmt.Errorf("the topic has %d connected and %d waiting producers", len(stats.Publishers), stats.WaitingPublishers)
+		}
+	})
+}

@@ -1,0 +1,88 @@
+package pulsarproducer
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/apache/pulsar-client-go/pulsar/log"
+	"github.com/sirupsen/logrus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// All chunks of a message have the same sequence ID. A broker with the bug stores the first chunk, and drops the others
+// as its duplicates. It acknowledges each of them, so the send succeeds, but no consumer ever gets the message.
+func TestChunkedMessageIsDeliveredWithDeduplication(t *testing.T) {
+	t.Parallel()
+	const chunkSize, chunks = 1000, 4
+	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/20948", pulsar.NewClient, testenv.Case{
+		Name:       "pulsarproducer/chunks-deduplicated",
+		Claim:      "a chunked message that a topic with deduplication has acknowledged is delivered",
+		About:      testenv.AboutBroker,
+		NoFault:    true,
+		Concurrent: true,
+		KnownBad: []testenv.Combination{{
+			Broker: "3.0.0", Check: "topic/no-loss", Symptom: testenv.Loss,
+			Evidence: "the send succeeds, but the broker stores only the first chunk, and the consumer gets the next message",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "3.0.2"}, {Broker: "4.2.4"}},
+	})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	namespace, err := broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
+	require.NoError(t, err)
+	require.NoError(t, broker.Admin(env.Context(), http.MethodPost, "/admin/v2/namespaces/"+namespace+"/deduplication", true, nil))
+	topic := namespace + "/orders"
+	// The consumer has its own client, because the producer closes its connection if the broker rejects a chunk.
+	connect := func(name string) pulsar.Client {
+		logger := logrus.New()
+		logger.SetOutput(env.Log(name))
+		client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
+		require.NoError(t, err)
+		env.CloseAtEnd(name, client.Close)
+		return client
+	}
+	consumer, err := connect("consumer").Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
+	require.NoError(t, err)
+	producer, err := connect("producer").CreateProducer(pulsar.ProducerOptions{
+		Topic: topic, DisableBatching: true, EnableChunking: true, ChunkMaxMessageSize: chunkSize,
+	})
+	require.NoError(t, err)
+	send := func(sequenceID int64, value string) {
+		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{SequenceID: &sequenceID, Payload: []byte(value)})
+		require.NoError(t, err)
+	}
+	// getsNext requires that the next message is want. If it is instead, the failure has the given symptom.
+	getsNext := func(want, instead string, symptom testenv.Symptom) testenv.Probe {
+		return testenv.NoRetry(func(ctx context.Context) error {
+			m, err := consumer.Receive(ctx)
+			if err != nil || string(m.Payload()) == want {
+				return err
+			}
+			err = fmt.Errorf("the consumer gets %.20q in place of %.20q", m.Payload(), want)
+			if string(m.Payload()) == instead {
+				return testenv.WithSymptom(symptom, err)
+			}
+			return err
+		})
+	}
+	large := strings.Repeat("large", chunks*chunkSize/len("large"))
+	send(1, "first")
+	send(1, "first")
+	send(2, "second")
+	env.Within("the consumer gets a small message", 10*time.Second, getsNext("first", "second", testenv.Loss))
+	env.Within("the broker has dropped a real duplicate", 10*time.Second, getsNext("second", "first", testenv.Duplicates))
+
+	send(3, large)
+	send(4, "last")
+	if env.Named("topic/no-loss").Within("the consumer gets the chunked message", 10*time.Second, getsNext(large, "last", testenv.Loss)) {
+		stats, err := broker.TopicStats(env.Context(), topic)
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, stats.Subscriptions["billing"].MsgBacklog, int64(3+chunks), "the message must be stored in chunks")
+	}
+}
