@@ -33,7 +33,7 @@ func TestRecommendedVersionsAreTestedAndHaveNoFixedBug(t *testing.T) {
 	}
 	for _, p := range db {
 		for _, f := range p.Findings {
-			if f.Fixed != "" && !f.ReportedOfBroker() {
+			if f.Fixed != "" && !f.fixMayBeMissing() {
 				assert.Equal(t, Unaffected, f.Affects(p.Recommended), f.ID())
 			}
 			assert.NotRegexp(t, `(?i)(grade to|back to|use|pin) v\d`, f.Workaround+f.AfterFix, "only Recommended may advise a version")

@@ -1,12 +1,14 @@
 package findings
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
@@ -64,6 +66,20 @@ func TestRangeOfABrokerFollowsEachReleaseLine(t *testing.T) {
 			assert.Equal(t, c.missingFromRecommended, len(f.Product().MissingFixes()) > 0)
 		})
 	}
+}
+
+func TestRecommendedBrokerLacksTheFixOfAReproducedBugOnlyIfNoTestedReleaseHasIt(t *testing.T) {
+	parse := func(good ...results.Combination) (Database, error) {
+		const product = "[{name: Pulsar, broker: Pulsar, recommended: 4.2.4, findings: [%s]}]"
+		return Parse(fmt.Sprintf(product, "{cases: [pulsar/a], impact: stall, workaround: w, fixed: 4.2.5}"), "{}",
+			[]Case{{Name: "pulsar/a", KnownBad: []results.Combination{{Broker: "4.2.4"}}, KnownGood: good}})
+	}
+	db, err := parse()
+	require.NoError(t, err)
+	assert.Equal(t, []*Finding{db.Finding("pulsar/a")}, db.Broker("pulsar").MissingFixes())
+
+	_, err = parse(results.Combination{Broker: "4.2.5"})
+	assert.ErrorContains(t, err, "lacks the fix in 4.2.5")
 }
 
 func TestContradictoryFixesAndCausesAreRejected(t *testing.T) {

@@ -66,9 +66,15 @@ func (f *Finding) validateFixes() error {
 		return fmt.Errorf("it has an unreleased_fix, although %s has the fix", f.Fixed)
 	case f.UnreleasedFix != "" && !strings.HasPrefix(f.UnreleasedFix, "https://"):
 		return errors.New("its unreleased_fix must be an https URL")
-	// A broker's recommended release has been tested, so a newer one may have fixes of reported bugs.
-	case f.Fixed != "" && !f.FixedBy(p.Recommended) && !f.ReportedOfBroker():
+	case f.Fixed != "" && !f.FixedBy(p.Recommended) && !f.fixMayBeMissing():
 		return fmt.Errorf("the recommended version %q of %s lacks the fix in %s", p.Recommended, p.Name, f.Fixed)
 	}
 	return nil
+}
+
+// fixMayBeMissing reports whether the recommended version may lack the fix. A broker's recommended release has to be a
+// tested one, so it may lack the fix of a reported bug, and a fix that is newer than every tested release.
+func (f *Finding) fixMayBeMissing() bool {
+	hasFix := func(tested string) bool { return !before(tested, f.Fixed) }
+	return f.ReportedOfBroker() || f.product.Module == "" && !slices.ContainsFunc(f.product.tested, hasFix)
 }
