@@ -35,14 +35,6 @@ findings:
     needs: geo-replication with replicated subscriptions
     reports: [https://github.com/apache/pulsar/pull/20767]
 
-  - id: pulsar/20980
-    title: Compaction can drop a whole batch if one of its messages has a null value
-    impact: loss
-    fixed: 3.1.1
-    backports: [2.10.6, 2.11.3, 3.0.2]
-    needs: compaction
-    reports: [https://github.com/apache/pulsar/pull/20980]
-
   - id: pulsar/20984
     title: A reader of compacted data can skip messages if it reads while a new compacted ledger replaces the old one
     impact: loss
@@ -50,14 +42,6 @@ findings:
     fixed: 3.1.1
     needs: compaction
     reports: [https://github.com/apache/pulsar/pull/20984]
-
-  - id: pulsar/20948
-    title: Deduplication takes the chunks of a message for duplicates and drops them
-    impact: loss
-    fixed: 3.1.1
-    backports: [2.10.6, 2.11.3, 3.0.2]
-    needs: deduplication and chunking
-    reports: [https://github.com/apache/pulsar/pull/20948]
 
   - id: pulsar/21041
     title: A topic's own retention policy is sometimes not applied when the topic is loaded, so retained ledgers are deleted
@@ -168,14 +152,6 @@ findings:
     backports: [4.0.13]
     needs: the bucket tracker for delayed delivery
     reports: [https://github.com/apache/pulsar/pull/26240]
-
-  - id: pulsar/26505
-    title: The periodic TTL check also advances a reader, which silently skips the retained messages that are older than the TTL
-    impact: loss
-    fixed: 4.2.5
-    backports: [4.0.14]
-    needs: a message TTL and readers
-    reports: [https://github.com/apache/pulsar/pull/26505]
 
   - id: pulsar/26680
     title: >-
@@ -557,14 +533,6 @@ findings:
     needs: deduplication
     reports: [https://github.com/apache/pulsar/pull/24511]
 
-  - id: pulsar/24516
-    title: A producer that waits for exclusive access is not admitted when the last shared producer closes
-    impact: stall
-    fixed: 4.0.6
-    backports: [3.0.13, 3.3.8]
-    needs: producers that wait for exclusive access
-    reports: [https://github.com/apache/pulsar/pull/24516]
-
   - id: pulsar/24453
     title: Replication stops working when the replicator reconnects and resends a mix of messages and subscription markers
     impact: stall
@@ -598,15 +566,6 @@ findings:
     backports: [3.0.13, 3.3.8]
     needs: transactions
     reports: [https://github.com/apache/pulsar/pull/24401]
-
-  - id: pulsar/24736
-    title: After a consumer disconnects and leaves a backlog, the messages that await redelivery are not always delivered
-    impact: stall
-    introduced: 4.0.0
-    fixed: 4.1.1
-    backports: [4.0.7]
-    needs: Key_Shared
-    reports: [https://github.com/apache/pulsar/pull/24736]
 
   - id: pulsar/24741
     title: A consumer stops receiving messages after the dispatcher has recycled the context of a read twice

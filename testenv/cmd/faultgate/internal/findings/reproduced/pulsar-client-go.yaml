@@ -229,7 +229,7 @@
       cases: [pulsartest/connections-silent/pulsar-client-go]
       impact: stall
       design: true
-      brokers: {before: 3.0.0}
+      brokers: {before: 3.0.2}
       introduced: v0.20.0
       description: >-
         The connection of an exclusive consumer is silently dropped, for example by a firewall. The client reconnects

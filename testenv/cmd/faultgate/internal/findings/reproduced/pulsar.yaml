@@ -32,6 +32,55 @@
         only new messages. The skipped ones stay in the backlog, unless the consumer acknowledges cumulatively.
       workaround: None has been tested.
 
+    - title: A reader skips retained messages that are older than the TTL
+      cases: [pulsarconsumer/reader-ttl]
+      formerly: [pulsar/26505]
+      impact: loss
+      since: 3.0.0
+      # Only the release notes show the fix. Neither of these releases has been run.
+      fixed: 4.2.5
+      backports: [4.0.14]
+      description: >-
+        A namespace has a message TTL and a longer retention, and a reader is reading messages that are older than the TTL.
+        The broker's TTL check, which runs every five minutes and when the policy changes, also moves the reader's position.
+        The reader gets what it had prefetched, and then only messages that have not expired. It gets no error.
+      workaround: None has been tested.
+
+    - title: Compaction drops a batch in which one key is deleted
+      cases: [pulsarconsumer/compacted-batch]
+      formerly: [pulsar/20980]
+      impact: loss
+      fixed: 3.1.1
+      backports: [2.10.6, 2.11.3, 3.0.2]
+      description: >-
+        The first batch of a topic has a message without a value, which deletes its key. Compaction leaves out the whole
+        batch, so a reader with `ReadCompacted` no longer gets the batch's other keys.
+      workaround: None has been tested.
+
+    - title: Deduplication drops the chunks of a message
+      cases: [pulsarproducer/chunks-deduplicated]
+      formerly: [pulsar/20948]
+      impact: loss
+      fixed: 3.1.1
+      backports: [2.10.6, 2.11.3, 3.0.2]
+      description: >-
+        A producer with `EnableChunking` sends a large message to a topic with deduplication. All chunks have the same
+        sequence ID, so the broker drops all but the first. The send succeeds, and no consumer gets the message.
+      workaround: None has been tested.
+
+    - title: A subscription that is reset to a time goes back to the start of its topic
+      cases: [pulsarconsumer/reset-to-time]
+      impact: duplicates
+      fixed: 3.0.1
+      backports: [2.10.5, 2.11.2]
+      description: >-
+        A subscription has acknowledged the topic's last message, but not an earlier one. A reset to a time, or a consumer's
+        `SeekByTime`, then moves it to the topic's second message, and the consumer gets all older messages again.
+      workaround: None has been tested.
+      reports:
+        - https://github.com/apache/pulsar/issues/20368
+        - https://github.com/apache/pulsar/pull/20457
+
     - title: A consumer of a compacted topic gets its acknowledged messages again
       cases: [pulsarconsumer/compacted-replay]
       impact: duplicates
@@ -97,6 +146,57 @@
       reports:
         - https://github.com/apache/pulsar/issues/22657
         - https://github.com/apache/pulsar/pull/23796
+
+    - title: A consumer stays blocked after its unacknowledged messages have expired
+      cases: [pulsarconsumer/unacked-expired]
+      impact: stall
+      introduced: 4.0.0
+      fixed: 4.2.2
+      backports: [4.0.11]
+      description: >-
+        Messages expire while a consumer of a shared subscription holds them. The broker keeps counting them as
+        unacknowledged, even after the consumer has acknowledged them. Once they exceed half of
+        `maxUnackedMessagesPerConsumer`, a consumer that reaches that limit receives nothing more. The case uses a limit of 10.
+      workaround: None has been tested.
+
+    - title: Keys stay blocked after a Key_Shared consumer has joined twice
+      cases: [pulsarconsumer/key-shared-handover]
+      formerly: [pulsar/24736]
+      impact: stall
+      introduced: 4.0.0
+      fixed: 4.1.1
+      backports: [4.0.7]
+      description: >-
+        A Key_Shared consumer holds unacknowledged messages while another consumer joins, leaves and joins again. When the
+        first consumer then leaves, the broker does not deliver the keys that had moved, although a consumer is connected.
+      workaround: None has been tested.
+
+    - title: A producer that waits for exclusive access is not admitted when the last shared producer closes
+      cases: [pulsarexclusive/waiting-behind-shared]
+      formerly: [pulsar/24516]
+      impact: stall
+      since: 3.0.0
+      fixed: 4.0.6
+      backports: [3.0.13, 3.3.8]
+      description: >-
+        A producer with `ProducerAccessModeWaitForExclusive` is created while the topic has a shared producer. The broker
+        keeps it queued after the shared producer has closed, so `CreateProducer` does not return.
+      workaround: None has been tested.
+
+    - title: An exclusive consumer whose connection is dead locks out its replacement
+      cases: [pulsarconsumer/half-open]
+      impact: stall
+      since: 3.0.0
+      # The published source of 3.0.2 has the fix, although the pull request is labelled for 3.0.3. The labels also name the
+      # releases of 2.10 and 2.11. The source of 3.1.0 lacks the fix, and the notes of 3.1.1 to 3.1.3 do not name it.
+      fixed: 3.2.0
+      backports: [2.10.6, 2.11.4, 3.0.2]
+      description: >-
+        The connection of an exclusive consumer is silently dropped, for example by a firewall. The broker rejects every
+        other consumer of the subscription with `ConsumerBusy` until its keep-alive closes that connection, which takes 30 to
+        60 s by default. A consumer of pulsar-client-go v0.21.0 that gets this error on a reconnect closes itself.
+      workaround: None has been tested.
+      after_fix: The broker pings the old connection, so the new consumer has to wait for five seconds.
 
     - title: With the precise age check, evicting a backlog can block all sends to the topic
       cases: [pulsarquota/backlog-eviction-precise-age]
