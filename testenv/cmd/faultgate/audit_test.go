@@ -164,8 +164,10 @@ func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 
 func TestBackportedFixUnblocksABrokerWithinItsLine(t *testing.T) {
 	t.Chdir(t.TempDir())
-	assert.Equal(t, "3.0.10", auditReport(t, results.ExitFailed, "-broker", "pulsar=3.0.7").Brokers[0].Findings[0].FixedIn)
-	auditReport(t, results.ExitOK, "-broker", "pulsar=3.0.10")
+	const withoutBackport = "pulsarconsumer/reader-ttl" // No release of 3.0 fixes it.
+	out, _ := says(t, results.ExitFailed, "audit", "-broker", "pulsar=3.0.12", "-ignore", withoutBackport, "-show", "waiting-behind-shared")
+	assert.Regexp(t, `Status: +fixed in 3.0.13`, out)
+	auditReport(t, results.ExitOK, "-broker", "pulsar=3.0.13", "-ignore", withoutBackport)
 }
 
 func TestAuditShowsAReportedBugOfKafka(t *testing.T) {
