@@ -40,7 +40,7 @@ func TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey(t *testing.T) {
 		producer.SendAsync(env.Context(), &pulsar.ProducerMessage{Key: price[0], Payload: []byte(price[1])},
 			func(pulsar.MessageID, *pulsar.ProducerMessage, error) {})
 	}
-	require.NoError(t, producer.Flush())
+	require.NoError(t, producer.Flush()) //nolint:staticcheck // The oldest supported client lacks FlushWithCtx.
 	last, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Key: "salt", Payload: []byte("2")})
 	require.NoError(t, err)
 	require.EqualValues(t, 1, last.EntryID(), "the first three messages must be stored as one batch")
