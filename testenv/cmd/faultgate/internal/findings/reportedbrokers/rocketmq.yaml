@@ -12,14 +12,6 @@ releases: [
   5.3.1, 5.3.2, 5.3.3, 5.3.4, 5.4.0, 5.5.0, 5.5.1,
 ]
 findings:
-  - id: rocketmq/7915
-    title: An unacknowledged message is never redelivered if it was stored just after the receive that returned it began
-    impact: loss
-    feature: 5.0.0
-    fixed: 5.3.0
-    needs: pop consumption
-    reports: [https://github.com/apache/rocketmq/pull/7915]
-
   - id: rocketmq/8240
     title: Messages become visible to consumers before they are flushed, so a crash can lose messages
     impact: loss
@@ -44,14 +36,6 @@ findings:
     fixed: 5.3.1
     needs: tiered storage
     reports: [https://github.com/apache/rocketmq/pull/8410, https://github.com/apache/rocketmq/issues/8409]
-
-  - id: rocketmq/9252
-    title: If writing a due message to its topic fails, the scheduler resumes behind that message and skips it
-    impact: loss
-    introduced: 5.0.0
-    fixed: 5.3.3
-    needs: delay levels
-    reports: [https://github.com/apache/rocketmq/pull/9252, https://github.com/apache/rocketmq/issues/9249]
 
   - id: rocketmq/9627
     title: The offset is committed before the records of unacknowledged messages are flushed, so a crash can lose those records
@@ -107,14 +91,6 @@ findings:
     since: 4.9.8
     fixed: 5.3.0
     reports: [https://github.com/apache/rocketmq/pull/7903, https://github.com/apache/rocketmq/issues/7902]
-
-  - id: rocketmq/8602
-    title: When a group reaches the limit of unacknowledged messages, the broker does not release the queue's lock
-    impact: stall
-    introduced: 5.2.0
-    fixed: 5.3.1
-    needs: pop consumption and `enablePopMessageThreshold`
-    reports: [https://github.com/apache/rocketmq/pull/8602, https://github.com/apache/rocketmq/issues/8704]
 
   - id: rocketmq/9183
     title: A name server reports forever that it is not ready

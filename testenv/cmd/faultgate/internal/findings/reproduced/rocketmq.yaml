@@ -39,6 +39,98 @@
         receive then returns the next batch again, although it was acknowledged, and no later message arrives.
       workaround: None has been tested.
 
+    - title: A broker with a DLedger log loses its newest messages after a crash
+      cases: [rocketmqbroker/dledger-queues-truncated]
+      impact: loss
+      introduced: 5.2.0
+      description: >-
+        The broker runs with `enableDLegerCommitLog=true`, and is killed. After its start, its queues lack the newest
+        acknowledged messages: about five of 50 small ones in the test, which has a single broker. The messages are still in
+        the log, but consumers cannot reach them.
+      cause:
+        function: DLedgerCommitLog.dledgerRecoverAbnormally
+        file: store/src/main/java/org/apache/rocketmq/store/dledger/DLedgerCommitLog.java
+        release: 5.5.1
+        text: >-
+          It adds up the sizes of the messages without their DLedger headers, and truncates the queues at that sum, which
+          lies before the end of the log.
+      workaround: >-
+        Run the broker with `recheckReputOffsetFromCq=true`.
+      workaround_run: With that setting, a killed broker 5.5.1 kept all of 50 messages in one run.
+
+    - title: A broker with a DLedger log empties its queues after a crash
+      cases: [rocketmqbroker/dledger-queues-emptied]
+      impact: loss
+      introduced: 5.2.0
+      fixed: 5.3.0
+      description: >-
+        The broker runs with `enableDLegerCommitLog=true`, and is killed. After its start, its queues lack all messages up
+        to DLedger's last checkpoint, which it writes every 3 s. The test has a single broker.
+      workaround: >-
+        Run the broker with `recheckReputOffsetFromCq=true`.
+      workaround_run: With that setting, a killed broker 5.2.0 kept all of 50 messages in one run.
+
+    - title: An unacknowledged message is never redelivered if it was stored during its receive
+      cases: [rocketmqbroker/stored-during-receive]
+      formerly: [rocketmq/7915]
+      impact: loss
+      feature: 5.0.0
+      fixed: 5.3.0
+      description: >-
+        The broker runs with default settings. A receive of an unordered group returns a message that was stored after the
+        receive had begun, which happens when the consumer keeps up with its producers. If the consumer does not acknowledge
+        that message, the broker does not deliver it again.
+      workaround: None has been tested.
+
+    - title: A message with a delay level is skipped if its write fails once
+      cases: [rocketmqbroker/delay-level-write-fails]
+      formerly: [rocketmq/9252]
+      impact: loss
+      introduced: 5.0.0
+      fixed: 5.3.3
+      description: >-
+        A message with a delay level becomes due while the broker cannot write it to its topic. The broker continues with
+        the next message of that level, and does not retry. gRPC clients use delay levels only if the proxy runs with
+        `useDelayLevel=true`.
+      workaround: None has been tested.
+      reports: [https://github.com/apache/rocketmq/pull/9252, https://github.com/apache/rocketmq/issues/9249]
+
+    - title: A restart forgets the offset reset of a new group
+      cases: [rocketmqbroker/reset-forgotten]
+      impact: loss
+      feature: 5.1.0
+      fixed: 5.3.2
+      description: >-
+        An operator resets the offset of a group that has not consumed the topic yet, and the broker restarts before the
+        group's first receive. The group then begins where any new group does. That is the end of the queue if the queue's
+        first message has expired or has left the memory, or with `initPopOffsetByCheckMsgInMem=false`, as in the test.
+      workaround: None has been tested.
+
+    - title: A recreated group begins at the offset to which the former group was reset
+      cases: [rocketmqbroker/group-recreated]
+      impact: loss
+      feature: 5.1.0
+      fixed: 5.3.2
+      description: >-
+        The broker runs with default settings. An operator resets a group's offset, and deletes the group with its offsets
+        before it receives again. A new group with the same name begins at that offset, and skips the earlier messages that
+        any other new group gets.
+      workaround: None has been tested.
+
+    - title: A group stalls after it has exceeded the limit of unacknowledged messages
+      cases: [rocketmqbroker/in-flight-limit]
+      formerly: [rocketmq/8602]
+      impact: stall
+      introduced: 5.2.0
+      fixed: 5.3.1
+      description: >-
+        The broker runs with `enablePopMessageThreshold=true`. A group receives while it has more unacknowledged messages in
+        a queue than `popInflightMessageThreshold` allows. The broker does not release the queue's lock, so the group gets
+        nothing from that queue even after its acknowledgements. According to the source, the lock expires within two
+        minutes.
+      workaround: Leave `enablePopMessageThreshold` at its default, `false`.
+      reports: [https://github.com/apache/rocketmq/pull/8602, https://github.com/apache/rocketmq/issues/8704]
+
     - title: An offset reset does not unblock a FIFO group
       cases: [rocketmqpop/reset-while-blocked]
       impact: stall

@@ -1,0 +1,68 @@
+package rocketmqbroker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+)
+
+// After a crash, a broker checks its DLedger log, and removes the entries of its queues that follow the last valid
+// message. 5.2.0 requires a property that messages have only with duplicationEnable, so it finds no valid message and
+// empties all queues. It then indexes only the messages after DLedger's last checkpoint again.
+func TestKilledDLedgerBrokerKeepsItsOldestMessage(t *testing.T) {
+	t.Parallel()
+	const keepsOldest = "the queue still has its oldest message"
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/8032", rmq.NewProducer, testenv.Case{
+		Name:  "rocketmqbroker/dledger-queues-emptied",
+		Claim: "a broker with a DLedger log does not empty its queues after it was killed",
+		About: testenv.AboutBroker,
+		KnownBad: []testenv.Combination{{
+			Broker: "5.2.0", Fails: keepsOldest, Symptom: testenv.Loss,
+			Evidence: "the queue has none of the 50 messages from before the kill",
+		}},
+		KnownGood: []testenv.Combination{{Broker: "5.5.1"}},
+	})
+	broker := env.StartRocketMQ(testenv.RocketMQSpec{Config: map[string]string{
+		"enableDLegerCommitLog": "true", "dLegerGroup": "broker-a", "dLegerSelfId": "n0",
+		"dLegerPeers": "n0-127.0.0.1:" + testenv.RocketMQFreePort,
+	}})
+	const topic, messages = "orders", 50
+	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
+	producer := startProducer(t, env, broker, topic)
+	send := func(ctx context.Context, body string) error {
+		_, err := producer.Send(ctx, &rmq.Message{Topic: topic, Body: []byte(body)})
+		return err
+	}
+	for n := range messages {
+		require.NoError(t, send(env.Context(), strconv.Itoa(n)))
+	}
+	hasOldest := func(ctx context.Context) error {
+		stored, err := broker.Messages(ctx, topic, 0)
+		if err == nil && !slices.Contains(stored, "0") {
+			return testenv.WithSymptom(testenv.Loss, fmt.Errorf("the first of %d messages is missing; the queue has %q", messages, stored))
+		}
+		return err
+	}
+	env.Within("the queue has its oldest message", 10*time.Second, hasOldest)
+	env.Holds("the queue keeps it until DLedger has written a checkpoint, which it does every 3 s", 5*time.Second, hasOldest)
+
+	crash := env.Inject(broker.BrokerNode().Kill())
+	env.Within("a send fails", 20*time.Second, func(ctx context.Context) error {
+		if send(ctx, "during") == nil {
+			return errors.New("the send has succeeded")
+		}
+		return nil
+	})
+	crash.Heal()
+	env.Recovers("the same producer sends again", 45*time.Second, func(ctx context.Context) error { return send(ctx, "after") })
+	env.Within(keepsOldest, 3*time.Second, hasOldest)
+}

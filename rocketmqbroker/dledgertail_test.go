@@ -1,0 +1,67 @@
+package rocketmqbroker
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// After a crash, a broker adds up the sizes of the messages in its DLedger log to find the log's end, and removes the
+// entries of its queues that lie beyond that end. The sum lacks DLedger's header of 48 bytes for each message, so the
+// newest messages are removed. Only those after DLedger's last checkpoint are indexed again.
+func TestKilledDLedgerBrokerKeepsItsNewestMessages(t *testing.T) {
+	t.Parallel()
+	const (
+		issue       = "https://github.com/apache/rocketmq/issues/9084"
+		lacksNewest = "the queue lacks about the last five of the 50 messages that were acknowledged before the kill"
+	)
+	env := testenv.Incident(t, issue, rmq.NewProducer, testenv.Case{
+		Name:  "rocketmqbroker/dledger-queues-truncated",
+		Claim: "a broker with a DLedger log keeps all acknowledged messages after it was killed",
+		About: testenv.AboutBroker,
+		KnownBad: []testenv.Combination{
+			{Broker: "5.5.1", Check: "topic/no-loss", Symptom: testenv.Loss, Open: issue, Evidence: lacksNewest},
+			{Broker: "5.3.3", Check: "topic/no-loss", Symptom: testenv.Loss, Open: issue, Evidence: lacksNewest},
+		},
+	})
+	broker := env.StartRocketMQ(testenv.RocketMQSpec{Config: map[string]string{
+		"enableDLegerCommitLog": "true", "dLegerGroup": "broker-a", "dLegerSelfId": "n0",
+		"dLegerPeers": "n0-127.0.0.1:" + testenv.RocketMQFreePort,
+		// 5.5.1 truncates only if its own checkpoint lies beyond that end. By default, it writes one every minute.
+		"flushConsumeQueueThoroughInterval": "1000",
+	}})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{Repeats: true})
+	producer := startProducer(t, env, broker, orders.Name)
+	send := func(ctx context.Context) error {
+		return orders.Send(func(value []byte) error {
+			_, err := producer.Send(ctx, &rmq.Message{Topic: orders.Name, Body: value})
+			return err
+		})
+	}
+	for range 50 {
+		require.NoError(t, send(env.Context()))
+	}
+	env.Holds("the broker runs until DLedger has written a checkpoint, which it does every 3 s", 5*time.Second,
+		func(ctx context.Context) error {
+			_, err := broker.MaxOffset(ctx, orders.Name, 0)
+			return err
+		})
+
+	crash := env.Inject(broker.BrokerNode().Kill())
+	env.Within("a send fails", 20*time.Second, func(ctx context.Context) error {
+		if send(ctx) == nil {
+			return errors.New("the send has succeeded")
+		}
+		return nil
+	})
+	crash.Heal()
+	env.Recovers("the same producer sends again", 45*time.Second, send)
+	orders.RequireStored()
+}
