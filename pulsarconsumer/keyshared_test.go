@@ -34,7 +34,7 @@ func TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover(t *testing.T
 	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
 	client, err := s.connect("client")
 	require.NoError(t, err)
-	// The broker derives a consumer's keys from its name. Of 50 keys, some all but certainly go to each of two consumers.
+	// The broker derives a consumer's keys from its name, so a consumer that joins again gets the same keys.
 	join := func(name string) pulsar.Consumer {
 		consumer, err := client.Subscribe(pulsar.ConsumerOptions{
 			Topic: s.topic, SubscriptionName: "billing", Type: pulsar.KeyShared, Name: name,
