@@ -159,7 +159,9 @@ func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=4.0.0")
 	assert.Regexp(t, `BLOCKS +stall +tested +v0.4.48 +With Kafka 4.0.0: A Reader cannot join`, out)
 	auditedModule(t, "require github.com/segmentio/kafka-go v0.4.48")
-	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0", "-ignore", "kafkaconsumer/fenced-member") // That is the broker's own bug.
+	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0", // The ignored bugs are the broker's own.
+		"-ignore", "kafkaconsumer/fenced-member", "-ignore", "kafkaconsumer/full-group", "-ignore", "kafkaconsumer/pending-offsets",
+		"-ignore", "kafkaconsumer/stale-pattern", "-ignore", "kafkaproducer/transaction-batch")
 }
 
 func TestBackportedFixUnblocksABrokerWithinItsLine(t *testing.T) {
@@ -172,8 +174,9 @@ func TestBackportedFixUnblocksABrokerWithinItsLine(t *testing.T) {
 
 func TestAuditShowsAReportedBugOfKafka(t *testing.T) {
 	t.Chdir(t.TempDir())
-	out, _ := says(t, results.ExitOK, "audit", "-strict", "-broker", "kafka=4.2.0", "-show", "KAFKA-20254")
-	assert.Regexp(t, `ID: +kafka/KAFKA-20254\n +Status: +fixed in 4.2.1\n`, out)
+	const reproduced = "kafka/KAFKA-15591" // This is the former ID of kafkaproducer/first-batch.
+	out, _ := says(t, results.ExitOK, "audit", "-strict", "-broker", "kafka=3.9.1", "-ignore", reproduced, "-show", "KAFKA-17941")
+	assert.Regexp(t, `ID: +kafka/KAFKA-17941\n +Status: +fixed in 3.9.2\n`, out)
 }
 
 func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {

@@ -96,7 +96,8 @@ func TestFailureMatchesOnlyAFindingWhoseSignsItHas(t *testing.T) {
 		"a producer after a crash": {blockedByQuota, func(f *Failure) { f.Faults = []string{"pulsar is killed"} }, ""},
 		"any error under a quota":  {blockedByQuota, func(f *Failure) { f.Symptom = evidence.Violation }, ""},
 
-		"only a common symptom":    {hangsInBatch, same, ""},
+		"its fault and symptom":    {hangsInBatch, same, "kafkaclients/retries-run-out"},
+		"only a common symptom":    {hangsInBatch, func(f *Failure) { f.Faults = []string{"kafka is killed"} }, ""},
 		"its error":                {hangsInBatch, func(f *Failure) { f.Module, f.Version = saramaModule, "v1.60.0" }, stalledBatch},
 		"its error after the fix":  {hangsInBatch, func(f *Failure) { f.Module, f.Version = saramaModule, "v1.60.1" }, ""},
 		"neither error nor report": {hangsInBatch, newSarama, ""},
