@@ -46,7 +46,7 @@ func TestGroupResumesBelowItsLimitOfUnacknowledgedMessages(t *testing.T) {
 		}
 		return nil
 	}
-	overload := env.Inject(testenv.Fault{
+	env.Inject(testenv.Fault{
 		Name:  "the consumer holds more unacknowledged messages than the limit",
 		Apply: func(context.Context) error { return nil },
 		// The proof receives until the broker withholds the rest of the backlog.
@@ -59,17 +59,18 @@ func TestGroupResumesBelowItsLimitOfUnacknowledgedMessages(t *testing.T) {
 			return errors.Join(fmt.Errorf("the receive has returned %d messages", len(messages)), err)
 		},
 		Met: isLimited,
-		Heal: func(ctx context.Context) error {
-			for _, m := range held {
-				orders.Handled(m.GetBody())
-				if err := consumer.Ack(ctx, m); err != nil {
-					return err
-				}
-			}
-			return nil
-		},
 	})
-	overload.Heal()
+	for _, m := range held {
+		orders.Handled(m.GetBody())
+	}
+	env.Recovers("the consumer acknowledges its messages", 10*time.Second, func(ctx context.Context) error {
+		for _, m := range held {
+			if err := consumer.Ack(ctx, m); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 	consume(env, consumer, func(body []byte) { orders.Handled(body) })
 	orders.RequireHandled(15 * time.Second)
 }
