@@ -2,9 +2,9 @@
 
 package clients
 
-// Dependabot updates only the direct requirements of a module, and it updates each module without seeing its changes
-// to the others. These imports make each direct requirement of the root module a direct one here, so that one pull
-// request raises both modules alike. Otherwise the go command would reject this module after a bump of the root.
+// Dependabot updates only direct requirements, and updates each module in isolation. These imports make every direct
+// requirement of the root module direct here too, so that one pull request bumps both modules to the same version.
+// Otherwise the go command would reject this module after a bump of the root.
 import (
 	_ "al.essio.dev/pkg/shellescape"
 	_ "github.com/apache/pulsar-client-go/pulsar"

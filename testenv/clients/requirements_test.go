@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// direct returns the versions of the direct requirements of a go.mod.
 func direct(t *testing.T, file string) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -21,8 +21,8 @@ import (
 
 const recordBytes, recordsPerRound = 1 << 10, 64 << 10
 
-// BenchmarkAttached attaches to three real Kafka nodes, and moves the same records through the links and through Toxiproxy,
-// by turns. A ratio above 1 means that the links are faster. It needs the program toxiproxy-server on the PATH.
+// BenchmarkAttached attaches to three real Kafka nodes, and transfers the same records alternately through the links
+// and through Toxiproxy. A ratio above 1 means that the links are faster. It needs toxiproxy-server on the PATH.
 func BenchmarkAttached(b *testing.B) {
 	server, err := exec.LookPath("toxiproxy-server")
 	if err != nil {
@@ -42,7 +42,7 @@ func BenchmarkAttached(b *testing.B) {
 	}
 	var producing, fetching [2]time.Duration
 	for _, path := range paths {
-		transfer(b, env, k, path) // It warms the JVMs up.
+		transfer(b, env, k, path) // Warm up the JVMs.
 	}
 	for round := 0; b.Loop(); round++ {
 		for _, path := range []int{round % 2, 1 - round%2} {
@@ -82,7 +82,7 @@ func transfer(b *testing.B, env *testenv.Env, k *testenv.Kafka, path []kgo.Opt) 
 	return producing, time.Since(began) - producing
 }
 
-// startToxiproxy returns a dialer that leads to the proxy of each broker, since Toxiproxy rewrites no addresses.
+// startToxiproxy returns a dialer that connects to each broker's proxy, because Toxiproxy does not rewrite addresses.
 func startToxiproxy(b *testing.B, server string, brokers map[int]string) kgo.Opt {
 	proxies := map[string]string{}
 	var entries []string

@@ -14,7 +14,7 @@ import (
 
 const exitOK, exitUsage, exitEnvironment = 0, 2, 3
 
-// faultgate returns the path of the checkout's command, which the go command builds and keeps in its cache.
+// faultgate builds this checkout's command and returns its path in the build cache.
 var faultgate = sync.OnceValues(func() (string, error) {
 	var path []byte
 	var err error
@@ -35,7 +35,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// says requires an exit code of the command, and returns its stderr.
+// says runs the command, requires the exit code, and returns stderr.
 func says(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var stderr strings.Builder

@@ -45,7 +45,7 @@ listener.security.protocol.map=OUTER:PLAINTEXT,CONTROLLER:PLAINTEXT,INNER:PLAINT
 	containerVariable, addressVariable = "ATTACHED_CONTAINER", "ATTACHED_ADDRESS"
 )
 
-// requireEngine skips a test on a machine without a container engine, whichever runtime the harness's own brokers use.
+// requireEngine skips the test if the machine has no container engine, regardless of the configured runtime.
 func requireEngine(t *testing.T) settings.Settings {
 	tier.Harness(t)
 	s, err := settings.FromEnvironment()
@@ -73,7 +73,8 @@ func publishOnLoopback(c *container.HostConfig) {
 	c.PortBindings = network.PortMap{network.MustParsePort("9092/tcp"): {{HostIP: netip.MustParseAddr("127.0.0.1")}}}
 }
 
-// runContainer starts a script, writes its mapped address to /tmp/given in a format, and waits until it serves Kafka's clients.
+// runContainer runs a script in a container, formats the mapped address into /tmp/given, and waits until the container
+// serves Kafka clients.
 func runContainer(t *testing.T, image, script, format string, more ...testcontainers.ContainerCustomizer) *testcontainers.DockerContainer {
 	all := options{
 		testcontainers.WithEntrypoint("sh", "-c", script), testcontainers.WithExposedPorts("9092/tcp"),
@@ -92,7 +93,8 @@ func runContainer(t *testing.T, image, script, format string, more ...testcontai
 	return ctr
 }
 
-// addressOf does not ask for the host, for which testcontainers-go may guess a gateway. The port is published on loopback.
+// addressOf returns the container's loopback address. It avoids Host, which may return a gateway that testcontainers-go
+// has guessed.
 func addressOf(t *testing.T, ctr testcontainers.Container) string {
 	port, err := ctr.MappedPort(t.Context(), "9092/tcp")
 	require.NoError(t, err)

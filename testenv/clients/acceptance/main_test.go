@@ -19,13 +19,13 @@ import (
 const budget = time.Minute
 
 func TestMain(m *testing.M) {
-	net.DefaultResolver = testenv.Resolver()              // It asks no name server.
+	net.DefaultResolver = testenv.Resolver()              // It sends no queries to a DNS server.
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true") // Its image would have to be pulled.
 	testenv.SetParallel(12)
 	os.Exit(m.Run())
 }
 
-// outcome stands in for the test of a case that may fail, and keeps what the case reports.
+// outcome is a testing.TB that records what a case reports, so that the case can fail without failing the test.
 type outcome struct {
 	testing.TB
 
@@ -36,7 +36,6 @@ type outcome struct {
 	cleanups []func()
 }
 
-// runCase runs a case to its end, with its clean-up.
 func runCase(t testing.TB, client any, steps func(*testenv.Env), c ...testenv.Case) *outcome {
 	o := &outcome{TB: t, attrs: map[string]string{}}
 	var done sync.WaitGroup

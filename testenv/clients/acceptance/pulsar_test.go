@@ -24,7 +24,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// startPulsar returns a broker, and how to attach to its first node.
+// startPulsar returns a cluster and the settings for attaching to its first node.
 func startPulsar(t *testing.T, firstNode string, spec testenv.PulsarSpec) (*testenv.Pulsar, testenv.Attached) {
 	tier.Harness(t)
 	owner := newOwner(t)
@@ -62,7 +62,7 @@ func openProducer(p *testenv.Pulsar, options pulsar.ProducerOptions, next source
 	}
 }
 
-// exceedQuota is the incident of package pulsarquota.
+// exceedQuota reproduces the incident of package pulsarquota.
 func exceedQuota(t *testing.T, a testenv.Attached, maxReconnects *uint, within time.Duration) *outcome {
 	return runCase(t, pulsar.NewClient, func(env *testenv.Env) {
 		p, ctx := env.AttachPulsar(a), env.Context()
@@ -115,7 +115,7 @@ func TestRealPulsarTakesFaultsAndIsLeftAsItWas(t *testing.T) {
 		return all
 	}
 	before := inventory()
-	// A topic that no broker has loaded must not be taken for a new one.
+	// An unloaded topic must not be mistaken for a new topic.
 	require.NoError(t, theirs.Admin(t.Context(), http.MethodPut, "/admin/v2/persistent/public/default/theirs/unload", nil, nil))
 	t.Run("cases", func(t *testing.T) {
 		t.Run("faults", func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestLookupsNameTheListener(t *testing.T) {
 }
 
 func TestSecondBrokerOfARealPulsarGetsALink(t *testing.T) {
-	t.Setenv("BROKERFAULT_BACKEND", "process") // The admin interface of containers redirects to their inner names.
+	t.Setenv("BROKERFAULT_BACKEND", "process") // In containers, the admin API redirects to internal host names.
 	_, a := startPulsar(t, "pulsar-1", testenv.PulsarSpec{Brokers: 2})
 	a.ListenerName = "missing"
 	runCase(t, pulsar.NewClient, func(env *testenv.Env) { env.AttachPulsar(a) }).requireVerdict("environment", "missing listener")

@@ -22,7 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// rejectBatches makes a fake respond with the error that check returns for a batch, unless that is nil.
+// rejectBatches makes kfake reject each batch for which check returns an error.
 func rejectBatches(fake *kfake.Cluster, check func(kmsg.RecordBatch) *kerr.Error) {
 	fake.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		fake.KeepControl()
@@ -73,7 +73,8 @@ func (a appender) stored() (values []string) {
 	return values
 }
 
-// testAppends checks what verdicts need of the reference client. Its connections pass through the links, to meet their faults.
+// testAppends checks the reference client's guarantees, on which verdicts depend. The client connects through the
+// links, so that faults affect it.
 func testAppends(t *testing.T, start func(*testenv.Env) *testenv.Kafka) {
 	env := testenv.New(t, testenv.Case{Client: testenv.NoClient})
 	k, ctx := start(env), env.Context()

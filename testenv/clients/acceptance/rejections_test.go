@@ -125,7 +125,7 @@ func TestUnusableBrokerGetsOneClearError(t *testing.T) {
 	}
 }
 
-// harmless are the faults that change nothing on a broker but the members of a group.
+// harmless lists the faults that change no broker state except group membership.
 var harmless = strings.Fields(`Cut CutToBroker CutToClients Unreachable Latency Throttle Redirect
 	ResetConnections CloseConnections SilenceConnections RefuseConnections
 	Hold Delay Drop Lose Truncate Fail FailPartition FailTopic RejectReauthentication OmitLeaderEpochs

@@ -33,8 +33,9 @@ const (
 while [ "$(head -c 1 /tmp/given)" != "#" ]; do sleep 0.1; done 2>/dev/null
 sed -i 1d /tmp/given
 exec ` + serve
-	// Its Kafka module formats the storage with a random ID at each start. Kafka 3.7 and newer reject another ID than
-	// the stored one. The image's launcher keeps the broker in the background, and forwards no signal.
+	// The Kafka module of testcontainers-go formats the storage with a random cluster ID at each start. Kafka 3.7 and
+	// newer reject an ID that differs from the stored one. The image's launcher runs the broker in the background and
+	// forwards no signals.
 	likeKafkaModule = awaitGiven + `id=$(cat /proc/sys/kernel/random/uuid)
 [ -s /data/id ] || echo "$id" >/data/id
 if [ "$STRICT" ] && [ "$id" != "$(cat /data/id)" ]; then echo "the storage has another cluster ID"; exit 1; fi
@@ -44,7 +45,8 @@ exit $?`
 
 type options = []testcontainers.ContainerCustomizer
 
-// buildImage returns an image with testdata/broker. As in the vendors' images, the data are in a volume, which a commit leaves out.
+// buildImage builds an image with testdata/broker. As in vendor images, the data is in a volume, which docker commit
+// omits.
 func buildImage(t *testing.T) string {
 	dir := t.TempDir()
 	dockerfile := "FROM " + requireEngine(t).BaseImage + "\nCOPY broker /bin/broker\nVOLUME /data\n"
@@ -69,7 +71,7 @@ func withHost(change func(*container.HostConfig)) options {
 	return options{testcontainers.WithHostConfigModifier(func(h *container.HostConfig) { publishOnLoopback(h); change(h) })}
 }
 
-// survive runs a case in which a client meets the faults of a container.
+// survive runs a case that injects the faults into a container while a client is busy.
 func survive(t *testing.T, ctr testcontainers.Container, faults ...func(*testenv.Broker) testenv.Fault) *outcome {
 	return runCase(t, kgo.NewClient, func(env *testenv.Env) {
 		k := env.AttachKafka(testenv.Attached{Addresses: []string{addressOf(t, ctr)}, Container: ctr})
@@ -102,7 +104,7 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 	for name, tt := range map[string]struct {
 		script  string
 		options options
-		// rejected is the reason, or empty if the broker comes back.
+		// rejected matches the expected error. It is empty if the broker restarts.
 		rejected string
 	}{
 		"Redpanda module":       {likeRedpandaModule, nil, "(?s)has not started the broker.*awaiting the configuration"},
@@ -181,7 +183,7 @@ func requireNoCopyIsLeft(t *testing.T) {
 	session, err := supervisor.Current()
 	require.NoError(t, err)
 	ours := make(client.Filters).Add("label", supervisor.Label+"="+session.ID)
-	// The image of a container cannot be removed before it.
+	// An image cannot be removed while its container exists, so checking the images is enough.
 	images, err := engine.ImageList(ctx, client.ImageListOptions{All: true, Filters: ours})
 	require.NoError(t, err)
 	require.Empty(t, images.Items)

@@ -18,7 +18,7 @@ func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
 	tier.Harness(t)
 	t.Setenv("rocketmq.client.logRoot", t.TempDir())
 	rmq.ResetLogger()
-	// With this default, the proxy leads clients to its own port.
+	// With this default, the proxy advertises its own port.
 	theirs := newOwner(t).StartRocketMQ(testenv.RocketMQSpec{ProxyConfig: map[string]string{"useEndpointPortFromRequest": "false"}})
 	require.NoError(t, theirs.CreateTopic(t.Context(), testenv.RocketMQTopic{Name: "orders"}))
 

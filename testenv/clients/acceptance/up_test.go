@@ -28,7 +28,7 @@ func fakeKafka(t *testing.T, options ...kfake.Opt) *kfake.Cluster {
 	require.NoError(t, err)
 	_, err = faultgate()
 	require.NoError(t, err)
-	t.Setenv("TMPDIR", t.TempDir()) // The commands find the broker of up through this directory.
+	t.Setenv("TMPDIR", t.TempDir()) // The other commands find the running faultgate up through this directory.
 	fake, err := kfake.NewCluster(options...)
 	require.NoError(t, err)
 	t.Cleanup(fake.Close)
@@ -135,7 +135,7 @@ func TestAttachTakesThePortThatTheBrokerAdvertises(t *testing.T) {
 	listen := func(string, string) (net.Listener, error) { return mappedPort{listener, advertised}, nil }
 	fakeKafka(t, kfake.NumBrokers(1), kfake.ListenFn(listen))
 	startUp(t, "-broker", "kafka", "-attach", listener.Addr().String(), "-port", port)
-	for range 2 { // The link must not follow the first response to itself.
+	for range 2 { // The first response advertises the link's own address, which the link must not dial.
 		known, err := kafka.Metadata(t.Context(), advertised.String())
 		require.NoError(t, err)
 		require.Equal(t, advertised.String(), fmt.Sprintf("%s:%d", known.Brokers[0].Host, known.Brokers[0].Port))

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// inBatches passes the values of one millisecond to one call of send, with the context of the first.
-// send returns the outcome of each value.
+// inBatches returns a function that collects values for one millisecond and passes them to one call of send, with the
+// first value's context. send must return one error or nil for each value.
 func inBatches(send func(ctx context.Context, values ...string) []error) func(context.Context, string) error {
 	type batch struct {
 		values   []string

@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// confluentAdmin has the calls that all supported releases have. Those are methods of a consumer, which is in no group
-// until it subscribes.
+// confluentAdmin returns the admin calls that exist in all supported releases. They are methods of a consumer, which
+// joins no group until it subscribes.
 func confluentAdmin(at kafkatest.Cluster, topics, groups []string) (feature.Admin, error) {
 	c, err := kafka.NewConsumer(confluentSettings{}.config(at, kafka.ConfigMap{"group.id": groups[0]}))
 	if err != nil {

@@ -71,9 +71,9 @@ func confluentProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer,
 				done(err)
 			}
 		},
-		Close: func() { // it reports nothing after Close
+		Close: func() { // No delivery reports arrive after Close.
 			if p.Flush(500) > 0 {
-				_ = p.Purge(kafka.PurgeQueue | kafka.PurgeInFlight) // the check of the callbacks notices a failure
+				_ = p.Purge(kafka.PurgeQueue | kafka.PurgeInFlight) // If Purge fails, the check of the callbacks reports it.
 				p.Flush(30_000)
 			}
 			p.Close()
@@ -85,8 +85,9 @@ func confluentProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer,
 
 func confluentTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
 	set := confluentBatching(s)
-	delete(set, "socket.timeout.ms") // transactions derive theirs from it
-	if !s.Defaults {                 // a record that is queued as its transaction fails has no outcome before the abort or this timeout
+	delete(set, "socket.timeout.ms") // Transactions derive their timeouts from this setting.
+	// A record that is queued while its transaction fails gets no delivery report until the abort or this timeout.
+	if !s.Defaults {
 		set["message.timeout.ms"] = 4000
 	}
 	return kafkatest.Transactor(s, func() (kafkatest.Transactions, error) { return set.transact(at, s.Group) })
@@ -103,7 +104,7 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 		return episode.Consumer{}, err
 	} else {
 		set["group.protocol"], set["group.remote.assignor"] = "consumer", episode.Pick(s, "assignor", "uniform", "range")
-		delete(set, "session.timeout.ms") // the broker has these timers
+		delete(set, "session.timeout.ms") // With KIP-848, the broker sets these timers.
 		delete(set, "heartbeat.interval.ms")
 	}
 	c, err := kafka.NewConsumer(set.config(at, kafka.ConfigMap{
@@ -126,9 +127,9 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 				} else if err != nil {
 					continue // a timeout, or an error that the client recovers from
 				}
-				for app.Handle(string(m.Value)) != nil { // The handler takes its time.
+				for app.Handle(string(m.Value)) != nil { // Handle sleeps, so this is not a busy loop.
 				}
-				_, _ = c.StoreMessage(m) // it fails for a partition that has been revoked
+				_, _ = c.StoreMessage(m) // It fails if the partition has been revoked.
 			}
 			return ctx.Err()
 		},

@@ -21,7 +21,6 @@ var confluentFeatures = feature.API[kafkatest.Cluster]{
 	Admin: confluentAdmin,
 }
 
-// confluentSecurity returns the settings for TLS and SASL.
 func confluentSecurity(at kafkatest.Cluster) (confluentSettings, error) {
 	c, protocol := confluentSettings{}, "plaintext"
 	if at.TLS != nil {
@@ -126,7 +125,7 @@ func confluentSubscribe(c *kafka.Consumer, o feature.Options) error {
 			case kafka.AssignedPartitions:
 				o.Assigned(numbers(e.Partitions))
 			case kafka.RevokedPartitions:
-				_, _ = c.Commit() // the claim reads the offsets
+				_, _ = c.Commit() // The test checks the committed offsets.
 				o.Revoked(numbers(e.Partitions))
 			}
 			return nil

@@ -20,8 +20,8 @@ var offsetExpired = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v1.37.0"}, {Client: "v1.62.0"}},
 }
 
-// Retention deletes the records at a group's position during an outage. In the releases with the bug, ResetInvalidOffsets
-// is false by default, so the group never moves to the start of the log.
+// During an outage, retention deletes the records at a group's offset. In the affected releases, ResetInvalidOffsets is
+// false by default, so the group never resets to the start of the log.
 func TestSaramaGroupResumesAfterItsOffsetHasExpired(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/IBM/sarama/issues/2342", saramaClient, offsetExpired)

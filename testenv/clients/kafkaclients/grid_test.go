@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// These are the columns of docs/reference/clients.md that no other test covers. Some of their claims fail.
+// These tests fill the columns of docs/reference/clients.md that no other test covers. Some of their claims fail.
 
 func TestGridSaramaDefault(t *testing.T) {
 	c := saramaWith(func(*sarama.Config) {})

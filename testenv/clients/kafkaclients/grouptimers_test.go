@@ -6,7 +6,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 )
 
-// groupTimers returns the short timers of a member. The longest handlers and faults outlast its shortest session.
+// groupTimers picks short timers for a group member. The longest handler calls and faults exceed the shortest session
+// timeout.
 func groupTimers(s episode.Setup) (heartbeat, session, rebalance time.Duration) {
 	heartbeat = episode.Pick(s, "heartbeat", 200*time.Millisecond, 20*time.Millisecond, 700*time.Millisecond, 700*time.Millisecond, 200*time.Millisecond)
 	if session = 2 * time.Second; 3*heartbeat < time.Second {

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// kafkaGoAdmin has the calls that all supported releases have.
+// kafkaGoAdmin returns the admin calls that exist in all supported releases.
 func kafkaGoAdmin(at kafkatest.Cluster, topics, groups []string) (feature.Admin, error) {
 	mechanism, err := kafkaGoMechanism(at)
 	if err != nil {

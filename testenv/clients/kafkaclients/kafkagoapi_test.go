@@ -64,10 +64,11 @@ func kafkaGoProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, e
 		Close:      func() { _ = w.Close(); transport.CloseIdleConnections() },
 		Others:     episode.Calls{"stats": func(context.Context) { w.Stats() }, "close-idle": func(context.Context) { transport.CloseIdleConnections() }},
 		Concurrent: true, Ordered: true, MayLose: w.RequiredAcks == kafka.RequireNone || w.RequiredAcks == kafka.RequireOne && s.Failover,
-		// Sends that race with Close have an open bug, which would hide those of any other Close.
+		// A send that races with Close hits an open bug. If every episode allowed that race, it would hide other bugs
+		// of Close.
 		Promises: episode.Promises{CloseAnytime: episode.Pick(s, "close", "last", "anytime") == "anytime", ClosesInOutage: true, Cancels: true, Releases: true},
 	}
-	if api == "new-writer" { // it closes its transport
+	if api == "new-writer" { // A Writer from NewWriter closes its own transport.
 		p.Close = func() { _ = w.Close() }
 	}
 	write := func(ctx context.Context, values ...string) error {
@@ -103,7 +104,7 @@ func kafkaGoMessages(s episode.Setup, topic string, values []string) []kafka.Mes
 	return messages
 }
 
-// kafkaGoSetSend makes a producer write one record in each call, or several.
+// kafkaGoSetSend sets p.Send, which writes records either singly or in batches.
 func kafkaGoSetSend(p *episode.Producer, s episode.Setup, write func(context.Context, ...string) error) {
 	p.Send = func(ctx context.Context, value string) error { return write(ctx, value) }
 	if episode.Pick(s, "records", "one", "several") == "several" {
@@ -127,7 +128,7 @@ func kafkaGoDial(ctx context.Context, brokers []string, topic string, partition 
 
 // kafkaGoConnProducer writes to the first partition, and replaces its connection after an error.
 func kafkaGoConnProducer(at kafkatest.Cluster, s episode.Setup) episode.Producer {
-	var mu sync.Mutex // concurrent requests have an open busy loop, which ends the process
+	var mu sync.Mutex // Concurrent requests hit an unfixed busy loop, which ends the test process.
 	var conn *kafka.Conn
 	p := episode.Producer{Concurrent: true, Promises: episode.Promises{ClosesInOutage: true, Releases: true}}
 	p.Close = func() {

@@ -56,7 +56,7 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		setField(&c, "GroupTopics", topics)
 	}
 	c.GroupID, c.CommitInterval = s.Group, episode.Pick(s, "commit-interval", 0, 30*time.Millisecond, 500*time.Millisecond)
-	// The watcher is rare, because it has an open busy loop, which ends the process.
+	// The partition watcher is rarely enabled, because it has an unfixed busy loop that ends the test process.
 	c.WatchPartitionChanges, c.PartitionWatchInterval = episode.Pick(s, "watch", false, false, false, false, true), 300*time.Millisecond
 	r := kafka.NewReader(c)
 	var handled atomic.Pointer[kafka.Message]
@@ -64,7 +64,8 @@ func kafkaGoConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicat
 		Run: func(ctx context.Context) error {
 			return kafkaGoLoop(ctx, r, s, app, func(records []kafka.Message) {
 				handled.Store(&records[len(records)-1])
-				app.ByDesign(r.CommitMessages(ctx, records...)) // the next one makes up for an error
+				// If this commit fails, the next commit covers its offsets.
+				app.ByDesign(r.CommitMessages(ctx, records...))
 			})
 		},
 		Commit: func(ctx context.Context) error {
@@ -94,7 +95,7 @@ func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, 
 			app.Error(r.SetOffset(assigned.Offset))
 			generation.Start(func(ctx context.Context) {
 				defer r.Close()
-				_ = kafkaGoLoop(ctx, r, s, app, func(records []kafka.Message) { // it ends only with the generation
+				_ = kafkaGoLoop(ctx, r, s, app, func(records []kafka.Message) { // It returns when the generation ends.
 					select {
 					case handled <- records[len(records)-1]:
 					case <-ctx.Done():
@@ -102,7 +103,7 @@ func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, 
 				})
 			})
 		}
-		// A request spins while a heartbeat's response is unread, so a commit for each record would use up the CPUs.
+		// kafka-go busy-waits while a heartbeat response is unread, so committing each record would saturate the CPUs.
 		generation.Start(func(ctx context.Context) {
 			offsets := map[int]int64{}
 			for due := time.Tick(30 * time.Millisecond); ctx.Err() == nil; {
@@ -114,7 +115,8 @@ func kafkaGoGenerations(c kafka.ReaderConfig, topics []string, s episode.Setup, 
 				case <-ctx.Done():
 				}
 				if len(offsets) > 0 {
-					app.ByDesign(generation.CommitOffsets(map[string]map[int]int64{s.Topic: offsets})) // the next one makes up for an error
+					// If this commit fails, the next commit covers its offsets.
+					app.ByDesign(generation.CommitOffsets(map[string]map[int]int64{s.Topic: offsets}))
 					clear(offsets)
 				}
 			}
@@ -158,7 +160,7 @@ func kafkaGoPartitions(c kafka.ReaderConfig, s episode.Setup, app episode.Applic
 	}
 	return episode.Consumer{
 		Run: func(ctx context.Context) error {
-			each(func(r *kafka.Reader) { _ = kafkaGoLoop(ctx, r, s, app, func([]kafka.Message) {}) }) // it ends only with the context
+			each(func(r *kafka.Reader) { _ = kafkaGoLoop(ctx, r, s, app, func([]kafka.Message) {}) }) // It returns when ctx is done.
 			return ctx.Err()
 		},
 		Others: episode.Calls{"lag": func(ctx context.Context) { _, _ = readers[0].ReadLag(ctx) }},
@@ -175,17 +177,17 @@ func kafkaGoConns(c kafka.ReaderConfig, partitions []kafka.Partition, app episod
 		}
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		const timeout = 1500 * time.Millisecond // the broker waits for records until a second is left
+		const timeout = 1500 * time.Millisecond // The broker holds a fetch until one second before this deadline.
 		if err = conn.SetDeadline(time.Now().Add(timeout)); *next > 0 {
 			if _, err := conn.Seek(*next, kafka.SeekAbsolute); err != nil {
 				return err
 			}
 		}
-		for ctx.Err() == nil && (err == nil || errors.Is(err, kafka.RequestTimedOut)) { // that is how an empty batch ends
+		for ctx.Err() == nil && (err == nil || errors.Is(err, kafka.RequestTimedOut)) { // An empty batch ends with this error.
 			_ = conn.SetDeadline(time.Now().Add(timeout)) // it cannot fail
 			batch := conn.ReadBatch(1, c.MaxBytes)
 			for m, err := batch.ReadMessage(); err == nil && ctx.Err() == nil; m, err = batch.ReadMessage() {
-				_, *next = app.Handle(string(m.Value)), m.Offset+1 // it fails only with Redelivers
+				_, *next = app.Handle(string(m.Value)), m.Offset+1 // Handle never fails without Redelivers.
 			}
 			err = batch.Close()
 		}
@@ -206,8 +208,8 @@ func kafkaGoConns(c kafka.ReaderConfig, partitions []kafka.Partition, app episod
 	return episode.Consumer{Run: run, Close: func() {}, Ordered: true, Reader: true, Promises: episode.Promises{ClosesInOutage: true, Releases: true}}
 }
 
-// kafkaGoLoop handles records until the context ends. It passes each to handled or, if fetches have a deadline,
-// collects several until one expires.
+// kafkaGoLoop handles records until ctx is done, and passes each to handled. If fetches have a deadline, it passes them
+// in groups: after five records, or when a fetch fails or times out.
 func kafkaGoLoop(ctx context.Context, r *kafka.Reader, s episode.Setup, app episode.Application, handled func([]kafka.Message)) error {
 	deadline := episode.Pick(s, "fetch-deadline", 0, 0, 10*time.Millisecond, 50*time.Millisecond)
 	var records []kafka.Message
@@ -218,7 +220,7 @@ func kafkaGoLoop(ctx context.Context, r *kafka.Reader, s episode.Setup, app epis
 		}
 		m, err := r.FetchMessage(fetch)
 		if err == nil {
-			for app.Handle(string(m.Value)) != nil { // The handler takes its time.
+			for app.Handle(string(m.Value)) != nil { // Handle sleeps, so this is not a busy loop.
 			}
 			records = append(records, m)
 		} else if fetch.Err() == nil {

@@ -73,7 +73,7 @@ func kafkaGoProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Pro
 			}
 		}
 		err := w.WriteMessages(ctx, messages...)
-		// The Writer leaves it to its caller to wait for a new topic.
+		// The Writer does not wait for a new topic, so the caller must retry.
 		for o.CreatesTopics && (errors.Is(err, kafka.LeaderNotAvailable) || errors.Is(err, kafka.UnknownTopicOrPartition)) && ctx.Err() == nil {
 			pause(ctx, 250*time.Millisecond)
 			err = w.WriteMessages(ctx, messages...)

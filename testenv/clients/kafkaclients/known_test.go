@@ -2,7 +2,7 @@ package kafkaclients
 
 import "github.com/brokerfault/brokerfault/testenv"
 
-// What several clients are known to fail, as the claims of kafkatest call it.
+// These kafkatest checks are known to fail with several clients.
 const (
 	commitsElsewhere  = "its group commits through the broker that takes over"
 	sendsOn           = "the same producer sends on"
@@ -10,7 +10,7 @@ const (
 	acknowledgesNone  = "no record is acknowledged"
 )
 
-// Why it happens, and what a service can do.
+// These texts give a known bug's report, cause or workaround.
 const (
 	unreported             = "no public report was found"
 	byDesign               = "so by design"
@@ -19,7 +19,7 @@ const (
 	stopFirst              = "stop the consumers before the topic is deleted, and start them after it is recreated"
 )
 
-// stalledGroup lists a stall for both checks that can be the first to notice it.
+// stalledGroup lists a stall under two checks, because either may detect it first.
 func stalledGroup(bug testenv.Combination) []testenv.Combination {
 	bug.Symptom = testenv.Stall
 	resumes, shares := bug, bug

@@ -71,7 +71,7 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 	env.Within("one partition has no leader", 30*time.Second, kafka.Leaderless(topic, leaderless))
 	consumer, err := consume("client")
 	require.NoError(t, err)
-	// Each client of a release with the fault has it.
+	// The witness uses franz-go, because a fresh sarama client of an affected release fails too.
 	env.WitnessUnderFault("franz-go reads the other partition", func(ctx context.Context) error {
 		other, err := kgo.NewClient(kgo.SeedBrokers(at.Addresses...), kgo.ConsumeTopics(topic))
 		if err != nil {
@@ -81,7 +81,7 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 		return other.PollRecords(ctx, 1).Err()
 	})
 	env.Within(readsOther, 30*time.Second, consumer.has(healthy))
-	// The group gives up a partition whose leader it does not find.
+	// The group abandons a partition if it cannot find the leader.
 	env.Holds("the leader stays away", 10*time.Second, kafka.Leaderless(topic, leaderless))
 	killed.Heal()
 	env.Witness("a fresh consumer reads both partitions", func(ctx context.Context) error {
@@ -100,7 +100,7 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 	env.Recovers(readsBoth, 45*time.Second, consumer.has(leaderless))
 }
 
-// readPartitions counts what a group has read of two partitions.
+// readPartitions counts the records read from each partition.
 type readPartitions [2]atomic.Int32
 
 func (*readPartitions) Setup(sarama.ConsumerGroupSession) error   { return nil }
@@ -113,7 +113,7 @@ func (r *readPartitions) ConsumeClaim(_ sarama.ConsumerGroupSession, c sarama.Co
 	return nil
 }
 
-// has is the probe "a record of this partition was read".
+// has returns a probe that passes once the partition has delivered a record.
 func (r *readPartitions) has(partition int32) testenv.Probe {
 	return func(context.Context) error {
 		if r[partition].Load() == 0 {

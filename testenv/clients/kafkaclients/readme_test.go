@@ -11,8 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// TestKafkaGoReadme is a wrapper written as the client's README shows it: the writer waits for no
-// acknowledgement, and the loop ends at the first error of ReadMessage.
+// TestKafkaGoReadme tests a wrapper that follows kafka-go's README: the writer does not wait for acknowledgements, and
+// the read loop exits at the first error from ReadMessage.
 func TestKafkaGoReadme(t *testing.T) {
 	kafkatest.Test(t, kafkaGoReadme())
 }

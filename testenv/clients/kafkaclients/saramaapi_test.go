@@ -26,7 +26,7 @@ func saramaWithAPI() kafkatest.Client {
 	}}
 }
 
-// saramaRetries outlasts the faults of an episode.
+// saramaRetries is enough retries to outlast an episode's faults.
 const saramaRetries = 300
 
 // saramaCooldown is how long the circuit breaker of a topic or partition stays open.
@@ -60,12 +60,12 @@ func saramaTimers(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	return c
 }
 
-// saramaMetadataTimeout is only for clients that may give up, since it cuts their retries short.
+// saramaMetadataTimeout picks Metadata.Timeout. It cuts retries short, so use it only for clients that may give up.
 func saramaMetadataTimeout(s episode.Setup) time.Duration {
 	return episode.Pick(s, "metadata-timeout", 0, 500*time.Millisecond)
 }
 
-// saramaSeeds returns the addresses to start with. The client treats them differently from those in the metadata.
+// saramaSeeds returns the bootstrap addresses, which sarama treats differently from addresses in the metadata.
 func saramaSeeds(at kafkatest.Cluster, s episode.Setup) []string {
 	return at.Addresses[:episode.Pick(s, "seeds", len(at.Addresses), 1)]
 }
@@ -84,7 +84,8 @@ func saramaBatching(at kafkatest.Cluster, s episode.Setup) *sarama.Config {
 	if !s.Defaults {
 		c.Producer.Retry.Max = episode.Pick(s, "retries", saramaRetries, 3, 1, saramaRetries, 0)
 		c.Metadata.Retry.Max = max(c.Producer.Retry.Max, 1) // idempotence needs one retry
-		if c.Producer.Retry.Max < saramaRetries {           // a pause that is longer than a request shows when it is skipped
+		// The backoff is longer than a request, so that a skipped backoff is detectable.
+		if c.Producer.Retry.Max < saramaRetries {
 			c.Producer.Retry.Backoff, c.Metadata.Retry.Backoff = 200*time.Millisecond, 200*time.Millisecond
 			c.Metadata.Timeout = saramaMetadataTimeout(s)
 		}
@@ -153,7 +154,7 @@ func saramaProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, er
 			done(ctx.Err())
 		}
 	}
-	p.Close = func() { // Close would take results from the readers
+	p.Close = func() { // Close would compete with the readers for results.
 		producer.AsyncClose()
 		readers.Wait()
 		shared.release()
@@ -185,7 +186,7 @@ func saramaSendAll(p sarama.SyncProducer, s episode.Setup, values []string) []er
 	return outcomes
 }
 
-// saramaSharing has a client with other users, or a nil client if a producer or consumer creates its own.
+// saramaSharing holds a shared sarama.Client. The client is nil if the producer or consumer creates its own.
 type saramaSharing struct {
 	seeds   []string
 	config  *sarama.Config
@@ -216,7 +217,7 @@ func saramaShare(at kafkatest.Cluster, s episode.Setup, c *sarama.Config) (saram
 	return shared, nil
 }
 
-// saramaOpen calls the constructor that fits. After an error, it releases the client.
+// saramaOpen calls from with the shared client, or own if there is none. If from fails, it releases the client.
 func saramaOpen[T any](shared saramaSharing, own func([]string, *sarama.Config) (T, error), from func(sarama.Client) (T, error)) (T, error) {
 	if shared.client == nil {
 		return own(shared.seeds, shared.config)
@@ -228,7 +229,7 @@ func saramaOpen[T any](shared saramaSharing, own func([]string, *sarama.Config) 
 	return opened, err
 }
 
-// saramaNeighbor is another user of a client, whose errors must not affect the episode's topic.
+// saramaNeighbor starts a second user of the client, whose errors must not affect the episode's topic.
 func saramaNeighbor(client sarama.Client, s episode.Setup) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -244,7 +245,7 @@ func saramaNeighbor(client sarama.Client, s episode.Setup) (stop func()) {
 func saramaTransactor(at kafkatest.Cluster, s episode.Setup) (episode.Producer, error) {
 	set := saramaSettings(func(c *sarama.Config) {
 		*c = *saramaBatching(at, s)
-		if saramaIdempotent(c); s.Fatal { // it would use them all up, as listed above
+		if saramaIdempotent(c); s.Fatal { // After a fatal error, sarama exhausts its retries before a send fails.
 			c.Producer.Retry.Max = min(c.Producer.Retry.Max, 3)
 		}
 	})

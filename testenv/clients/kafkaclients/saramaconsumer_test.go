@@ -25,7 +25,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	c.Consumer.Offsets.Initial = sarama.OffsetOldest
 	c.Consumer.Fetch.Default = episode.Pick(s, "fetch-bytes", c.Consumer.Fetch.Default, 100)
 	if !s.Defaults {
-		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // it also limits a rebalance
+		c.Net.ReadTimeout = max(c.Net.ReadTimeout, 2500*time.Millisecond) // It also limits rebalances.
 		c.Consumer.Group.Heartbeat.Interval, c.Consumer.Group.Session.Timeout, c.Consumer.Group.Rebalance.Timeout = groupTimers(s)
 		c.Consumer.Offsets.AutoCommit.Interval, c.Consumer.MaxWaitTime = 100*time.Millisecond, episode.Pick(s, "fetch-wait", 400*time.Millisecond, 100*time.Millisecond)
 		c.Consumer.MaxProcessingTime = episode.Pick(s, "max-processing", c.Consumer.MaxProcessingTime, 2*time.Millisecond)
@@ -42,7 +42,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	switch episode.Pick(s, "balancer", "range", "round-robin", "sticky") {
 	case "round-robin":
 		c.Consumer.Group.Rebalance.Strategy = sarama.BalanceStrategyRoundRobin //nolint:staticcheck // Old releases have only these names.
-	case "sticky": // it has state, and old releases have no constructor
+	case "sticky": // This strategy is stateful, and old releases have no constructor for it.
 		c.Consumer.Group.Rebalance.Strategy = reflect.New(reflect.TypeOf(sarama.BalanceStrategySticky).Elem()).Interface().(sarama.BalanceStrategy) //nolint:staticcheck // The same.
 	}
 	if episode.Pick(s, "read-committed", false, true) {
@@ -53,7 +53,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 		return saramaReader(at, s, c, app, givesUp, api == "offset-manager")
 	}
 	static := episode.Pick(s, "static", false, false, false, true) && c.Version.IsAtLeast(sarama.V2_3_0_0)
-	if static { // each member has its own addresses
+	if static { // Each member has different addresses, so the ID is unique.
 		setField(c, "Consumer.Group.InstanceId", strings.ReplaceAll(at.Addresses[0], ":", "-"))
 	}
 	commits := episode.Pick(s, "commits", "auto", "auto", "manual", "transactions")
@@ -89,7 +89,8 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	h.pauses.claims = map[sarama.ConsumerGroupClaim]context.Context{}
 	consumer := episode.Consumer{
 		Close: func() { _ = g.Close(); shared.release() }, Others: shared.calls, Redelivers: true, Drains: true, Ordered: true,
-		Discovers: c.Metadata.RefreshFrequency > 0 && c.Metadata.RefreshFrequency < time.Second && !static, // a static member that returns starts no rebalance
+		// A static member that rejoins triggers no rebalance, so it discovers no new partitions.
+		Discovers: c.Metadata.RefreshFrequency > 0 && c.Metadata.RefreshFrequency < time.Second && !static,
 		Promises:  episode.Promises{CloseAnytime: episode.Pick(s, "close", "anytime", "last") == "anytime", ClosesInOutage: givesUp, Releases: true},
 		Commit:    func(context.Context) error { h.commit(); return nil },
 	}
@@ -125,7 +126,7 @@ func saramaConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicati
 	return consumer, nil
 }
 
-// saramaReader reads all partitions without joining a group. With managed, an OffsetManager keeps its position.
+// saramaReader reads all partitions without joining a group. If managed is set, an OffsetManager stores the offsets.
 func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, app episode.Application, givesUp, managed bool) (episode.Consumer, error) {
 	shared, err := saramaShare(at, s, config)
 	if err == nil && managed && shared.client == nil {
@@ -145,7 +146,7 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 	run := func(ctx context.Context) error {
 		partitions, err := c.Partitions(s.Topic)
 		if app.ByDesign(err); err != nil {
-			return nil // the service starts again
+			return nil // The service restarts.
 		}
 		positions := map[int32]sarama.PartitionOffsetManager{}
 		if managed {
@@ -188,7 +189,7 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 					defer stop()
 				}
 				for m := range saramaRecords(ctx, p.Messages(), blocks) {
-					if _ = app.Handle(string(m.Value)); managed { // it fails only with Redelivers
+					if _ = app.Handle(string(m.Value)); managed { // Handle never fails without Redelivers.
 						positions[partition].MarkOffset(m.Offset+1, "")
 					}
 				}
@@ -203,7 +204,7 @@ func saramaReader(at kafkatest.Cluster, s episode.Setup, config *sarama.Config, 
 	}, err
 }
 
-// saramaRecords yields records until their channel is closed or, with selects, until the context ends.
+// saramaRecords yields records until the channel is closed or, if selects is set, until ctx is done.
 func saramaRecords(ctx context.Context, records <-chan *sarama.ConsumerMessage, selects bool) iter.Seq[*sarama.ConsumerMessage] {
 	var done <-chan struct{}
 	if selects {
@@ -223,8 +224,8 @@ func saramaRecords(ctx context.Context, records <-chan *sarama.ConsumerMessage, 
 	}
 }
 
-// saramaReturnsByDesign reports whether Consume leaves it to its caller to retry after an error: one of the network,
-// or one that the broker has sent.
+// saramaReturnsByDesign reports whether Consume expects its caller to retry after err, which holds for network errors
+// and broker error codes.
 func saramaReturnsByDesign(err error) bool {
 	return errors.As(err, new(net.Error)) || errors.As(err, new(sarama.KError)) ||
 		slices.ContainsFunc([]error{io.EOF, io.ErrUnexpectedEOF, sarama.ErrNotConnected}, func(target error) bool { return errors.Is(err, target) })
@@ -245,11 +246,12 @@ type (
 	}
 )
 
-// saramaPauses pauses each partition once. The library pauses only those that the member has at the time.
+// saramaPauses pauses each partition once, including those assigned during the pause. sarama itself pauses only the
+// currently assigned partitions.
 type saramaPauses struct {
 	group saramaPauser
 	mu    sync.Mutex
-	// claims has the contexts of the running claims. paused is nil between pauses.
+	// claims maps each running claim to its session's context. paused is nil between pauses.
 	claims map[sarama.ConsumerGroupClaim]context.Context
 	paused map[string]bool
 }
@@ -271,19 +273,20 @@ func (p *saramaPauses) change(f func()) {
 
 var errSaramaHandler = errors.New("the application's handler fails")
 
-// saramaMember handles the claims of one consumer.
+// saramaMember is one consumer's ConsumerGroupHandler.
 type saramaMember struct {
 	app episode.Application
-	// commits says that each claim commits whenever it has caught up.
+	// commits makes each claim commit whenever it has caught up.
 	commits bool
-	// onError is what a claim does after a record has failed: it "retries", or ends the session and "returns" nil or "fails".
+	// onError selects what ConsumeClaim does when a record fails: "retries" it, "returns" nil, or "fails" with an
+	// error. The last two end the session.
 	onError string
-	// selects says that a claim also waits for the end of its session, and failsSetup that the next Setup fails.
+	// selects makes ConsumeClaim also watch the session's context. failsSetup makes the next Setup fail.
 	selects, failsSetup bool
-	// offsets is nil unless transactions commit them.
+	// offsets is nil unless offsets are committed in transactions.
 	offsets *saramaOffsets
 	pauses  saramaPauses
-	// mu keeps a commit within its session.
+	// mu prevents the session from ending during a commit.
 	mu      sync.RWMutex
 	session sarama.ConsumerGroupSession
 }
@@ -317,7 +320,7 @@ func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.Cons
 	m.pauses.change(func() { m.pauses.claims[c] = s.Context() })
 	defer m.pauses.change(func() { delete(m.pauses.claims, c) })
 	for record := range saramaRecords(s.Context(), c.Messages(), m.selects) {
-		for m.app.Handle(string(record.Value)) != nil { // The handler takes its time.
+		for m.app.Handle(string(record.Value)) != nil { // Handle sleeps, so this is not a busy loop.
 			switch m.onError {
 			case "returns":
 				return nil
@@ -333,7 +336,7 @@ func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.Cons
 			return nil
 		case record.Offset+1 < c.HighWaterMarkOffset():
 		case m.offsets != nil:
-			m.app.ByDesign(m.offsets.commit(record)) // the next one makes up for an error
+			m.app.ByDesign(m.offsets.commit(record)) // If this commit fails, the next commit covers its offset.
 		case m.commits:
 			m.commit()
 		}
@@ -341,7 +344,7 @@ func (m *saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.Cons
 	return nil
 }
 
-// saramaOffsets commits a member's offsets in transactions. It replaces a producer that cannot abort one.
+// saramaOffsets commits a member's offsets in transactions. It replaces the producer if an abort fails.
 type saramaOffsets struct {
 	at    kafkatest.Cluster
 	setup episode.Setup

@@ -21,7 +21,8 @@ var saramaFeatures = feature.API[kafkatest.Cluster]{
 	Admin: saramaAdmin,
 }
 
-// saramaUntouched keeps the default protocol version, unless the claim or the broker cannot work with it.
+// saramaUntouched returns a configuration with sarama's default protocol version, unless the test or the broker needs
+// another version.
 func saramaUntouched(at kafkatest.Cluster, o feature.Options) *sarama.Config {
 	c := saramaConfig(at)
 	saramaSecure(c, at)
@@ -49,7 +50,7 @@ func (token saramaTokens) Token() (*sarama.AccessToken, error) {
 	return &sarama.AccessToken{Token: token(time.Hour)}, nil
 }
 
-// saramaSCRAM computes the messages, which sarama leaves to its users.
+// saramaSCRAM implements SCRAM, which sarama leaves to its users.
 type saramaSCRAM struct {
 	sha512, done bool
 	mechanism    sasl.Mechanism
@@ -157,7 +158,7 @@ func saramaConsumeRecords(at kafkatest.Cluster, o feature.Options, handle func(f
 	}
 	consumer := feature.Consumer{Run: func(ctx context.Context) (err error) {
 		defer g.Close()
-		for err == nil && ctx.Err() == nil { // it returns after each rebalance
+		for err == nil && ctx.Err() == nil { // Consume returns after each rebalance.
 			err = g.Consume(ctx, o.Topics, saramaRecordHandler{o, handle})
 		}
 		return err

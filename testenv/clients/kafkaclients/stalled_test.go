@@ -67,11 +67,12 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 		env.Within("the producer sends before the fault", 10*time.Second, sendsTo(topic))
 	}
 	env.Witness("a fresh producer sends a batch", freshProducerSends(set, at, topics[0], batch...))
-	// The client sends the first record, finds the connection closed, and retries. The other records stall
-	// if they are ready before the retry is acknowledged, so the brokers are slow to acknowledge.
+	// The client sends the first record, finds the connection closed, and retries. The other records stall if they are
+	// ready before the retry is acknowledged, so the test delays the acknowledgements.
 	env.Inject(kafka.Delay(testenv.KafkaResponses(kmsg.Produce.Int16()), 500*time.Millisecond).Lasting().Then(sendsTo(topics[0])))
-	// They are not if the client asks the partition's leader for metadata, which answers the retry first.
-	// It asks the first broker of a map, which is the same one in three of four cases, so the leader changes.
+	// There is no stall if the client requests metadata from the partition's leader, because that broker responds to
+	// the retry first. The client asks the first broker in a map, which is the same broker three times out of four, so
+	// each round uses a topic with another leader.
 	for round := range 6 {
 		env.Inject(kafka.CloseConnections())
 		if !env.Named("the-same-producer-sends-a-batch").Recovers(sendsBatch, 30*time.Second, sendsTo(topics[round%3])) {

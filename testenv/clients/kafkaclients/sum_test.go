@@ -1,6 +1,5 @@
 package kafkaclients
 
-// sumOf adds up a number for each element, and stops at the first error.
 func sumOf[T any](elements []T, number func(T) (int64, error)) (sum int64, err error) {
 	for _, e := range elements {
 		n, err := number(e)

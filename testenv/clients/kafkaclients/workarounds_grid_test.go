@@ -14,7 +14,7 @@ import (
 
 func TestWorkaroundReplacingAStalledConsumer(t *testing.T) {
 	t.Run("kafka-go", func(t *testing.T) {
-		// The workaround misses the claim's 30 s, but ends a stall that otherwise outlasts 120 s.
+		// The workaround exceeds the claim's 30 s limit, but ends a stall that otherwise lasts over 120 s.
 		t.Setenv("BROKERFAULT_SCALE", "4")
 		c := withWatchdog(kafkaGoAdapter(), "coordinator-hangs")
 		c.Claims = []string{"coordinator-hangs"}
@@ -31,10 +31,10 @@ func TestWorkaroundReplacingAStalledConsumer(t *testing.T) {
 	}
 }
 
-// withWatchdog replaces a consumer that has delivered nothing for a while, with another broker first. The client
-// then has to pass a claim or trial that its library is known to fail.
+// withWatchdog returns a client that replaces a stalled consumer and rotates the bootstrap addresses. That client must
+// pass the named claim or trial, which its library is known to fail.
 func withWatchdog(c kafkatest.Client, passes string) kafkatest.Client {
-	const limit = 35 * time.Second // a successor waits for the session of the old member to expire
+	const limit = 35 * time.Second // The new member must wait for the old member's session to expire.
 	consume := c.Consume
 	c.KnownBad, c.KnownGood = nil, map[string][]testenv.Combination{passes: {{}}}
 	c.Consume = func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {

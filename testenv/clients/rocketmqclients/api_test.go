@@ -22,14 +22,14 @@ func TestRocketMQClientGoExplore(t *testing.T) {
 	rocketmqtest.Explore(t, clientGoWithAPI(), "producer_start.send.system-busy.x1_0ms.send-sync.a.x2")
 }
 
-// clientGoWithAPI has no transactions: the client commits them with a one-way request, so a call proves nothing.
+// clientGoWithAPI omits transactions: the client commits with a one-way request, so a successful call proves nothing.
 func clientGoWithAPI() rocketmqtest.Client {
 	return rocketmqtest.Client{Client: underTest, Remoting: true, Instances: true, Strict: true, API: episode.API[rocketmqtest.Cluster]{
 		Producer: clientGoProducer, Consumer: clientGoConsumer,
 	}}
 }
 
-// clientGoPromises allows for the connections and the sleeping goroutines that a stopped client keeps.
+// clientGoPromises tolerates the connections and sleeping goroutines that a stopped client leaves behind.
 var clientGoPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"receiveResponse", "(*statsItemSet).init"}}
 
 func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
@@ -61,7 +61,8 @@ func clientGoProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Produce
 		made.SendAsync = func(ctx context.Context, value string, done func(error)) {
 			err := p.SendAsync(ctx, func(_ context.Context, result *primitive.SendResult, err error) {
 				done(clientGoOutcome(result, err))
-				// v2.1.2 panics once this callback returns, which would restart the exploration. The case async-outage shows that.
+				// v2.1.2 panics when this callback returns (see the case async-outage), which would restart the
+				// exploration.
 				if err != nil && err.Error() == "request timeout" {
 					runtime.Goexit()
 				}
@@ -87,7 +88,8 @@ func clientGoOption(name string, value any) consumer.Option {
 	}).Interface().(consumer.Option)
 }
 
-// clientGoNeighbor starts and stops another producer of the same instance. By default, all clients of a process share one.
+// clientGoNeighbor returns a call that starts and stops another producer of the same client instance. By default, all
+// clients in a process share one instance.
 func clientGoNeighbor(at rocketmqtest.Cluster, s episode.Setup) episode.Calls {
 	return episode.Calls{"neighbor": func(context.Context) {
 		p, err := rocketmq.NewProducer(producer.WithNsResolver(resolver(at)), producer.WithGroupName(s.Group+rand.Text()),
@@ -101,7 +103,7 @@ func clientGoNeighbor(at rocketmqtest.Cluster, s episode.Setup) episode.Calls {
 func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 	logFile() // before the first client logs
 	ordered, later := episode.Pick(s, "ordered", false, false, true), consumer.ConsumeRetryLater
-	if ordered { // another instance would wait for a minute whenever an unlock is lost
+	if ordered { // If an unlock request is lost, a different instance would wait a minute for the queue.
 		later, at.Instance = consumer.SuspendCurrentQueueAMoment, s.Group
 	}
 	options := []consumer.Option{
@@ -128,7 +130,7 @@ func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 		}
 		return consumer.ConsumeSuccess, nil
 	}
-	// Old releases have no pull consumer that works.
+	// Old releases have no working pull consumer.
 	if _, polls := reflect.TypeFor[rocketmq.PullConsumer]().MethodByName("Poll"); polls && !ordered && episode.Pick(s, "api", "push", "pull") == "pull" {
 		c, err := rocketmq.NewPullConsumer(options...)
 		if err != nil {
@@ -148,7 +150,7 @@ func clientGoConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 	return made, clientGoStart(c, c.Subscribe(s.Topic, consumer.MessageSelector{}, handle))
 }
 
-// clientGoStart starts a consumer unless its Subscribe has returned an error, and shuts it down after either has failed.
+// clientGoStart starts a consumer if err, the result of Subscribe, is nil. It shuts the consumer down on any error.
 func clientGoStart(c interface {
 	Start() error
 	Shutdown() error
@@ -162,7 +164,8 @@ func clientGoStart(c interface {
 	return err
 }
 
-// clientGoPoll returns the Run of a pull consumer. Old releases lack Poll, ACK and the type that they exchange.
+// clientGoPoll returns a pull consumer's Run function. It uses reflection, because old releases lack Poll, ACK and the
+// type of Poll's result.
 func clientGoPoll(c rocketmq.PullConsumer, handle func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error)) func(context.Context) error {
 	of := reflect.ValueOf
 	return func(ctx context.Context) error {
@@ -170,7 +173,7 @@ func clientGoPoll(c rocketmq.PullConsumer, handle func(context.Context, ...*prim
 			if polled := of(c).MethodByName("Poll").Call([]reflect.Value{of(ctx), of(time.Second)})[0]; !polled.IsNil() {
 				result, _ := handle(ctx, polled.Interface().(interface {
 					GetMsgList() []*primitive.MessageExt
-				}).GetMsgList()...) // the result has the error
+				}).GetMsgList()...) // The result already reflects the error.
 				of(c).MethodByName("ACK").Call([]reflect.Value{of(ctx), polled, of(result)})
 			}
 		}

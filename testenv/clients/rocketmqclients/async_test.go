@@ -64,8 +64,8 @@ func TestSendAsyncSurvivesAnOutage(t *testing.T) {
 	env.Recovers(processSendsAgain, 10*time.Second, send)
 }
 
-// startAsyncSender returns the probe that sends one message from another process. A panic in one of the client's
-// goroutines would end all tests of this one.
+// startAsyncSender returns a probe that sends one message from a child process, so that a panic in the client does not
+// end the other tests.
 func startAsyncSender(env *testenv.Env, broker *testenv.RocketMQ, topic string) (testenv.Probe, error) {
 	self, err := os.Executable()
 	if err != nil {

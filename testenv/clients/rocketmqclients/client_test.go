@@ -34,14 +34,14 @@ var logFile = sync.OnceValue(func() string {
 	return file
 })
 
-// keepLog adds the client's log, from now on, to the evidence.
+// keepLog adds the client's further log output to the test's evidence.
 func keepLog(env *testenv.Env) {
 	env.CloseAtEnd("the client's log", copyLog(env.Log("client")))
 }
 
-// copyLog returns a function that copies what the clients of the process have logged since.
+// copyLog returns a function that copies everything the process's clients have logged since the call to copyLog.
 func copyLog(to io.Writer) func() {
-	before, _ := os.ReadFile(logFile()) // there is none before the first line
+	before, _ := os.ReadFile(logFile()) // The file does not exist until the first line is logged.
 	return func() {
 		text, err := os.ReadFile(logFile())
 		if err != nil || len(text) < len(before) {
@@ -57,7 +57,7 @@ func startProducer(env *testenv.Env, broker *testenv.RocketMQ, options ...produc
 	all := []producer.Option{
 		producer.WithNsResolver(primitive.NewPassthroughResolver([]string{broker.NameServerAddress()})),
 		producer.WithGroupName(env.UniqueName("shop")),
-		// Producers of one instance share their connections, and the name server of the first.
+		// Producers of one instance share their connections and the first producer's name server.
 		producer.WithInstanceName(env.UniqueName("instance")),
 	}
 	p, err := rocketmq.NewProducer(append(all, options...)...)
@@ -67,13 +67,13 @@ func startProducer(env *testenv.Env, broker *testenv.RocketMQ, options ...produc
 	return p, p.Start()
 }
 
-// sendSync sends one message. The client reports a failed flush or replication as a status, without an error.
 func sendSync(ctx context.Context, p rocketmq.Producer, topic, value string) (*primitive.SendResult, error) {
 	result, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte(value)))
 	return result, clientGoOutcome(result, err)
 }
 
-// clientGoOutcome returns an error also for a failed flush or replication, which the client reports as a status.
+// clientGoOutcome returns err, or an error for a failed flush or replication, which the client reports only as a
+// status.
 func clientGoOutcome(result *primitive.SendResult, err error) error {
 	if err == nil && result.Status != primitive.SendOK {
 		return fmt.Errorf("message not acknowledged: send status %d", result.Status)
@@ -81,7 +81,6 @@ func clientGoOutcome(result *primitive.SendResult, err error) error {
 	return err
 }
 
-// sends returns the probe that sends one message.
 func sends(p rocketmq.Producer, topic string) testenv.Probe {
 	return func(ctx context.Context) error {
 		_, err := sendSync(ctx, p, topic, "order")
@@ -89,7 +88,6 @@ func sends(p rocketmq.Producer, topic string) testenv.Probe {
 	}
 }
 
-// freshProducerSends is the witness.
 func freshProducerSends(env *testenv.Env, broker *testenv.RocketMQ, topic string) testenv.Probe {
 	return func(ctx context.Context) error {
 		p, err := startProducer(env, broker)

@@ -16,7 +16,8 @@ import (
 
 var clientGoFeatures = feature.API[rocketmqtest.Cluster]{Producer: produceRecords, Consumer: consumeRecords}
 
-// The client gives a sharding key this property, and not the one that the broker and the other clients know.
+// groupProperty is the sharding key property of the broker and the other clients. This client's WithShardingKey sets a
+// different property.
 const groupProperty = "__SHARDINGKEY"
 
 func produceRecords(at rocketmqtest.Cluster, o feature.Options) (feature.Producer, error) {

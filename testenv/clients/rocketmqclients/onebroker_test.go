@@ -28,8 +28,8 @@ var oneBroker = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v2.1.2"}, {Client: unreleased}},
 }
 
-// The service sends its first message to the topic that it consumes while the broker is away. Its consumer and its
-// producer are of one instance, as by default.
+// While the broker is down, the service sends its first message to the topic that it also consumes. Its consumer and
+// producer share one client instance, as they do by default.
 func TestConsumerGetsMessagesOfTheBrokerThatWasAway(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1071", underTest, oneBroker)
 	keepLog(env)
@@ -52,24 +52,22 @@ func TestConsumerGetsMessagesOfTheBrokerThatWasAway(t *testing.T) {
 
 	env.Within("the consumer gets the messages of each broker", 30*time.Second, s.arriveFrom(2, service))
 	stopped := env.Inject(broker.Node(2).Stop())
-	// The client asks for the route every 30 s, and shares out the queues every 20 s.
+	// The client refreshes the route every 30 s and rebalances every 20 s.
 	env.Holds("it gets those of the other broker", 55*time.Second, s.arriveFrom(1, service))
 	env.Check("the service sends its first message", sends(p, s.topic))
 	stopped.Heal()
 	env.Recovers(getsAllAgain, 90*time.Second, s.arriveFrom(2, service))
 }
 
-// orders is a topic.
 type orders struct {
 	env    *testenv.Env
 	broker *testenv.RocketMQ
 	topic  string
 }
 
-// received has the messages that a consumer got.
 type received struct{ sync.Map }
 
-// consume starts a consumer with a group of its own.
+// consume starts a consumer in a new group.
 func (o orders) consume(instance string) (*received, error) {
 	group := o.env.UniqueName("billing")
 	if err := o.broker.CreateGroup(o.env.Context(), testenv.RocketMQGroup{Name: group}); err != nil {
@@ -98,8 +96,8 @@ func (o orders) consume(instance string) (*received, error) {
 	return &all, nil
 }
 
-// arriveFrom sends a message to each queue, with a fresh producer, which knows today's route, and waits until the
-// consumer has got all of them.
+// arriveFrom returns a probe that sends a message to each queue and waits until the consumer has received them all. It
+// uses a fresh producer, whose route is current.
 func (o orders) arriveFrom(brokers int, by *received) testenv.Probe {
 	return func(ctx context.Context) error {
 		p, err := startProducer(o.env, o.broker)

@@ -29,8 +29,8 @@ var retry = testenv.Case{
 
 const (
 	noSendFails = "no send fails"
-	// queues is one more than a producer's retries by default, so that the queues of one broker are
-	// enough for all tries of a send.
+	// queues is the producer's default number of retries plus one, so that every attempt of a send can go to the same
+	// broker.
 	queues = 4
 )
 
@@ -48,6 +48,6 @@ func TestSendIsRetriedAtAnotherBroker(t *testing.T) {
 	send := sends(p, topic)
 	env.Within("the producer sends to each queue", 10*time.Second, testenv.InARow(2*queues, send))
 	env.Inject(broker.Node(1).Kill().Lasting())
-	// A try at a broker that is down takes up to 3 s.
+	// Each attempt to send to the dead broker takes up to 3 s.
 	env.Recovers(noSendFails, 2*queues*3*time.Second, testenv.NoRetry(testenv.InARow(2*queues, send)))
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// startWithLogin starts a RocketMQ with an ACL and a producer of an instance, which sends before the
-// fault.
+// startWithLogin starts RocketMQ with an ACL and a producer in the named instance, and checks that the producer can
+// send.
 func startWithLogin(t *testing.T, env *testenv.Env, instance string) (broker *testenv.RocketMQ, topic string, p rocketmq.Producer) {
 	t.Helper()
 	keepLog(env)
@@ -38,8 +38,8 @@ func startWithLogin(t *testing.T, env *testenv.Env, instance string) (broker *te
 	return broker, topic, p
 }
 
-// login returns the option with the keys that the broker accepts at present. The client copies
-// them: a running producer cannot be given others.
+// login returns an option with the broker's current credentials. The client copies them, so a running producer cannot
+// change its credentials.
 func login(broker *testenv.RocketMQ) producer.Option {
 	accessKey, secretKey := broker.Credentials()
 	return producer.WithCredentials(primitive.Credentials{AccessKey: accessKey, SecretKey: secretKey})
@@ -52,7 +52,7 @@ const (
 	typedError  = "sends fail with a typed error"
 	onlyText    = "the error has the broker's code in its text only"
 	readText    = "look for CODE: 16 in the error's text"
-	// notReported is of a fault that the suite has found.
+	// notReported marks a bug that these tests found.
 	notReported = "no public report was found"
 )
 
@@ -68,7 +68,7 @@ var secondProducer = testenv.Case{
 
 func TestProducerWithNewSecretSendsBesideFormerOne(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, secondProducer)
-	instance := env.UniqueName("instance") // without a name, all producers of a process are of one
+	instance := env.UniqueName("instance") // By default, all producers in a process share one instance.
 	broker, topic, _ := startWithLogin(t, env, instance)
 	env.Inject(broker.ChangeSecret().Lasting())
 	next, err := startProducer(env, broker, producer.WithInstanceName(instance), login(broker))

@@ -26,9 +26,9 @@ var sendBackLost = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v2.1.1"}, {Client: "v2.1.2"}},
 }
 
-// A consumer sends each message that its handler has failed back to the broker, which delivers it again later. If that
-// request times out, the consumer retries the message in memory. v2.1.0 commits past the message meanwhile, so the
-// message is lost when the consumer stops.
+// When its handler fails, a consumer sends the message back to the broker for redelivery. If that request times out,
+// the consumer retries the message in memory. Meanwhile v2.1.0 commits past the message, so the message is lost when
+// the consumer stops.
 func TestFailedMessageSurvivesLostSendBack(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/797", rocketmq.NewPushConsumer, sendBackLost)

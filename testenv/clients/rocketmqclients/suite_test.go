@@ -105,7 +105,7 @@ func consumeInOrder(ctx context.Context, at rocketmqtest.Cluster, topic, group s
 	return consumeWith(ctx, at, topic, group, handle, consumer.SuspendCurrentQueueAMoment, consumer.WithConsumerOrder(true))
 }
 
-// consumeWith returns refused to the client for a message that was not handled.
+// consumeWith runs a push consumer whose callback returns refused when handle fails.
 func consumeWith(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error, refused consumer.ConsumeResult, more ...consumer.Option) error {
 	defer copyLog(at.Log)()
 	c, err := rocketmq.NewPushConsumer(append([]consumer.Option{

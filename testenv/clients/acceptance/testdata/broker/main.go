@@ -1,9 +1,9 @@
-// Command broker stands in for a broker in a container, where the start script is under test. It starts in milliseconds.
+// Command broker is a fake broker for testing container start scripts. It starts in milliseconds.
 //
 //	broker ADVERTISED DATA [PEER]
 //
-// It listens on port 9092, keeps a file in the directory DATA open, and notes each graceful shutdown there.
-// With PEER, it needs a connection to that address, as Kafka does to ZooKeeper.
+// It listens on port 9092, keeps a file in the directory DATA open, and records each graceful shutdown in that file. If
+// PEER is given, it must connect to that address, as Kafka must connect to ZooKeeper.
 package main
 
 import (
