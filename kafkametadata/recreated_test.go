@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// firstNewNumber is the first number of the records to the new topic.
+// firstNewNumber numbers the first record sent to the new topic.
 const firstNewNumber = 1_000_000
 
 var recreatedProducer = testenv.Case{
@@ -95,7 +95,7 @@ var recreatedOffsets = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v1.22.0"}, {Client: "v1.22.4"}},
 }
 
-// noOldOffset is the claim that fails if a commit does not contain the topic's ID.
+// noOldOffset names the check that fails if commits lack the topic ID.
 const noOldOffset = "no old offset is committed to the new topic"
 
 var pausedOffsets = testenv.Case{

@@ -30,8 +30,8 @@ type joining struct {
 
 func newJoining(t *testing.T, env *testenv.Env) *joining {
 	t.Helper()
-	// The default is 9 s. The broker that hangs must still be the coordinator when the member
-	// joins, and a client whose seed brokers hang joins late.
+	// The broker session timeout is raised from its default of 9 s. The hung broker must still be the coordinator when
+	// the member joins, and a client whose seed broker hangs joins late.
 	j := &joining{fixture: newFixture(t, env, testenv.KafkaSpec{Brokers: 3, Config: map[string]string{
 		"broker.session.timeout.ms": "15000", "broker.heartbeat.interval.ms": "2000",
 	}})}
@@ -45,7 +45,6 @@ func newJoining(t *testing.T, env *testenv.Env) *joining {
 	return j
 }
 
-// joins returns a member of the group.
 func (f *fixture) joins(name string) *kgo.Client { return f.client(name, f.member(groupID)...) }
 
 // member returns the options of a client that joins a group, commits nothing and detects a silent
@@ -58,13 +57,13 @@ func (f *fixture) member(group string) []kgo.Opt {
 	}
 }
 
-// freshJoins returns the witness for a member that is not admitted.
+// freshJoins returns a probe in which a fresh member joins the group and reads.
 func (f *fixture) freshJoins(group string) testenv.Probe {
 	return func(ctx context.Context) error { return f.witnessReads(ctx, []string{"before"}, f.member(group)...) }
 }
 
-// The broker that hangs is fenced after 15 s here. Another broker then becomes the group's
-// coordinator and admits members immediately.
+// The hung broker is fenced after 15 s here. Another broker then becomes the group coordinator and admits members
+// immediately.
 func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "", underTest, testenv.Case{
@@ -86,8 +85,8 @@ func TestMemberIsLetInByBrokerThatTakesOver(t *testing.T) {
 	env.Recovers(isLetIn, 30*time.Second, j.reader.hasRead("before"))
 }
 
-// Close waits until the member has left the group. According to the client's documentation it
-// returns immediately after LeaveGroupContext with a context that has ended.
+// Close waits until the member has left the group. According to franz-go's documentation, Close returns immediately if
+// LeaveGroupContext was first called with a canceled context.
 func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "", underTest, testenv.Case{
@@ -116,7 +115,7 @@ func TestMemberIsClosedWhileItJoins(t *testing.T) {
 	env.Go(func(ctx context.Context) {
 		ended, cancel := context.WithCancel(ctx)
 		cancel()
-		_ = j.member.LeaveGroupContext(ended) // the context's own error
+		_ = j.member.LeaveGroupContext(ended) // It returns the context's error.
 		j.member.CloseAllowingRebalance()
 		closed.Store(true)
 	})

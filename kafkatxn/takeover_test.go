@@ -34,8 +34,8 @@ var takeover = testenv.Case{
 	},
 }
 
-// A broker that hangs is fenced after 5 s here, 9 by default (broker.session.timeout.ms), and one
-// more of the client's requests to it may time out by then, after 2 s.
+// A hung broker is fenced after 5 s here (broker.session.timeout.ms, 9 s by default). One more request to that broker
+// may then take 2 s to time out.
 func TestCommitLeavesCoordinatorThatHangs(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "", underTest, takeover)

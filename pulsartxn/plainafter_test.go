@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// A batching producer with the bug keeps the ID of its latest transaction, and sends its next batch with that ID. The
-// broker takes the transaction for open again, and delivers nothing from there on.
+// An affected batching producer keeps the ID of its last transaction and sends its next batch with that ID. The broker
+// considers the transaction open again and delivers no further messages.
 func TestMessageAfterATransactionIsDelivered(t *testing.T) {
 	t.Parallel()
 	const issue = "https://github.com/apache/pulsar-client-go/pull/1499"
