@@ -21,8 +21,8 @@ type Dependency struct {
 	Pinned bool `json:"pinned,omitempty"`
 	// Replacement is the fork or directory that is built instead.
 	Replacement string `json:"replacement,omitempty"`
-	// Base is the version that go.mod requires of a replaced module, which the replacement is taken to be based on.
-	// It is empty if that version is only a placeholder.
+	// Base is the version of a replaced module that go.mod requires. The audit assumes that the replacement is based on
+	// it. It is empty if that version is only a placeholder.
 	Base string `json:"base,omitempty"`
 	// Error is why the version could not be determined.
 	Error string `json:"error,omitempty"`
@@ -43,16 +43,17 @@ const (
 
 // Policy decides what fails an audit. The zero value fails on bugs that an upgrade fixes.
 type Policy struct {
-	// Strict fails on every listed bug except the reported ones of brokers, and on every client or broker that the data does not cover.
+	// Strict fails on every listed bug except unreproduced broker bugs, and on every client or broker that the data
+	// does not cover.
 	Strict bool
-	// Ignore has finding IDs, module paths and broker names that never fail the audit.
+	// Ignore lists finding IDs, module paths and broker names that never fail the audit.
 	Ignore []string
 }
 
 // Report is the result of an audit, and its JSON output.
 type Report struct {
 	Module string `json:"module"`
-	// Faultgate is the version of the command, and so of its data.
+	// Faultgate is the version of the command and its embedded data.
 	Faultgate string   `json:"faultgate"`
 	ExitCode  int      `json:"exit_code"`
 	Clients   []Client `json:"clients"`
@@ -67,12 +68,13 @@ type Client struct {
 	NewestTested string   `json:"newest_tested,omitempty"`
 	// Reviewed is the newest release whose history the data covers.
 	Reviewed string `json:"reviewed,omitempty"`
-	// Searched says which sources were read for the reported bugs.
+	// Searched describes the sources that were searched for reported bugs.
 	Searched string `json:"searched,omitempty"`
 	Ignored  bool   `json:"ignored,omitempty"`
 	// Upgrade is the recommended version. It is nil unless the audited version is older.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
-	// LineUpgrade is the oldest release in a broker's own line that fixes the most findings. It is nil if none fixes any.
+	// LineUpgrade is the oldest release in the broker's release line that fixes the most findings. It is nil if no such
+	// release fixes any.
 	LineUpgrade *Upgrade  `json:"line_upgrade,omitempty"`
 	Findings    []Finding `json:"findings"`
 
@@ -92,20 +94,20 @@ type Finding struct {
 	FailsWith   string              `json:"fails_with"`
 	Reproduce   string              `json:"reproduce"`
 	Reports     []string            `json:"reports,omitempty"`
-	// Reproduced is false for a bug that only the product's history reports. Its texts are model-labelled.
+	// Reproduced is false for a bug that is known only from upstream's history. Such a bug's texts are model-labelled.
 	Reproduced bool `json:"reproduced"`
 	// Affected describes the range of versions.
 	Affected string `json:"affected"`
 	FixedIn  string `json:"fixed_in,omitempty"`
-	// UnreleasedFix is the URL of a fix on the main branch that no release of the newest line has.
+	// UnreleasedFix is the URL of a fix on the main branch that is not yet released in the newest release line.
 	UnreleasedFix string `json:"unreleased_fix,omitempty"`
 	// Cause is nil if the faulty code has not been found.
 	Cause *findings.Cause `json:"cause,omitempty"`
 	// Needs names the feature or setting that a reported bug needs.
 	Needs string `json:"needs,omitempty"`
-	// NeedsBroker describes the broker versions on which a client's bug occurs, if it is not all.
+	// NeedsBroker describes the broker versions on which a client bug occurs. It is empty if the bug occurs on all.
 	NeedsBroker string `json:"needs_broker,omitempty"`
-	// Pair is the audited broker, such as "Kafka 4.0.0", if it is one of those.
+	// Pair names the audited broker, such as "Kafka 4.0.0", if NeedsBroker includes it.
 	Pair    string `json:"pair,omitempty"`
 	Ignored bool   `json:"ignored,omitempty"`
 	// Blocking reports whether the finding fails the audit.
@@ -114,7 +116,8 @@ type Finding struct {
 	source *findings.Finding
 }
 
-// Run audits dependencies, and brokers given as versions by name. Results and their findings are sorted worst first.
+// Run audits the dependencies and brokers, which maps names to versions. Results and their findings are sorted worst
+// first.
 func Run(db findings.Database, dependencies []Dependency, brokers map[string]string, policy Policy) *Report {
 	r := &Report{Clients: []Client{}}
 	for _, d := range dependencies {
@@ -244,8 +247,8 @@ func (f Finding) confirmed() bool { return f.known() && f.Reproduced }
 
 func (f Finding) fixable() bool { return f.known() && f.Status == "fixed" }
 
-// blocks reports whether the finding fails an audit by default. A bug that needs certain brokers does so only
-// when one of them is named.
+// blocks reports whether the finding fails an audit by default. A bug that needs certain broker versions blocks only if
+// such a broker is audited too.
 func (f Finding) blocks() bool {
 	return f.confirmed() && f.fixable() && (f.NeedsBroker == "" || f.Pair != "")
 }
@@ -290,7 +293,7 @@ func (p Policy) exitCode(r *Report) int {
 		unknownBroker = unknownBroker || c.isBroker() && c.Coverage == NoData && !c.Ignored
 		supported = supported || !c.isBroker() && c.Coverage != NoData
 	}
-	// Beside a supported library, a module without data is usually a wrapper or a plugin of that library.
+	// If the build also has a supported library, a module without data is usually its wrapper or plugin.
 	onlyNoData := has[NoData] && !supported
 	switch {
 	case has[Unresolved]:

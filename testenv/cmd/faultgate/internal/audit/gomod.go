@@ -26,7 +26,7 @@ var ErrNoModule = errors.New("no go.mod")
 // Module is the module to audit.
 type Module struct{ *pins.Module }
 
-// Open reads a go.mod, or the one that governs a directory.
+// Open reads the module of path, which is a go.mod file or a directory in the module.
 func Open(path string) (*Module, error) {
 	file, err := findGoMod(path)
 	if err != nil {
@@ -102,7 +102,7 @@ func (m *Module) release(path, version string) Dependency {
 	return Dependency{Module: path, Version: version, Pinned: slices.ContainsFunc(m.File().Replace, selects)}
 }
 
-// base returns the version that go.mod requires of a replaced module, unless it is a placeholder such as v0.0.0.
+// base returns the required version of a replaced module, or "" if it is a placeholder such as v0.0.0.
 func (m *Module) base(path string) string {
 	for _, r := range m.File().Require {
 		v := r.Mod.Version
@@ -130,8 +130,8 @@ func (m *Module) candidates() []string {
 	return paths
 }
 
-// complete reports whether go.mod lists every client of the build. Since Go 1.17 a tidy go.mod
-// does, and indirect requirements are the sign that it was tidied.
+// complete reports whether go.mod lists every client in the build. Since Go 1.17, a tidy go.mod does so, and indirect
+// requirements indicate that it is tidy.
 func (m *Module) complete() bool {
 	tidied, onlyClients := false, true
 	for _, r := range m.File().Require {

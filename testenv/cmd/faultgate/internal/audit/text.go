@@ -18,13 +18,14 @@ const (
 	findingsURL = "https://github.com/brokerfault/brokerfault/blob/main/docs/reference/findings.md"
 
 	labelWidth = 16
-	// screenRows is how many bugs the list has in all before it omits reported ones. Each client keeps minReported.
+	// screenRows is the number of rows after which the list omits reported bugs. It still shows up to minReported for
+	// each client.
 	screenRows, minReported = 36, 3
 )
 
-// View selects what the text has below the summary. The zero value is a list that fits on a screen.
+// View selects what is printed below the summary. The zero value prints a list that fits on a screen.
 type View struct {
-	// Width is that of the terminal. 0 is no terminal.
+	// Width is the terminal's width, or 0 without a terminal.
 	Width int
 	// All shows the details of every bug.
 	All bool
@@ -99,8 +100,9 @@ func (p *printer) paragraph(label, value string) {
 	}
 }
 
-// list prints one row for each bug that is blocking, confirmed or part of a pair, and fills the rest of the
-// screen with the worst reported bugs of clients. Those of brokers are only counted, because most need a certain feature.
+// list prints a row for each bug that is blocking, confirmed or specific to the audited broker, and fills the rest of
+// the screen with the worst reported client bugs. Reported broker bugs are only counted, because most need a specific
+// feature.
 func (p *printer) list(r *Report) {
 	always := func(f Finding) bool { return f.Blocking || f.confirmed() || f.known() && f.Pair != "" }
 	room, clients := screenRows, 0

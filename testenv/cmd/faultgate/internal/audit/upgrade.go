@@ -15,13 +15,14 @@ import (
 type Upgrade struct {
 	Module  string `json:"module"`
 	Version string `json:"version"`
-	// Fixes is how many of the audited version's findings this version does not have, including the possible ones.
+	// Fixes counts the audited version's findings, including possible ones, that this version does not have.
 	Fixes int `json:"fixes"`
-	// Introduces has the known bugs of this version that the audited version does not have.
+	// Introduces lists the known bugs of this version that the audited version does not have.
 	Introduces []Finding `json:"introduces,omitempty"`
 }
 
-// upgradeTo compares a version with the audited one. broker is the audited broker's version, if a client has one.
+// upgradeTo compares a version with the audited version. For a client, broker is the version of its audited broker, if
+// any.
 func (c *Client) upgradeTo(version, broker string) *Upgrade {
 	p := c.product
 	u := &Upgrade{Module: cmp.Or(p.Module, c.Module), Version: version}
@@ -53,7 +54,8 @@ func (c *Client) lineUpgrade() *Upgrade {
 	return c.upgradeTo(release, "")
 }
 
-// bestInLine returns the oldest later release in a version's line that fixes the most of some bugs, and how many it fixes.
+// bestInLine returns the later release in version's release line that fixes the most bugs, and how many it fixes. The
+// oldest release wins a tie.
 func bestInLine(broker *findings.Product, version string, bugs []*findings.Finding) (best string, mostFixed int) {
 	for _, release := range broker.Releases() {
 		if !findings.SameLine(release, version) || results.ByVersion(release, version) <= 0 {
@@ -94,7 +96,7 @@ func (p *printer) brokerUpgrades(c Client) {
 	}
 }
 
-// missingFixes counts the fixes that the recommended release lacks, and names the release of its line that has the most.
+// missingFixes prints how many fixes the recommended release lacks, and which release in its line adds the most.
 func (p *printer) missingFixes(broker *findings.Product) {
 	missing := broker.MissingFixes()
 	if len(missing) == 0 {

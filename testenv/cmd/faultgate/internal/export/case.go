@@ -14,8 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// caseTest takes a [caseRun]. The test reads the verdicts, because faultgate's exit code is 0 for a bug that is listed
-// as open, and 1 for a listed version that passes.
+// caseTest is a template for a [caseRun]. The generated test reads the verdicts and not faultgate's exit code, which is
+// 0 for a known open bug and 1 for a known-bad version that passes.
 var caseTest = template.Must(template.New("").Parse(`package bug
 
 import (
@@ -105,11 +105,11 @@ type caseRun struct {
 	Arguments []string
 	// Client is the module whose version go.mod selects. It is empty if the case has no client under test.
 	Client string
-	// Signature is a regular expression for what the run observes of the bug. Empty is any failure.
+	// Signature is a regular expression for the bug's observed failure. If it is empty, any failure matches.
 	Signature string
 }
 
-// mainPackages has the directory of the client's package, for the libraries that do not have it at their root.
+// mainPackages maps a library to its client package's directory, unless that is the module's root.
 var mainPackages = map[string]string{"franz-go": "/pkg/kgo", "pulsar-client-go": "/pulsar", "confluent-kafka-go": "/kafka"}
 
 // Package returns the import path of the client.
@@ -117,7 +117,8 @@ func (r caseRun) Package() string {
 	return r.Client + mainPackages[evidence.LibraryName(library.Current(r.Client))]
 }
 
-// brokerUnderTest returns the failing version if the bug is the broker's, so that the test has a version to change.
+// brokerUnderTest returns the failing version of a broker bug, or "". The test names this version so that a maintainer
+// can change it.
 func (f *Folder) brokerUnderTest() string {
 	if f.finding == nil || f.finding.Product().Module != "" {
 		return ""
@@ -125,7 +126,7 @@ func (f *Folder) brokerUnderTest() string {
 	return f.finding.LastTested()
 }
 
-// useCase makes the folder's test run a case with the client of go.mod.
+// useCase makes the folder's test run a case with the client version in go.mod.
 func (f *Folder) useCase(c findings.Case, at results.Combination) error {
 	f.Form, f.shownBy, f.brokerVersion = Case, c, at.Broker
 	f.client.Path, f.client.Version = c.Client, at.Client

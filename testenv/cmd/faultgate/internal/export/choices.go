@@ -12,14 +12,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// optionalCalls are those that a client may lack, besides the ones that begin with "call-".
+// optionalCalls lists the calls that a client may lack. Calls that begin with "call-" are optional too.
 var optionalCalls = []string{"flush", "commit", "commit-async", "pause"}
 
-// choices gives a template the settings and calls of a schedule, and notes which of them it has written.
+// choices gives a template the settings and calls of a schedule, and tracks which of them the template has emitted.
 type choices struct {
 	plan   schedule.Schedule
 	checks []string
-	// unwritten has the names of settings and calls.
+	// unwritten holds the settings and calls not yet emitted.
 	unwritten map[string]bool
 }
 
@@ -37,7 +37,8 @@ func newChoices(plan schedule.Schedule, checks []string) *choices {
 	return c
 }
 
-// isCovered reports whether the template has written all that the schedule needs. Templates always shorten timers.
+// isCovered reports whether the template has emitted everything that the schedule needs. Templates always shorten
+// timers, so they cannot cover a schedule with default timers.
 func (c *choices) isCovered() bool { return len(c.unwritten) == 0 && !c.plan.Defaults }
 
 func (c *choices) value(name string) string {
@@ -47,7 +48,7 @@ func (c *choices) value(name string) string {
 // Is reports whether a setting has a value.
 func (c *choices) Is(name, value string) bool { return c.Choice(name, value, "true") != "" }
 
-// Choice takes pairs of a value and its code. It returns the code for the setting's value, or "".
+// Choice takes pairs of a value and its Go code. It returns the code for the setting's value, or "".
 func (c *choices) Choice(name string, pairs ...string) string {
 	for pair := range slices.Chunk(pairs, 2) {
 		if pair[0] == c.value(name) {
@@ -68,7 +69,8 @@ func (c *choices) Number(name, usual string) string {
 	return strconv.Itoa(n)
 }
 
-// Duration returns the expression for a setting's value, or for usual if it has none. It is empty without either.
+// Duration returns a Go expression for a setting's value, or for usual if the setting is absent. It returns "" if both
+// are absent.
 func (c *choices) Duration(name, usual string) string {
 	d, err := time.ParseDuration(cmp.Or(c.value(name), usual))
 	if err != nil {
@@ -92,5 +94,5 @@ func (c *choices) Has(call string) bool {
 	return c.plan.Has(call)
 }
 
-// Checks reports whether the bug fails a check, so that the test needs the promise behind it.
+// Checks reports whether the bug fails a check, in which case the test must declare the promise that enables it.
 func (c *choices) Checks(id string) bool { return slices.Contains(c.checks, id) }

@@ -1,7 +1,7 @@
 // Package export writes a bug as a folder for an upstream issue: a test, its go.mod and the text of the issue.
 //
-// The test is the first of these that exists: one that was written for the finding and needs only a broker; one
-// that replays the bug's schedule with the client's own calls; or the case that has shown the bug.
+// The test takes the first available form: a standalone test that was written for the finding and needs only a broker;
+// a replay of the bug's schedule through the client's API; or the case that showed the bug.
 package export
 
 import (
@@ -46,7 +46,7 @@ const (
 // Folder is a bug that is ready to be written. Its texts are Markdown.
 type Folder struct {
 	Form Form
-	// Name is the usual name of its directory.
+	// Name is the default name of its directory.
 	Name string
 
 	finding            *findings.Finding // nil for a failure that is not listed
@@ -60,11 +60,11 @@ type Folder struct {
 	failure string
 	// client is the module and version to build with. Its version is empty if a broker's bug needs no client.
 	client module.Version
-	// broker has the name of a product.
+	// broker is "Kafka", "Pulsar" or "RocketMQ".
 	broker, brokerVersion string
 	// shownBy is the case that the form Case runs.
 	shownBy findings.Case
-	// rare says that one run of a Program may pass.
+	// rare means that a single run of a Program may pass.
 	rare bool
 	// source is the text of bug_test.go.
 	source string
@@ -140,7 +140,6 @@ func expectation(f *findings.Finding, c findings.Case) string {
 	return sentence(first.Text)
 }
 
-// sentence returns a claim as a sentence in Markdown.
 func sentence(claim string) string {
 	first, size := utf8.DecodeRuneInString(claim)
 	return escape.Markdown(string(unicode.ToUpper(first)) + claim[size:] + ".")
@@ -193,7 +192,8 @@ var (
 	profileFrame = regexp.MustCompile(`(?m)^\s*#\s+0x\w+\s+(\S+)\+0x\w+\s+\S*/(\S+:\d+)$`)
 )
 
-// describeLoop replaces the panic with which brokerfault ends a busy loop by what the client did.
+// describeLoop describes the client's busy loop, if there is one, in place of the panic with which brokerfault ended
+// it.
 func (f *Folder) describeLoop(failure Failure) {
 	loop := loopingFunction.FindStringSubmatch(failure.Reason)
 	if loop == nil {
@@ -247,7 +247,7 @@ func directoryName(id string) string {
 
 // Origin is the copy of brokerfault that a folder uses.
 type Origin struct {
-	// Dir has its source.
+	// Dir is its source directory.
 	Dir string
 	// Version is the published version, or empty for a clone.
 	Version string
@@ -265,7 +265,7 @@ func (o Origin) mayRaise(client module.Version) bool {
 	})
 }
 
-// Write creates a directory with the folder's files. It replaces nothing.
+// Write creates a directory with the folder's files. It fails if dir exists.
 func (f *Folder) Write(dir string, origin Origin) error {
 	files := map[string]string{"go.mod": f.goMod(origin), "README.md": f.issue(origin), "bug_test.go": f.source}
 	if err := os.Mkdir(dir, 0o755); err != nil {

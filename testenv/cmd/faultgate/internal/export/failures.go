@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Failure is a case that has failed with one pair of versions. Its cell is the first run that did.
+// Failure is a case that failed with one pair of client and broker versions. Cell is its first failed run.
 type Failure struct {
 	results.Cell
 	Failed, Runs int
@@ -20,7 +20,8 @@ type Failure struct {
 // ShortName returns the name of the case as summaries print it.
 func (f Failure) ShortName() string { return gate.Change{Case: f.Case}.ShortName() }
 
-// Failures returns the failures in the JSON of a run, or those of the head in the JSON of a comparison.
+// Failures reads the failures from the JSON report of a run or a comparison. For a comparison, it returns the head's
+// failures.
 func Failures(path string) ([]Failure, error) {
 	if file, err := document.Read(path); err == nil && len(file.Documents) == 1 && file.Documents[0].Kind == document.Comparison {
 		return failuresOfHead(file.Documents[0].JSON)

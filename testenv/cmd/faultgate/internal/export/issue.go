@@ -24,7 +24,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// containers start a broker at the addresses of variables. They take its version.
+// containers holds the commands that start a broker at the addresses in variables. Each takes the broker's version.
 var containers = map[string]string{
 	"Kafka":  "docker run --rm -p 127.0.0.1:9092:9092 apache/kafka:%s",
 	"Pulsar": "docker run --rm -p 127.0.0.1:6650:6650 -p 127.0.0.1:8080:8080 apachepulsar/pulsar:%s bin/pulsar standalone",
@@ -101,7 +101,7 @@ func (f *Folder) issue(origin Origin) string {
 	return b.String()
 }
 
-// calls says where the client's calls are.
+// calls returns a sentence that links to the client's calls.
 func (f *Folder) calls(origin Origin) string {
 	if f.Form != Case {
 		return "The client's settings and calls are in [bug_test.go](bug_test.go)."
@@ -117,7 +117,7 @@ func (f *Folder) calls(origin Origin) string {
 	return "The client's settings and calls are in " + strings.Join(links, ", ") + "."
 }
 
-// fixing says how to run the test with a fix.
+// fixing returns instructions for testing a fix.
 func (f *Folder) fixing() string {
 	if f.finding != nil && f.finding.Product().Module == "" {
 		return "The bug is in the broker. In `bug_test.go`, replace the version after `-broker` with a release or a Docker image that has your fix.\n" +
@@ -141,7 +141,7 @@ func statusOf(f *findings.Finding) string {
 	return "No released fix is known."
 }
 
-// preparation says what the command needs.
+// preparation describes the command's prerequisites.
 func (f *Folder) preparation(origin Origin) string {
 	if f.Form == Standalone {
 		return fmt.Sprintf("The test leaves its topics behind, so use a disposable broker, such as `%s`.\n"+
@@ -155,8 +155,8 @@ func (f *Folder) preparation(origin Origin) string {
 	return text + "Keep this directory outside other Go modules, and run in it:"
 }
 
-// callFiles returns the files with the client's calls in the folder's case, by their paths in the repository: the
-// file of an incident's case, or else the library's adapter. It returns the case's directory if it finds neither.
+// callFiles returns the repository paths of the files with the client's calls: the case's own file for an incident, or
+// else the library's adapter. It returns the case's directory if it finds neither.
 func (f *Folder) callFiles(origin Origin) []string {
 	name, dir := f.shownBy.Name, strings.TrimPrefix(f.shownBy.Package, Module+"/")
 	if isOfSuite := strings.Count(name, "/") > 1; isOfSuite {

@@ -19,13 +19,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// programs has a file for each library that defines "symbol", "imports", and the body of a constructor for each kind
-// of schedule. It may add "declarations". Their data is a [choices].
+// programs holds a template file for each library. Each defines "symbol", "imports", a constructor body for each kind
+// of schedule, and optionally "declarations". The templates receive a [choices].
 //
 //go:embed programs/*.tmpl
 var programs embed.FS
 
-// constructors has the field of episode.API and the signature for each kind.
+// constructors maps each kind of schedule to its episode.API field and signature.
 var constructors = map[schedule.Kind]struct{ field, signature string }{
 	schedule.Producer:     {"Producer", "s episode.Setup) (episode.Producer, error)"},
 	schedule.Transactions: {"Transactor", "s episode.Setup) (episode.Producer, error)"},
@@ -85,7 +85,7 @@ func program(module string, plan schedule.Schedule, checks []string) (string, er
 		[]string{Module + "/testenv", Module + "/testenv/episode", Module + "/testenv/" + suite})
 }
 
-// withImports returns the formatted file of some declarations, with those of the groups' packages that they use.
+// withImports returns code as a formatted Go file that imports the packages in groups that it uses.
 func withImports(code string, groups ...[]string) (string, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), "", "package bug\n"+code, parser.SkipObjectResolution)
 	if err != nil {

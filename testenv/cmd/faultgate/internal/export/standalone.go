@@ -11,8 +11,8 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// Each file in tests has the fields of [Test] as YAML, followed by bug_test.go. That has TestBug, and may have a
-// TestWorkaround. The function must is appended to it.
+// Each archive holds the fields of [Test] as YAML, followed by bug_test.go, which defines TestBug and optionally
+// TestWorkaround. Loading appends the function must to that file.
 //
 //go:embed tests/*.txtar
 var archives embed.FS
@@ -38,7 +38,7 @@ type Test struct {
 	source string
 }
 
-// standaloneTests returns them all. The list of exports asks for each finding.
+// standaloneTests caches the tests, because listing the exports reads them for every finding.
 var standaloneTests = sync.OnceValues(readTests)
 
 func readTests() ([]Test, error) {

@@ -15,7 +15,7 @@ import (
 type Confidence string
 
 const (
-	// Unaffected means that the version passes, that the nearest tested versions do, or that it lacks the code.
+	// Unaffected means that the version or its nearest tested versions pass, or that it lacks the faulty code.
 	Unaffected Confidence = ""
 	// Tested means that the bug was reproduced with this version.
 	Tested Confidence = "tested"
@@ -23,8 +23,8 @@ const (
 	Inferred Confidence = "inferred"
 	// Reported means that the product's history shows the bug in this version. It was not reproduced.
 	Reported Confidence = "reported"
-	// Possible means that the version is beyond an end of the bug's range that is not known, or is a commit at which
-	// the bug may have begun or ended.
+	// Possible means that the version lies beyond an uncertain end of the bug's range, or is a commit near which the
+	// bug was introduced or fixed.
 	Possible Confidence = "possible"
 )
 
@@ -39,7 +39,7 @@ func (f *Finding) Affects(version string) Confidence {
 		return ordered
 	}
 
-	// A commit is ordered after the tag that it is based on, but it may have any change of the next version.
+	// A commit sorts after its base tag, but may already contain any change of the next version.
 	later := seq.Filter(slices.Concat(f.product.releases, tested), func(v string) bool { return before(version, v) })
 	next := ordered
 	if len(later) > 0 {
@@ -65,7 +65,7 @@ func (f *Finding) affectsByOrder(version string) Confidence {
 		return Possible
 	}
 
-	// A pass with the fix says nothing about a version without it, which may be in a later line than a backport.
+	// Ignore passing versions that have the fix: a backport to an older line says nothing about newer lines.
 	failing, passing := f.failing(), slices.DeleteFunc(f.passing(), f.FixedBy)
 	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, passing)), results.ByVersion)
 	i, exact := slices.BinarySearchFunc(tested, version, results.ByVersion)
@@ -74,7 +74,7 @@ func (f *Finding) affectsByOrder(version string) Confidence {
 	switch {
 	case exact && fails(i):
 		return Tested
-	case !exact && version == f.Since: // The bug can have gone and come back, so a later pass does not clear this version.
+	case !exact && version == f.Since: // The bug may have been fixed and reintroduced, so a later pass is no evidence.
 		return Inferred
 	case exact, !fails(i-1) && !fails(i):
 		return Unaffected
@@ -84,7 +84,8 @@ func (f *Finding) affectsByOrder(version string) Confidence {
 	return Possible
 }
 
-// lasts reports whether the bug of the newest failing version is still in a later one that precedes Fixed.
+// lasts reports whether the bug can be assumed to persist from the newest failing version to a later version before
+// Fixed.
 func (f *Finding) lasts(failing, version string) bool {
 	if f.product.Module == "" { // Brokers maintain several lines, and a fix can reach any of them.
 		return f.Fixed == "" || line(failing) == line(version)
@@ -109,8 +110,8 @@ func (f *Finding) FixFor(version string) string {
 	return cmp.Or(seq.Find(f.Backports, func(backport string) bool { return line(backport) == line(version) }), f.Fixed)
 }
 
-// On returns a client's bug as it applies on one broker version, or nil if it does not occur there. An empty
-// version stands for any.
+// On returns a client bug as it applies on one broker version, or nil if it does not occur there. An empty version
+// means any broker.
 func (f *Finding) On(broker string) *Finding {
 	if broker != "" && !f.Brokers.contains(broker) {
 		return nil
@@ -118,7 +119,7 @@ func (f *Finding) On(broker string) *Finding {
 	if !f.maskedBy(broker) {
 		return f
 	}
-	// This broker hides the bug from some client versions, so only the results on it count.
+	// This broker version hides the bug in some client versions, so only results on this broker count.
 	elsewhere := func(c results.Combination) bool { return c.Broker != broker }
 	on, c := *f, f.cases[0]
 	c.KnownBad, c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere), slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
@@ -152,7 +153,7 @@ func (f *Finding) firstFixed() string {
 	return seq.Find(passing, func(v string) bool { return !module.IsPseudoVersion(v) && results.ByVersion(v, last) > 0 })
 }
 
-// knownBad omits the versions in Unaffected, with which the cases fail because of another bug.
+// knownBad returns the failing combinations, except for versions in Unaffected, which fail because of another bug.
 func (f *Finding) knownBad() (all []results.Combination) {
 	for _, c := range f.cases {
 		all = append(all, c.KnownBad...)
@@ -175,15 +176,14 @@ func (f *Finding) passing() []string {
 	return f.product.versionsIn(seq.Filter(f.cases[0].KnownGood, func(c results.Combination) bool { return !f.maskedBy(c.Broker) }))
 }
 
-// maskedBy reports whether a client that has the bug passes on this broker version. A pass there
-// is no evidence of a fix.
+// maskedBy reports whether an affected client passes on this broker version, so that a pass there is no evidence of a
+// fix.
 func (f *Finding) maskedBy(broker string) bool {
 	return broker != "" && f.Reproduced() && slices.ContainsFunc(f.cases[0].KnownGood, func(c results.Combination) bool {
 		return c.Broker == broker && (c.Client == "" && f.product.Module != "" || slices.Contains(f.failing(), c.Client))
 	})
 }
 
-// versionsIn returns the versions of the product that some combinations name.
 func (p *Product) versionsIn(all []results.Combination) (versions []string) {
 	for _, c := range all {
 		if p.Module == "" {

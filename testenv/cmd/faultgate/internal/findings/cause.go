@@ -17,13 +17,13 @@ type Cause struct {
 	Release string `json:"release"`
 	// Text says in one sentence what the function does wrong.
 	Text string `json:"text"`
-	// Proven reports that the finding's test passed with a copy of Release in which only that place was changed.
-	// Otherwise the cause is model-labelled, from reading the source.
+	// Proven means that the finding's test passed with a copy of Release in which only this code was changed. Otherwise
+	// the cause is model-labelled, from reading the source.
 	Proven bool `json:"proven"`
 }
 
-// DescribeCause returns the cause and the evidence for it in Markdown. Without a cause, it says so for an open,
-// reproduced bug, and is empty for any other.
+// DescribeCause returns the cause and its evidence in Markdown. If no cause is known, it says so for an open,
+// reproduced bug, and returns "" for other bugs.
 func (f *Finding) DescribeCause() string {
 	c := f.Cause
 	switch {

@@ -28,9 +28,9 @@ func (f *Finding) Reproduction() (Case, results.Combination) {
 	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, byVersions)
 }
 
-// CommandFor returns the shell command that tests a version of the finding's product for the bug, with the case
-// that is most likely to show it. For a client, an empty broker selects a version on which the bug was seen. The
-// command is empty for a reported bug, and if the case may not compile with the version.
+// CommandFor returns the shell command that tests a version of the product for the bug, using the case most likely to
+// show it. For a client, an empty broker selects a broker version on which the bug was seen. It returns "" if the bug
+// is only reported, or if the case may not compile with the version.
 func (f *Finding) CommandFor(module, version, broker string) string {
 	return f.CommandForFork(module, version, version, broker)
 }
@@ -75,11 +75,11 @@ func (f *Finding) command(c Case, module string, at results.Combination) string 
 	return "faultgate " + shellescape.QuoteCommand(CaseArguments(c.Name, module, f.product.BrokerName(), at))
 }
 
-// CaseArguments returns those of faultgate that run a case, trial or schedule with versions of a client and a broker.
+// CaseArguments returns the faultgate arguments that run a case, trial or schedule with the given versions.
 func CaseArguments(name, module, broker string, at results.Combination) []string {
 	args := []string{"run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
-		args, at.Sometimes = []string{sweep.Explore, "-trial", path.Base(name)}, false // a replay repeats itself
+		args, at.Sometimes = []string{sweep.Explore, "-trial", path.Base(name)}, false // A replay already repeats.
 	} else if (results.Entry{Case: name}).IsExploration() {
 		args, at.Sometimes = []string{sweep.Explore, "-budget", "5m"}, false
 	}

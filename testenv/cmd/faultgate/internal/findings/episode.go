@@ -16,21 +16,22 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Episode is how a client's bug shows in episodes.
+// Episode describes how a client bug appears in episodes.
 type Episode struct {
 	// Schedule reproduces the bug with the library's adapter, and faultgate controls replays it. It is empty if only
 	// random episodes have shown the bug.
 	Schedule string
 	// Broker is the broker's version, unless it is the default.
 	Broker string
-	// Fails and Passes are the client's versions with which the bug was seen, and with which the schedule passed.
+	// Fails lists the client versions that showed the bug, and Passes the versions that passed the schedule.
 	Fails, Passes []string
 	// Rare marks a race that all replays of one run may miss.
 	Rare bool
-	// Failures are what the bug explains. Keep them narrow: while the bug is unfixed, they fail no exploration.
+	// Failures lists the failures that the bug explains. Keep them narrow, because explorations tolerate them while the
+	// bug is unfixed.
 	Failures []Failure
-	// Expected is a sentence, and Stack an excerpt from a real run. An export needs both for a crash, which has no check,
-	// and Expected if the text of the first check does not say what the client has to do.
+	// Expected states the correct behavior in a sentence, and Stack is an excerpt from a real run. An export needs both
+	// for a crash, which has no check. It also needs Expected if the first check's text does not state that behavior.
 	Expected, Stack string
 	// Rate says in a sentence how often the exported test has failed. It is empty unless that was measured.
 	Rate string
@@ -38,12 +39,12 @@ type Episode struct {
 
 // Failure describes failures of episodes.
 type Failure struct {
-	// Checks are IDs, any of which may fail.
+	// Checks lists the IDs of the checks that may fail.
 	Checks []string
-	// Crash replaces Checks for a bug that ends the process, which no entry can excuse.
+	// Crash replaces Checks for a bug that ends the process. Such a failure is never tolerated.
 	Crash bool
-	// Cause and Schedule are regular expressions for a part of either, as a failure prints them. A leading ^ anchors
-	// the whole expression. Empty matches anything.
+	// Cause and Schedule are regular expressions that match part of the failure's printed cause and schedule. A leading
+	// ^ anchors the whole expression. An empty expression matches anything.
 	Cause, Schedule string
 }
 
@@ -77,7 +78,7 @@ func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
 		if f.Crash {
 			cause, sameCheck = failed.Reason, failed.Check == evidence.ScenarioCheck
 		}
-		matches, _ := regexp.MatchString(f.Pattern(), strings.Join(strings.Fields(cause), " ")+": "+plan) // it is valid
+		matches, _ := regexp.MatchString(f.Pattern(), strings.Join(strings.Fields(cause), " ")+": "+plan) // Loading validated it.
 		return sameCheck && matches
 	})
 }
@@ -91,7 +92,7 @@ func (p *Product) Exploration() string {
 	return path.Join(l.Package, sweep.Explore, p.Name)
 }
 
-// asCase returns the tested versions in the form that the cases have them.
+// asCase returns the episode's tested versions as a Case.
 func (e *Episode) asCase(p *Product) Case {
 	c := Case{Name: path.Join(p.Exploration(), e.Schedule), Client: p.Module}
 	for _, v := range e.Fails {

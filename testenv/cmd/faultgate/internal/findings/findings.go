@@ -1,7 +1,7 @@
-// Package findings is the one list of known client and broker bugs, which faultgate audit, the gate and the findings
-// pages read. reproduced/*.yaml has the reproduced bugs, reported.yaml those that only the clients' histories report,
-// and reportedbrokers/*.yaml those that only the brokers' histories report. cases.json is generated from the cases and
-// has the tested versions. All of them are embedded, so reading them needs neither a build nor the network.
+// Package findings is the database of known client and broker bugs, read by faultgate audit, the gate and the findings
+// pages. Reproduced bugs are in reproduced/*.yaml. Bugs known only from upstream's history are in reported.yaml for
+// clients and reportedbrokers/*.yaml for brokers. cases.json is generated from the cases and lists the tested versions.
+// All files are embedded, so reading them needs neither a build nor the network.
 package findings
 
 import (
@@ -32,7 +32,7 @@ type Product struct {
 	Broker string
 	// Recommended is the tested version to upgrade to. [Product.MissingFixes] returns the known fixes that it lacks.
 	Recommended string
-	// Compiles is the range of a client's versions with which all its cases compile. Empty is all.
+	// Compiles is the range of client versions with which all of the client's cases compile. Empty means all versions.
 	Compiles string
 	// Findings are sorted by impact.
 	Findings []*Finding
@@ -47,9 +47,10 @@ type Finding struct {
 	// Name is the ID of a finding without Cases.
 	Name  string `yaml:"id"`
 	Title string
-	// Formerly has the IDs of findings that were merged into this one. They still work with -ignore.
+	// Formerly lists the IDs of findings that were merged into this one. They still work with -ignore.
 	Formerly []string
-	// Cases list the bug as known-bad. The first is the finding's ID, and decides which versions pass.
+	// Cases names the cases that list the bug in KnownBad. The first name is the finding's ID, and that case determines
+	// which versions pass.
 	Cases []string
 	// Seen is a run in which a conformance claim showed the bug, whether or not the claim lists it.
 	Seen *Sighting
@@ -63,8 +64,8 @@ type Finding struct {
 	Needs string
 	// Cause is the faulty code, or nil if it has not been found.
 	Cause *Cause
-	// UnreleasedFix is the URL of the commit or pull request that fixes the bug on the main branch, if no release
-	// of the newest line has that fix.
+	// UnreleasedFix is the URL of the commit or pull request that fixes the bug on the main branch, until the newest
+	// release line has the fix.
 	UnreleasedFix string `yaml:"unreleased_fix"`
 	// Workaround works without an upgrade.
 	Workaround string
@@ -78,26 +79,26 @@ type Finding struct {
 
 	// Introduced is the first affected version, if it is known and the cases do not show it.
 	Introduced string
-	// Since is the oldest version that is known to be affected, where the first one is not known.
+	// Since is the oldest version known to be affected, if the first affected version is unknown.
 	Since string
 	// Feature is the first version with the feature that the bug needs. Older ones are not affected.
 	Feature string
-	// Unaffected are releases that lack the bug although the other data suggests it: a backport brought the bug into
-	// several lines, or the case fails with the release because of another bug.
+	// Unaffected lists releases without the bug that the other data would mark as affected, either because a backport
+	// brought the bug into several release lines, or because the case fails there from another bug.
 	Unaffected []string
-	// Fixed is the release from which all later ones have the fix. Empty in a reproduced finding without Backports takes
-	// the first that passes the cases.
+	// Fixed is the release from which all later releases have the fix. For a reproduced finding without Backports, it
+	// defaults to the first passing release after the last failing one.
 	Fixed string
-	// Backports are the releases that have the fix in older lines, such as 3.0.10 beside a Fixed of 4.0.3. Each
-	// clears only its own line. Without Fixed, the newest line has no release with the fix.
+	// Backports lists the fixed releases of older release lines, such as 3.0.10 when Fixed is 4.0.3. Each applies only
+	// to its own line. If Fixed is empty, the newest line has no fix.
 	Backports []string
-	// Brokers are the broker versions on which a client's bug occurs. The zero value is all.
+	// Brokers is the range of broker versions on which a client bug occurs. The zero value means all versions.
 	Brokers Span
 
-	// Reports are the URLs of public reports. Empty in a reproduced finding takes the cases' issues.
+	// Reports lists the URLs of public reports. For a reproduced finding, it defaults to the cases' issues.
 	Reports []string
-	// Signature is a regular expression for the error, or the name of the function that hangs, by which the failure of a
-	// user's case matches this bug.
+	// Signature is a regular expression that recognizes this bug when a user's case fails. It matches the error, or the
+	// name of the function that hangs.
 	Signature string
 
 	product *Product
@@ -114,7 +115,8 @@ func (f *Finding) ShownBy() []string {
 	return append(slices.Clip(f.Cases), f.Seen.Case)
 }
 
-// Stalls returns those of them that wait out a deadline for the bug on any broker, or that test nothing else.
+// Stalls returns the cases in [Finding.ShownBy] that are dedicated to the bug, or in which it usually stalls the test
+// until a deadline. It returns nil if the bug depends on the broker's version.
 func (f *Finding) Stalls() []string {
 	if f.Brokers != (Span{}) {
 		return nil
@@ -134,14 +136,14 @@ type Sighting struct {
 	With, Broker string
 	Check        string
 	Symptom      evidence.Symptom
-	// Sometimes marks a failure that most runs do not have.
+	// Sometimes marks a failure that occurs in a minority of runs.
 	Sometimes bool
 }
 
 // Claim returns the ID of the case's claim.
 func (s *Sighting) Claim() string { return path.Base(path.Dir(s.Case)) }
 
-// Client returns the library that has or had a module path, or nil.
+// Client returns the library with this current or former module path, or nil.
 func (db Database) Client(module string) *Product {
 	return seq.Find(db, func(p *Product) bool { return p.Module != "" && p.Module == library.Current(module) })
 }
@@ -151,12 +153,12 @@ func (db Database) Broker(name string) *Product {
 	return seq.Find(db, func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
 }
 
-// Finding returns the finding that has or had an ID, or nil.
+// Finding returns the finding with this current or former ID, or nil.
 func (db Database) Finding(id string) *Finding {
 	return seq.Find(db.Findings(), func(f *Finding) bool { return f.ID() == id || slices.Contains(f.Formerly, id) })
 }
 
-// Findings returns those of all products.
+// Findings returns the findings of all products.
 func (db Database) Findings() []*Finding {
 	return slices.Concat(seq.Map(db, func(p *Product) []*Finding { return p.Findings })...)
 }
@@ -164,7 +166,7 @@ func (db Database) Findings() []*Finding {
 // ByImpact orders impacts, the worst first.
 func ByImpact(a, b string) int { return slices.Index(Impacts, a) - slices.Index(Impacts, b) }
 
-// BrokerName returns the product's broker as flags name it.
+// BrokerName returns the name of the product's broker as used in flags.
 func (p *Product) BrokerName() string { return strings.ToLower(p.Broker) }
 
 // Page returns the path of the product's page, relative to docs.
@@ -176,7 +178,7 @@ func (p *Product) Tested() []string { return p.tested }
 // Releases returns the releases that the data covers, the oldest first. A broker's oldest releases are missing.
 func (p *Product) Releases() []string { return p.releases }
 
-// Searched says which sources were read for the reported bugs.
+// Searched describes the sources that were searched for reported bugs.
 func (p *Product) Searched() string {
 	if p.Module == "" {
 		return cmp.Or(p.searched, "The broker's history has not been read.")
@@ -213,7 +215,7 @@ func (f *Finding) Product() *Product { return f.product }
 // Reproduced reports whether the bug was seen on a real broker here, and not only reported upstream.
 func (f *Finding) Reproduced() bool { return len(f.cases) > 0 }
 
-// ReportedOfBroker reports whether the bug is a broker's and was not reproduced. Such a bug never blocks.
+// ReportedOfBroker reports whether this is an unreproduced broker bug. Such a bug never blocks.
 func (f *Finding) ReportedOfBroker() bool { return f.product.Module == "" && !f.Reproduced() }
 
 // Fixes returns the first fixed release of each line that has one, the oldest first.
@@ -222,12 +224,12 @@ func (f *Finding) Fixes() []string {
 	return slices.SortedFunc(slices.Values(fixes), results.ByVersion)
 }
 
-// HasWorkaround reports whether Workaround gives advice, and does not only say that there is none.
+// HasWorkaround reports whether Workaround gives advice, as opposed to stating that there is none.
 func (f *Finding) HasWorkaround() bool {
 	return f.Workaround != "" && !strings.HasPrefix(f.Workaround, "None ")
 }
 
-// Status returns "fixed", "open" or "by-design". A bug that only older lines fix is open.
+// Status returns "fixed", "open" or "by-design". A bug that is fixed only in older release lines is open.
 func (f *Finding) Status() string {
 	switch {
 	case f.Fixed != "":
@@ -238,7 +240,7 @@ func (f *Finding) Status() string {
 	return "open"
 }
 
-// maxCandidates is the most findings that an error names.
+// maxCandidates limits the IDs that an [AmbiguousError] prints.
 const maxCandidates = 10
 
 // Matches reports whether a text is part of the finding's present or former IDs, its cases, title, impact, product or

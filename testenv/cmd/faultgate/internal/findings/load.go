@@ -50,7 +50,7 @@ func Load() (Database, error) {
 	return With(cases)
 }
 
-// With joins the embedded texts with a record of cases.
+// With returns the embedded findings, linked to the given cases.
 func With(cases []Case) (Database, error) {
 	reproduced, err := reproducedText()
 	if err != nil {
@@ -98,8 +98,8 @@ func embeddedHistories() (histories map[string]history, err error) {
 	return histories, nil
 }
 
-// Parse joins texts in the formats of reproduced/*.yaml and reported.yaml with a record of cases. It returns an error
-// if they disagree, or if a recommended version lacks a fix that it must have.
+// Parse builds a database from cases and from texts in the formats of reproduced/*.yaml and reported.yaml. It returns
+// an error if they disagree, or if a recommended version lacks a required fix.
 func Parse(reproduced, reported string, cases []Case) (Database, error) {
 	var histories map[string]history
 	if err := decode("reported.yaml", reported, &histories); err != nil {

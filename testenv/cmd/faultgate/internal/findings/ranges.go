@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Span is the broker versions from From up to, but not including, Before. An empty bound is no bound.
+// Span is a range of broker versions that includes From and excludes Before. An empty bound means no limit.
 type Span struct{ From, Before string }
 
 func (s Span) contains(version string) bool {
@@ -28,7 +28,7 @@ func (s Span) isOneRelease() bool {
 	return err == nil && s.Before == line(s.From)+strconv.Itoa(patch+1)
 }
 
-// Range returns the span as package versionrange parses it. It is empty if the span has no bound.
+// Range returns the span in the syntax of package versionrange, or "" if it is unbounded.
 func (s Span) Range() string {
 	var bounds []string
 	if s.From != "" {
@@ -57,8 +57,8 @@ func (f *Finding) NeedsBroker() string {
 	}
 }
 
-// Range describes the affected versions, and names each edge that no run confirms:
-// "v1.20.6 to v1.21.7 (lower edge inferred; older versions possible)".
+// Range describes the affected versions, and notes each end of the range that no run confirms: "v1.20.6 to v1.21.7
+// (lower edge inferred; older versions possible)".
 func (f *Finding) Range() string {
 	if f.product.Module == "" {
 		return f.brokerRange()
@@ -96,7 +96,7 @@ func (f *Finding) Range() string {
 	return annotate(text, notes)
 }
 
-// describeGap returns the clause for those of consecutive releases that do not have the bug, or "".
+// describeGap returns an "except" clause for the unaffected releases among consecutive releases, or "".
 func (f *Finding) describeGap(releases []string) string {
 	spared := seq.Filter(releases, func(v string) bool { return f.Affects(v) == Unaffected })
 	if len(spared) == 0 {
@@ -109,8 +109,8 @@ func (f *Finding) describeGap(releases []string) string {
 	return ", except " + strings.Join(spared, ", ")
 }
 
-// KnownVersions returns the range of a client's releases that have the bug, such as ">=v1.2.0 <v1.4.1". It is open at
-// the top if the newest release has the bug.
+// KnownVersions returns the range of a client's releases that have the bug, such as ">=v1.2.0 <v1.4.1". The range has
+// no upper bound if the newest release has the bug.
 func (f *Finding) KnownVersions() string { return f.versionsWhere(Confidence.Known) }
 
 // SuspectVersions returns the range of a client's or a broker's releases that may have the bug.
@@ -137,7 +137,8 @@ func (f *Finding) versionsWhere(includes func(Confidence) bool) string {
 	return strings.TrimPrefix(strings.Join(bounds, " "), "|| ")
 }
 
-// brokerEdges returns the versions at which a broker's bug may begin or end, sorted. The list of its releases is partial.
+// brokerEdges returns the sorted versions at which a broker bug may begin or end. The broker's release list alone is
+// incomplete.
 func (f *Finding) brokerEdges() []string {
 	edges := slices.Concat([]string{"0.0.0", f.Introduced, f.Since, f.Feature, f.Fixed}, f.Backports, f.product.tested, f.product.releases)
 	for _, backport := range f.Backports {
@@ -220,8 +221,8 @@ func annotate(text string, notes []string) string {
 	return text + " (" + strings.Join(notes, "; ") + ")"
 }
 
-// Uncovered returns those of a client's published versions that the data has not covered. Prereleases, and releases
-// older than the oldest covered one, do not count.
+// Uncovered returns the published client versions that the data does not cover. It ignores prereleases and releases
+// older than the oldest covered release.
 func (p *Product) Uncovered(published []string) []string {
 	return slices.DeleteFunc(slices.Clone(published), func(v string) bool {
 		return semver.Prerelease(v) != "" || slices.Contains(p.releases, v) || before(v, cmp.Or(p.releases...))
@@ -255,7 +256,7 @@ func (f *Finding) LastTested() string {
 	return slices.MaxFunc(releases, results.ByVersion)
 }
 
-// summarize groups the brokers on which the same clients were tested.
+// summarize formats combinations, grouping the broker versions that were tested with the same client versions.
 func (p *Product) summarize(all []results.Combination) string {
 	clientsOn := map[string][]string{}
 	for _, c := range all {

@@ -40,7 +40,7 @@ func Record(catalogue results.Catalogue) []Case {
 	return cases
 }
 
-// Recorded returns the embedded record.
+// Recorded returns the cases in the embedded cases.json.
 func Recorded() (cases []Case, err error) {
 	if err := json.Unmarshal(record, &cases); err != nil {
 		return nil, fmt.Errorf("read cases.json: %w", err)
@@ -56,7 +56,7 @@ func versionsOnly(all []results.Combination) []results.Combination {
 
 func (p *Product) testedVersions(cases []Case) (versions []string) {
 	for _, c := range cases {
-		// The names of a broker's packages begin with its own.
+		// A broker's package names begin with the broker's name.
 		about := c.Client == p.Module
 		if p.Module == "" {
 			about = strings.HasPrefix(c.Name, p.BrokerName())

@@ -44,9 +44,10 @@ func report(w io.Writer, db findings.Database, versions func(module string) ([]s
 	return code
 }
 
-// published asks the module proxy. Retracted releases count, because services still use them.
+// published lists a module's versions from the module proxy. It includes retracted releases, because services still use
+// them.
 func published(module string) ([]string, error) {
-	// With -e, a newest release that needs a newer Go is no error.
+	// With -e, go list succeeds even if the newest release needs a newer Go.
 	cmd := tool.Go(context.Background(), os.TempDir(), nil, "list", "-m", "-e", "-retracted", "-versions",
 		"-f", `{{range .Versions}}{{.}} {{end}}{{if not .Versions}}!{{with .Error}}{{.Err}}{{else}}no versions{{end}}{{end}}`, module)
 	out, err := tool.Output(cmd)
