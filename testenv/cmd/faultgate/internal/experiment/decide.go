@@ -1,5 +1,5 @@
-// Package experiment finds out which upgrade ends the failure of a case. It runs the case with today's versions, with
-// only the client upgraded, and with only the broker upgraded. [Decide] has the rules, and is a pure function.
+// Package experiment determines which upgrade fixes a failing case. It runs the case with the current versions, with
+// only the client upgraded, and with only the broker upgraded. The rules are in [Decide], a pure function.
 package experiment
 
 import (
@@ -21,31 +21,32 @@ const (
 	Broker Step = "broker"
 )
 
-// With these numbers, an upgrade that changes nothing is named in at most 5% of experiments, at any rate of failure.
+// With these limits, an ineffective upgrade is reported as the fix in at most 5% of experiments, at any failure rate.
 const (
-	// A failure is steady if the first steadyFailures runs all have it. An upgrade then has to pass steadyPasses runs.
+	// A failure is steady if the first steadyFailures runs all fail. An upgrade must then pass steadyPasses runs.
 	steadyFailures = 2
 	steadyPasses   = 3
-	// A flaky failure has to occur flakyFailures times in maxRuns. An upgrade then has to pass as many runs as would have
-	// had missedFailures failures with today's versions.
+	// A flaky failure must occur flakyFailures times in maxRuns runs. An upgrade must then pass enough runs that the
+	// current versions would be expected to fail missedFailures times.
 	flakyFailures  = 3
 	maxRuns        = 10
 	missedFailures = 6
-	// maxInconclusive is the number of inconclusive runs at which an attempt is given up.
+	// An attempt is abandoned after maxInconclusive inconclusive runs.
 	maxInconclusive = 2
 )
 
-// Decision has the next runs that an experiment needs, or its conclusion if Next is [Done].
+// Decision describes an experiment's next runs, or its conclusion if Next is [Done].
 type Decision struct {
 	Next Step
-	// Runs is the fewest that can settle the step. They share a process, so that a case may reuse its broker.
+	// Runs is the minimum number of runs that can decide the step. They share a process, so that a case may reuse its
+	// broker.
 	Runs       int
 	Conclusion results.Conclusion
-	// Reason is that of a [results.Experiment].
+	// Reason becomes [results.Experiment.Reason].
 	Reason string
 }
 
-// Decide returns what follows from the runs so far.
+// Decide returns the next step or the conclusion, given the runs so far.
 func Decide(today, client, broker results.Attempt) Decision {
 	hasUpgrade := client.NoUpgrade == "" || broker.NoUpgrade == ""
 	switch runs := today.Failed + today.Passed; {
@@ -93,7 +94,8 @@ func isReproduced(today results.Attempt) bool {
 	return today.Failed >= flakyFailures || today.Passed == 0 && today.Failed >= steadyFailures
 }
 
-// PassesNeeded returns how many runs in a row an upgrade has to pass, given that today's runs have reproduced the failure.
+// PassesNeeded returns how many consecutive runs an upgrade must pass. The attempt today must have reproduced the
+// failure.
 func PassesNeeded(today results.Attempt) int {
 	if today.Passed == 0 {
 		return steadyPasses
@@ -102,7 +104,6 @@ func PassesNeeded(today results.Attempt) int {
 	return (missedFailures*runs + today.Failed - 1) / today.Failed
 }
 
-// effect is what an upgrade does to the failure.
 type effect int
 
 const (

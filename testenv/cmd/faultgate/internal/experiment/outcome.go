@@ -10,18 +10,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// failure is what the first run that failed has shown. Later runs are compared with it.
+// failure describes the first failed run. Later runs are compared with it.
 type failure struct {
-	// cell is the test that has failed.
 	cell results.Cell
-	// checks identify the failure. known are the listed failures beside it, which may remain after an upgrade.
+	// checks identify the failure. known lists the run's other failed checks, which are known bugs and may remain after
+	// an upgrade.
 	checks, known []string
-	// skipped counts the tests of the run that were skipped.
-	skipped int
+	skipped       int
 }
 
-// split returns a report for each repetition in a report. What has failed outside the cases belongs to the last one.
-// An interrupted report has none, because the interrupt may have caused its failures.
+// split returns one report per repetition. Failures outside any case go to the last report. It returns nil for an
+// interrupted report, because the interrupt may have caused the failures.
 func split(all *results.Report) (runs []*results.Report) {
 	if all.Interrupted {
 		return nil
@@ -43,7 +42,7 @@ func split(all *results.Report) (runs []*results.Report) {
 	return runs
 }
 
-// failureIn returns the failure of a run. If some of its failed checks are not listed, those are the failure.
+// failureIn returns the failure of a run. Failed checks that are not listed as known bugs take precedence.
 func failureIn(r *results.Report) (f failure, found bool) {
 	failed := seq.Filter(r.Cells, hasFailed)
 	if len(failed) == 0 {
@@ -69,7 +68,8 @@ func failureIn(r *results.Report) (f failure, found bool) {
 func hasFailed(c results.Cell) bool { return c.Verdict == evidence.NotRecovered }
 func isSkipped(c results.Cell) bool { return c.Verdict == evidence.NotRun }
 
-// rootsOf returns the failed checks of a test that follow from no other. A failure outside any check counts as one.
+// rootsOf returns a test's failed checks that are not consequences of another check. A failure outside any check counts
+// as a failed check.
 func rootsOf(c results.Cell) []evidence.FailedCheck {
 	roots := seq.Filter(c.FailedChecks, func(f evidence.FailedCheck) bool { return f.Follows == "" })
 	if len(roots) == 0 {
@@ -78,7 +78,8 @@ func rootsOf(c results.Cell) []evidence.FailedCheck {
 	return roots
 }
 
-// identify leaves out the symptom of a check, because one bug can make it stall in one run and lose records in the next.
+// identify returns a check's ID without its symptom, because one bug can cause a stall in one run and loss in the next.
+// Only the generic scenario check keeps its symptom.
 func identify(f evidence.FailedCheck) string {
 	if f.Check == evidence.ScenarioCheck {
 		return f.String()
@@ -86,7 +87,7 @@ func identify(f evidence.FailedCheck) string {
 	return f.Check
 }
 
-// count adds a run to an attempt. The failure is zero until a run has failed.
+// count adds a run to an attempt. f is the zero value until a run has failed.
 func (f failure) count(a *results.Attempt, r *results.Report) {
 	var checks []string
 	for _, c := range seq.Filter(r.Cells, hasFailed) {

@@ -11,8 +11,8 @@ import (
 // Runner runs the case up to n times with some versions. With failFast, it may stop after a run that has failed.
 type Runner func(set suite.Set, n int, failFast bool) *results.Report
 
-// Run makes the runs that [Decide] asks for. The report has the cells of all runs, and the experiment. ending has the
-// upgrades that have ended the failure.
+// Run performs the runs that [Decide] asks for. It returns a report with all runs and the experiment, and the upgrades
+// that fixed the failure.
 func Run(db findings.Database, today suite.Set, run Runner) (all *results.Report, ending []Upgrade) {
 	var e experiment
 	all = results.NewReport()
@@ -41,7 +41,6 @@ func Run(db findings.Database, today suite.Set, run Runner) (all *results.Report
 	}
 }
 
-// experiment has the state between the runs.
 type experiment struct {
 	results.Experiment
 	// These are zero until a run has failed.

@@ -19,18 +19,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
-// Upgrade takes one side from the version that has failed to the recommended one.
+// Upgrade moves the client or the broker from the failing version to the recommended version.
 type Upgrade struct {
 	// Side is Client or Broker. Name is the library's module, or the broker's name.
 	Side           Step
 	Name, From, To string
-	// movedTo is the library's current module if Name is its former one. To is then the last release of Name.
+	// movedTo is the library's current module path if Name is its former path. To is then the last release under Name.
 	movedTo string
 }
 
 func (u Upgrade) String() string { return evidence.LibraryName(u.Name) + " " + u.To }
 
-// IsOfReleases reports whether there are releases between the two versions, which an image or a fork does not have.
+// IsOfReleases reports whether the upgrade starts from a release, and not from an image or a fork, for example.
 func (u Upgrade) IsOfReleases() bool {
 	if u.Side == Client {
 		return semver.IsValid(u.From) && semver.Prerelease(u.From) == ""
@@ -38,7 +38,7 @@ func (u Upgrade) IsOfReleases() bool {
 	return u.From != "" && strings.Trim(u.From, "0123456789.") == ""
 }
 
-// clientUpgrade returns the upgrade of a failed test's library, and its attempt before any run.
+// clientUpgrade returns the upgrade of a failed test's library, and the initial state of its attempt.
 func clientUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.Attempt) {
 	u := Upgrade{Side: Client}
 	u.Name, u.From = libraryOf(failed)
@@ -61,7 +61,8 @@ func clientUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.
 	return u, results.Attempt{Versions: u.String()}
 }
 
-// libraryOf returns the supported library that a test's client is, or that it wraps. Both results are empty without one.
+// libraryOf returns the supported library that a test uses, directly or through a wrapper. Both results are empty if
+// there is none.
 func libraryOf(c results.Cell) (module, version string) {
 	for _, entry := range append([]string{c.Client + " " + c.ClientVersion}, strings.Split(c.BuiltOn, ", ")...) {
 		module, version, _ = strings.Cut(entry, " ")
@@ -72,7 +73,7 @@ func libraryOf(c results.Cell) (module, version string) {
 	return "", ""
 }
 
-// brokerUpgrade returns the upgrade of a failed test's broker, and its attempt before any run.
+// brokerUpgrade is like clientUpgrade, for the broker.
 func brokerUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.Attempt) {
 	u := Upgrade{Side: Broker, Name: failed.Broker, From: brokerVersionOf(failed)}
 	product := db.Broker(u.Name)
@@ -89,7 +90,7 @@ func brokerUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.
 	return u, results.Attempt{Versions: u.String()}
 }
 
-// brokerVersionOf returns the version that the broker's setting decides, which in a rolling upgrade is the target.
+// brokerVersionOf returns the configured broker version, which in a rolling upgrade is the target.
 func brokerVersionOf(c results.Cell) string { return cmp.Or(c.BrokerUpgradedTo, c.BrokerVersion) }
 
 func (u Upgrade) isCurrent(order int) string {
@@ -104,7 +105,7 @@ func (u Upgrade) needsImports() string {
 	return fmt.Sprintf("releases after %s need imports of %s", u.To, u.movedTo)
 }
 
-// applyTo returns today's versions with only this upgrade. The parts of a library follow its new version.
+// applyTo returns set with only this upgrade applied. A library's submodules follow its new version.
 func (u Upgrade) applyTo(set suite.Set) suite.Set {
 	if u.Side == Broker {
 		others := slices.DeleteFunc(slices.Clone(set.Brokers), func(b suite.Broker) bool { return b.Name == u.Name })
@@ -116,7 +117,7 @@ func (u Upgrade) applyTo(set suite.Set) suite.Set {
 	return set
 }
 
-// missedBy returns why a run with a verdict says nothing about the upgrade, or "".
+// missedBy returns an explanation if the runs with a verdict did not use the upgraded version, or else "".
 func (u Upgrade) missedBy(r *results.Report) string {
 	var versions []string
 	for _, c := range r.Cells {

@@ -1,5 +1,5 @@
-// Package progress shows how far a run is. A terminal gets one line that is redrawn. A log gets a line for each phase
-// and each failure. A verbose display also gets a line for each test and each run of the go command.
+// Package progress displays the progress of a run. On a terminal, it redraws one status line. In a log, it prints a
+// line for each phase and failure. A verbose display also prints a line for each test and each run of the go command.
 package progress
 
 import (
@@ -22,7 +22,7 @@ import (
 const (
 	// verboseInterval is the time between two status lines in a verbose log.
 	verboseInterval = 15 * time.Second
-	// maxSilence is how long a log goes without a line. Some CI systems end a job after ten silent minutes.
+	// maxSilence is the longest time between two log lines. Some CI systems kill a job after ten silent minutes.
 	maxSilence = 5 * time.Minute
 )
 
@@ -42,7 +42,7 @@ type Display struct {
 	failed        int
 	phase         string
 	waits         []wait
-	printed       map[string]bool // the phases and failures that have their line
+	printed       map[string]bool // the phases and failures already printed
 	lastLine      time.Time
 	drawn         bool // the status line is on the screen
 	midLine       bool // the last write did not end its line

@@ -40,7 +40,7 @@ type Sighting struct {
 	// Symptom is the reason that the test reported.
 	Symptom string `json:"symptom"`
 
-	// later is the original JSON of the sighting, if it has fields of a later version.
+	// later holds the original JSON if it has unknown fields from a newer faultgate.
 	later json.RawMessage
 }
 
@@ -65,8 +65,8 @@ func (s Sighting) MarshalJSON() ([]byte, error) {
 	return json.Marshal(fields(s))
 }
 
-// place compares the case, versions and runtime of two sightings. The record keeps only the
-// latest sighting of each such place.
+// place orders sightings by case, versions and runtime. The record keeps only the latest of the sightings that compare
+// equal.
 func place(a, b Sighting) int {
 	return cmp.Or(strings.Compare(a.Case, b.Case), strings.Compare(a.ClientVersion, b.ClientVersion),
 		strings.Compare(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.Runtime, b.Runtime))
@@ -76,10 +76,9 @@ func place(a, b Sighting) int {
 // runtime, sorted.
 type Record []Sighting
 
-// With returns the record with the combinations that failed in these controls on this day.
-// Sightings of other places stay, and so does a later one of the same place. A sighting with
-// fields of a later version stays beside the new one, because those fields describe only that
-// sighting.
+// With returns the record plus the combinations that failed in controls, dated day. It keeps only the latest sighting
+// for each case, versions and runtime. An older sighting with unknown fields is kept too, because those fields describe
+// only that sighting.
 func (r Record) With(controls results.Controls, day time.Time, commit string) Record {
 	all := slices.Clone(r)
 	for _, c := range controls {
@@ -93,7 +92,7 @@ func (r Record) With(controls results.Controls, day time.Time, commit string) Re
 			Date: day.UTC().Format(time.DateOnly), Commit: commit, Symptom: symptom(cell.Reason),
 		})
 	}
-	// The latest sighting of a place comes first; on the same day, the one that was added last.
+	// Sort the latest sighting first. Within a day, the last one added counts as the latest.
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b Sighting) int { return cmp.Or(place(a, b), strings.Compare(b.Date, a.Date)) })
 	kept := Record{}
@@ -105,7 +104,7 @@ func (r Record) With(controls results.Controls, day time.Time, commit string) Re
 	return kept
 }
 
-// symptom returns a reason without the part that the case lists anyway.
+// symptom returns a reason without the known-bad evidence, which the case already lists.
 func symptom(reason string) string {
 	reason, _, _ = strings.Cut(reason, "listed as known-bad: ")
 	return strings.Join(strings.Fields(reason), " ")
@@ -172,11 +171,11 @@ func recordOf(f document.File) (Record, error) {
 	return r, nil
 }
 
-// Note adds the combinations that failed in these controls on this day. It reads the file again,
-// because another run may have written to it since this one began.
+// Note adds the combinations that failed in controls to the file, dated day. It rereads the file, because another run
+// may have written to it in the meantime.
 //
-// No other run can use the file meanwhile. Note locks the file's directory: the file itself is
-// replaced when it is written, and a separate lock file would be left in the repository.
+// To exclude other runs, Note locks the file's directory. The file itself is replaced on each write, and a separate
+// lock file would remain in the repository.
 func Note(path string, controls results.Controls, day time.Time, commit string) error {
 	file, err := outfile.Target(path)
 	if err != nil {

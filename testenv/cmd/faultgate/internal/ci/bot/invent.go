@@ -18,8 +18,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
-// invent publishes a copy of a release in the directory of a module proxy, and returns its version. That is higher
-// than the release, and no real one will have it. A test of a bump therefore does not depend on what upstream publishes.
+// invent publishes a copy of a release in a module proxy's directory, under a higher version that no real release will
+// have, and returns that version. Tests of a bump therefore do not depend on upstream's releases.
 func invent(ctx context.Context, proxy string, m module.Version) (string, error) {
 	out, err := tool.Output(tool.Go(ctx, os.TempDir(), nil, "mod", "download", "-json", m.String()))
 	if err != nil {
@@ -29,7 +29,7 @@ func invent(ctx context.Context, proxy string, m module.Version) (string, error)
 	if err := json.Unmarshal([]byte(out), &downloaded); err != nil {
 		return "", err
 	}
-	// The go command assumes that a version never changes, so the copy of another release gets another one.
+	// The go command assumes that versions are immutable, so each release's copy gets a different version.
 	patch := strings.TrimPrefix(m.Version, semver.MajorMinor(m.Version)+".")
 	version := semver.MajorMinor(m.Version) + ".999" + patch
 	archive, errZip := renamed(downloaded.Zip, m.String(), m.Path+"@"+version)
@@ -44,7 +44,7 @@ func invent(ctx context.Context, proxy string, m module.Version) (string, error)
 	return version, write(map[string][]byte{name + ".zip": archive, name + ".mod": gomod, name + ".info": info})
 }
 
-// renamed returns a copy of an archive in which the names have another prefix.
+// renamed returns a copy of a zip file with the prefix of its file names replaced.
 func renamed(file, from, to string) ([]byte, error) {
 	r, err := zip.OpenReader(file)
 	if err != nil {

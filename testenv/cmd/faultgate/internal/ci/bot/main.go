@@ -1,4 +1,4 @@
-// Bot makes the change of a pull request of Dependabot in the working tree. Run it in the repository's directory.
+// Bot changes the working tree as a Dependabot pull request would. Run it in the repository's directory.
 //
 //	bot MODULE              bumps MODULE and the rest of its group to their latest releases
 //	bot -invent DIR MODULE  bumps MODULE alone, to a copy of its release that bot publishes in the module proxy DIR
@@ -44,7 +44,7 @@ func run(ctx context.Context, bumped, proxy string) error {
 	if group == "" {
 		return fmt.Errorf("%s has to be in exactly one group of dependabot.yml, because only a group joins the directories", bumped)
 	}
-	// invented has the same release for all directories, as a real one would be.
+	// All directories share the invented release, as they would share a real release.
 	var invented string
 	release := func(dir string, m module.Version) (version string, err error) {
 		switch {
@@ -57,7 +57,7 @@ func run(ctx context.Context, bumped, proxy string) error {
 		}
 		return invented, err
 	}
-	// Dependabot starts each directory from the base commit, so a module does not see the change of one that it replaces.
+	// Dependabot updates each directory from the base commit, so a module does not see changes to its replacements.
 	files := map[string][]byte{}
 	var bumps []string
 	for _, dir := range c.Directories {
@@ -75,8 +75,8 @@ func run(ctx context.Context, bumped, proxy string) error {
 	return write(files)
 }
 
-// update bumps each direct requirement of a module for which release returns a version. It adds the changed go.mod
-// and go.sum to files, and restores them on the disk.
+// update bumps each direct requirement of a module for which release returns a version. It adds the changed go.mod and
+// go.sum to files, and restores the originals on disk.
 func update(
 	ctx context.Context, dir string, release func(string, module.Version) (string, error), files map[string][]byte,
 ) (bumps []string, err error) {
@@ -113,7 +113,6 @@ func update(
 	return bumps, read(dir, files)
 }
 
-// read adds the go.mod and go.sum of a directory to files.
 func read(dir string, files map[string][]byte) (err error) {
 	for _, name := range []string{filepath.Join(dir, "go.mod"), filepath.Join(dir, "go.sum")} {
 		if files[name], err = os.ReadFile(name); err != nil {

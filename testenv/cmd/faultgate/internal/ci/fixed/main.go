@@ -1,5 +1,5 @@
-// Fixed reads a report of faultgate run, and prints a notice for GitHub about each known bug that the tested release
-// may have fixed. Such a case passes, so the pull request of a bump is green, but its listing needs an update.
+// Fixed reads a report of faultgate run and prints a GitHub notice for each known bug that the tested release may have
+// fixed. Such a case passes, so the bump's pull request is green, but the case's KnownBad needs an update.
 package main
 
 import (
@@ -28,7 +28,7 @@ func main() {
 	}
 }
 
-// notices names the cases that have passed although a bug is inferred for their version of the client.
+// notices returns a message for each case that passed although its client version is in a known bug's range.
 func notices(cells []results.Cell, cases []findings.Case) (all []string) {
 	for _, cell := range cells {
 		i := slices.IndexFunc(cases, func(c findings.Case) bool { return c.Name == cell.Case })

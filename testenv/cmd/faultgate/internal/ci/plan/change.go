@@ -12,24 +12,24 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// change is what a pull request changes.
+// change describes a pull request.
 type change struct {
 	files []string
-	// gomods has the go.mod of each module with clients, by its directory.
+	// gomods maps the directory of each module with clients to its go.mod.
 	gomods map[string]gomods
 }
 
 // gomods has the text of a go.mod before and after a change.
 type gomods struct{ base, head string }
 
-// The arguments of .ci/run. With all, the workflow also runs its jobs for other runtimes and platforms.
+// These are the arguments of .ci/run. With all, the workflow also runs its jobs for other runtimes and platforms.
 const (
 	static = "static"
 	quick  = "quick"
 	all    = "all"
 )
 
-// plan has the jobs that a change needs.
+// plan lists the jobs that a change needs.
 type plan struct {
 	// Checks is the argument of .ci/run.
 	Checks string
@@ -37,13 +37,14 @@ type plan struct {
 	Gates  []gate
 }
 
-// caseRun is a job of faultgate run, with the flag that selects its cases.
+// caseRun is a job that calls faultgate run. Flag selects its cases.
 type caseRun struct {
 	Name string `json:"name"`
 	Flag string `json:"flag"`
 }
 
-// gate is a job of the action, with its inputs. It compares one client, so that the client has the whole time limit.
+// gate holds the inputs of a job that runs the GitHub Action. Each job compares one client, which thus gets the whole
+// time limit.
 type gate struct {
 	Client    string `json:"client"`
 	Directory string `json:"directory"`
@@ -56,10 +57,11 @@ var data = regexp.MustCompile(`\.md$|^docs/[^/]*\.png$|^LICENSE$` +
 	`|^testenv/internal/(knownbugs/[^/]*\.json|engine/core/value\.tsv)$` +
 	`|^testenv/testdata/trackrecord\.json$`)
 
-// adapter matches the files of a suite that adapt a real client and list its known bugs. Its other files are harness.
+// adapter matches a suite's files that adapt a real client and list its known bugs. The suite's other files count as
+// harness code.
 var adapter = regexp.MustCompile(`^testenv/(kafkatest/franz|pulsartest/clientgo|rocketmqtest/clients)(api\w*)?_test\.go$`)
 
-// plan returns the jobs of the change. A file that no rule knows counts as a part of the harness.
+// plan returns the jobs that the change needs. A file that matches no rule counts as harness code.
 func (c change) plan(packages []string) (plan, error) {
 	p := plan{Checks: static}
 	var changed []string
@@ -76,7 +78,7 @@ func (c change) plan(packages []string) (plan, error) {
 			p.need(all)
 		}
 	}
-	for _, dir := range packages { // A package that was deleted is not among them.
+	for _, dir := range packages { // Deleted packages are not in this list.
 		if slices.Contains(changed, dir) {
 			p.Cases = append(p.Cases, caseRun{path.Base(dir), "-packages=./" + dir})
 		}
@@ -89,15 +91,16 @@ func (c change) plan(packages []string) (plan, error) {
 	return p, nil
 }
 
-// need raises the checks to a size.
+// need sets Checks to size, unless Checks is already all.
 func (p *plan) need(size string) {
 	if p.Checks != all {
 		p.Checks = size
 	}
 }
 
-// addVersions adds the jobs for the clients of one module. A client whose version has changed gets its cases and the
-// gate. Any other changed line may concern each client and the harness, so it needs each gate and the quick checks.
+// addVersions adds the jobs for the clients of one module. If a client's version has changed, its cases and its gate
+// run. Any other changed line may affect every client and the harness, so all of the module's gates run and, for the
+// root module, the quick checks.
 func (p *plan) addVersions(dir string, files gomods) error {
 	head, err := modfile.Parse(path.Join(dir, "go.mod"), []byte(files.head), nil)
 	if err != nil {
@@ -124,8 +127,8 @@ func (p *plan) addVersions(dir string, files gomods) error {
 	return nil
 }
 
-// ownersOfChangedLines returns the modules of the clients whose repositories a changed requirement names, and ""
-// if any other line has changed.
+// ownersOfChangedLines returns the client modules from whose repositories a requirement has changed. The set includes
+// "" if any other line has changed.
 func (g gomods) ownersOfChangedLines() map[string]bool {
 	count := map[string]int{}
 	for sign, text := range map[int]string{-1: g.base, 1: g.head} {

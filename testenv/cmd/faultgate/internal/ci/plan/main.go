@@ -68,7 +68,7 @@ func write(w io.Writer, outputs map[string]any) error {
 // readChange returns the difference between a commit and HEAD.
 func readChange(ctx context.Context, base string) (change, error) {
 	git := func(args ...string) (string, error) { return tool.Output(tool.Git(ctx, ".", nil, args...)) }
-	// A file that has moved counts at both of its paths.
+	// A renamed file is listed under both paths.
 	names, err := git("diff", "--name-only", "--no-renames", "-z", "--end-of-options", base, "HEAD", "--")
 	if err != nil {
 		return change{}, err

@@ -15,7 +15,7 @@ const (
 	clientsDir = "testenv/clients"
 )
 
-// packageOfCases matches the directory of a package of cases. Its name begins with that of its broker.
+// packageOfCases matches the directory of a package of cases, whose name begins with the broker's name.
 var packageOfCases = regexp.MustCompile(`^(docs/|testenv/|testenv/clients/)?(kafka|pulsar|rocketmq)[^/.]*$`)
 
 // packagesOfCases returns the directories of the repository's packages of cases, the suites included.
@@ -56,8 +56,8 @@ func controlsOf(packages []string) (jobs []control) {
 		case "docs/kafkaorders": // The examples list no versions.
 			continue
 		case "testenv/pulsartest", clientsDir + "/kafkaclients":
-			// They list versions for slow claims. The cases of kafkaclients run from the root module, because only their
-			// embedded copy can be built with a library's former module path.
+			// These packages list versions for slow claims. The cases of kafkaclients run from the root module, because
+			// only their embedded copy can be built with a library's former module path.
 			job.Flags = "-profile full"
 		case clientsDir + "/rocketmqclients":
 			job.Module, job.Package, job.Flags = clientsDir, "./"+job.Name, "-own"
